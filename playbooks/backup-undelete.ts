@@ -1,16 +1,9 @@
 import { z } from "zod";
 import { settledBackupsSnapshot } from "../src/core/backup-cleaning.ts";
 import { formatDateTime, pluralize } from "../src/core/format.ts";
-import { playbook, type Run } from "../src/core/playbook.ts";
+import { playbook } from "../src/core/playbook.ts";
 import { clusterInput } from "./steps/inspection.ts";
-import { readBackupCare } from "./steps/read-backup-care.ts";
-import { undeleteObjects } from "./steps/undelete-objects.ts";
-
-/** When somebody began to delete backups, in milliseconds since 1970; `null` where nobody does. */
-async function findDeletions(run: Pick<Run, "services">, cluster: string) {
-  const care = await readBackupCare(run, cluster);
-  return { at: care?.at ?? 0, since: care?.deletedSince ? care.deletedSince * 1000 : null };
-}
+import { findFirstDeletion, undeleteObjects } from "./steps/undelete-objects.ts";
 
 /** Brings back what somebody with the key of a node has deleted or replaced in the buckets, and ends the alarm about it. */
 export const backupUndelete = playbook({
@@ -21,7 +14,7 @@ export const backupUndelete = playbook({
   cluster: ({ cluster }) => cluster,
 
   async plan(context, { cluster }) {
-    const { since } = await findDeletions(context, cluster);
+    const since = await findFirstDeletion(context, cluster);
     if (since === null) return { summary: `No changes: nobody has deleted backups of ${cluster}.` };
     return {
       summary: `Brings back all backups of ${cluster} that were deleted or replaced since ${formatDateTime(since)}. Whoever did it has the key of a node: first find out how, and run /cluster rekey ${cluster}, or it happens again.`,
@@ -33,15 +26,15 @@ export const backupUndelete = playbook({
   },
 
   async run(run, { cluster }) {
-    const { vault, snapshots } = run.services;
+    const { vault, snapshots, clock } = run.services;
     const step = { name: "undelete", title: "Bring back what was deleted", value: z.int() };
     const count = await run.step(step, async (context) => {
-      const { at, since } = await findDeletions(run, cluster);
+      const since = await findFirstDeletion(context, cluster);
       const access = await vault.backups.read(cluster);
       if (since === null || access === null) return { sentence: "There is nothing to bring back.", value: 0 };
       const value = await undeleteObjects(context, cluster, access, since);
       // What is found later is an alarm again.
-      await snapshots.keep(cluster, settledBackupsSnapshot, { until: at * 1000 + 999, by: run.actor });
+      await snapshots.keep(cluster, settledBackupsSnapshot, { until: clock.now(), by: run.actor });
       return { sentence: `${pluralize(value, "object")} ${value === 1 ? "is" : "are"} back.`, value, changed: value };
     });
     if (count === 0) return { ok: true, verdict: `Nobody has deleted backups of ${cluster}`, data: { objects: 0 } };

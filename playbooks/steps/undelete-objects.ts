@@ -1,22 +1,39 @@
+import { readCleaning } from "../../src/backup/cleaning.ts";
+import { findDeletions } from "../../src/backup/deletions.ts";
+import { readMemory, repositories, type Repository } from "../../src/backup/memory.ts";
+import { listObjects } from "../../src/backup/stored-objects.ts";
 import type { BackupAccess } from "../../src/core/backup.ts";
 import { OpsError, toFailure } from "../../src/core/errors.ts";
 import { useNewStorageKey, withUnlimitedKey } from "../../src/core/new-storage-key.ts";
-import type { ObjectStorage, ObjectVersion } from "../../src/core/object-storage.ts";
+import type { ObjectStorage } from "../../src/core/object-storage.ts";
 import type { PlanContext } from "../../src/core/playbook.ts";
+import { readBackupCare } from "./read-backup-care.ts";
 
 /** Requests at the same time; an endpoint takes 750 a second. */
 const atOnce = 8;
 
-/** What hides or replaces what a repository stored first under each name. Its locks come and go, and are left out. */
-function findLosses(versions: readonly ObjectVersion[], since: number): ObjectVersion[] {
-  const byName = Map.groupBy(versions, ({ name }) => name);
-  return [...byName.values()].flatMap((all) => {
-    const byAge = all.toSorted((one, other) => one.modified.getTime() - other.modified.getTime());
-    const first = byAge.find(({ isMarker }) => !isMarker);
-    if (first === undefined || first.name.includes("/locks/")) return [];
-    const isLoss = (one: ObjectVersion) => one !== first && (one.isMarker || one.etag !== first.etag);
-    return byAge.filter((one) => isLoss(one) && one.modified.getTime() >= since);
-  });
+/**
+ * When somebody began to delete or replace backups, in milliseconds since 1970; `null` where nobody has. The bot looks for that once
+ * a day, so the buckets are asked for what has happened since.
+ */
+export async function findFirstDeletion(context: PlanContext, cluster: string): Promise<number | null> {
+  const { services } = context;
+  const care = await readBackupCare(context, cluster);
+  const access = await services.vault.backups.read(cluster);
+  if (access === null) return null;
+  if (care?.deletedSince) return care.deletedSince * 1000;
+  const memory = await readMemory(services.snapshots, cluster);
+  // Before the bot's first look, nobody knows who did what.
+  if (memory.judgedUntil === 0) return null;
+  const cleaning = await readCleaning({ services, cluster, memory });
+  const times = await Promise.all(
+    repositories.map(async (kind) => {
+      const storage = await services.cloud.openObjectStorage(access.endpoint, access.buckets[kind]);
+      const { objects } = await listObjects(storage, access.buckets[kind].bucket, kind, context);
+      return findDeletions(objects, memory.judgedUntil, cleaning)?.first ?? [];
+    }),
+  );
+  return times.flat().length === 0 ? null : Math.min(...times.flat());
 }
 
 /**
@@ -31,10 +48,10 @@ export async function undeleteObjects(
   since: number,
 ): Promise<number> {
   const { cloud, clock } = context.services;
-  const undelete = async (kind: "databases" | "files", storage: ObjectStorage): Promise<number> => {
+  const undelete = async (kind: Repository, storage: ObjectStorage): Promise<number> => {
     const { bucket } = buckets[kind];
-    const list = () => Array.fromAsync(storage.listVersions(bucket, `${kind}/`, context));
-    const losses = findLosses(await useNewStorageKey(clock, context, list), since);
+    const { objects } = await useNewStorageKey(clock, context, () => listObjects(storage, bucket, kind, context));
+    const losses = objects.flatMap((one) => one.losses).filter(({ modified }) => modified.getTime() >= since);
     const left = [...losses];
     const work = async (): Promise<void> => {
       for (let next = left.pop(); next !== undefined; next = left.pop()) {
@@ -45,7 +62,7 @@ export async function undeleteObjects(
     await Promise.all(Array.from({ length: atOnce }, work));
     return new Set(losses.map(({ name }) => name)).size;
   };
-  const undeleteAll = async (open: (kind: "databases" | "files") => Promise<ObjectStorage>): Promise<number> =>
+  const undeleteAll = async (open: (kind: Repository) => Promise<ObjectStorage>): Promise<number> =>
     (await undelete("databases", await open("databases"))) + (await undelete("files", await open("files")));
   const label = `nonet-${cluster}-undelete`;
   const done =

@@ -2,19 +2,23 @@ import { setTimeout } from "node:timers/promises";
 import { onNode } from "../../bench/on-nodes.ts";
 import { prefer } from "../../bench/prefer.ts";
 import { countFailed, visit, type Visits } from "../../bench/visitors.ts";
+import { faultOutdated } from "../../packages/lab/src/faults.ts";
+import { findMachine } from "../../packages/lab/src/list.ts";
 import { backupNotes } from "../../src/ops/facts/backup-notes.ts";
 import { ownFiles } from "../../src/ops/site-folders.ts";
+import { typeKilled } from "../trial-kills.ts";
 import { openTrialLab, report } from "../trial-lab.ts";
+import { ordersPage } from "../trial-pages.ts";
 
 /**
  * `npm run trial -- backups [MINUTES]`: a site in the lab that stores a row and a file with each visit, while databases and storage fail over,
- * nodes are updated and the bot is off for a while. A line of JSON says how old the recovery points were at worst, how much longer pages took
+ * nodes are updated and the bot is killed. A line of JSON says how old the recovery points were at worst, how much longer pages took
  * during a backup, whether a deleted table came back with all its rows, and how the restore ended that proves the backups. Where a lab
  * runs, it goes on there.
  */
 const minutes = Number(process.argv[2] ?? 60);
 const site = { name: "shop", domains: ["shop.example.org"] };
-const lab = await openTrialLab({ domains: site.domains, sites: [site] });
+const lab = await openTrialLab({ domains: site.domains });
 const { stateDir, webs, address, harness } = lab;
 const [web = ""] = webs;
 const problems: string[] = [];
@@ -24,16 +28,13 @@ const type = async (text: string): Promise<string> => {
   return said;
 };
 
-/** An application stores a file before the row that names it. */
-const page = `<?php
-$database = new mysqli(getenv('DB_HOST'), getenv('DB_USERNAME'), getenv('DB_PASSWORD'), getenv('DB_DATABASE'));
-$database->query('CREATE TABLE IF NOT EXISTS orders (id INT AUTO_INCREMENT PRIMARY KEY, file VARCHAR(40))');
-@mkdir('uploads');
-$file = 'uploads/' . bin2hex(random_bytes(8)) . '.txt';
-file_put_contents($file, str_repeat($file, 100));
-$database->query("INSERT INTO orders (file) VALUES ('$file')");
-`;
-await onNode(stateDir, web, ["sh", "-euc", `cd ${ownFiles(site)}; cat >index.php; chown site-shop: index.php`], page);
+if (lab.isNew) await type("/site add demo shop shop.example.org php");
+await onNode(
+  stateDir,
+  web,
+  ["sh", "-euc", `cd ${ownFiles(site)}; cat >index.php; chown site-shop: index.php`],
+  ordersPage,
+);
 await type("/backup enable demo");
 
 const jobs = { logs: harness.names("db"), files: harness.names("nfs") } as const;
@@ -64,12 +65,27 @@ const headers = { host: "shop.example.org" };
 const endVisits = visit(urls, 2, headers);
 const begun = performance.now();
 const wait = (minute: number) => setTimeout(Math.max(0, begun + minute * 60_000 - performance.now()));
-const events = ["/failover db demo", "/failover nfs demo", "", "/cluster upgrade demo", "/failover db demo"];
+const events = [
+  () => type("/failover db demo"),
+  () => type("/failover nfs demo"),
+  // The bot is killed in each step of a failover, and then stays away: backups go on without it.
+  () =>
+    lab.restart(async () => {
+      const { result, steps } = await typeKilled(harness.socket, "/failover db demo");
+      report(`Killed ${steps.length} times: ${result.verdict}`);
+      if (!result.ok) problems.push(result.verdict);
+      await setTimeout(minutes * 6000);
+    }),
+  async () => {
+    for (const node of [...jobs.logs, ...jobs.files])
+      await faultOutdated(stateDir, await findMachine(stateDir, node), "tree");
+    await type("/cluster upgrade demo");
+  },
+  () => type("/failover nfs demo"),
+];
 for (const [at, event] of events.entries()) {
   await wait(((at + 1) * minutes) / (events.length + 1));
-  // Backups go on without the bot.
-  if (event === "") await lab.restart(() => setTimeout(minutes * 6000));
-  else await type(event);
+  await event();
 }
 await wait(minutes);
 ended.abort();
