@@ -86,12 +86,12 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
   const context = { ...options, journal, runs, approvals, cancellations, inFlight, closing: closing.signal };
   const handler: RunHandler = (...run) =>
     executeWithLease(run, { ...context, self: () => membership.self(), sweep, wake });
-  const worker = await openWorker(store, handler, onError);
+  const worker = await openWorker(store, handler, closing.signal, onError);
   const codes = openOneTimeCodes(state.vault, now);
   const responses = openApprovalResponses({ ...context, codes, queues, clock: services.clock, wake, onError });
-  const onNewId = (id: string) => worker.setInstance(id);
-  const membership = await joinInstances(store, { home: state.home, onNewId, onRelease: sweep, onError });
-  await sweep();
+  const onRelease = () => worker.releaseAbandoned().then(sweep);
+  const membership = await joinInstances(store, { home: state.home, onNewId: worker.setInstance, onRelease, onError });
+  await onRelease();
   const reviews = openReviews(store, journal, options.rules, now);
   const engine: Engine = {
     ...{ audit, outbox, codes, reviews },

@@ -194,3 +194,7 @@ export const restartPlaybook = playbook({
   plan: async (_context, { name }) => ({ ...testPlan("outage", name), playbook: "restart" }),
   run: () => Promise.resolve({ ok: true, verdict: "restarted" }),
 });
+
+/** The name of a table of OpenWorkflow, which only tests look into. */
+export const workflowTable = ({ kind }: { readonly kind: string }, table: string): string =>
+  kind === "postgres" ? `openworkflow.${table}` : table;

@@ -8,8 +8,6 @@ import { summarizeOldChecks } from "./summaries.ts";
 const dayMs = 24 * 3600 * 1000;
 /** Milliseconds after the last event of a finished run for which its chat messages and approvals are kept. */
 const chatRetentionMs = 90 * dayMs;
-/** The same for what OpenWorkflow needs to replay it. */
-const workflowRetentionMs = 30 * dayMs;
 /** Milliseconds after which messages that could not be delivered are given up. */
 const undeliveredRetentionMs = 7 * dayMs;
 /** Milliseconds between checks whether a new day (UTC) has begun. */
@@ -53,11 +51,10 @@ export function scheduleDaily(check: () => Promise<void>, onError: (error: unkno
 }
 
 /**
- * Deletes chat messages, approvals, votes and replay data of runs that finished long ago, and the details of those that only
+ * Deletes chat messages, approvals and votes of runs that finished long ago, and the details of those that only
  * read. The audit and the journal of changes stay.
  */
 async function deleteExpired(store: Store, now: number): Promise<void> {
-  const { workflowRuns, workflowSignals } = store;
   const deleteFrom = (rows: string, before: number) =>
     store.run(`delete from ${rows}`, [new Date(before).toISOString()]);
   const chatLimit = now - chatRetentionMs;
@@ -68,14 +65,6 @@ async function deleteExpired(store: Store, now: number): Promise<void> {
   await store.run(`delete from outbox where run_id is null and at < ? and ${isSettled}`, [chatLimit]);
   const undelivered = `delete from outbox where delivered_at is null and at < ? and ${isSettled}`;
   await store.run(undelivered, [now - undeliveredRetentionMs]);
-  const expiredWorkflow = finishedBefore(`${workflowRuns}.idempotency_key`);
-  const workflowLimit = now - workflowRetentionMs;
-  await deleteFrom(
-    `${workflowSignals} where workflow_run_id in (select id from ${workflowRuns} where ${expiredWorkflow})`,
-    workflowLimit,
-  );
-  // Deletes their step attempts, too.
-  await deleteFrom(`${workflowRuns} where ${expiredWorkflow}`, workflowLimit);
   await summarizeOldChecks(store, new Date(chatLimit).toISOString());
 }
 

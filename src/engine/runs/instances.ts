@@ -5,9 +5,6 @@ import { isUnavailable, type Sql, type Store } from "../../store/sql/store.ts";
 const heartbeatMs = 2000;
 /** Milliseconds without a heartbeat after which an instance counts as dead. */
 const expiryMs = 8000;
-/** Makes a workflow due at once. */
-const epochStart = new Date(0).toISOString();
-
 /** A process that executes runs. It gets a new id after it was counted as dead. */
 export interface Instance {
   readonly id: string;
@@ -26,7 +23,7 @@ interface Options {
   /** The id of the state folder, which one process at a time can use. */
   readonly home: string;
   /** Called with each new id of this process before anything is done under it. */
-  readonly onNewId: (id: string) => void;
+  readonly onNewId: (instance: Instance) => void;
   /** Called when runs of another instance were released. */
   readonly onRelease: () => Promise<void>;
   readonly onError: (error: unknown) => void;
@@ -68,7 +65,7 @@ class Member implements Membership {
     await this.#store.run(`insert into instances values (?, ?, ${now})`, [id, new Date().toISOString()]);
     this.#id = id;
     this.#lost = new AbortController();
-    this.#options.onNewId(id);
+    this.#options.onNewId(this.self());
   }
 
   startHeartbeat(): void {
@@ -134,12 +131,6 @@ function removeInstance(store: Store, id: string, silentMs?: number): Promise<bo
     const ifSilent = silentMs === undefined ? "" : `and seen_at < ${store.now} - ${silentMs}`;
     const removed = await sql.get(`delete from instances where id = ? ${ifSilent} returning id`, [id]);
     if (removed === undefined) return false;
-    await sql.run(
-      `update ${store.workflowRuns} set worker_id = null, available_at = ?
-       where status in ('pending', 'running', 'sleeping')
-         and (worker_id like ? or id in (select engine_id from runs where instance = ? and outcome is null))`,
-      [epochStart, `${id}/%`, id],
-    );
     await sql.run("update runs set instance = null where instance = ? and outcome is null", [id]);
     await sql.announce("nonet_freed", id);
     return true;

@@ -1,9 +1,10 @@
 import { setTimeout as delay } from "node:timers/promises";
-import { OpenWorkflow, type Worker, type Workflow } from "openworkflow";
-import type { Backend } from "openworkflow/internal";
+import { OpenWorkflow, type Workflow } from "openworkflow";
 import { startPollingLoop } from "../polling-loop.ts";
 import { storeRetryPolicy } from "./run.ts";
 import type { Store } from "../../store/sql/store.ts";
+import { wrapBackend, type Backend } from "../../store/sql/backend.ts";
+import type { Instance } from "./instances.ts";
 
 /** How many runs may execute at once; suspended ones do not count. */
 export const concurrency = 32;
@@ -21,7 +22,9 @@ export interface DurableWorker {
   /** Wakes the runs that wait for this signal; returns whether there are any. */
   signal(name: string): Promise<boolean>;
   /** Takes runs in the name of this instance from now on. */
-  setInstance(instance: string): void;
+  readonly setInstance: (instance: Instance) => void;
+  /** Makes the runs due that removed instances held; OpenWorkflow itself would wait for the end of their leases. */
+  releaseAbandoned(): Promise<void>;
   /** Starts to execute runs. Call `setInstance` first. */
   start(): void;
   /** Starts no more runs; those under way continue. */
@@ -32,21 +35,29 @@ export interface DurableWorker {
   stop(): Promise<void>;
 }
 
-/** `onError` takes failures of the store. */
+/** `closing` is aborted when the engine stops; `onError` takes failures of the store. */
 export async function openWorker(
   store: Store,
   handler: RunHandler,
+  closing: AbortSignal,
   onError: (error: unknown) => void,
 ): Promise<DurableWorker> {
-  const backend = notifyWhenFree(await store.openBackend(), () => loop.wake());
-  const client = new OpenWorkflow({ backend });
-  const stopping = new AbortController();
+  const backend = await store.openBackend();
+  let self: Instance = { id: "", lost: closing };
+  const client = new OpenWorkflow({
+    backend: workAs(
+      () => self,
+      backend,
+      closing,
+      () => loop.wake(),
+    ),
+  });
   const workflow = client.defineWorkflow<{ runId: string }, null>(
     { name: "run", retryPolicy: storeRetryPolicy },
     async ({ input, step, run }) => {
       await handler(input.runId, run.id, step).catch(async (error: unknown) => {
         // Without the store not even the retry could be recorded, and the worker's lease would have to expire first.
-        await waitForStore(store, stopping.signal);
+        await waitForStore(store, closing);
         throw error;
       });
       return null;
@@ -63,7 +74,7 @@ export async function openWorker(
   };
   const poll = async () => {
     await handOver();
-    return isStarted && (await worker.tick()) > 0;
+    return isStarted && !closing.aborted && !self.lost.aborted && (await worker.tick()) > 0;
   };
   const loop = startPollingLoop(poll, pollIntervalMs, onError);
   await store.listen("nonet_freed", loop.wake, loop.wake);
@@ -79,7 +90,11 @@ export async function openWorker(
       loop.wake();
       return workflowRunIds.length > 0;
     },
-    setInstance: (instance) => nameSlots(worker, instance),
+    setInstance: (instance) => void (self = instance),
+    releaseAbandoned: async () => {
+      await releaseAbandoned(store, backend);
+      loop.wake();
+    },
     start: () => {
       isStarted = true;
       loop.wake();
@@ -87,7 +102,6 @@ export async function openWorker(
     pause: loop.stop,
     check: loop.check,
     stop: async () => {
-      stopping.abort();
       await loop.stop();
       await worker.stop();
       await backend.stop();
@@ -107,27 +121,36 @@ async function waitForStore(store: Store, signal: AbortSignal): Promise<void> {
   }
 }
 
-/** Calls `onFree` when a run ends or is suspended: its slot is free, and a signal may have woken it meanwhile. */
-function notifyWhenFree(backend: Backend, onFree: () => void): Backend {
-  const freeing = ["completeWorkflowRun", "failWorkflowRun", "sleepWorkflowRun"];
-  return new Proxy(backend, {
-    get: (target, name) => {
-      const member: unknown = Reflect.get(target, name);
-      if (typeof member !== "function") return member;
-      return (...args: unknown[]): unknown => {
-        const result: unknown = Reflect.apply(member, target, args);
-        if (typeof name === "string" && freeing.includes(name))
-          void Promise.resolve(result).then(() => setImmediate(onFree), onFree);
-        return result;
-      };
-    },
-  });
-}
+/** Makes a workflow due at once. */
+const availableAt = new Date(0);
 
-/** Names the worker's slots after the instance, so that those of a dead one can be released; OpenWorkflow draws random names. */
-function nameSlots(worker: Worker, instance: string): void {
-  (worker as unknown as { workerIds: string[] }).workerIds = Array.from(
-    { length: concurrency },
-    (_, slot) => `${instance}/${slot}`,
-  );
+/**
+ * The backend as an instance uses it. OpenWorkflow draws random names for its workers; they get that of the instance in front, so that
+ * those of a dead one can be found. `onFree` is called when a run ends or is suspended: its slot is free, and a signal may have woken it.
+ */
+const workAs = (self: () => Instance, backend: Backend, closing: AbortSignal, onFree: () => void): Backend =>
+  wrapBackend(backend, async (name, params, call) => {
+    if (params?.workerId === undefined) return call(params);
+    const own = { workflowRunId: "", ...params, workerId: `${self().id}/${params.workerId}` };
+    // What this instance gave up has not failed, so the next one need not pause before it goes on.
+    const isGivenUp = name === "failWorkflowRun" && (closing.aborted || self().lost.aborted);
+    try {
+      return await (isGivenUp ? backend.sleepWorkflowRun({ ...own, availableAt }) : call(own));
+    } finally {
+      if (/^(complete|fail|sleep)WorkflowRun$/.test(name)) setImmediate(onFree);
+    }
+  });
+
+async function releaseAbandoned(store: Store, backend: Backend): Promise<void> {
+  for (let after: string | null = ""; after !== null;) {
+    const { data, pagination } = await backend.listWorkflowRuns({ status: "running", ...(after !== "" && { after }) });
+    // Read after the workflows: an instance is stored before it takes one.
+    const living = new Set((await store.all("select id from instances")).map(({ id }) => id));
+    for (const { id: workflowRunId, workerId } of data) {
+      if (workerId === null || living.has(workerId.replace(/\/[^/]*$/, ""))) continue;
+      // Another instance may have done so meanwhile; otherwise the lease ends by itself.
+      await backend.sleepWorkflowRun({ workflowRunId, workerId, availableAt }).catch(() => undefined);
+    }
+    after = pagination.next;
+  }
 }

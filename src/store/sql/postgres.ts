@@ -1,4 +1,3 @@
-import type { Backend } from "openworkflow/internal";
 import { BackendPostgres } from "openworkflow/postgres";
 import postgres from "postgres";
 import { OpsError } from "../../core/errors.ts";
@@ -6,6 +5,7 @@ import type { Secret } from "../../core/secret.ts";
 import { connect } from "./connections.ts";
 import { toPostgres, pendingMigrations } from "./migrations.ts";
 import { storeFullError, storeUnusableError, type Row, type Sql, type Store, type Transaction } from "./store.ts";
+import type { Backend } from "./backend.ts";
 
 /** An arbitrary advisory lock: one process at a time migrates the store. */
 const migrationLock = 7_061_995;
@@ -49,8 +49,6 @@ export async function openPostgres(
     kind: "postgres",
     name,
     now: "cast(extract(epoch from clock_timestamp()) * 1000 as bigint)",
-    workflowRuns: "openworkflow.workflow_runs",
-    workflowSignals: "openworkflow.workflow_signals",
     all: (...query) => explainOutage(name, () => sql.all(...query)),
     get: (...query) => explainOutage(name, () => sql.get(...query)),
     run: (...query) => explainOutage(name, () => sql.run(...query)),

@@ -2,10 +2,10 @@ import { chmodSync, closeSync, mkdirSync, openSync } from "node:fs";
 import { stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import type { Backend } from "openworkflow/internal";
 import { BackendSqlite } from "openworkflow/sqlite";
 import { storeFullError, storeUnusableError, type Row, type Sql, type Store } from "./store.ts";
 import { isDiskFull, upgradeSqlite } from "./upgrade-sqlite.ts";
+import { wrapBackend, type Backend } from "./backend.ts";
 
 export const localDiskHint = "Set NONET_STATE_DIR to a folder on a local disk that this user can write to.";
 
@@ -28,8 +28,6 @@ export function openSqlite(stateDir: string, report: (line: string) => void): St
     kind: "sqlite",
     name: path,
     now: "cast(unixepoch('subsec') * 1000 as integer)",
-    workflowRuns: "workflow_runs",
-    workflowSignals: "workflow_signals",
     all: (text, params) => enqueue(() => sql.all(text, params)),
     get: (text, params) => enqueue(() => sql.get(text, params)),
     run: (text, params) => enqueue(() => sql.run(text, params)),
@@ -52,7 +50,7 @@ export function openSqlite(stateDir: string, report: (line: string) => void): St
       return { used: (await stat(path)).size, free: bavail * bsize };
     },
     listen: () => Promise.resolve(),
-    openBackend: () => enqueue(async () => queueBackend(openBackend(path), enqueue)),
+    openBackend: () => enqueue(async () => queueBackend(BackendSqlite.connect(path), connection, enqueue)),
     close: () => enqueue(() => Promise.resolve(connection.close())),
   };
 }
@@ -87,13 +85,6 @@ export function createStatements(connection: DatabaseSync): Sql {
   };
 }
 
-function openBackend(path: string): Backend {
-  const backend = BackendSqlite.connect(path);
-  // Its private connection has no timeout; without one a backup of the file makes writes fail.
-  (backend as unknown as { db: DatabaseSync }).db.exec("pragma busy_timeout = 5000");
-  return backend;
-}
-
 type Enqueue = <T>(work: () => Promise<T>) => Promise<T>;
 
 /**
@@ -124,12 +115,18 @@ function createQueue(path: string): Enqueue {
 }
 
 /** Puts the calls of the backend into the same queue: its connection would block the process during an open transaction. */
-function queueBackend(backend: Backend, enqueue: Enqueue): Backend {
-  return new Proxy(backend, {
-    get: (target, name) => {
-      const member: unknown = Reflect.get(target, name);
-      if (typeof member !== "function") return member;
-      return (...args: unknown[]) => enqueue(async (): Promise<unknown> => Reflect.apply(member, target, args));
-    },
-  });
-}
+const queueBackend = (backend: Backend, connection: DatabaseSync, enqueue: Enqueue): Backend =>
+  wrapBackend(backend, (_name, params, call) =>
+    enqueue(() =>
+      call(params).catch((error: unknown) => {
+        if (!isBusy(error)) throw error;
+        // Its connection does not wait for another process, such as one that copies the file. Ours does.
+        connection.exec("begin immediate; commit");
+        return call(params);
+      }),
+    ),
+  );
+
+/** SQLite's `SQLITE_BUSY`, with all that it stands for. */
+const isBusy = (error: unknown): boolean =>
+  error instanceof Error && "errcode" in error && Number(error.errcode) % 256 === 5;

@@ -1,5 +1,5 @@
-import type { Backend } from "openworkflow/internal";
 import { OpsError } from "../../core/errors.ts";
+import type { Backend } from "./backend.ts";
 
 /** Times are text in ISO 8601 or milliseconds since 1970. */
 type Value = string | number | Uint8Array | null;
@@ -30,9 +30,6 @@ export interface Store extends Sql {
   readonly name: string;
   /** An SQL expression: milliseconds since 1970 by the store's own clock. */
   readonly now: string;
-  /** OpenWorkflow's tables of runs and signals. */
-  readonly workflowRuns: string;
-  readonly workflowSignals: string;
   /** Commits all of `work`'s writes or none. `work` must use only the transaction it is given. */
   transaction<T>(work: (transaction: Transaction) => Promise<T>): Promise<T>;
   /** Bytes on the disk, and those that are free there; `null` if the disk is another machine's. */

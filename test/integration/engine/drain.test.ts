@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { eventOf, never, openTestEngine, testPlan, testPlaybook } from "../../support/engine.ts";
+import { eventOf, never, openTestEngine, testPlan, testPlaybook, workflowTable } from "../../support/engine.ts";
 import { onBothStores } from "../../support/stores.ts";
 
 const demo = { cluster: "demo" };
@@ -75,7 +75,7 @@ onBothStores((store) => {
     vi.spyOn(console, "error").mockImplementation(() => undefined);
     const { playbook } = twoSteps();
     const { engine, state, close } = await openTestEngine([playbook], { location: await store.location() });
-    const table = state.store.workflowRuns;
+    const table = workflowTable(state.store, "workflow_runs");
     await state.store.run(`alter table ${table} rename to gone`);
     await vi.waitFor(() => expect(() => engine.check()).toThrow("The engine cannot poll for runs"), {
       timeout: 15_000,
@@ -89,7 +89,7 @@ onBothStores((store) => {
     vi.spyOn(console, "error").mockImplementation(() => undefined);
     const { playbook, release } = twoSteps();
     const { engine, state, close } = await openTestEngine([playbook], { location: await store.location() });
-    const table = state.store.workflowRuns;
+    const table = workflowTable(state.store, "workflow_runs");
     await state.store.run(`alter table ${table} rename to gone`);
     const { runId } = await engine.start(playbook, demo, "alice");
     await state.store.run(`alter table ${table.replace("workflow_runs", "gone")} rename to workflow_runs`);

@@ -3,7 +3,15 @@ import { z } from "zod";
 import { afterEach, expect, test } from "vitest";
 import type { Playbook, Run } from "../../../src/core/playbook.ts";
 import type { TypicalDurations } from "../../../src/core/run-events.ts";
-import { eventOf, never, openTestEngine, testPlaybook, type Input, type TestEngine } from "../../support/engine.ts";
+import {
+  eventOf,
+  never,
+  openTestEngine,
+  testPlaybook,
+  type Input,
+  type TestEngine,
+  workflowTable,
+} from "../../support/engine.ts";
 import { onBothStores } from "../../support/stores.ts";
 
 const opened: TestEngine[] = [];
@@ -241,8 +249,8 @@ onBothStores(({ location: place }) => {
     const { store } = state;
     const dump = async (table: string) => JSON.stringify(await store.all(`select * from ${table}`));
     expect(password).not.toBe("");
-    const attempts = store.workflowRuns.replace("workflow_runs", "step_attempts");
-    for (const table of ["events", attempts, store.workflowRuns]) expect(await dump(table)).not.toContain(password);
+    const workflows = ["workflow_runs", "step_attempts"].map((table) => workflowTable(store, table));
+    for (const table of ["events", ...workflows]) expect(await dump(table)).not.toContain(password);
     expect(await dump("events")).toContain("Really ••••");
   });
 });

@@ -17,20 +17,18 @@ const playbook = testPlaybook({
 
 /** The number of rows in each table. */
 async function rows(store: Store): Promise<Record<string, number>> {
-  const { workflowRuns, workflowSignals } = store;
-  const steps = workflowRuns.replace("workflow_runs", "step_attempts");
   const tables = ["runs", "approvals", "votes", "run_places", "outbox"];
   const found: Record<string, number> = {};
-  for (const table of [...tables, workflowRuns, steps, workflowSignals]) {
+  for (const table of tables) {
     const row = await store.get(`select count(*) as count from ${table}`);
-    found[table.replace("openworkflow.", "")] = Number(row?.["count"]);
+    found[table] = Number(row?.["count"]);
   }
   return found;
 }
 
 onBothStores(({ location: newLocation }) => {
   test(
-    "chat messages and replay data of old runs are deleted; journal and audit stay",
+    "chat messages and approvals of old runs are deleted; journal and audit stay",
     { timeout: 300_000 },
     async () => {
       const notifier = new FakeNotifier();
@@ -63,12 +61,9 @@ onBothStores(({ location: newLocation }) => {
         return found;
       };
       expect(Math.min(...Object.values(before))).toBeGreaterThan(0);
-      expect(await left(29)).toEqual(before);
-      const noEngine = { workflow_runs: 0, step_attempts: 0, workflow_signals: 0 };
-      expect(await left(2)).toEqual({ ...before, ...noEngine });
-      expect(await left(58)).toEqual({ ...before, ...noEngine });
+      expect(await left(89)).toEqual(before);
       const noChat = { approvals: 0, votes: 0, run_places: 1, outbox: 1 };
-      expect(await left(2)).toEqual({ ...before, ...noEngine, ...noChat });
+      expect(await left(2)).toEqual({ ...before, ...noChat });
 
       const { engine: later, ...rest } = await openTestEngine([playbook], { ...options, clock });
       expect((await later.audit.verify()).ok).toBe(true);

@@ -19,6 +19,7 @@ import {
   testPlan,
   testPlaybook,
   type TestEngine,
+  workflowTable,
 } from "../../support/engine.ts";
 import { onBothStores, onPostgres } from "../../support/stores.ts";
 
@@ -77,7 +78,7 @@ onBothStores((store) => {
       runIds.push((await engine.start(planned, { cluster: `c${at}` }, "alice")).runId);
     }
     await untilSuspended(state, count);
-    const workers = () => state.store.all(`select worker_id from ${state.store.workflowRuns}`);
+    const workers = () => state.store.all(`select worker_id from ${workflowTable(state.store, "workflow_runs")}`);
     // The worker releases a run a moment after it was suspended.
     await expect.poll(workers).toEqual(Array.from({ length: count }, () => ({ worker_id: null })));
     const { runId } = await engine.start(other, demo, "alice");
