@@ -1,4 +1,4 @@
-import { configure } from "../playbooks/steps/configure.ts";
+import { configure } from "../playbooks/steps/build/configure.ts";
 import type { Cluster } from "../src/core/cluster.ts";
 import { faultSlow } from "../packages/lab/src/faults.ts";
 import { readMachines } from "../packages/lab/src/lab.ts";

@@ -1,7 +1,7 @@
 import { openBot } from "../src/main/bot.ts";
 import { loadConfig } from "../src/main/config.ts";
 import { demoStateDir } from "../src/main/state-dir.ts";
-import { demoConfigFor, openDemoEnvironment } from "../src/main/demo-environment.ts";
+import { demoConfigFor, openDemoEnvironment } from "../packages/demo/src/environment.ts";
 import { liveConfig } from "../src/main/reload.ts";
 
 /** A bot on the store of the demo in the lab, until it is killed. */

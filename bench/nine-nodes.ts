@@ -1,7 +1,7 @@
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { createMachines } from "../playbooks/steps/create.ts";
-import { waitForNode } from "../playbooks/steps/wait-for-ssh.ts";
+import { createMachines } from "../playbooks/steps/machines/create.ts";
+import { waitForNode } from "../playbooks/steps/machines/wait-for-ssh.ts";
 import { loadCluster } from "../playbooks/steps/load-cluster.ts";
 import { linodeCloud } from "../src/cloud/linode.ts";
 import { readConfig } from "../src/main/config.ts";

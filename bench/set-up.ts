@@ -1,4 +1,4 @@
-import { setUpNodes, setUpPair } from "../playbooks/steps/configure.ts";
+import { setUpNodes, setUpPair } from "../playbooks/steps/build/configure.ts";
 import type { Cluster } from "../src/core/cluster.ts";
 import type { Run } from "../src/core/playbook.ts";
 

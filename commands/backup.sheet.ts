@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { loadBlueprint } from "../playbooks/steps/load-cluster.ts";
-import { readBackups } from "../playbooks/steps/plan-restore.ts";
+import { readBackups } from "../playbooks/steps/backups/plan-restore.ts";
 import { backupSheetSnapshot, type BackupSheet } from "../src/core/backup.ts";
 import { ClusterName } from "../src/core/cluster.ts";
 import { command, respond } from "../src/core/command.ts";

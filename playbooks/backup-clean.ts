@@ -45,10 +45,8 @@ async function findStandby(context: PlanContext, cluster: Cluster, role: "db" | 
  */
 export const backupClean = playbook({
   name: "backup clean",
-  version: 1,
   input: clusterInput.extend({ part: z.string().regex(/^[1-4]\/4$/) }),
   risk: "reversible",
-  cluster: ({ cluster }) => cluster,
   async run(run, { cluster: name, part }) {
     const cluster = await loadCluster(run.services, name);
     const chosen = await run.step(

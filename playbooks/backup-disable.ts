@@ -7,15 +7,15 @@ import { stoppedBackupStages } from "../src/desired/backup.ts";
 import { convergeStep } from "./steps/converge-step.ts";
 import { clusterInput } from "./steps/inspection.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
-import { backupChanges } from "./steps/switch-on-backups.ts";
+import { backupChanges } from "./steps/backups/switch-on-backups.ts";
 
 /** Has a cluster bring nothing to its backups any more. What is stored stays, with what opens it. */
 export const backupDisable = playbook({
   name: "backup disable",
-  version: 1,
+  summary: "Make no more backups of a cluster; those that are stored stay",
+  access: "admin",
   input: clusterInput,
   risk: "reversible",
-  cluster: ({ cluster }) => cluster,
 
   async plan({ services }, { cluster: name }) {
     const { nodes } = await loadCluster(services, name);

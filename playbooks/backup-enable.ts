@@ -2,14 +2,15 @@ import { z } from "zod";
 import { BackupLock } from "../src/core/backup-settings.ts";
 import { ClusterName } from "../src/core/cluster.ts";
 import { playbook } from "../src/core/playbook.ts";
-import { findBackupPlace, otherBackupsError } from "./steps/backup-place.ts";
+import { findBackupPlace, otherBackupsError } from "./steps/backups/backup-place.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
-import { backupChanges, describeBackups, lockOf, switchOnBackups } from "./steps/switch-on-backups.ts";
+import { backupChanges, describeBackups, lockOf, switchOnBackups } from "./steps/backups/switch-on-backups.ts";
 
 /** Has a cluster bring its databases and files to an object storage from now on. */
 export const backupEnable = playbook({
   name: "backup enable",
-  version: 1,
+  summary: "Back up databases and files of all sites of a cluster from now on",
+  access: "operator",
   input: z.object({
     cluster: ClusterName,
     region: z
@@ -23,7 +24,6 @@ export const backupEnable = playbook({
       .meta({ examples: ["compliance"] }),
   }),
   risk: "reversible",
-  cluster: ({ cluster }) => cluster,
 
   async plan(context, { cluster: name, ...choice }) {
     const { blueprint, nodes } = await loadCluster(context.services, name);

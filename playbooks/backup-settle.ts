@@ -2,7 +2,7 @@ import { settledBackupsSnapshot } from "../src/core/backup-cleaning.ts";
 import { sha256 } from "../src/core/hash.ts";
 import { playbook, type Run } from "../src/core/playbook.ts";
 import { clusterInput } from "./steps/inspection.ts";
-import { readBackupCare } from "./steps/read-backup-care.ts";
+import { readBackupCare } from "./steps/backups/read-backup-care.ts";
 
 /** What the bot has found in the backups of a cluster, and nobody has settled. */
 async function readAlarms(run: Pick<Run, "services">, cluster: string) {
@@ -16,10 +16,10 @@ async function readAlarms(run: Pick<Run, "services">, cluster: string) {
  */
 export const backupSettle = playbook({
   name: "backup settle",
-  version: 1,
+  summary: "End alarms about deleted or damaged backups, once they were looked into",
+  access: "admin",
   input: clusterInput,
   risk: "dataloss",
-  cluster: ({ cluster }) => cluster,
 
   async plan(context, { cluster }) {
     const { alarms } = await readAlarms(context, cluster);

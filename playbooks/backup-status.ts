@@ -21,7 +21,7 @@ import { backedUpSites } from "../src/checks/backups.ts";
 import { observeBackups } from "../src/checks/collect/observe-backups.ts";
 import { clusterInput } from "./steps/inspection.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
-import { describeTrialMachines } from "./steps/trial-machine.ts";
+import { describeTrialMachines } from "./steps/backups/trial-machine.ts";
 
 const Report = z.object({
   ok: z.boolean(),
@@ -35,8 +35,11 @@ type Report = z.infer<typeof Report>;
 
 /** Up to when each site can be restored, what is known to come back, and what is wrong. */
 export const backupStatus = playbook({
-  ...{ name: "backup status", version: 1, input: clusterInput, risk: "read" },
-  cluster: ({ cluster }) => cluster,
+  name: "backup status",
+  summary: "Show up to when each site can be restored, and when that was last tried",
+  access: "viewer",
+  input: clusterInput,
+  risk: "read",
   async run(run, { cluster: name }) {
     const cluster = await loadCluster(run.services, name);
     return run.step({ name: "look", title: `Ask for the backups of ${name}`, value: Report }, async (context) => {

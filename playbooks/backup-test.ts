@@ -15,8 +15,13 @@ import {
   restoreEverything,
   visitRestored,
   type ComparedSites,
-} from "./steps/restore-trial.ts";
-import { createTrialMachine, deleteTrialMachines, describeHourlyPrice, findTrialSize } from "./steps/trial-machine.ts";
+} from "./steps/backups/restore-trial.ts";
+import {
+  createTrialMachine,
+  deleteTrialMachines,
+  describeHourlyPrice,
+  findTrialSize,
+} from "./steps/backups/trial-machine.ts";
 
 /** @throws OpsError `no_backups` */
 async function readAccess({ vault }: Pick<Services, "vault">, cluster: string): Promise<BackupAccess> {
@@ -123,10 +128,10 @@ function summarize(name: string, { until, tables, compared, noted, stays }: Foun
 /** The weekly trial at the wish of a person, who sees before what it costs. */
 export const backupTest = playbook({
   name: "backup test",
-  version: 1,
+  summary: "Restore all backups on a machine made for it, and compare",
+  access: "operator",
   input: clusterInput,
   risk: "reversible",
-  cluster: ({ cluster }) => cluster,
   isApart: true,
 
   async plan(context, { cluster: name }) {
@@ -145,10 +150,8 @@ export const backupTest = playbook({
 /** The same by itself. Whoever switched backups on wanted them to be tried, so nobody is asked. */
 export const weeklyBackupTest = playbook({
   name: "weekly backup test",
-  version: 1,
   input: clusterInput,
   risk: "reversible",
-  cluster: ({ cluster }) => cluster,
   isApart: true,
   run: (run, { cluster }) => tryRestore(run, cluster),
 });

@@ -3,15 +3,15 @@ import { settledBackupsSnapshot } from "../src/core/backup-cleaning.ts";
 import { formatDateTime, pluralize } from "../src/core/format.ts";
 import { playbook } from "../src/core/playbook.ts";
 import { clusterInput } from "./steps/inspection.ts";
-import { findFirstDeletion, undeleteObjects } from "./steps/undelete-objects.ts";
+import { findFirstDeletion, undeleteObjects } from "./steps/backups/undelete-objects.ts";
 
 /** Brings back what somebody with the key of a node has deleted or replaced in the buckets, and ends the alarm about it. */
 export const backupUndelete = playbook({
   name: "backup undelete",
-  version: 1,
+  summary: "Bring back backups that somebody with the key of a node has deleted",
+  access: "admin",
   input: clusterInput,
   risk: "reversible",
-  cluster: ({ cluster }) => cluster,
 
   async plan(context, { cluster }) {
     const since = await findFirstDeletion(context, cluster);

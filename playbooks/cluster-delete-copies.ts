@@ -4,16 +4,16 @@ import { playbook } from "../src/core/playbook.ts";
 import { keptCopies } from "../src/ops/kept-copies.ts";
 import { convergeStep } from "./steps/converge-step.ts";
 import { clusterInput } from "./steps/inspection.ts";
-import { copyKeeper, listCopies } from "./steps/keep-copy.ts";
+import { copyKeeper, listCopies } from "./steps/pairs/keep-copy.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
 
 /** Deletes the copies of databases that were made before their version changed. */
 export const clusterDeleteCopies = playbook({
   name: "cluster delete-copies",
-  version: 1,
+  summary: "Delete the copies of the databases from before an upgrade",
+  access: "operator",
   input: clusterInput,
   risk: "dataloss",
-  cluster: ({ cluster }) => cluster,
 
   async plan(context, { cluster: name }) {
     const cluster = await loadCluster(context.services, name);

@@ -3,16 +3,16 @@ import type { RestoringCluster } from "../src/core/backup.ts";
 import { clusterTag, ClusterName, domainsOf, pairRoles, type Cluster } from "../src/core/cluster.ts";
 import { playbook, type Run } from "../src/core/playbook.ts";
 import { MomentText } from "../src/core/said-moment.ts";
-import { configure } from "./steps/configure.ts";
-import { createMachines } from "./steps/create.ts";
+import { configure } from "./steps/build/configure.ts";
+import { createMachines } from "./steps/machines/create.ts";
 import { loadBlueprint, loadCluster } from "./steps/load-cluster.ts";
-import { planRestore, readBackups, readTime } from "./steps/plan-restore.ts";
-import { formatSeconds, restoreData } from "./steps/restore-data.ts";
-import { checkDomains } from "./steps/set-up-site.ts";
-import { stepsOfNode } from "./steps/steps-of-node.ts";
-import { beginBackups } from "./steps/switch-on-backups.ts";
-import { verifyCluster } from "./steps/verify.ts";
-import { describeAnswer, isWell, visitSite } from "./steps/visit-site.ts";
+import { planRestore, readBackups, readTime } from "./steps/backups/plan-restore.ts";
+import { formatSeconds, restoreData } from "./steps/backups/restore-data.ts";
+import { checkDomains } from "./steps/sites/set-up-site.ts";
+import { stepsOfNode } from "./steps/maintenance/steps-of-node.ts";
+import { beginBackups } from "./steps/backups/switch-on-backups.ts";
+import { verifyCluster } from "./steps/build/verify.ts";
+import { describeAnswer, isWell, visitSite } from "./steps/sites/visit-site.ts";
 
 const input = z.object({
   cluster: ClusterName,
@@ -32,10 +32,10 @@ type Input = z.infer<typeof input>;
 /** Builds a cluster whose machines are gone, and brings the data of all sites back from its backups. */
 export const clusterRestore = playbook({
   name: "cluster restore",
-  version: 1,
+  summary: "Build a cluster whose machines are gone again, with all sites from its backups",
+  access: "admin",
   input,
   risk: "dataloss",
-  cluster: ({ cluster }) => cluster,
   plan: planRestore,
 
   async run(run, wanted) {

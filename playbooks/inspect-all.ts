@@ -36,10 +36,11 @@ const inspections: readonly {
 
 export const inspectAll = playbook({
   name: "inspect all",
+  summary: "Run all inspections and summarize each",
+  access: "viewer",
   version: 2,
   input: clusterInput,
   risk: "read",
-  cluster: ({ cluster }) => cluster,
 
   async run(run, { cluster: name }) {
     const { services } = run;

@@ -10,6 +10,8 @@ import { inspection, clusterInput, type InspectionContext, type InspectionReport
 
 export const inspectDrbd = inspection({
   name: "inspect drbd",
+  summary: "Check the replicated disk on both storage nodes",
+  access: "viewer",
   title: "Query both storage nodes",
   input: clusterInput,
   inspect: drbdReport,

@@ -14,6 +14,8 @@ import { findNode } from "./steps/load-cluster.ts";
 /** Simulates the death of a node in Pacemaker's scheduler; changes nothing. */
 export const inspectFailover = inspection({
   name: "inspect failover",
+  summary: "Simulate the failure of a node with Pacemaker's scheduler; nothing is changed",
+  access: "viewer",
   title: "Simulate in Pacemaker",
   input: clusterInput.extend({
     role: z

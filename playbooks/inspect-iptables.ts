@@ -11,6 +11,8 @@ import { findNode } from "./steps/load-cluster.ts";
 /** Compares the firewall rules of nodes, running and saved for boot, with the declared ones, and explains each difference. */
 export const inspectIptables = inspection({
   name: "inspect iptables",
+  summary: "Compare firewall rules, running and at boot, with the declared ones",
+  access: "viewer",
   title: "Compare with the declared rules",
   input: clusterInput.extend({ node: NodeName.optional() }),
   otherwise: ({ cluster }) => `/cluster status ${cluster}`,

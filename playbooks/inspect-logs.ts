@@ -16,6 +16,8 @@ const Unit = z
 /** Shows the last lines of a node's journal, with secrets masked. */
 export const inspectLogs = inspection({
   name: "inspect logs",
+  summary: "Show the last log entries of a node: of one unit, or all warnings; secrets are hidden",
+  access: "operator",
   title: "Read the journal",
   input: clusterInput.extend({ node: NodeName, unit: Unit.optional() }),
   otherwise: ({ cluster }) => `/cluster status ${cluster}`,

@@ -10,6 +10,8 @@ import { inspection, clusterInput, type InspectionContext, type InspectionReport
 
 export const inspectNagios = inspection({
   name: "inspect nagios",
+  summary: "Show the problems that Nagios reports, and since when",
+  access: "viewer",
   title: "Query Nagios",
   input: clusterInput,
   inspect: nagiosReport,

@@ -24,6 +24,8 @@ import { findNode } from "./steps/load-cluster.ts";
 /** Shows load, memory, clock, disks, updates, certificates, services, addresses and ports of a node. */
 export const inspectNode = inspection({
   name: "inspect node",
+  summary: "Check one machine: clock, load, memory, disks, services, addresses and ports",
+  access: "viewer",
   title: "Query the node",
   input: clusterInput.extend({ node: NodeName }),
   inspect: (context, { node }) => nodeReport(context, findNode(context.cluster, node)),

@@ -7,6 +7,8 @@ import { observeCluster } from "../src/checks/collect/observe-cluster.ts";
 
 export const inspectPacemaker = inspection({
   name: "inspect pacemaker",
+  summary: "Check the Pacemaker pairs: members, quorum, resources, failed actions and fencing",
+  access: "viewer",
   title: "Query all pairs",
   input: clusterInput,
   inspect: pacemakerReport,

@@ -15,13 +15,15 @@ import {
 import { findDatabaseProblems } from "../src/checks/databases.ts";
 import { createFinding } from "../src/checks/finding.ts";
 import { queryNode } from "../src/checks/collect/query-node.ts";
-import { compareTables } from "./steps/compare-tables.ts";
+import { compareTables } from "./steps/pairs/compare-tables.ts";
 import { inspection, clusterInput, type InspectionContext, type InspectionReport } from "./steps/inspection.ts";
 import type { LagDrawing, LagSample } from "../src/core/cards/drawing.ts";
 
 /** Shows replication in both directions, and what has changed since the last inspection. */
 export const inspectReplication = inspection({
   name: "inspect replication",
+  summary: "Check database replication in both directions, and what is new since the last inspection",
+  access: "viewer",
   title: "Query both databases",
   input: clusterInput.extend({
     checksums: z.enum(["no", "yes"]).default("no").describe("yes compares every row of all tables"),

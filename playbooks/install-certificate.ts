@@ -16,12 +16,10 @@ const deadlineMs = 60_000;
  */
 export const installCertificate = playbook({
   name: "install certificate",
-  version: 1,
   input: clusterInput,
   risk: "reversible",
   // A certificate ends, whoever has frozen what.
   isUrgent: true,
-  cluster: ({ cluster }) => cluster,
   async run(run, { cluster: name }) {
     const cluster = await loadCluster(run.services, name);
     const missed: string[] = [];

@@ -39,10 +39,10 @@ interface Silence {
  */
 export const nodeConfirmDead = playbook({
   name: "node confirm-dead",
-  version: 1,
+  summary: "Confirm to Pacemaker that a node is off when fencing failed; Nonet verifies it first",
+  access: "operator",
   input: clusterInput.extend({ node: NodeName }),
   risk: "dataloss",
-  cluster: ({ cluster }) => cluster,
 
   async plan(context, input) {
     const cluster = await loadCluster(context.services, input.cluster);

@@ -12,7 +12,7 @@ import { currentHolder } from "../src/checks/readiness.ts";
 import { findWayOut } from "../src/checks/ways-out.ts";
 import { pairStatus } from "../src/ops/facts/pacemaker-status.ts";
 import { findObstacles } from "../src/ops/pacemaker-obstacles.ts";
-import { findNodeProblems, findSilence, returnToService } from "./steps/return-to-service.ts";
+import { findNodeProblems, findSilence, returnToService } from "./steps/maintenance/return-to-service.ts";
 import { inspectAfter, inspectBefore } from "./steps/compare-inspections.ts";
 import { clusterInput } from "./steps/inspection.ts";
 import { loadCluster, findNode, findProviderMachine } from "./steps/load-cluster.ts";
@@ -32,10 +32,11 @@ const nextSteps: Record<Node["role"], string> = {
  */
 export const nodeRejoin = playbook({
   name: "node rejoin",
+  summary: "Start a stopped node, compare its data with its peer and reconnect it",
+  access: "operator",
   version: 2,
   input: clusterInput.extend({ node: NodeName }),
   risk: "reversible",
-  cluster: ({ cluster }) => cluster,
 
   async plan(context, input) {
     const cluster = await loadCluster(context.services, input.cluster);

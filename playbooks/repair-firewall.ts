@@ -8,16 +8,16 @@ import { joinWithAnd } from "../src/core/format.ts";
 import { firewallStage } from "../src/desired/base.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
 import { inspectAfter, inspectBefore } from "./steps/compare-inspections.ts";
-import { splitIntoLines } from "./steps/plan-changes.ts";
+import { splitIntoLines } from "./steps/build/plan-changes.ts";
 import { clusterInput } from "./steps/inspection.ts";
 
 /** Restores the declared firewall rules, running and saved for boot, on one node after the other. */
 export const repairFirewall = playbook({
   name: "repair firewall",
-  version: 1,
+  summary: "Restore the declared firewall rules on all nodes that differ",
+  access: "operator",
   input: clusterInput,
   risk: "reversible",
-  cluster: ({ cluster }) => cluster,
 
   async plan(context, { cluster: name }) {
     const cluster = await loadCluster(context.services, name);

@@ -8,14 +8,14 @@ import { HostedSite, siteApps, SiteName } from "../src/core/hosted-site.ts";
 import { playbook, type HelpfulResult, type Run } from "../src/core/playbook.ts";
 import { refuseReservedNames } from "../src/core/reserved-names.ts";
 import { observeValue } from "../src/checks/collect/query-node.ts";
-import { deployRelease } from "./steps/deploy-release.ts";
+import { deployRelease } from "./steps/sites/deploy-release.ts";
 import { loadBlueprint, loadCluster } from "./steps/load-cluster.ts";
-import { checkDomains, updateSites } from "./steps/set-up-site.ts";
-import { nameOfArchive } from "./steps/look-at-archive.ts";
-import { findUnusedNames, lookAtDomains } from "./steps/look-at-domains.ts";
-import { replaceSite } from "./steps/replace-site.ts";
-import { sftpCommand } from "./steps/sftp-command.ts";
-import { findSite } from "./steps/site-releases.ts";
+import { checkDomains, updateSites } from "./steps/sites/set-up-site.ts";
+import { nameOfArchive } from "./steps/sites/look-at-archive.ts";
+import { findUnusedNames, lookAtDomains } from "./steps/sites/look-at-domains.ts";
+import { replaceSite } from "./steps/sites/replace-site.ts";
+import { sftpCommand } from "./steps/sites/sftp-command.ts";
+import { findSite } from "./steps/sites/site-releases.ts";
 import { ArchiveSource } from "./site-import.ts";
 
 /** An archive of a whole site, which a git address never names. */
@@ -65,10 +65,11 @@ function firstFiles({ app, from }: Input): string | null {
 /** Sets up another site, with a user, a database and a password of its own, and serves what it begins with. */
 export const siteAdd = playbook({
   name: "site add",
+  summary: "Set up another site, with a user and a database of its own",
+  access: "operator",
   version: 2,
   input,
   risk: "reversible",
-  cluster: ({ cluster }) => cluster,
 
   async plan(context, wanted) {
     const cluster = await loadCluster(context.services, wanted.cluster);

@@ -6,14 +6,16 @@ import { SiteName } from "../src/core/hosted-site.ts";
 import { playbook } from "../src/core/playbook.ts";
 import { copyDays, riskOfLoss } from "../src/core/risk-of-loss.ts";
 import { completeSite } from "../src/core/site-app.ts";
-import { describeWayBack } from "./steps/copy-before-commands.ts";
-import { deployRelease, sourceOf } from "./steps/deploy-release.ts";
+import { describeWayBack } from "./steps/sites/copy-before-commands.ts";
+import { deployRelease, sourceOf } from "./steps/sites/deploy-release.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
-import { findSite, readReleases } from "./steps/site-releases.ts";
+import { findSite, readReleases } from "./steps/sites/site-releases.ts";
 
 /** Serves new code of a site. */
 export const siteDeploy = playbook({
   name: "site deploy",
+  summary: "Fetch, build and try the code of a site, then serve it on all web servers at once",
+  access: "operator",
   version: 2,
   input: z.object({
     cluster: ClusterName,
@@ -23,7 +25,6 @@ export const siteDeploy = playbook({
       .meta({ examples: ["v1.2"] }),
   }),
   risk: riskOfLoss("may delete", copyDays.beforeCommands),
-  cluster: ({ cluster }) => cluster,
 
   async plan(context, { cluster: name, site: wanted, ref }) {
     const cluster = await loadCluster(context.services, name);

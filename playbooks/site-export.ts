@@ -7,9 +7,9 @@ import { playbook } from "../src/core/playbook.ts";
 import { completeSite } from "../src/core/site-app.ts";
 import type { SiteExport } from "../src/ops/site-copy.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
-import { packSite } from "./steps/site-copies.ts";
-import { findSite } from "./steps/site-releases.ts";
-import { sftpCommand } from "./steps/sftp-command.ts";
+import { packSite } from "./steps/sites/site-copies.ts";
+import { findSite } from "./steps/sites/site-releases.ts";
+import { sftpCommand } from "./steps/sites/sftp-command.ts";
 
 /** What a site has besides its files and database, for people who set it up at another host. */
 export function describeExport(site: HostedSite): SiteExport {
@@ -29,10 +29,10 @@ export function describeExport(site: HostedSite): SiteExport {
 /** Packs a site with its database, for people to take along. */
 export const siteExport = playbook({
   name: "site export",
-  version: 1,
+  summary: "Pack a site with its database, to take it along",
+  access: "operator",
   input: z.object({ cluster: ClusterName, site: SiteName }),
   risk: "reversible",
-  cluster: ({ cluster }) => cluster,
 
   async plan(context, { cluster: name, site: wanted }) {
     const { blueprint } = await loadCluster(context.services, name);

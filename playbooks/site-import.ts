@@ -4,16 +4,16 @@ import { siteDatabase, SiteName, type HostedSite } from "../src/core/hosted-site
 import { playbook, type PlanContext } from "../src/core/playbook.ts";
 import { copyDays, riskOfLoss } from "../src/core/risk-of-loss.ts";
 import { siteVersions } from "../src/ops/site-version.ts";
-import { askWebServer } from "./steps/ask-web-server.ts";
-import { describeWrites } from "./steps/describe-writes.ts";
+import { askWebServer } from "./steps/sites/ask-web-server.ts";
+import { describeWrites } from "./steps/sites/describe-writes.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
-import { filesBeside } from "./steps/copy-before-commands.ts";
-import { describeLook, lookAtArchive, nameOfArchive } from "./steps/look-at-archive.ts";
-import { replaceSite } from "./steps/replace-site.ts";
-import { findVersion, serveKept } from "./steps/serve-version.ts";
-import { copyStaysUntil, listSiteCopies } from "./steps/site-copies.ts";
-import { checkDomains } from "./steps/set-up-site.ts";
-import { findSite } from "./steps/site-releases.ts";
+import { filesBeside } from "./steps/sites/copy-before-commands.ts";
+import { describeLook, lookAtArchive, nameOfArchive } from "./steps/sites/look-at-archive.ts";
+import { replaceSite } from "./steps/sites/replace-site.ts";
+import { findVersion, serveKept } from "./steps/sites/serve-version.ts";
+import { copyStaysUntil, listSiteCopies } from "./steps/sites/site-copies.ts";
+import { checkDomains } from "./steps/sites/set-up-site.ts";
+import { findSite } from "./steps/sites/site-releases.ts";
 
 /** Where an archive comes from: neither a path nor an option of a program. */
 export const ArchiveSource = z
@@ -68,11 +68,12 @@ const toArchive = ({ from, pages, database }: Input, isCopy: boolean) => ({
 /** Puts an existing site, or a copy, in the place of what a site has. */
 export const siteImport = playbook({
   name: "site import",
+  summary: "Bring an existing site in, or put a copy back",
+  access: "operator",
   version: 2,
   input,
   // What was there before stays as a version of its own.
   risk: riskOfLoss("replaces", copyDays.beforeReplacement),
-  cluster: ({ cluster }) => cluster,
 
   async plan(context, wanted) {
     const cluster = await loadCluster(context.services, wanted.cluster);

@@ -3,9 +3,9 @@ import { ClusterName } from "../src/core/cluster.ts";
 import { SiteName } from "../src/core/hosted-site.ts";
 import { playbook } from "../src/core/playbook.ts";
 import { copyDays, riskOfLoss } from "../src/core/risk-of-loss.ts";
-import { deployRelease } from "./steps/deploy-release.ts";
+import { deployRelease } from "./steps/sites/deploy-release.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
-import { findSite, readReleases } from "./steps/site-releases.ts";
+import { findSite, readReleases } from "./steps/sites/site-releases.ts";
 
 /**
  * Serves what was pushed to the repository of a site. Whoever gave the repository its secret wanted this, so nobody is asked unless there
@@ -13,10 +13,8 @@ import { findSite, readReleases } from "./steps/site-releases.ts";
  */
 export const sitePush = playbook({
   name: "site push",
-  version: 1,
   input: z.object({ cluster: ClusterName, site: SiteName, commit: z.string().regex(/^[0-9a-f]{40,64}$/) }),
   risk: riskOfLoss("may delete", copyDays.beforeCommands),
-  cluster: ({ cluster }) => cluster,
   async run(run, { cluster: name, site: wanted, commit }) {
     const cluster = await loadCluster(run.services, name);
     const site = findSite(cluster, wanted);

@@ -9,18 +9,18 @@ import { droppedDatabase } from "../src/ops/mariadb.ts";
 import { removedSite } from "../src/ops/site-copy.ts";
 import { convergeStep } from "./steps/converge-step.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
-import { updateSites } from "./steps/set-up-site.ts";
-import { copyStaysUntil, packSite } from "./steps/site-copies.ts";
-import { findSite } from "./steps/site-releases.ts";
+import { updateSites } from "./steps/sites/set-up-site.ts";
+import { copyStaysUntil, packSite } from "./steps/sites/site-copies.ts";
+import { findSite } from "./steps/sites/site-releases.ts";
 
 /** Takes a site off a cluster. A copy of it stays for a while. */
 export const siteRemove = playbook({
   name: "site remove",
-  version: 1,
+  summary: "Take a site off a cluster; a copy stays for 30 days",
+  access: "admin",
   input: z.object({ cluster: ClusterName, site: SiteName }),
   // Its copy has files and database, but neither typed settings and keys nor earlier versions.
   risk: riskOfLoss("replaces", 0),
-  cluster: ({ cluster }) => cluster,
 
   async plan(context, { cluster: name, site: wanted }) {
     const cluster = await loadCluster(context.services, name);

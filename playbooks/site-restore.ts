@@ -9,17 +9,17 @@ import { playbook, type HelpfulResult, type PlanContext, type Run } from "../src
 import { copyDays, riskOfLoss } from "../src/core/risk-of-loss.ts";
 import { badTime, MomentText, readSaidMoment, twoReadings } from "../src/core/said-moment.ts";
 import { FormerAddress } from "./site-import.ts";
-import { chooseWebServer } from "./steps/ask-web-server.ts";
-import { backUpNow } from "./steps/back-up-now.ts";
-import { checkRange, findBackupRange, type BackupRange, type BackupSource } from "./steps/backup-range.ts";
-import { checkRestoreRoom } from "./steps/check-restore-room.ts";
-import { nameTime } from "./steps/copy-before-commands.ts";
-import { describeWrites } from "./steps/describe-writes.ts";
+import { chooseWebServer } from "./steps/sites/ask-web-server.ts";
+import { backUpNow } from "./steps/backups/back-up-now.ts";
+import { checkRange, findBackupRange, type BackupRange, type BackupSource } from "./steps/backups/backup-range.ts";
+import { checkRestoreRoom } from "./steps/backups/check-restore-room.ts";
+import { nameTime } from "./steps/sites/copy-before-commands.ts";
+import { describeWrites } from "./steps/sites/describe-writes.ts";
 import { findNode, loadCluster } from "./steps/load-cluster.ts";
-import { replaceSite } from "./steps/replace-site.ts";
-import { removeCopy, restoreDatabase, restoreFiles } from "./steps/restore-copy.ts";
-import { copyStaysUntil } from "./steps/site-copies.ts";
-import { findSite, readReleases } from "./steps/site-releases.ts";
+import { replaceSite } from "./steps/sites/replace-site.ts";
+import { removeCopy, restoreDatabase, restoreFiles } from "./steps/backups/restore-copy.ts";
+import { copyStaysUntil } from "./steps/sites/site-copies.ts";
+import { findSite, readReleases } from "./steps/sites/site-releases.ts";
 
 const input = z.object({
   cluster: ClusterName,
@@ -61,10 +61,10 @@ const sourcesOf = (wanted: Input): readonly BackupSource[] => [
 /** Brings a site back as it was, beside the one of today or in its place. */
 export const siteRestore = playbook({
   name: "site restore",
-  version: 1,
+  summary: "Bring a site, a table or a folder back from the backups, as it was at any second",
+  access: "operator",
   input,
   risk: "reversible",
-  cluster: ({ cluster }) => cluster,
 
   async plan(context, wanted) {
     const cluster = await loadCluster(context.services, wanted.cluster);

@@ -7,21 +7,21 @@ import { ReleaseName } from "../src/ops/site-release.ts";
 import type { SiteReleases } from "../src/ops/facts/site-releases.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
 import { completeSite } from "../src/core/site-app.ts";
-import { copyBefore } from "./steps/copy-before-commands.ts";
-import { listSiteCopies } from "./steps/site-copies.ts";
-import { findSite, prepareRelease, readReleases, serveRelease } from "./steps/site-releases.ts";
+import { copyBefore } from "./steps/sites/copy-before-commands.ts";
+import { listSiteCopies } from "./steps/sites/site-copies.ts";
+import { findSite, prepareRelease, readReleases, serveRelease } from "./steps/sites/site-releases.ts";
 
 /** Serves an earlier release of a site again: the one before the current one, unless another is named. */
 export const siteRollback = playbook({
   name: "site rollback",
-  version: 1,
+  summary: "Serve an earlier release of a site again",
+  access: "operator",
   input: z.object({
     cluster: ClusterName,
     site: SiteName,
     release: ReleaseName.optional().meta({ examples: ["2026-12-21-083112"] }),
   }),
   risk: "reversible",
-  cluster: ({ cluster }) => cluster,
 
   async plan(context, { cluster: name, site: wanted, release }) {
     const cluster = await loadCluster(context.services, name);

@@ -5,19 +5,19 @@ import { CommandName, readCommand, SiteName, type HostedSite } from "../src/core
 import { playbook, type Run } from "../src/core/playbook.ts";
 import { copyDays, riskOfLoss, type Consequence } from "../src/core/risk-of-loss.ts";
 import { servedCode } from "../src/ops/site-folders.ts";
-import { chooseWebServer } from "./steps/ask-web-server.ts";
-import { copyBeforeCommands, describeWayBack, importCopy, nameTime } from "./steps/copy-before-commands.ts";
+import { chooseWebServer } from "./steps/sites/ask-web-server.ts";
+import { copyBeforeCommands, describeWayBack, importCopy, nameTime } from "./steps/sites/copy-before-commands.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
-import { runInSite } from "./steps/run-in-site.ts";
-import { findSite } from "./steps/site-releases.ts";
+import { runInSite } from "./steps/sites/run-in-site.ts";
+import { findSite } from "./steps/sites/site-releases.ts";
 
 /** Runs a command that `nonet.yaml` names, as the site's own user, on one web server. */
 export const siteRun = playbook({
   name: "site run",
-  version: 1,
+  summary: "Run a command of a site that nonet.yaml names",
+  access: "operator",
   input: z.object({ cluster: ClusterName, site: SiteName, command: CommandName }),
   risk: "reversible",
-  cluster: ({ cluster }) => cluster,
 
   async plan(context, { cluster: name, site: wanted, command }) {
     const site = findSite(await loadCluster(context.services, name), wanted);

@@ -10,18 +10,20 @@ import { singleSiteName } from "../src/core/site-certificates.ts";
 import { siteAnswer } from "../src/ops/facts/site-answer.ts";
 import { skippedJobs } from "../src/ops/facts/skipped-jobs.ts";
 import { completeSite } from "../src/core/site-app.ts";
-import { askWebServer } from "./steps/ask-web-server.ts";
+import { askWebServer } from "./steps/sites/ask-web-server.ts";
 import { clusterInput, inspection, type InspectionContext, type InspectionReport } from "./steps/inspection.ts";
-import { describeSiteBackups } from "./steps/describe-site-backups.ts";
-import { describeCertificates } from "./steps/describe-certificates.ts";
-import { copyKeeper } from "./steps/keep-copy.ts";
-import { lookAtDomains } from "./steps/look-at-domains.ts";
-import { sftpCommand } from "./steps/sftp-command.ts";
-import { readReleases } from "./steps/site-releases.ts";
+import { describeSiteBackups } from "./steps/backups/describe-site-backups.ts";
+import { describeCertificates } from "./steps/sites/describe-certificates.ts";
+import { copyKeeper } from "./steps/pairs/keep-copy.ts";
+import { lookAtDomains } from "./steps/sites/look-at-domains.ts";
+import { sftpCommand } from "./steps/sites/sftp-command.ts";
+import { readReleases } from "./steps/sites/site-releases.ts";
 
 /** Each site of a cluster: what it serves, what a visitor gets, what it can go back to, and its deploy key. */
 export const siteStatus = inspection({
   name: "site status",
+  summary: "Visit all sites of a cluster, and show their releases and deploy keys",
+  access: "viewer",
   title: "Visit all sites",
   input: clusterInput,
   // Once records of domains are written, or a slow page is computed, it is over.

@@ -11,7 +11,6 @@ const rooms: Record<string, readonly string[]> = {
   "packages/fake-slack": [],
   "packages/fake-discord": [],
   "src/core": [],
-  "packages/pictures": ["src/core"],
   "src/ops": ["src/core"],
   "src/desired": ["src/core", "src/ops"],
   "src/checks": ["src/core", "src/ops", "src/desired"],
@@ -20,10 +19,10 @@ const rooms: Record<string, readonly string[]> = {
   commands: ["src/core", "playbooks"],
   "src/auth": ["src/core"],
   "src/app": ["src/core", "src/auth"],
-  "src/render": ["src/core", "packages/pictures"],
-  "src/chat": ["src/core", "src/auth", "src/render", "packages/pictures"],
+  "src/render": ["src/core"],
+  "src/chat": ["src/core", "src/auth", "src/render"],
   // Runs in the browser; the console's adapter serves it.
-  "packages/web-page": ["src/core", "src/chat"],
+  "packages/web-page": ["src/core"],
   "src/store": ["src/core"],
   "src/engine": ["src/core", "src/store"],
   "src/monitor": ["src/core", "src/ops", "src/desired", "src/checks"],
@@ -36,7 +35,7 @@ const rooms: Record<string, readonly string[]> = {
   "src/deprecated-members.ts": ["src/core"],
   "src/deprecated.ts": ["src/core", "src/ops", "playbooks", "src/deprecated-members.ts"],
   "src/nonet.ts": ["src/core", "src/ops", "playbooks", "src/sim", "src/deprecated.ts", "src/deprecated-members.ts"],
-  // Puts everything together. Only the demo and `npm run doctor` know the lab and stand-ins.
+  // Puts everything together.
   "src/main": [
     "playbooks",
     ...[
@@ -50,21 +49,15 @@ const rooms: Record<string, readonly string[]> = {
       "src/store",
       "src/engine",
     ],
-    ...[
-      "src/monitor",
-      "src/cloud",
-      "src/acme",
-      "src/backup",
-      "src/ssh",
-      "src/telemetry",
-      "src/sim",
-      "packages/lab",
-      "packages/fake-slack",
-      "packages/pictures",
-    ],
+    ...["src/monitor", "src/cloud", "src/acme", "src/backup", "src/ssh", "src/telemetry"],
     "src/deprecated-members.ts",
   ],
-  "src/main.ts": ["src/core", "src/main"],
+  // Only the demo knows the lab and the stand-ins.
+  "packages/demo": [
+    ...["src/core", "src/desired", "src/render", "src/chat", "src/sim", "src/main"],
+    ...["packages/lab", "packages/fake-slack"],
+  ],
+  "src/main.ts": ["src/core", "src/main", "packages/demo"],
 };
 
 /** Each foreign library that touches the world has one home. */
@@ -78,7 +71,7 @@ const homes: Record<string, string> = {
   "(src/chat/web|packages/web-page)": "lit-html",
   "src/telemetry": "pino|prom-client",
   "src/chat/discord": "discord.js|@discordjs",
-  "packages/pictures": "@resvg|dejavu-fonts-ttf",
+  "src/render/pictures": "@resvg|dejavu-fonts-ttf",
   "src/chat/slack": "@slack",
 };
 

@@ -4,7 +4,7 @@ import { mkdtemp, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { z } from "zod";
-import type { DemoEnvironment } from "../src/main/demo-environment.ts";
+import type { DemoEnvironment } from "../packages/demo/src/environment.ts";
 import { report } from "./trial-lab.ts";
 
 const program = resolve(import.meta.dirname, "../bin/nonet");

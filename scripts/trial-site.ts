@@ -2,7 +2,7 @@ import { get } from "node:http";
 import { text } from "node:stream/consumers";
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
-import { deployRelease } from "../playbooks/steps/deploy-release.ts";
+import { deployRelease } from "../playbooks/steps/sites/deploy-release.ts";
 import { nodesWith, type Cluster } from "../src/core/cluster.ts";
 import { converge, type Stage } from "../src/core/converge.ts";
 import { withFencingToken } from "../src/core/fencing-token.ts";

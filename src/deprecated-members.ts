@@ -14,6 +14,7 @@ import { converge as convergeNode, type ConvergeResult, type Stage } from "./cor
 import type { Plan, PlanDetails } from "./core/plan.ts";
 import {
   playbook as declarePlaybook,
+  type Defaulted,
   type PlanContext,
   type Playbook,
   type Result,
@@ -102,10 +103,11 @@ export interface AliasedCommandContext extends Omit<CommandContext, "commands"> 
   })[];
 }
 
-type PlaybookDefinition<S extends z.ZodObject> = Omit<AliasedPlaybook<z.infer<S>>, "input" | "plan"> & {
-  readonly input: S;
-  readonly plan?: (context: AliasedPlanContext, input: z.infer<S>) => Promise<PlanDetails>;
-};
+type PlaybookDefinition<S extends z.ZodObject> = Omit<AliasedPlaybook<z.infer<S>>, Defaulted | "input" | "plan"> &
+  Partial<Pick<Playbook<z.infer<S>>, Defaulted>> & {
+    readonly input: S;
+    readonly plan?: (context: AliasedPlanContext, input: z.infer<S>) => Promise<PlanDetails>;
+  };
 
 /** Declares a playbook. */
 export const playbook: <S extends z.ZodObject>(

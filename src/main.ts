@@ -1,14 +1,32 @@
-import { readdirSync } from "node:fs";
 import { enableCompileCache } from "node:module";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { badUsage } from "./core/command-line.ts";
 import { describeFailure, toFailure } from "./core/errors.ts";
 import { removeControls } from "./core/format.ts";
+import { isBuiltIn } from "./main/built-in.ts";
 import { loadEnvFile } from "./main/config/env-file.ts";
-import { checkArguments, describeProgram, describePrograms, findProgram, readVersion } from "./main/program-help.ts";
-import { programs } from "./main/programs.ts";
+import { checkArguments, describeProgram, describePrograms, readVersion } from "./main/program-help.ts";
+import { programs, type Programs } from "./main/programs.ts";
 import { useProxy } from "./main/proxy.ts";
+
+/** The code of each program, which is loaded when it is wanted. */
+const loaders: Readonly<
+  Record<string, () => Promise<{ main(args: readonly string[], all: Programs): Promise<number> }>>
+> = {
+  init: () => import("./main/init/init.ts"),
+  demo: () => import("../packages/demo/src/main.ts"),
+  doctor: () => import("./main/doctor.ts"),
+  start: () => import("./main/start.ts"),
+  completion: () => import("./main/completion.ts"),
+  run: () => import("./main/run-command.ts"),
+  backup: () => import("./main/service/backup.ts"),
+  "recovery-sheet": () => import("./main/recovery/print-sheet.ts"),
+  restore: () => import("./main/recovery/restore.ts"),
+  rekey: () => import("./main/rekey.ts"),
+  service: () => import("./main/service/service.ts"),
+  update: () => import("./main/service/update.ts"),
+};
 
 try {
   loadEnvFile(process.env);
@@ -32,7 +50,7 @@ async function runProgram([name = "start", ...args]: readonly string[]): Promise
   const { asksForHelp, operands } = checkArguments(name, args);
   if (asksForHelp) return print(await explain(name === "run" && operands.length > 0 ? operands : [name]));
   useProxy(process.env);
-  return (await findProgram(name).load()).main(args, programs);
+  return (await loaders[name]?.())?.main(args, programs) ?? 2;
 }
 
 /** Explains all programs, one of them, or a slash command. */
@@ -49,7 +67,7 @@ async function explain([first, ...more]: readonly string[]): Promise<string> {
  */
 async function isCommand(name: string, next = ""): Promise<boolean> {
   if (!Object.hasOwn(programs, name)) return (await import("./main/typed-command.ts")).isCommand(name);
-  return readdirSync(join(import.meta.dirname, "../commands")).some((file) => file.startsWith(`${name}.${next}.`));
+  return isBuiltIn(name, next);
 }
 
 function print(text: string): number {

@@ -3,7 +3,7 @@ import { ClusterName, type Cluster } from "../../src/core/cluster.ts";
 import type { Drawing } from "../../src/core/cards/drawing.ts";
 import type { Json } from "../../src/core/json.ts";
 import { SuggestedCommand } from "../../src/core/action.ts";
-import { playbook, type HelpfulResult, type PlanContext } from "../../src/core/playbook.ts";
+import { playbook, type Access, type HelpfulResult, type PlanContext } from "../../src/core/playbook.ts";
 import { Table } from "../../src/core/cards/table.ts";
 import { pluralize } from "../../src/core/format.ts";
 import { isFine, summarizeFindings, remainingFindings, Finding } from "../../src/checks/finding.ts";
@@ -40,16 +40,18 @@ export const clusterInput = z.object({ cluster: ClusterName });
 /** Declares a read-only playbook with one step. */
 export function inspection<S extends z.ZodObject<{ cluster: typeof ClusterName }>>(parts: {
   readonly name: string;
+  readonly summary: string;
+  readonly access: Access;
   readonly title: string;
   readonly input: S;
   readonly inspect: (context: InspectionContext, input: z.infer<S>) => Promise<InspectionReport>;
   /** Offered for problems that neither the state of the cluster nor the report has a command for: `/inspect logs CLUSTER db1`. */
   readonly otherwise: (input: z.infer<S>) => string;
 }) {
-  const { name, title, input, inspect, otherwise } = parts;
+  const { title, inspect, otherwise, ...declaration } = parts;
   return playbook({
-    ...{ name, version: 1, input, risk: "read" },
-    cluster: (values) => String(values["cluster"]),
+    ...declaration,
+    risk: "read",
     async run(run, values) {
       const cluster = await loadCluster(run.services, String(values["cluster"]));
       const report = await run.step({ name: "inspect", title, value: InspectionReport }, async (context) => {

@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { altText, renderPng, renderSvg } from "../../packages/pictures/src/draw.ts";
+import { altText, renderPng, renderSvg } from "../../src/render/pictures/draw.ts";
 import { drawings } from "../../test/support/sample-pictures.ts";
 import { repository } from "./page-files.ts";
 import { readPages, removeUnusedPictures } from "./pages.ts";

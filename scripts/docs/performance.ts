@@ -1,7 +1,7 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { markdownTable } from "./markdown-table.ts";
-import { renderPng } from "../../packages/pictures/src/draw.ts";
+import { renderPng } from "../../src/render/pictures/draw.ts";
 import { readResults, type Line, type Result } from "../../bench/results.ts";
 import { barsSvg, type Bar, type BarChart } from "./bar-chart.ts";
 import { repository } from "./page-files.ts";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { openDemoEnvironment } from "../../src/main/demo-environment.ts";
+import { openDemoEnvironment } from "../../packages/demo/src/environment.ts";
 import { openCamera, phone, type Camera } from "../../test/support/screenshots.ts";
 import { breakIt, buildIt, useIt } from "../../test/support/two-chats/session.ts";
 import { openHarness, type Harness } from "../../test/support/two-chats/harness.ts";

@@ -12,7 +12,7 @@ import { linodeCloud } from "../../src/cloud/linode.ts";
 import { trialTag } from "../../src/core/backup.ts";
 import { clusterTag } from "../../src/core/cluster.ts";
 import { Secret } from "../../src/core/secret.ts";
-import { openDemoEnvironment } from "../../src/main/demo-environment.ts";
+import { openDemoEnvironment } from "../../packages/demo/src/environment.ts";
 import { ownFiles } from "../../src/ops/site-folders.ts";
 import { openState } from "../../src/store/state.ts";
 import { openInstallation } from "../trial-installation.ts";

@@ -1,7 +1,7 @@
 import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { removeAtExit } from "../../src/main/remove-at-exit.ts";
+import { removeAtExit } from "../../packages/demo/src/remove-at-exit.ts";
 import { inMemory } from "../../test/support/memory-folder.ts";
 import { inLanes } from "../../test/system/chaos/crash-points.ts";
 import { ageValues } from "../../test/system/chaos/update/age.ts";

@@ -13,7 +13,7 @@ import type { Result } from "../../src/core/playbook.ts";
 import { livenessPath } from "../../src/desired/web-conf.ts";
 import { openBot } from "../../src/main/bot.ts";
 import { readConfig } from "../../src/main/config.ts";
-import { demoConfigFor, openDemoEnvironment } from "../../src/main/demo-environment.ts";
+import { demoConfigFor, openDemoEnvironment } from "../../packages/demo/src/environment.ts";
 import { commands } from "../../src/main/registry.ts";
 import { liveConfig } from "../../src/main/reload.ts";
 import { demoStateDir, machineOwner, socketPath } from "../../src/main/state-dir.ts";

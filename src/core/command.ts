@@ -1,19 +1,17 @@
 import type { z } from "zod";
 import type { Audit } from "./audit.ts";
-import { ClusterName } from "./cluster.ts";
 import type { LatestRuns, RunView } from "./run-events.ts";
 import type { Lock } from "./cards/run-queue-position.ts";
 import type { Notice } from "./notice.ts";
 import type { PersonAccess } from "./person.ts";
-import { unwrapOptional } from "./option.ts";
-import type { Playbook, Result } from "./playbook.ts";
+import type { Access, Playbook, Result } from "./playbook.ts";
 import type { Caller } from "./caller.ts";
 import type { Services } from "./services.ts";
 import type { BreakGlassReview } from "./approval.ts";
 import type { Mute } from "./monitoring.ts";
 
-/** The role that a command needs: `viewer` reads, `operator` changes, `admin` deletes. `anyone` is everybody with an account. */
-export type Access = "anyone" | "viewer" | "operator" | "admin";
+export type { Access };
+export { clusterOptions } from "./option.ts";
 
 /** Secrets of people's one-time codes. */
 export interface OneTimeCodes {
@@ -156,10 +154,3 @@ export function command(declaration: CommandText & { readonly playbook?: { name:
 
 /** The result of a command that started no run. */
 export const respond = (result: Result): CommandResult => ({ kind: "result", result });
-
-/** The options that name a cluster: those declared as `ClusterName`. */
-export function clusterOptions({ input }: Command): string[] {
-  return Object.entries(input.shape).flatMap(([option, schema]) =>
-    unwrapOptional(schema) === ClusterName ? [option] : [],
-  );
-}

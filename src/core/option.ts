@@ -157,3 +157,11 @@ export function unwrapOptional(schema: z.ZodType): z.ZodType {
     ? unwrapOptional(schema.unwrap() as z.ZodType)
     : schema;
 }
+
+/** The options that name a cluster: those declared as `ClusterName`. */
+export const clusterOptions = ({
+  input,
+}: {
+  readonly input: { readonly shape: Record<string, z.ZodType> };
+}): string[] =>
+  Object.entries(input.shape).flatMap(([option, schema]) => (unwrapOptional(schema) === ClusterName ? [option] : []));

@@ -9,11 +9,17 @@ import { completePlan, type Plan, type PlanDetails, type Risk } from "./plan.ts"
 import type { Services } from "./services.ts";
 import type { Table } from "./cards/table.ts";
 import { joinWithAnd } from "./format.ts";
+import { clusterOptions } from "./option.ts";
 
 /** A named procedure with typed input: plans its changes, then runs as a series of durable steps. */
 export interface Playbook<I extends object = object> {
   /** `build`; unique. */
   readonly name: string;
+  /** With these two it is a command as well, whose options are its input: one line for the help, and who may use it. */
+  readonly summary?: string;
+  readonly access?: Access;
+  /** What that command is called, if not like the playbook: `cluster build`. */
+  readonly command?: string;
   /** Increase it when a step does something else under its old name. Other changes of the steps are noticed by themselves. */
   readonly version: number;
   readonly input: z.ZodType<I>;
@@ -36,21 +42,30 @@ export interface Playbook<I extends object = object> {
   run(run: Run, input: I): Promise<Result>;
 }
 
+/** The role that a command needs: `viewer` reads, `operator` changes, `admin` deletes. `anyone` is everybody with an account. */
+export type Access = "anyone" | "viewer" | "operator" | "admin";
+
+/** What may be left out where a playbook is declared: `version` is 1 then, and the cluster is its option of the type `ClusterName`. */
+export type Defaulted = "version" | "cluster";
+
 /**
  * Argument of `playbook`: its `plan` returns only what differs from the defaults, and its results name commands for what may be wrong. Those of
  * extensions need not.
  */
-type PlaybookDefinition<S extends z.ZodObject> = Omit<Playbook<z.infer<S>>, "input" | "plan" | "run"> & {
-  readonly input: S;
-  readonly plan?: (context: PlanContext, input: z.infer<S>) => Promise<PlanDetails>;
-  run(run: Run, input: z.infer<S>): Promise<HelpfulResult>;
-};
+type PlaybookDefinition<S extends z.ZodObject> = Omit<Playbook<z.infer<S>>, Defaulted | "input" | "plan" | "run"> &
+  Partial<Pick<Playbook<z.infer<S>>, Defaulted>> & {
+    readonly input: S;
+    readonly plan?: (context: PlanContext, input: z.infer<S>) => Promise<PlanDetails>;
+    run(run: Run, input: z.infer<S>): Promise<HelpfulResult>;
+  };
 
 /** Declares a playbook. The type of its input schema is kept, so that commands can derive their options from it. */
 export function playbook<S extends z.ZodObject>({
   plan,
-  ...definition
+  ...given
 }: PlaybookDefinition<S>): Omit<Playbook<z.infer<S>>, "input" | "run"> & Pick<PlaybookDefinition<S>, "input" | "run"> {
+  const cluster = (input: z.infer<S>) => (input[clusterOptions(given)[0] ?? ""] as string | undefined) ?? null;
+  const definition = { version: 1, cluster, ...given };
   if (plan === undefined) return definition;
   return { ...definition, plan: async (context, input) => completePlan(definition, input, await plan(context, input)) };
 }

@@ -9,13 +9,12 @@ import { suggestName } from "../core/command-words.ts";
 import type { Command } from "../core/command.ts";
 import { describeFailure, OpsError, toFailure } from "../core/errors.ts";
 import { endSentence, joinWithAnd, pluralize, removeControls } from "../core/format.ts";
-import { noScopeError } from "../../playbooks/steps/backup-place.ts";
-import { checkAccount } from "../../playbooks/steps/check-creation.ts";
+import { noScopeError } from "../../playbooks/steps/backups/backup-place.ts";
+import { checkAccount } from "../../playbooks/steps/machines/check-creation.ts";
 import { systems } from "../desired/debian.ts";
 import { fencingAccess } from "../desired/fencing.ts";
 import { describeTokenEnds } from "../monitor/token-ends.ts";
 import { describePostgres } from "../store/sql/postgres.ts";
-import { findLabObstacle } from "../../packages/lab/src/host-check.ts";
 import { checkService } from "./service/check.ts";
 import { openHost } from "./service/open-host.ts";
 import { findServiceBot, readServiceVariables } from "./service/service-bot.ts";
@@ -72,7 +71,6 @@ export async function main(): Promise<number> {
   for (const line of await findUnreachedPeople(config, reachOf(config), Date.now())) console.log(`! ${line}`);
   await checkLinode(config, check);
   await check("fencing token", (context) => describeFencing(config, context));
-  if (service === null) console.log(`· lab: ${(await findLabObstacle()) ?? "this machine can run it"}`);
   return failures === 0 ? 0 : 1;
 }
 

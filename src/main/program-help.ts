@@ -44,7 +44,7 @@ function alignColumns(rows: readonly (readonly [string, string])[]): string {
 }
 
 /** @throws OpsError if there is no such program. */
-export function findProgram(name: string): Program {
+function findProgram(name: string): Program {
   const program = Object.hasOwn(programs, name) ? programs[name] : undefined;
   if (program === undefined) throw unknownProgram(name, []);
   return program;

@@ -8,11 +8,10 @@ export interface Program {
   readonly flags?: Readonly<Record<string, string>>;
   /** What follows the name, and what that does. The first one is the usual call. */
   readonly examples: Readonly<Record<string, string>>;
-  readonly load: () => Promise<{ main(args: readonly string[], all: Programs): Promise<number> }>;
 }
 export type Programs = Readonly<Record<string, Program>>;
 
-/** What `nonet NAME` runs. Each program reads its own arguments, after `checkArguments` has refused those not listed here. */
+/** What `nonet NAME` takes. Each program reads its own arguments, after `checkArguments` has refused those not listed here. */
 export const programs: Programs = {
   init: {
     summary: "sets Nonet up by questions, and writes nonet.yaml and .env",
@@ -34,7 +33,6 @@ export const programs: Programs = {
       "--chat slack --person 'alice admin slack=U024BE7LH'":
         "for scripts: takes secrets from the variables that .env has, and never asks without a terminal",
     },
-    load: () => import("./init/init.ts"),
   },
   demo: {
     summary: "shows Nonet with a simulated cluster, in your browser",
@@ -48,17 +46,14 @@ export const programs: Programs = {
       "": "a first look, in ten seconds; needs no root",
       "--real": "nine machines of your own to break and repair, in ten minutes",
     },
-    load: () => import("./demo.ts"),
   },
   doctor: {
     summary: "checks configuration, tokens and connections, and changes nothing",
     examples: { "": "says what is wrong and how to fix it" },
-    load: () => import("./doctor.ts"),
   },
   start: {
     summary: "starts the bot, with a prompt if this is a terminal",
     examples: { "": "runs until you type exit, or stop it with SIGTERM" },
-    load: () => import("./start.ts"),
   },
   completion: {
     summary: "prints what makes a shell complete programs, options, commands and clusters",
@@ -68,7 +63,6 @@ export const programs: Programs = {
       'zsh > "${fpath[1]}/_nonet"': "for zsh",
       "fish > ~/.config/fish/completions/nonet.fish": "for fish",
     },
-    load: () => import("./completion.ts"),
   },
   run: {
     summary: "runs one command, in the running bot if there is one",
@@ -84,13 +78,11 @@ export const programs: Programs = {
       "'/cluster status prod' --json": "the same for scripts, as one line of JSON",
       "'/failover db prod' --yes": "also approves the plan",
     },
-    load: () => import("./run-command.ts"),
   },
   backup: {
     summary: "copies the store to a new file while the bot works",
     operands: "FILE",
     examples: { "nonet-2026-01-31.db": "also checks that the copy opens, and leaves nothing of one that fails" },
-    load: () => import("./service/backup.ts"),
   },
   "recovery-sheet": {
     summary: "prints what must be kept elsewhere, so that backups can be opened when everything is gone",
@@ -100,7 +92,6 @@ export const programs: Programs = {
       prod: "shows the sheet, and asks for its word once you have kept it",
       "prod --file sheet.txt": "for a printer or a password manager",
     },
-    load: () => import("./recovery/print-sheet.ts"),
   },
   restore: {
     summary: "brings a bot back on a new machine, with a recovery sheet and a Linode token",
@@ -109,12 +100,10 @@ export const programs: Programs = {
       "": "asks for the lines of the sheet",
       "sheet.txt": "reads them from a file, such as the text of a photo",
     },
-    load: () => import("./recovery/restore.ts"),
   },
   rekey: {
     summary: "encrypts the store's secrets with a new key, while no bot runs",
     examples: { "": "replaces the key file; for a key of your own, put the new one into NONET_NEW_KEY" },
-    load: () => import("./rekey.ts"),
   },
   service: {
     summary: "sets Nonet up as a service of systemd, or removes that",
@@ -123,7 +112,6 @@ export const programs: Programs = {
       install: "takes nonet.yaml, .env and the store over; run again, it repairs what is missing",
       uninstall: "never deletes store, key and configuration",
     },
-    load: () => import("./service/service.ts"),
   },
   update: {
     summary: "brings another version of the service, with a copy of the store and a way back",
@@ -135,6 +123,5 @@ export const programs: Programs = {
       "git+https://git.example.org/nonet.git": "installs from git",
       "--back": "returns to the version before",
     },
-    load: () => import("./service/update.ts"),
   },
 };

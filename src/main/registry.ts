@@ -2,15 +2,16 @@ import { readdir } from "node:fs/promises";
 import { registerHooks } from "node:module";
 import { extname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { Command } from "../core/command.ts";
+import { command, type Command } from "../core/command.ts";
 import { OpsError } from "../core/errors.ts";
 import type { Playbook } from "../core/playbook.ts";
 import { explainDenied } from "./config/denied.ts";
 import { acceptOldCommandMembers, acceptOldMembers } from "../deprecated-members.ts";
+import { importBuiltIn } from "./built-in.ts";
 
 /** All commands and playbooks. */
 export interface Registry {
-  /** In the order of their files. */
+  /** In the order of their names. */
   readonly commands: readonly Command[];
   readonly playbooks: readonly Playbook[];
 }
@@ -26,7 +27,7 @@ registerHooks({
       : resolve(specifier, context),
 });
 
-const builtIn = await readFolder(join(import.meta.dirname, "../.."), ownExtension);
+const builtIn = collect(await importBuiltIn());
 
 /** The commands that come with Nonet. */
 export const { commands } = builtIn;
@@ -38,51 +39,60 @@ export const { commands } = builtIn;
  */
 export async function openRegistry(extensions: string | null): Promise<Registry> {
   if (extensions === null) return builtIn;
-  const custom = await readFolder(extensions, ".ts");
+  const custom = collect(await importExtensions(extensions));
   return {
     commands: requireUniqueNames("commands", [...builtIn.commands, ...custom.commands.map(acceptOldCommandMembers)]),
     playbooks: requireUniqueNames("playbooks", [...builtIn.playbooks, ...custom.playbooks.map(acceptOldMembers)]),
   };
 }
 
-async function readFolder(folder: string, extension: string): Promise<Registry> {
-  return {
-    commands: await readModules(join(folder, "commands"), extension, "command", isCommand),
-    playbooks: await readModules(join(folder, "playbooks"), extension, "playbook", isPlaybook),
-  };
+/** The commands and playbooks among what modules export. A playbook with a summary is a command as well. */
+function collect(modules: readonly object[]): Registry {
+  // One value can have two exported names.
+  const values = [...new Set<unknown>(modules.flatMap(Object.values))];
+  const playbooks = values.filter(isPlaybook);
+  const declared = playbooks.flatMap((playbook) => {
+    const { name, summary, access } = playbook;
+    if (summary === undefined && access === undefined) return [];
+    if (summary === undefined || access === undefined)
+      throw extensionError(`The playbook “${name}” needs both summary and access to be a command.`);
+    return command({ name: playbook.command ?? name, summary, access, playbook: playbook as never });
+  });
+  const commands = [...values.filter(isCommand), ...declared];
+  return { commands: commands.toSorted((one, other) => (one.name < other.name ? -1 : 1)), playbooks };
 }
 
-/** Imports all files of a folder with this extension, and returns their exports of one kind. */
-async function readModules<T>(
-  folder: string,
-  extension: string,
-  kind: string,
-  isKind: (value: unknown) => value is T,
-): Promise<T[]> {
-  const names = await readdir(folder).catch((cause: unknown) => {
-    const hint = explainDenied(folder, cause) ?? "An extension needs two folders: commands and playbooks.";
+/** Imports the files in the folders `commands` and `playbooks`, of which one may be missing. */
+async function importExtensions(root: string): Promise<object[]> {
+  const unreadable = (folder: string, cause?: unknown): never => {
+    const hint = explainDenied(folder, cause) ?? "An extension needs a folder playbooks, or commands, or both.";
     throw extensionError(`${folder} cannot be read.`, hint, cause);
-  });
-  const files = names.filter((name) => name.endsWith(extension) && !name.endsWith(".d.ts")).toSorted();
-  const loaded = files.map(async (name) => {
-    const path = join(folder, name);
-    const exported = await import(pathToFileURL(path).href).catch((cause: unknown) => {
-      throw extensionError(
-        `${path} cannot be loaded: ${cause instanceof Error ? cause.message : String(cause)}`,
-        undefined,
-        cause,
-      );
-    });
-    // One value can have two exported names.
-    const values = [...new Set(Object.values(exported as object))].filter(isKind);
-    if (values.length === 0) throw extensionError(`${path} exports no ${kind}.`, `Export what ${kind}() returns.`);
-    return values;
-  });
-  return (await Promise.all(loaded)).flat();
+  };
+  const list = (folder: string) => readdir(folder).catch((cause: unknown) => unreadable(folder, cause));
+  const present = await list(root);
+  const kinds = Object.entries({ command: isCommand, playbook: isPlaybook }).filter(([kind]) =>
+    present.includes(`${kind}s`),
+  );
+  if (kinds.length === 0) unreadable(join(root, "playbooks"));
+  const modules: object[] = [];
+  for (const [kind, isKind] of kinds) {
+    const names = await list(join(root, `${kind}s`));
+    for (const name of names.filter((file) => /(?<!\.d)\.ts$/.test(file)).toSorted()) {
+      const path = join(root, `${kind}s`, name);
+      const exported: object = await import(pathToFileURL(path).href).catch((cause: unknown) => {
+        const why = cause instanceof Error ? cause.message : String(cause);
+        throw extensionError(`${path} cannot be loaded: ${why}`, undefined, cause);
+      });
+      const values = Object.values(exported).filter(isKind);
+      if (values.length === 0) throw extensionError(`${path} exports no ${kind}.`, `Export what ${kind}() returns.`);
+      modules.push(values);
+    }
+  }
+  return modules;
 }
 
 function isCommand(value: unknown): value is Command {
-  if (!isRecord(value) || typeof value["access"] !== "string") return false;
+  if (!isRecord(value) || typeof value["access"] !== "string" || isPlaybook(value)) return false;
   return typeof value["run"] === "function" || isPlaybook(value["playbook"]);
 }
 

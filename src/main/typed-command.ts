@@ -1,11 +1,10 @@
-import { readdirSync } from "node:fs";
-import { join } from "node:path";
 import { resultCard } from "../app/results.ts";
 import { terminal } from "../chat/console/prompt.ts";
 import { explainCommands } from "../core/command-help.ts";
 import { cardLines } from "../render/terminal.ts";
 import { loadCommands } from "./load-commands.ts";
 import { unknownProgram } from "./program-help.ts";
+import { isBuiltIn } from "./built-in.ts";
 
 /**
  * Whether the command line `nonet cluster status prod` begins with a slash command instead of a program. Names of files
@@ -14,9 +13,7 @@ import { unknownProgram } from "./program-help.ts";
  */
 export async function isCommand(text: string): Promise<boolean> {
   const [word = ""] = text.trim().split(" ", 1);
-  if (word.startsWith("/")) return true;
-  const files = readdirSync(join(import.meta.dirname, "../../commands"));
-  if (files.some((file) => file.split(".", 1)[0] === word)) return true;
+  if (word.startsWith("/") || isBuiltIn(word)) return true;
   const words = (await loadCommands()).map(({ name }) => name.split(" ", 1)[0] ?? "");
   if (words.includes(word)) return true;
   throw unknownProgram(word, words);

@@ -1,5 +1,5 @@
-import { terminalFont } from "../../packages/pictures/src/font.ts";
-import { escapeXml } from "../../packages/pictures/src/svg.ts";
+import { terminalFont } from "./pictures/font.ts";
+import { escapeXml } from "./pictures/svg.ts";
 import { displayWidth } from "./text-width.ts";
 
 const cell = { width: 9.03, height: 20, size: 15 };

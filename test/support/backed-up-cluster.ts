@@ -1,6 +1,6 @@
 import { lazyCloud } from "../../src/cloud/lazy-cloud.ts";
 import type { BackupAccess } from "../../src/core/backup.ts";
-import type { DemoEnvironment } from "../../src/main/demo-environment.ts";
+import type { DemoEnvironment } from "../../packages/demo/src/environment.ts";
 import { openState } from "../../src/store/state.ts";
 
 /** Puts something into the buckets of the cluster `demo`, as its simulated nodes do not. No bot may run. */

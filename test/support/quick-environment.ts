@@ -1,5 +1,5 @@
-import { openSimulation } from "../../src/main/demo-environment.ts";
-import { simulateNodes } from "../../src/main/simulated-access.ts";
+import { openSimulation } from "../../packages/demo/src/environment.ts";
+import { simulateNodes } from "../../packages/demo/src/simulated-access.ts";
 
 /** Simulated nodes that answer at once. */
 export const quickAccess = simulateNodes(0);

@@ -3,7 +3,7 @@ import { consoleCaller } from "../../src/core/caller.ts";
 import type { Result } from "../../src/core/playbook.ts";
 import { openBot, type Bot } from "../../src/main/bot.ts";
 import { readConfig, type Config } from "../../src/main/config.ts";
-import { demoConfigFor, type DemoEnvironment } from "../../src/main/demo-environment.ts";
+import { demoConfigFor, type DemoEnvironment } from "../../packages/demo/src/environment.ts";
 import { commands } from "../../src/main/registry.ts";
 import { liveConfig } from "../../src/main/reload.ts";
 import { openQuickEnvironment } from "./quick-environment.ts";

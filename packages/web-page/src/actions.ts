@@ -1,4 +1,4 @@
-import type { ActionResult } from "../../../src/chat/web/protocol.ts";
+import type { ActionResult } from "../../../src/core/web-protocol.ts";
 import { fetchJson } from "./api.ts";
 import { requestRender, model } from "./model.ts";
 

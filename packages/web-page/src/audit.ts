@@ -1,5 +1,5 @@
 import { html, nothing, type TemplateResult } from "lit-html";
-import type { AuditView } from "../../../src/chat/web/protocol.ts";
+import type { AuditView } from "../../../src/core/web-protocol.ts";
 import { fetchJson } from "./api.ts";
 import { stateMark, tableView } from "./card-view.ts";
 import { requestRender, model } from "./model.ts";

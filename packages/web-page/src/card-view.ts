@@ -2,7 +2,7 @@ import { html, nothing, type TemplateResult } from "lit-html";
 import { repeat } from "lit-html/directives/repeat.js";
 import type { Card, CardState, CardStep } from "../../../src/core/cards/card.ts";
 import type { Table } from "../../../src/core/cards/table.ts";
-import type { PictureRef } from "../../../src/chat/web/protocol.ts";
+import type { PictureRef } from "../../../src/core/web-protocol.ts";
 import { buttons } from "./buttons.ts";
 import { now } from "./model.ts";
 import { formatElapsed, localizeTimes } from "./time.ts";

@@ -1,5 +1,5 @@
 import { html, nothing, type TemplateResult } from "lit-html";
-import type { Completion } from "../../../src/chat/web/protocol.ts";
+import type { Completion } from "../../../src/core/web-protocol.ts";
 import { fetchJson } from "./api.ts";
 import { buttons } from "./buttons.ts";
 import { cardView, stateMark } from "./card-view.ts";

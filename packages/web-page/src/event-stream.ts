@@ -1,4 +1,4 @@
-import type { Events, PageState } from "../../../src/chat/web/protocol.ts";
+import type { Events, PageState } from "../../../src/core/web-protocol.ts";
 import { fetchJson, RequestError } from "./api.ts";
 
 /** The state of the connection to the bot. `since` is the time of the last event, in milliseconds since 1970. */

@@ -1,5 +1,5 @@
 import type { Card } from "../../../src/core/cards/card.ts";
-import type { AuditView, PageState } from "../../../src/chat/web/protocol.ts";
+import type { AuditView, PageState } from "../../../src/core/web-protocol.ts";
 import type { ConnectionState } from "./event-stream.ts";
 
 /** The open form of a button, and the outcome of the last click, for one run or notice. */

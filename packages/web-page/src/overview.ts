@@ -1,6 +1,6 @@
 import { html, nothing, type TemplateResult } from "lit-html";
 import { repeat } from "lit-html/directives/repeat.js";
-import type { ClusterSummary, NoticeSummary, RunSummary, PageState } from "../../../src/chat/web/protocol.ts";
+import type { ClusterSummary, NoticeSummary, RunSummary, PageState } from "../../../src/core/web-protocol.ts";
 import { submit } from "./actions.ts";
 import { cardView, stateMark, pictureView, stepView } from "./card-view.ts";
 import { model, now } from "./model.ts";

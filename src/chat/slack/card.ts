@@ -1,7 +1,7 @@
 import type { ImageBlock, KnownBlock, TableBlock } from "@slack/types";
 import type { Card } from "../../core/cards/card.ts";
 import type { Table } from "../../core/cards/table.ts";
-import { maxAltLength, pictureText } from "../../../packages/pictures/src/draw.ts";
+import { maxAltLength, pictureText } from "../../render/pictures/draw.ts";
 import { cardText } from "../../render/message/card-text.ts";
 import { notificationText } from "../../render/message/notification-text.ts";
 import { truncate, sanitizeLine } from "../../render/message/text.ts";

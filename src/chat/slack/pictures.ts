@@ -1,7 +1,7 @@
 import type { Drawing } from "../../core/cards/drawing.ts";
 import { toFailure } from "../../core/errors.ts";
 import type { Log } from "../../core/log.ts";
-import { altText } from "../../../packages/pictures/src/draw.ts";
+import { altText } from "../../render/pictures/draw.ts";
 import { drawingHash, pictureFile } from "../../render/message/files.ts";
 import { BoundedMap } from "../bounded-map.ts";
 import type { Slack } from "./client.ts";

@@ -6,10 +6,10 @@ import { webChannel, type BotApi, type SubmitResult } from "../../core/bot-api.t
 import type { Drawing } from "../../core/cards/drawing.ts";
 import { describeFailure, OpsError, toFailure } from "../../core/errors.ts";
 import { pictureOf } from "../../core/cards/run-card.ts";
-import { renderSvg } from "../../../packages/pictures/src/draw.ts";
+import { renderSvg } from "../../render/pictures/draw.ts";
 import { auditView } from "./audit-view.ts";
 import { completeLine } from "./complete-line.ts";
-import type { ActionResult } from "./protocol.ts";
+import type { ActionResult } from "../../core/web-protocol.ts";
 
 /** The context of a request with a valid session. */
 export interface AuthenticatedRequest {

@@ -4,7 +4,7 @@ import type { Caller } from "../../core/caller.ts";
 import type { BotApi } from "../../core/bot-api.ts";
 import { describeFailure, toFailure } from "../../core/errors.ts";
 import type { Result } from "../../core/playbook.ts";
-import type { AuditView } from "./protocol.ts";
+import type { AuditView } from "../../core/web-protocol.ts";
 
 /** Records per page. */
 const maxRecords = 200;

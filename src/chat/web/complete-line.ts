@@ -4,7 +4,7 @@ import type { BotApi, FormValues } from "../../core/bot-api.ts";
 import { optionsOf } from "../../core/option.ts";
 import { isKeyword, usage } from "../../core/command-options.ts";
 import { splitWords } from "../../core/command-parser.ts";
-import type { Completion } from "./protocol.ts";
+import type { Completion } from "../../core/web-protocol.ts";
 
 /** Suggested values at most. */
 const maxValues = 30;

@@ -6,8 +6,8 @@ import type { RunView } from "../../core/run-events.ts";
 import { describeLock } from "../../core/cards/run-queue-position.ts";
 import { noticeCard } from "../../core/cards/notice-card.ts";
 import { pictureOf, runCard } from "../../core/cards/run-card.ts";
-import { altText } from "../../../packages/pictures/src/draw.ts";
-import type { ClusterSummary, PictureRef, RunSummary, PageState } from "./protocol.ts";
+import { altText } from "../../render/pictures/draw.ts";
+import type { ClusterSummary, PictureRef, RunSummary, PageState } from "../../core/web-protocol.ts";
 
 /** Returns a function that reads the current state for a page; `runId` is the run it shows. */
 export function createStateReader(api: BotApi, caller: Caller, runId: string | null): () => Promise<PageState> {

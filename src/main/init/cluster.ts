@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { checkRegions, usableRegions } from "../../../playbooks/steps/availability.ts";
+import { checkRegions, usableRegions } from "../../../playbooks/steps/machines/availability.ts";
 import type { Cloud, CloudContext, CloudRegion } from "../../core/cloud.ts";
 import { Blueprint, ClusterName, roles } from "../../core/cluster.ts";
 import { OpsError } from "../../core/errors.ts";

@@ -1,4 +1,4 @@
-import { monthlyTotal, priceKey, readPrices } from "../../../playbooks/steps/availability.ts";
+import { monthlyTotal, priceKey, readPrices } from "../../../playbooks/steps/machines/availability.ts";
 import type { Cloud, CloudContext } from "../../core/cloud.ts";
 import { roles, type Blueprint, type Role } from "../../core/cluster.ts";
 

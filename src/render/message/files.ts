@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import type { Drawing } from "../../core/cards/drawing.ts";
 import { canonicalJson } from "../../core/json.ts";
-import { renderPng, renderSvg } from "../../../packages/pictures/src/draw.ts";
-import type { ThemeName } from "../../../packages/pictures/src/theme.ts";
+import { renderPng, renderSvg } from "../pictures/draw.ts";
+import type { ThemeName } from "../pictures/theme.ts";
 
 /** An attachment. */
 export interface ChatFile {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { undeleteObjects } from "../../../playbooks/steps/undelete-objects.ts";
+import { undeleteObjects } from "../../../playbooks/steps/backups/undelete-objects.ts";
 import { S3Storage } from "../../../src/cloud/object-storage.ts";
 import type { BackupAccess } from "../../../src/core/backup.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";

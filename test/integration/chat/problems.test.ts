@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { openDemoEnvironment, type DemoEnvironment } from "../../../src/main/demo-environment.ts";
+import { openDemoEnvironment, type DemoEnvironment } from "../../../packages/demo/src/environment.ts";
 import { browserPath, openCamera, phone } from "../../support/screenshots.ts";
 import { breakIt, buildIt } from "../../support/two-chats/session.ts";
 import { openHarness, type Harness } from "../../support/two-chats/harness.ts";

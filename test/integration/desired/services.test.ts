@@ -10,7 +10,7 @@ import { dbCib } from "../../../src/desired/db.ts";
 import { lbCib } from "../../../src/desired/lb.ts";
 import { nfsCib } from "../../../src/desired/nfs.ts";
 import { movableResources } from "../../../src/checks/movable-resources.ts";
-import { roleItem } from "../../../playbooks/steps/move-role.ts";
+import { roleItem } from "../../../playbooks/steps/pairs/move-role.ts";
 import { aCluster, aSite, secrets, theNode } from "../../fixtures/cluster.ts";
 import {
   present,

@@ -17,7 +17,7 @@ import type { State } from "../../../src/store/state.ts";
 import { openBot, type Bot, type NodeAccess } from "../../../src/main/bot.ts";
 import { machineOwner } from "../../../src/main/state-dir.ts";
 import { loadConfig } from "../../../src/main/config.ts";
-import type { DemoEnvironment } from "../../../src/main/demo-environment.ts";
+import type { DemoEnvironment } from "../../../packages/demo/src/environment.ts";
 import { liveConfig } from "../../../src/main/reload.ts";
 import { openQuickEnvironment } from "../../support/quick-environment.ts";
 import { unitItem } from "../../../src/ops/systemd.ts";

@@ -9,7 +9,7 @@ import { configPage } from "../../../scripts/docs/config-page.ts";
 import { schemaText } from "../../../src/main/config/schema-text.ts";
 import { openRegistry } from "../../../src/main/registry.ts";
 import { flowTable } from "../../../scripts/docs/flows-page.ts";
-import { altText } from "../../../packages/pictures/src/draw.ts";
+import { altText } from "../../../src/render/pictures/draw.ts";
 import { drawings } from "../../support/sample-pictures.ts";
 import { repository } from "../../../scripts/docs/page-files.ts";
 import { leadsSomewhere, linksIn, readPages } from "../../../scripts/docs/pages.ts";

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { submit } from "../../../src/chat/console/client.ts";
 import type { Card } from "../../../src/core/cards/card.ts";
-import { demoConfigFor, openDemoEnvironment } from "../../../src/main/demo-environment.ts";
+import { demoConfigFor, openDemoEnvironment } from "../../../packages/demo/src/environment.ts";
 import { liveConfig } from "../../../src/main/reload.ts";
 import { loadConfig } from "../../../src/main/config.ts";
 import { openBot } from "../../../src/main/bot.ts";
-import { simulatedAccess } from "../../../src/main/simulated-access.ts";
+import { simulatedAccess } from "../../../packages/demo/src/simulated-access.ts";
 import { machineOwner, socketPath } from "../../../src/main/state-dir.ts";
 import { cardLines } from "../../../src/render/terminal.ts";
 

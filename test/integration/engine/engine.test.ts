@@ -3,15 +3,7 @@ import { z } from "zod";
 import { afterEach, expect, test } from "vitest";
 import type { Playbook, Run } from "../../../src/core/playbook.ts";
 import type { TypicalDurations } from "../../../src/core/run-events.ts";
-import {
-  eventOf,
-  never,
-  openTestEngine,
-  testPlaybook,
-  type Input,
-  type TestEngine,
-  workflowTable,
-} from "../../support/engine.ts";
+import { eventOf, never, openTestEngine, testPlaybook, type Input, type TestEngine } from "../../support/engine.ts";
 import { onBothStores } from "../../support/stores.ts";
 
 const opened: TestEngine[] = [];
@@ -249,8 +241,9 @@ onBothStores(({ location: place }) => {
     const { store } = state;
     const dump = async (table: string) => JSON.stringify(await store.all(`select * from ${table}`));
     expect(password).not.toBe("");
-    const workflows = ["workflow_runs", "step_attempts"].map((table) => workflowTable(store, table));
-    for (const table of ["events", ...workflows]) expect(await dump(table)).not.toContain(password);
+    const schema = store.kind === "sqlite" ? "" : "openworkflow.";
+    for (const table of ["events", `${schema}workflow_runs`, `${schema}step_attempts`])
+      expect(await dump(table)).not.toContain(password);
     expect(await dump("events")).toContain("Really ••••");
   });
 });

@@ -16,7 +16,7 @@ import type { State } from "../../../src/store/state.ts";
 import { openBot, type Bot, type NodeAccess } from "../../../src/main/bot.ts";
 import { defaultScript } from "./harness-script.ts";
 import { machineOwner } from "../../../src/main/state-dir.ts";
-import { demoConfigFor } from "../../../src/main/demo-environment.ts";
+import { demoConfigFor } from "../../../packages/demo/src/environment.ts";
 import { commands } from "../../../src/main/registry.ts";
 import { liveConfig } from "../../../src/main/reload.ts";
 import { openQuickEnvironment } from "../../support/quick-environment.ts";

@@ -8,10 +8,10 @@ import { readConfig } from "../../../src/main/config.ts";
 import type { Card } from "../../../src/core/cards/card.ts";
 import { openBot, type Bot } from "../../../src/main/bot.ts";
 import { machineOwner, socketPath } from "../../../src/main/state-dir.ts";
-import { openDemoEnvironment, type DemoEnvironment, demoConfigFor } from "../../../src/main/demo-environment.ts";
+import { openDemoEnvironment, type DemoEnvironment, demoConfigFor } from "../../../packages/demo/src/environment.ts";
 import { commands } from "../../../src/main/registry.ts";
 import { liveConfig } from "../../../src/main/reload.ts";
-import { simulatedAccess } from "../../../src/main/simulated-access.ts";
+import { simulatedAccess } from "../../../packages/demo/src/simulated-access.ts";
 
 let environment: DemoEnvironment;
 let bot: Bot;

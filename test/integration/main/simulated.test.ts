@@ -11,7 +11,7 @@ import type { BotApi } from "../../../src/core/bot-api.ts";
 import type { Result } from "../../../src/core/playbook.ts";
 import { openBot, type Bot } from "../../../src/main/bot.ts";
 import { machineOwner } from "../../../src/main/state-dir.ts";
-import { type DemoEnvironment, demoConfigFor } from "../../../src/main/demo-environment.ts";
+import { type DemoEnvironment, demoConfigFor } from "../../../packages/demo/src/environment.ts";
 import { commands } from "../../../src/main/registry.ts";
 import { liveConfig } from "../../../src/main/reload.ts";
 import { toJson } from "../../../src/main/run-command.ts";

@@ -7,7 +7,7 @@ import type { Result } from "../../../src/core/playbook.ts";
 import { clusterTag, nodeLabel, nodePlan } from "../../../src/core/cluster.ts";
 import type { Services } from "../../../src/core/services.ts";
 import { openBot, type NodeAccess } from "../../../src/main/bot.ts";
-import { demoConfigFor, type DemoEnvironment } from "../../../src/main/demo-environment.ts";
+import { demoConfigFor, type DemoEnvironment } from "../../../packages/demo/src/environment.ts";
 import { loadConfig } from "../../../src/main/config.ts";
 import { liveConfig } from "../../../src/main/reload.ts";
 import { openQuickEnvironment } from "../../support/quick-environment.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readConfig, type Config } from "../../../src/main/config.ts";
 import { openBot, type Bot } from "../../../src/main/bot.ts";
-import { demoConfigFor, type DemoEnvironment } from "../../../src/main/demo-environment.ts";
+import { demoConfigFor, type DemoEnvironment } from "../../../packages/demo/src/environment.ts";
 import { commands } from "../../../src/main/registry.ts";
 import { liveConfig } from "../../../src/main/reload.ts";
 import { faultyAccess, noFaults, type NodeFaults } from "./faults.ts";

@@ -6,10 +6,10 @@ import { Blueprint } from "../../../src/core/cluster.ts";
 import { readConfig, type Config } from "../../../src/main/config.ts";
 import type { Caller } from "../../../src/core/caller.ts";
 import { openBot, type Bot } from "../../../src/main/bot.ts";
-import { openDemoEnvironment, type DemoEnvironment, demoConfigFor } from "../../../src/main/demo-environment.ts";
+import { openDemoEnvironment, type DemoEnvironment, demoConfigFor } from "../../../packages/demo/src/environment.ts";
 import { commands } from "../../../src/main/registry.ts";
 import { liveConfig } from "../../../src/main/reload.ts";
-import { simulatedAccess } from "../../../src/main/simulated-access.ts";
+import { simulatedAccess } from "../../../packages/demo/src/simulated-access.ts";
 
 /** A caller in a direct message to the bot in Slack. */
 export const inSlack = (id: string): Caller => ({ via: "slack", id, channel: null });

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { build } from "../../../playbooks/build.ts";
+import { build } from "../../../playbooks/cluster-build.ts";
 import { siteImport } from "../../../playbooks/site-import.ts";
 import { readConfig, type Config } from "../../../src/main/config.ts";
 import { consoleCaller } from "../../../src/core/caller.ts";

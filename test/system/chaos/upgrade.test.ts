@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { build } from "../../../playbooks/build.ts";
+import { build } from "../../../playbooks/cluster-build.ts";
 import type { Playbook } from "../../../src/core/playbook.ts";
 import { never, openTestEngine, type Input } from "../../support/engine.ts";
 import { onBothStores } from "../../support/stores.ts";

@@ -1,8 +1,10 @@
 import { expect, test } from "vitest";
-import scale from "../../../commands/cluster.scale.ts";
+import { commands } from "../../../src/main/registry.ts";
 import { findOptionProblems, normalizeOptions, validateOptions } from "../../../src/core/command-options.ts";
 import { isWithinLimit } from "../../../src/auth/rules.ts";
 import { optionsOf } from "../../../src/core/option.ts";
+
+const scale = commands.find(({ name }) => name === "cluster scale") ?? expect.unreachable();
 
 const read = (role: string, count: string) =>
   validateOptions(scale, normalizeOptions(scale, { cluster: "prod", role, count }));

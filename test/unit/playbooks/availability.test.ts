@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { checkRegions } from "../../../playbooks/steps/availability.ts";
+import { checkRegions } from "../../../playbooks/steps/machines/availability.ts";
 import { Blueprint } from "../../../src/core/cluster.ts";
 import type { CloudRegion } from "../../../src/core/cloud.ts";
 import { OpsError } from "../../../src/core/errors.ts";

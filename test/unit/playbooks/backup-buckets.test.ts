@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { FakeObjectStorage } from "../../../packages/fake-object-storage/src/object-storage.ts";
 import { startBench, token, type Bench } from "../../../packages/lab/test/api/harness.ts";
-import { findBackupPlace, chooseRegion } from "../../../playbooks/steps/backup-place.ts";
-import { makeBuckets } from "../../../playbooks/steps/backup-buckets.ts";
-import { tryLocks } from "../../../playbooks/steps/try-backup-locks.ts";
+import { findBackupPlace, chooseRegion } from "../../../playbooks/steps/backups/backup-place.ts";
+import { makeBuckets } from "../../../playbooks/steps/backups/backup-buckets.ts";
+import { tryLocks } from "../../../playbooks/steps/backups/try-backup-locks.ts";
 import { linodeCloud } from "../../../src/cloud/linode.ts";
 import type { BackupAccess, IdleBackups } from "../../../src/core/backup.ts";
 import { Blueprint } from "../../../src/core/cluster.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { describeClosedSsh } from "../../../playbooks/steps/closed-ssh.ts";
+import { describeClosedSsh } from "../../../playbooks/steps/build/closed-ssh.ts";
 import { firewallRules } from "../../../src/desired/firewall.ts";
 import { aCluster, theNode } from "../../fixtures/cluster.ts";
 

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { Observed } from "../../../src/core/fact.ts";
 import type { Json } from "../../../src/core/json.ts";
 import type { Checksums } from "../../../src/ops/facts/checksums.ts";
-import { compareTables } from "../../../playbooks/steps/compare-tables.ts";
+import { compareTables } from "../../../playbooks/steps/pairs/compare-tables.ts";
 import type { InspectionContext } from "../../../playbooks/steps/inspection.ts";
 import { recordedCluster } from "../../fixtures/recorded.ts";
 

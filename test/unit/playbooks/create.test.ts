@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { defaultFirewall } from "../../../packages/lab/src/api/routes/firewalls.ts";
 import { at, publicKey, startBench } from "../../../packages/lab/test/api/harness.ts";
 import type { Bench } from "../../../packages/lab/test/api/harness.ts";
-import { createMachine } from "../../../playbooks/steps/create.ts";
+import { createMachine } from "../../../playbooks/steps/machines/create.ts";
 import { clusterTag, nodePlan, type Inventory, type OperatingSystem } from "../../../src/core/cluster.ts";
 import type { Run } from "../../../src/core/playbook.ts";
 import { Secret } from "../../../src/core/secret.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { checkImportRoom } from "../../../playbooks/steps/check-import-room.ts";
+import { checkImportRoom } from "../../../playbooks/steps/sites/check-import-room.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
 import type { Services } from "../../../src/core/services.ts";
 import { SiteLook } from "../../../src/ops/facts/site-look.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { findUnusedNames } from "../../../playbooks/steps/look-at-domains.ts";
+import { findUnusedNames } from "../../../playbooks/steps/sites/look-at-domains.ts";
 import type { Cluster } from "../../../src/core/cluster.ts";
 import type { Services } from "../../../src/core/services.ts";
 

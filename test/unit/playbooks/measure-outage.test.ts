@@ -4,7 +4,7 @@ import {
   withOutageMeasurementPerNode,
   readOutageProbes,
   startOutageProbes,
-} from "../../../playbooks/steps/measure-outage.ts";
+} from "../../../playbooks/steps/maintenance/measure-outage.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import { withFencingToken } from "../../../src/core/fencing-token.ts";
 import { runInParallel, type Run } from "../../../src/core/playbook.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { moveRole, roleItem } from "../../../playbooks/steps/move-role.ts";
+import { moveRole, roleItem } from "../../../playbooks/steps/pairs/move-role.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import type { Run } from "../../../src/core/playbook.ts";
 import type { FailedAction, PairStatus } from "../../../src/ops/facts/pacemaker-status.ts";

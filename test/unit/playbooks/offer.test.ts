@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import type { PlanContext } from "../../../src/core/playbook.ts";
-import { checkAvailability, checkStock, priceKey } from "../../../playbooks/steps/availability.ts";
+import { checkAvailability, checkStock, priceKey } from "../../../playbooks/steps/machines/availability.ts";
 import { aCluster, secrets } from "../../fixtures/cluster.ts";
 
 const prices = vi.fn(() => Promise.resolve(new Map()));

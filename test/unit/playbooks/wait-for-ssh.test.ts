@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { waitForNewMachine, waitForSsh } from "../../../playbooks/steps/wait-for-ssh.ts";
+import { waitForNewMachine, waitForSsh } from "../../../playbooks/steps/machines/wait-for-ssh.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
 import type { Services } from "../../../src/core/services.ts";

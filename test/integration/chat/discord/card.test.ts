@@ -1,4 +1,4 @@
-import { altText } from "../../../../packages/pictures/src/draw.ts";
+import { altText } from "../../../../src/render/pictures/draw.ts";
 import { clusters } from "../../../support/sample-pictures.ts";
 import { ComponentType } from "discord-api-types/v10";
 import { expect, it } from "vitest";

@@ -1,5 +1,5 @@
 import type { KnownBlock } from "@slack/types";
-import { altText } from "../../../../packages/pictures/src/draw.ts";
+import { altText } from "../../../../src/render/pictures/draw.ts";
 import { clusters, timeline } from "../../../support/sample-pictures.ts";
 import { expect, it } from "vitest";
 import { slackMessage } from "../../../../src/chat/slack/card.ts";

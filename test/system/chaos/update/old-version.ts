@@ -3,7 +3,7 @@ import { mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import type * as bot from "../../../../src/main/bot.ts";
 import type * as config from "../../../../src/main/config.ts";
-import type * as demo from "../../../../src/main/demo-environment.ts";
+import type * as demo from "../../../../packages/demo/src/environment.ts";
 import type * as registry from "../../../../src/main/registry.ts";
 import type * as reload from "../../../../src/main/reload.ts";
 

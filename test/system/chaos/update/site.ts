@@ -14,7 +14,11 @@ import type { Result } from "../../../../src/core/playbook.ts";
 import type { Clock } from "../../../../src/core/services.ts";
 import { systemClock } from "../../../../src/engine/clock.ts";
 import type { NodeAccess } from "../../../../src/main/bot.ts";
-import { createMachines, simulateNodes, type SimulatedMachines } from "../../../../src/main/simulated-access.ts";
+import {
+  createMachines,
+  simulateNodes,
+  type SimulatedMachines,
+} from "../../../../packages/demo/src/simulated-access.ts";
 import { machineOwner } from "../../../../src/main/state-dir.ts";
 import { createAuthority } from "../../../../src/store/pki.ts";
 import type { Fault } from "./faults.ts";

@@ -1,0 +1,135 @@
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Config } from "../../../src/main/config.ts";
+import { sshAccess, type NodeAccess } from "../../../src/main/bot.ts";
+import { simulateNodes } from "./simulated-access.ts";
+import { Blueprint } from "../../../src/core/cluster.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import { Secret } from "../../../src/core/secret.ts";
+import type { FencingAccess } from "../../../src/core/secrets.ts";
+import { simulatedLimits } from "../../lab/src/api/limits.ts";
+import { startApi } from "../../lab/src/api/server.ts";
+import { readConsole } from "../../lab/src/guest.ts";
+import { readLab } from "../../lab/src/lab.ts";
+import { uplink } from "../../lab/src/network.ts";
+import { findLabObstacle } from "../../lab/src/host-check.ts";
+import { isAlive } from "../../lab/src/process.ts";
+import { readSettings } from "../../lab/src/settings.ts";
+import { LabError } from "../../lab/src/shell.ts";
+import { simulatedHypervisor, type SimulatedTiming } from "../../lab/src/simulated.ts";
+import { startStorage } from "../../lab/src/storage.ts";
+import { teardown } from "../../lab/src/teardown.ts";
+import { accessTo, labUp, type LabAccess } from "../../lab/src/up.ts";
+
+/** What the demo builds on: machines of the lab, or a Linode API whose machines exist only in memory. */
+export interface DemoEnvironment {
+  readonly kind: "lab" | "simulated";
+  /** Why the machines are simulated; `null` in the lab. */
+  readonly reason: string | null;
+  readonly token: Secret<string>;
+  readonly apiUrl: string;
+  readonly fencing: FencingAccess;
+  /** The bot's address, as nodes see it. */
+  readonly operator: string;
+  /** An address of this machine that no firewall of the nodes allows. */
+  readonly stranger: string;
+  /** To remove with the process, however it ends; `null` in the lab, whose machines stay after an interruption. */
+  readonly folder: string | null;
+  /** Whether there are no machines yet. */
+  readonly isNew: boolean;
+  /** How the bot reaches the nodes. */
+  readonly access: NodeAccess;
+  remove(): Promise<void>;
+}
+
+/** The settings of a bot that builds the cluster `demo` there. */
+export const demoConfigFor = ({
+  token,
+  apiUrl,
+  fencing,
+  stranger,
+  operator,
+}: DemoEnvironment): Pick<Config, "linodeToken" | "linodeUrl" | "fencing" | "scanFrom" | "clusters"> => ({
+  linodeToken: token,
+  linodeUrl: apiUrl,
+  fencing,
+  scanFrom: stranger,
+  clusters: [Blueprint.parse({ name: "demo", operators: [`${operator}/32`] })],
+});
+
+/** Starts the lab, or uses the one that runs; where it cannot run, machines are simulated. */
+export async function openDemoEnvironment(simulate: boolean, report: (line: string) => void): Promise<DemoEnvironment> {
+  const reason = simulate ? "--real builds real machines." : await findLabObstacle();
+  return reason === null ? openLab(report) : openSimulation(reason);
+}
+
+async function openLab(report: (line: string) => void): Promise<DemoEnvironment> {
+  const settings = readSettings(process.env);
+  const running = await readLab(settings.stateDir);
+  const known = running?.apiUrl && isAlive(running.daemon) ? accessTo(settings, running) : null;
+  const access: Omit<LabAccess, "lab"> =
+    known ??
+    (await labUp(settings, report).catch((error: unknown) => {
+      throw error instanceof LabError ? new OpsError({ code: "lab", message: error.message }) : error;
+    }));
+  const { operator, stranger } = uplink(settings.net);
+  const secretIn = async (file: string) => new Secret((await readFile(file, "utf8")).trim());
+  return {
+    kind: "lab",
+    reason: null,
+    folder: null,
+    isNew: known === null,
+    token: await secretIn(access.tokenFile),
+    apiUrl: access.apiUrl,
+    fencing: { url: access.fenceUrl, token: await secretIn(access.fenceTokenFile) },
+    operator,
+    stranger,
+    access: labAccess(settings.stateDir),
+    remove: async () => void (await teardown(settings.stateDir)),
+  };
+}
+
+/** How long simulated machines take for what they do, in milliseconds. */
+interface SimulationPace extends SimulatedTiming {
+  /** For each part of a job of the API. */
+  readonly stageMs: number;
+  /** For each answer of a node. */
+  readonly roundTripMs: number;
+}
+
+/** Slow enough to follow the checklist. */
+const visiblePace: SimulationPace = { bootMs: 200, shutdownMs: 100, stageMs: 50, roundTripMs: 20 };
+
+/** Starts a Linode API whose machines exist only in memory, and says why they do. */
+export async function openSimulation(reason: string, pace = visiblePace): Promise<DemoEnvironment> {
+  const stateDir = await mkdtemp(join(tmpdir(), "nonet-simulated-"));
+  const token = "simulated";
+  const { stageMs, roundTripMs } = pace;
+  const hypervisor = simulatedHypervisor(pace);
+  const storage = await startStorage(0);
+  const api = await startApi({ hypervisor, stateDir, port: 0, token, limits: simulatedLimits, stageMs, storage });
+  return {
+    kind: "simulated",
+    reason,
+    folder: stateDir,
+    isNew: true,
+    token: new Secret(token),
+    apiUrl: api.url,
+    // Simulated nodes do not fence.
+    fencing: { url: "http://198.18.254.1", token: new Secret(token) },
+    operator: "198.18.254.2",
+    stranger: "198.18.254.3",
+    access: simulateNodes(roundTripMs),
+    async remove() {
+      await api.close();
+      await rm(stateDir, { recursive: true, force: true });
+    },
+  };
+}
+
+/** Machines of the lab may take long to boot on a busy computer; what they print shows that they are still at it. */
+const labAccess =
+  (stateDir: string): NodeAccess =>
+  (state, current, onRoundTrip, cloud) =>
+    sshAccess(state, current, onRoundTrip, { ...cloud, readConsole: (id) => readConsole(stateDir, id) });

@@ -1,0 +1,120 @@
+import { rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { openPrompt } from "../../../src/chat/console/prompt.ts";
+import { type Config, loadConfig } from "../../../src/main/config.ts";
+import type { Card } from "../../../src/core/cards/card.ts";
+import { renderPng } from "../../../src/render/pictures/draw.ts";
+import { terminalFont } from "../../../src/render/pictures/font.ts";
+import { terminalSvg } from "../../../src/render/terminal-svg.ts";
+import { cardLines } from "../../../src/render/terminal.ts";
+import { openBot } from "../../../src/main/bot.ts";
+import { machineOwner, socketPath, demoStateDir } from "../../../src/main/state-dir.ts";
+import { demoConfigFor, openDemoEnvironment, type DemoEnvironment } from "./environment.ts";
+import { runCommand } from "../../../src/main/run-command.ts";
+import { liveConfig } from "../../../src/main/reload.ts";
+import { removeAtExit } from "./remove-at-exit.ts";
+
+const simulatedNote = "This demo uses simulated nodes; nothing real is built.";
+
+/**
+ * `nonet demo` plays in the browser. With `--real` (`npm run demo`), `--simulated`, `--once` or `--picture`, it builds a
+ * cluster in the terminal, then opens a prompt; 0 only if all checks of the build passed.
+ */
+export async function main(args: readonly string[]): Promise<number> {
+  const { values } = parseArgs({
+    args: [...args],
+    options: {
+      real: { type: "boolean" },
+      simulated: { type: "boolean" },
+      once: { type: "boolean" },
+      picture: { type: "string" },
+    },
+  });
+  if (Object.keys(values).length === 0) return (await import("./chat.ts")).runChatDemo();
+  // Mistakes in the configuration are told before anything is started.
+  const { chat } = await loadConfig(process.env);
+  if (Object.values(chat).some((settings) => settings !== null && !isStandIn(settings)))
+    console.log("Slack and Discord are not connected: their clicks belong to the bot that works there.");
+  const started = Date.now();
+  const once = values.once === true;
+  const environment = await openDemoEnvironment(values.simulated === true || values.real !== true, (line) =>
+    console.log(line),
+  );
+  if (environment.reason !== null) console.log(`${simulatedNote} ${environment.reason}`);
+  const live = await liveConfig(() => demoConfig(environment));
+  const config = live.current();
+  // What an earlier demo stored is about machines that are gone.
+  if (environment.isNew) await rm(config.stateDir, { recursive: true, force: true });
+  if (environment.folder !== null) [environment.folder, config.stateDir].forEach(removeAtExit);
+  const bot = await openBot(live, environment.access);
+  void bot.listen();
+  const [socket, history] = [socketPath(config.stateDir), join(config.stateDir, "history")];
+  // Opened now: what is typed during the build runs after it.
+  const prompt = once ? null : await openPrompt({ socket, user: machineOwner, history });
+  let ok = false;
+  try {
+    console.log(`> /cluster build demo`);
+    const { card, result } = await runCommand(socket, "/cluster build demo", {
+      user: machineOwner,
+      login: machineOwner,
+      json: false,
+      yes: true,
+    });
+    ok = result.ok;
+    if (values.picture !== undefined) await writeFile(values.picture, await pictureOf(card));
+    if (prompt !== null) {
+      console.log("The cluster exists until you leave with exit. Try /cluster status, /failover db or /help.");
+      console.log(`Web console: ${bot.webUrl} (sign in with /console link)`);
+      await prompt.run();
+    } else {
+      if (environment.kind === "simulated") console.log(simulatedNote);
+      const data = typeof result.data === "object" && result.data !== null ? result.data : {};
+      const seconds = Math.round((Date.now() - started) / 1000);
+      console.log(JSON.stringify({ ok, ...data, nodes_kind: environment.kind, seconds, verdict: result.verdict }));
+    }
+  } finally {
+    prompt?.close();
+    await bot.close();
+    // After a failed build the machines stay, so that people can look at them and the next demo continues.
+    if (ok || environment.kind === "simulated") {
+      await environment.remove();
+      await rm(config.stateDir, { recursive: true, force: true });
+    }
+  }
+  return ok ? 0 : 1;
+}
+
+/** The card as a console of 132 columns shows it. */
+function pictureOf(card: Card): Promise<Buffer> {
+  return renderPng(terminalSvg(cardLines(card, { width: 132, color: true, now: Date.now() })), terminalFont);
+}
+
+/**
+ * The configuration of this process, with a store and cluster of the demo's own. Of the chats, only stand-ins are connected:
+ * in the real ones, the demo would take clicks away from the bot that runs there.
+ */
+async function demoConfig(environment: DemoEnvironment): Promise<Config> {
+  const config = await loadConfig(process.env);
+  const { slack, discord, pagerduty } = config.chat;
+  const chat = {
+    slack: slack && isStandIn(slack) ? slack : null,
+    discord: discord && isStandIn(discord) ? discord : null,
+    pagerduty: pagerduty && isStandIn(pagerduty) ? pagerduty : null,
+  };
+  const isAlone = chat.slack === null && chat.discord === null;
+  return {
+    ...config,
+    chat,
+    // Without a chat, nobody but the person at the prompt could approve anything.
+    accessConfig: isAlone ? { ...config.accessConfig, people: [] } : config.accessConfig,
+    stateDir: demoStateDir(config, environment.kind),
+    databaseUrl: null,
+    ...demoConfigFor(environment),
+    web: { url: null, host: "127.0.0.1", port: 0, channel: null },
+  };
+}
+
+/** Whether a chat is played on this machine. */
+const isStandIn = ({ apiUrl }: { readonly apiUrl: string }): boolean =>
+  /^(localhost|127\.[\d.]+|\[::1\])$/.test(new URL(apiUrl).hostname);

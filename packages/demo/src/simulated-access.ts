@@ -1,0 +1,143 @@
+import { createCluster, nodePlan, roles, type Blueprint, type NodePlan } from "../../../src/core/cluster.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import type { Services } from "../../../src/core/services.ts";
+import type { Target } from "../../../src/core/target.ts";
+import { scanPorts } from "../../../src/sim/ports.ts";
+import { trialName } from "../../../src/desired/trial-machine.ts";
+import { simulatedTarget } from "../../../src/sim/target.ts";
+import { stateKeptByPeers, type NodeState, type SimulatedCluster } from "../../../src/sim/cluster-state.ts";
+import type { NodeAccess } from "../../../src/main/bot.ts";
+import type { Cloud } from "../../../src/core/cloud.ts";
+
+/** What simulated machines remember. */
+export interface SimulatedMachines {
+  /** By machine id, because a node that is created again has a new machine. */
+  readonly states: Map<number, NodeState>;
+  /** Ids of those that are off. */
+  readonly off: Set<number>;
+  /** Machines with the disks that were replaced. */
+  readonly replaced: Set<string>;
+}
+
+export const createMachines = (): SimulatedMachines => ({ states: new Map(), off: new Set(), replaced: new Set() });
+
+/**
+ * Simulated nodes instead of SSH.
+ * @param roundTripMs how long each answer takes
+ * @param given machines that outlive the bot; without them, each bot has its own
+ */
+export const simulateNodes =
+  (roundTripMs?: number, given?: SimulatedMachines): NodeAccess =>
+  (state, current, _onRoundTrip, cloud) => {
+    const machines = given ?? createMachines();
+    const statesOf = (id: number): NodeState => {
+      const known = machines.states.get(id) ?? new Map<string, object>();
+      machines.states.set(id, known);
+      return known;
+    };
+    const isOff = (id: number) => machines.off.has(id);
+    const follow = followMachines(machines, statesOf);
+    const clusterStateOf = async (name: string): Promise<SimulatedCluster> => {
+      const blueprint = await state.clusters.blueprint(name);
+      const inventory = await state.clusters.inventory(name);
+      if (blueprint === undefined || inventory === undefined || inventory.publicAddress === null) {
+        throw new Error(`the simulated cluster ${name} is not built yet`);
+      }
+      const nodes = Object.entries(inventory.nodes).map(([node, known]) => ({ ...planOf(blueprint, node), ...known }));
+      return {
+        cluster: createCluster(blueprint, nodes, inventory.publicAddress),
+        states: new Map(
+          nodes.map(({ name: node, linodeId: id }) => [
+            node,
+            isOff(id) ? stateKeptByPeers(statesOf(id)) : statesOf(id),
+          ]),
+        ),
+      };
+    };
+    const connect: Services["connect"] = (name, node) => {
+      const blueprint = current().clusters.find((candidate) => candidate.name === name);
+      if (blueprint === undefined) throw new Error(`there is no simulated cluster ${name}`);
+      if (isOff(node.linodeId)) return silentTarget(node.name);
+      const plan = { ...planOf(blueprint, node.name), ...node };
+      return simulatedTarget(plan, statesOf(node.linodeId), () => clusterStateOf(name), roundTripMs);
+    };
+    const portScanner: Services["portScanner"] = {
+      async scan(targets) {
+        const { scanFrom, clusters } = current();
+        const [first] = clusters;
+        if (scanFrom === null || first === undefined) return null;
+        const simulated = await clusterStateOf(first.name);
+        return scanPorts(simulated, targets, () => scanFrom);
+      },
+    };
+    return Promise.resolve({ connect, portScanner, cloud: follow(cloud), close: () => undefined });
+  };
+
+/** A node that is off: as over SSH, that shows only when it is asked something. */
+function silentTarget(node: string): Target {
+  const message = "It does not answer, because it is switched off.";
+  const refuse = () => Promise.reject(new OpsError({ code: "unreachable", node, message }));
+  return {
+    ...{ node, ping: refuse, read: refuse, check: refuse, apply: refuse, pipe: refuse },
+    async *stream() {
+      yield await refuse();
+    },
+  };
+}
+
+/** Simulated nodes that are as slow as a person can follow. */
+export const simulatedAccess = simulateNodes();
+
+/** The plan of a node, also of one that the blueprint no longer has. */
+function planOf(blueprint: Blueprint, name: string): NodePlan {
+  if (name === trialName) return { ...nodePlan(blueprint, "web", 1), name };
+  const role = roles.find((candidate) => name.startsWith(candidate));
+  if (role === undefined) throw new Error(`there is no simulated node ${name}`);
+  return nodePlan(blueprint, role, Number(name.slice(role.length)));
+}
+
+/**
+ * Applies what happens to machines at the provider to simulated nodes: a machine that is off does not answer, and a rebuilt
+ * one is empty. `statesOf` takes the id of a machine.
+ */
+function followMachines({ off, replaced }: SimulatedMachines, statesOf: (id: number) => NodeState) {
+  const empty = (id: number): void => {
+    const states = statesOf(id);
+    const left = [...stateKeptByPeers(states)];
+    states.clear();
+    for (const [name, state] of left) states.set(name, state);
+  };
+  return (cloud: Cloud): Cloud => ({
+    ...cloud,
+    async ensureNode(...spec) {
+      const node = await cloud.ensureNode(...spec);
+      off.delete(node.id);
+      return node;
+    },
+    async shutdown(id, context) {
+      await cloud.shutdown(id, context);
+      off.add(id);
+    },
+    async boot(id, context) {
+      await cloud.boot(id, context);
+      off.delete(id);
+    },
+    async resizeNode(id, spec, context) {
+      try {
+        return await cloud.resizeNode(id, spec, context);
+      } finally {
+        // It runs again, also where its plan could not be changed.
+        off.delete(id);
+      }
+    },
+    async rebuildNode(id, spec, old, context) {
+      const done = await cloud.rebuildNode(id, spec, old, context);
+      const disks = `${id}: ${old.join()}`;
+      // A rebuild that is repeated after an interruption changes nothing.
+      if (!replaced.has(disks)) empty(id);
+      replaced.add(disks);
+      off.delete(id);
+      return done;
+    },
+  });
+}

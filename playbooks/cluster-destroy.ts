@@ -1,0 +1,95 @@
+import { z } from "zod";
+import { clusterTag, pairRoles, ClusterName } from "../src/core/cluster.ts";
+import { sha256 } from "../src/core/hash.ts";
+import { playbook, type PlanContext, type Run } from "../src/core/playbook.ts";
+import { pluralize } from "../src/core/format.ts";
+
+/** Machines that carry the cluster's tag at Linode, split by whether the inventory has them. */
+async function findMachines(context: PlanContext, name: string) {
+  const inventory = await context.services.clusters.inventory(name);
+  const known = new Map(Object.entries(inventory?.nodes ?? {}).map(([node, { linodeId }]) => [linodeId, node]));
+  const tagged = await context.services.cloud.listNodes(clusterTag(name), context);
+  return {
+    ours: tagged
+      .filter(({ id }) => known.has(id))
+      .map((machine) => ({ ...machine, node: known.get(machine.id) ?? "" })),
+    foreign: tagged.filter(({ id }) => !known.has(id)),
+  };
+}
+
+const Machine = z.object({ id: z.int(), label: z.string(), node: z.string() });
+
+/** Deletes a cluster: only machines that carry its tag and are in the inventory. */
+export const destroy = playbook({
+  name: "destroy",
+  command: "cluster destroy",
+  summary: "Delete a cluster's machines and all their data",
+  access: "admin",
+  input: z.object({ cluster: ClusterName }),
+  risk: "dataloss",
+
+  async plan(context, { cluster: name }) {
+    const { ours, foreign } = await findMachines(context, name);
+    const kept =
+      foreign.length === 0
+        ? ""
+        : ` Kept, because they are not in the inventory: ${foreign.map(({ label }) => label).join(", ")}.`;
+    return {
+      summary: `Deletes ${pluralize(ours.length, "machine")} with all data.${kept}`,
+      deletes: ours.map(({ node, label, id }) => ({ node, label, id, monthlyUsd: null })),
+      usualSeconds: 30,
+      fingerprint: sha256(JSON.stringify(ours.map(({ id }) => id))),
+    };
+  },
+
+  async run(run, { cluster: name }) {
+    const ours = await run.step(
+      { name: "list", title: `List the machines of ${name}`, value: z.array(Machine) },
+      async (context) => {
+        const found = await findMachines(context, name);
+        const value = found.ours.map(({ id, label, node }) => ({ id, label, node }));
+        return { sentence: `${pluralize(value.length, "machine")} found.`, value };
+      },
+    );
+    await run.parallel(ours, ({ id, label, node }) =>
+      run.step({ name: `delete ${node}`, title: `Delete ${node}`, node }, async (context) => {
+        await run.services.cloud.deleteNode(id, clusterTag(name), context);
+        return { sentence: `${label} is deleted.`, changed: 1 };
+      }),
+    );
+    const left = await run.step(
+      { name: "forget", title: "Check for leftovers", value: z.array(z.string()) },
+      async (context) => {
+        for (const role of pairRoles) await run.services.cloud.deletePlacementGroup(`${name}-${role}`, context);
+        const found = await run.services.cloud.listNodes(clusterTag(name), context);
+        const inventory = await run.services.clusters.inventory(name);
+        await rememberAddress(run.services, name, inventory?.publicAddress?.address);
+        if (inventory !== undefined) {
+          await run.services.clusters.saveInventory({ ...inventory, nodes: {}, publicAddress: null });
+        }
+        await run.services.vault.forget(name);
+        await run.services.snapshots.forget(name);
+        const value = found.map(({ label, type }) => `${label} (${type})`);
+        return { sentence: value.length === 0 ? "None." : `Still there: ${value.join(", ")}.`, value };
+      },
+    );
+    const verdict =
+      left.length === 0
+        ? `${name} is deleted. No machine is left, and no more costs arise.`
+        : `${name} is deleted, except for machines that Nonet did not create. They carry the tag ${clusterTag(name)} and still cost money: ${left.join(", ")}.`;
+    if (left.length > 0) {
+      return { ok: false, verdict, next: [{ command: `/cluster destroy ${name}`, label: "Look for them again" }] };
+    }
+    if ((await run.services.vault.backups.read(name)) === null) return { ok: true, verdict };
+    const restore = { command: `/cluster restore ${name}`, label: "Build it again from its backups" };
+    return { ok: true, verdict: `${verdict} Its backups stay, and so does their price.`, next: [restore] };
+  },
+});
+
+/** Domains that still lead to the old address can follow when the cluster is built again from its backups. */
+async function rememberAddress({ vault }: Run["services"], name: string, address: string | undefined): Promise<void> {
+  const backup = await vault.backups.read(name);
+  if (backup === null) return;
+  const { restoring: _ended, ...access } = backup;
+  await vault.backups.save(name, { ...access, ...(address !== undefined && { formerAddress: address }) });
+}

@@ -1,0 +1,36 @@
+import { z } from "zod";
+import { ClusterName, roles } from "../src/core/cluster.ts";
+import { playbook } from "../src/core/playbook.ts";
+import { findSizeProblem, WantedSize } from "../src/core/wanted-size.ts";
+import { planResize, resizeRole } from "./steps/machines/resize-role.ts";
+import { planScale } from "./steps/build/plan-scale.ts";
+import { scaleWebs } from "./steps/build/scale-webs.ts";
+
+/** Changes the number of web servers, or gives the nodes of a role another Linode plan or more storage, one after the other. */
+export const scale = playbook({
+  name: "scale",
+  command: "cluster scale",
+  summary: "Change the number of web servers, the Linode plan of a role, or the storage",
+  access: "operator",
+  version: 2,
+  input: z
+    .object({
+      cluster: ClusterName,
+      role: z
+        .enum(roles)
+        .describe("the role to scale")
+        .meta({ examples: ["web"] }),
+      count: WantedSize,
+    })
+    .superRefine(({ role, count }, context) => {
+      const message = findSizeProblem(role, count);
+      if (message !== null) context.addIssue({ code: "custom", path: ["count"], message });
+    }),
+  risk: "outage",
+  plan: (context, { cluster, role, count }) =>
+    typeof count === "number"
+      ? planScale(context, cluster, count)
+      : planResize(context, { name: cluster, role, size: count }),
+  run: (run, { cluster, role, count }) =>
+    typeof count === "number" ? scaleWebs(run, cluster, count) : resizeRole(run, { name: cluster, role, size: count }),
+});

@@ -1,0 +1,54 @@
+import { nodesWith, type Cluster } from "../../../src/core/cluster.ts";
+import { converge } from "../../../src/core/converge.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import { desiredItem } from "../../../src/core/operation.ts";
+import type { PlanContext, Run } from "../../../src/core/playbook.ts";
+import { observeValue, readNode } from "../../../src/checks/collect/query-node.ts";
+import { clockState } from "../../../src/ops/facts/clock.ts";
+import { startedBackup } from "../../../src/ops/started-backup.ts";
+import { backupSources, findBackupRange, type BackupSource } from "./backup-range.ts";
+import { copyMs } from "../pairs/reseed.ts";
+
+/** A job that began before the wanted second may have to end first, and then another one. */
+const attempts = 3;
+
+/**
+ * Has the backups get everything up to a second since 1970, or up to now, unless they have it. Nodes decide by themselves whose turn it is.
+ * @throws OpsError `backup_failed`
+ */
+export const backUpNow = (run: Run, cluster: Cluster, source: BackupSource, wanted: number | "now"): Promise<void> =>
+  run.step({ name: `back up ${source}`, title: `Bring the backup of the ${source} up to date` }, async (context) => {
+    const { role, job } = backupSources[source];
+    const until = wanted === "now" ? await readTime(context, cluster, source) : wanted;
+    let failures: readonly string[] = [];
+    for (let attempt = 0; ; attempt += 1) {
+      const range = await findBackupRange(context, cluster, source);
+      if ((range.until ?? 0) >= until * 1000)
+        return { sentence: attempt === 0 ? "It is." : "Done.", changed: Math.min(1, attempt) };
+      if (attempt === attempts) throw notStoredError(cluster, source, range.problem ?? failures.at(-1) ?? "");
+      const item = desiredItem(startedBackup, { job, until, id: `${run.id}-${attempt}` });
+      const replies = await Promise.all(
+        nodesWith(cluster, role).map((node) => {
+          const target = run.services.connect(cluster.blueprint.name, node);
+          const options = { signal: context.signal, shutdownSignal: context.signal, deadlineMs: copyMs };
+          return observeValue(context, () => converge(target, [{ name: "backup", items: [item] }], options));
+        }),
+      );
+      failures = replies.flatMap((reply) => (reply.known ? [] : [reply.why]));
+    }
+  });
+
+/** Seconds since 1970 by the clock that the notes of backups have. */
+async function readTime(context: PlanContext, cluster: Cluster, source: BackupSource): Promise<number> {
+  const { node } = await findBackupRange(context, cluster, source);
+  const [{ at }] = await readNode(context, cluster, node, [clockState]);
+  return Math.floor(at / 1000);
+}
+
+const notStoredError = ({ blueprint: { name } }: Cluster, source: BackupSource, why: string): OpsError =>
+  new OpsError({
+    code: "backup_failed",
+    message: `The backup of the ${source} could not be brought up to date. ${why}`.trim(),
+    state: "Visitors get what they got before.",
+    hint: `See /backup status ${name}. An earlier moment needs no new backup, unless it takes the place of the site of today.`,
+  });

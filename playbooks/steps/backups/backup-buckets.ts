@@ -1,0 +1,129 @@
+import {
+  lockDays,
+  type BackupAccess,
+  type BackupBucket,
+  type BackupKind,
+  type IdleBackups,
+} from "../../../src/core/backup.ts";
+import { lockModes, type BackupLock } from "../../../src/core/backup-settings.ts";
+import { OpsError, toFailure } from "../../../src/core/errors.ts";
+import { useNewStorageKey, withUnlimitedKey } from "../../../src/core/new-storage-key.ts";
+import type { ObjectStorage } from "../../../src/core/object-storage.ts";
+import type { PlanContext } from "../../../src/core/playbook.ts";
+import { createSheetPassword } from "../../../src/core/recovery-sheet.ts";
+import type { BackupPlace } from "./backup-place.ts";
+
+const forEach = <T>(make: (kind: BackupKind) => T): Record<BackupKind, T> => ({
+  databases: make("databases"),
+  files: make("files"),
+  bot: make("bot"),
+});
+
+/**
+ * Makes the buckets of a cluster with a key for each, and stores both: backups are on from then on. Names and passwords are stored
+ * before anything is made, and keys have names, so that a repetition makes no second set.
+ */
+export async function makeBuckets(
+  context: PlanContext,
+  cluster: string,
+  place: BackupPlace,
+  lock: BackupLock,
+): Promise<BackupAccess> {
+  const { vault } = context.services;
+  const known = await vault.backups.readIdle(cluster);
+  const isOther = known === null || (!known.wereUsed && known.endpoint !== place.endpoint);
+  const idle = isOther ? newBackups(cluster, place, lock) : known;
+  if (isOther) await vault.backups.saveIdle(cluster, idle);
+  const { endpoint, region, own } = place;
+  const { wereUsed: _wereUsed, buckets: names, ...rest } = idle;
+  let buckets;
+  if (own !== null) buckets = forEach(() => ({ bucket: own.bucket, ...own.key, keyId: null }));
+  else {
+    await openBuckets(context, cluster, { ...idle, endpoint, region });
+    buckets = await createBucketKeys(context, region, names);
+  }
+  const access = { ...rest, buckets };
+  await vault.backups.save(cluster, access);
+  await revokeOtherKeys(context, access);
+  return access;
+}
+
+function newBackups(cluster: string, { endpoint, region, own }: BackupPlace, lock: BackupLock): IdleBackups {
+  // Whoever had a cluster of this name before keeps its backups.
+  const suffix = crypto.randomUUID().slice(0, 6);
+  return {
+    ...{ endpoint, region, lock: lockModes[lock], wereUsed: false },
+    buckets: forEach((kind) => own?.bucket ?? `nonet-${cluster}-${kind}-${suffix}`),
+    nodePassword: createSheetPassword(),
+    sheetPassword: createSheetPassword(),
+  };
+}
+
+/** Makes what is missing, with an unlimited key that lives as long as that takes. */
+async function openBuckets(
+  context: PlanContext,
+  cluster: string,
+  { endpoint, region, buckets, lock }: IdleBackups & { readonly region: string },
+): Promise<void> {
+  const { services } = context;
+  const label = `nonet-${cluster}-buckets`;
+  const open = async (storage: ObjectStorage) => {
+    for (const bucket of Object.values(buckets)) {
+      context.report(`making ${bucket}`);
+      await useNewStorageKey(services.clock, context, () => storage.createBucket(bucket, context));
+      if (lock !== null) await setLock(storage, bucket, lock, context);
+      await storage.setVersionExpiry(bucket, lockDays + 1, context);
+    }
+  };
+  await withUnlimitedKey(services, { label, region, endpoint }, context, open).catch(async (error: unknown) => {
+    throw await explainRefusal(context, cluster, error);
+  });
+}
+
+/** A bucket without locks is found out by the trial, which says what it means. */
+async function setLock(
+  storage: ObjectStorage,
+  bucket: string,
+  lock: NonNullable<BackupAccess["lock"]>,
+  context: PlanContext,
+): Promise<void> {
+  await storage.setDefaultLock(bucket, lock, lockDays, context).catch((error: unknown) => {
+    if (toFailure(error).code !== "storage_no_lock") throw error;
+  });
+}
+
+/** Names that another customer has are given up, so that the next attempt takes others. */
+async function explainRefusal({ services }: PlanContext, cluster: string, error: unknown): Promise<unknown> {
+  const { code, message, hint = "" } = toFailure(error);
+  if (!code.startsWith("storage_")) return error;
+  const isTaken = code === "storage_name_taken";
+  if (isTaken) await services.vault.backups.save(cluster, null);
+  const state = "The cluster is as it was, and has no backups. Buckets that were made are empty.";
+  const again = `run /backup enable ${cluster} again`;
+  return new OpsError({
+    ...{ code, message, state, cause: error },
+    hint: isTaken ? `Please ${again}: it takes other names.` : `${hint} Then ${again}; it goes on with them.`,
+  });
+}
+
+/** Gives each bucket at Linode a key that opens no other; those of before stay valid. */
+export async function createBucketKeys(
+  context: PlanContext,
+  region: string,
+  buckets: IdleBackups["buckets"],
+): Promise<BackupAccess["buckets"]> {
+  const create = async (kind: BackupKind): Promise<BackupBucket> => {
+    const bucket = buckets[kind];
+    const spec = { label: bucket, region, buckets: [bucket] };
+    const { id, ...key } = await context.services.cloud.createStorageKey(spec, context);
+    return { bucket, ...key, keyId: id };
+  };
+  return { databases: await create("databases"), files: await create("files"), bot: await create("bot") };
+}
+
+/** Ends the validity of all keys of the buckets but those in use. What people bring is theirs. */
+export async function revokeOtherKeys(context: PlanContext, { region, buckets }: BackupAccess): Promise<void> {
+  if (region === null) return;
+  for (const { bucket, keyId } of Object.values(buckets))
+    await context.services.cloud.revokeStorageKeysNamed(bucket, context, keyId);
+}

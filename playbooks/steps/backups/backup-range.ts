@@ -1,0 +1,106 @@
+import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import { valueIfKnown } from "../../../src/core/fact.ts";
+import { joinWithAnd } from "../../../src/core/format.ts";
+import { describeMoment, formatMoment, type Moment } from "../../../src/core/moment.ts";
+import type { PlanContext } from "../../../src/core/playbook.ts";
+import { judgeJob } from "../../../src/checks/backups.ts";
+import { queryNode } from "../../../src/checks/collect/query-node.ts";
+import { currentHolder } from "../../../src/checks/readiness.ts";
+import { backupNotes } from "../../../src/ops/facts/backup-notes.ts";
+import { pairStatus } from "../../../src/ops/facts/pacemaker-status.ts";
+
+/** Which pair of nodes has the parts of a site, and the job that brings them to the backups. */
+export const backupSources = { databases: { role: "db", job: "logs" }, files: { role: "nfs", job: "files" } } as const;
+export type BackupSource = keyof typeof backupSources;
+
+/** The moments that can be restored, in milliseconds since 1970, and the node that does it. */
+export interface BackupRange {
+  readonly source: BackupSource;
+  readonly node: Node;
+  readonly since: number | null;
+  readonly until: number | null;
+  /** What went wrong last, in a sentence. */
+  readonly problem: string | null;
+}
+
+/**
+ * Finds what can be restored of the databases or files of a cluster. Databases come back on the server that does not accept writes, and
+ * files on the node that has the disk.
+ * @throws OpsError `no_holder` when no node can do it
+ */
+export async function findBackupRange(
+  context: PlanContext,
+  cluster: Cluster,
+  source: BackupSource,
+): Promise<BackupRange> {
+  const { role, job } = backupSources[source];
+  const replies = await Promise.all(
+    nodesWith(cluster, role).map((node) => queryNode(context, cluster, node, [pairStatus, backupNotes])),
+  );
+  const active = replies.flatMap(({ observed: [status] }) => {
+    const known = valueIfKnown(status);
+    return known === undefined ? [] : (currentHolder(known) ?? []);
+  })[0];
+  const found = replies.find(
+    ({ node, failure }) => failure === null && active !== undefined && (node.name === active) === (source === "files"),
+  );
+  if (found === undefined)
+    throw noNodeError(
+      cluster,
+      source,
+      replies.flatMap(({ failure }) => failure ?? []),
+    );
+  const notes = replies.map(({ node, observed: [, observed] }) => ({ node, observed }));
+  const { since, until, last } = judgeJob(job, notes);
+  return { source, node: found.node, since, until, problem: last?.problem ?? null };
+}
+
+const noNodeError = ({ blueprint: { name } }: Cluster, source: BackupSource, failures: readonly string[]): OpsError =>
+  new OpsError({
+    code: "no_holder",
+    message:
+      `No node can bring the ${source} back: ${source === "databases" ? "the database that does not accept writes has to answer" : "one has to serve the storage"}. ${failures.join(" ")}`.trim(),
+    state: "Nothing was changed.",
+    hint: `Run /cluster status ${name}; it says how to get it back.`,
+  });
+
+/**
+ * Refuses a moment that no backup has, with the nearest that there are.
+ * @throws OpsError `no_backup`
+ */
+export function checkRange(
+  moment: Moment,
+  ranges: readonly BackupRange[],
+  now: number,
+  /** Of older weeks and months; seconds since 1970. */
+  kept: readonly number[] = [],
+): void {
+  const write = (at: number) => formatMoment({ ...moment, at });
+  const refuse = (message: string, hint: string) =>
+    new OpsError({ code: "no_backup", message, state: "Nothing was changed.", hint });
+  if (moment.at > now) {
+    throw refuse(
+      `${describeMoment(moment, now).replace(/, [^,]*$/, "")} is in the future.`,
+      `The latest that can be had is now, ${write(now)}.`,
+    );
+  }
+  const without = ranges.find(({ since, until }) => since === null || until === null);
+  if (without !== undefined) {
+    throw refuse(
+      `There is no whole backup of the ${without.source} yet.${without.problem === null ? "" : ` ${without.problem}`}`,
+      "The first one takes as long as the data need to get to the object storage. Try again then.",
+    );
+  }
+  const first = Math.max(...ranges.map(({ since }) => since ?? 0));
+  if (moment.at >= first || kept.includes(moment.at / 1000)) return;
+  const older = kept.map((at) => at * 1000).filter((at) => at < first);
+  const nearest = older.toSorted((a, b) => Math.abs(a - moment.at) - Math.abs(b - moment.at)).slice(0, 2);
+  if (nearest.length > 0) {
+    throw refuse(
+      `Any second can be had since ${write(first)}. Of the time before, one backup of each week or month is kept.`,
+      `The nearest: ${joinWithAnd(nearest.toSorted((a, b) => a - b).map(write))}.`,
+    );
+  }
+  throw refuse(`The backups begin later than ${write(moment.at)}.`, `The earliest that can be had is ${write(first)}.`);
+}

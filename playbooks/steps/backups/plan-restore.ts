@@ -1,0 +1,134 @@
+import { backupKinds, type BackupAccess } from "../../../src/core/backup.ts";
+import type { CloudContext, CloudNode } from "../../../src/core/cloud.ts";
+import { clusterTag, withRegion, type Blueprint } from "../../../src/core/cluster.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import { findMoment } from "../../../src/core/moment.ts";
+import { badTime, readSaidMoment } from "../../../src/core/said-moment.ts";
+import { joinWithAnd } from "../../../src/core/format.ts";
+import type { PlanDetails } from "../../../src/core/plan.ts";
+import type { PlanContext } from "../../../src/core/playbook.ts";
+import type { Services } from "../../../src/core/services.ts";
+import { checkAvailability, monthlyTotal } from "../machines/availability.ts";
+import { checkCreation } from "../machines/check-creation.ts";
+import { loadBlueprint } from "../load-cluster.ts";
+import { missingMachines } from "../build/plan-changes.ts";
+import { formatSeconds } from "./restore-data.ts";
+
+interface Wanted {
+  readonly cluster: string;
+  readonly region?: string | undefined;
+  readonly time?: string | undefined;
+}
+
+/** Seconds since 1970 of what a person typed. @throws OpsError `bad_time` */
+export function readTime(text: string, now: number): number {
+  const said = readSaidMoment(text);
+  if (said.kind === "release")
+    throw badTime("Each site has releases of its own, so this is no time for a whole cluster.");
+  return Math.floor(findMoment(said, now).at / 1000);
+}
+
+/** A build takes six minutes; how long the data take depends on their size. */
+const usualSeconds = 900;
+
+/** The plan of `/cluster restore`. @throws OpsError `no_backups`, or `cluster_exists` where machines may have living data */
+export async function planRestore(context: PlanContext, { cluster: name, region, time }: Wanted): Promise<PlanDetails> {
+  const { services } = context;
+  const stored = await loadBlueprint(context, name);
+  const access = await readBackups(services, name);
+  const moment = time === undefined ? null : readTime(time, services.clock.now());
+  const machines = await services.cloud.listNodes(clusterTag(name), context);
+  const blueprint = region === undefined ? stored : withRegion(stored, region);
+  checkMachines(blueprint, access, machines);
+  if (machines.length > 0 && moment !== null && access.restoring?.moment !== moment) throw otherTime(name);
+  const prices = await checkAvailability(context, blueprint);
+  const creates = missingMachines(blueprint, new Set(machines.map(({ label }) => label)), prices);
+  const note = await checkCreation(context, blueprint, creates, prices);
+  const newest = await findNewest(services, access, context);
+  const { regions } = blueprint;
+  const where =
+    regions.cluster === stored.regions.cluster ? "" : ` in ${regions.cluster}, with admin1 in ${regions.admin}`;
+  const state =
+    moment === null ? "with all sites from its backups" : `with all sites as they were at ${formatSeconds(moment)}`;
+  const what = access.restoring === undefined ? "Builds" : "Goes on with building";
+  return {
+    summary: `${what} ${name} anew${where}, ${state}. ${newest} What was written later is lost.${note}`,
+    creates,
+    input: {
+      cluster: name,
+      ...(region !== undefined && { region }),
+      ...(moment !== null && { time: formatSeconds(moment) }),
+    },
+    // Also where the machines are there already.
+    changes: (["db1", "nfs1"] as const).map((node) => ({
+      ...{ node, operation: "data", key: node === "db1" ? "databases of all sites" : "files of all sites" },
+      changes: [{ field: "content", have: null, want: "from the backups" }],
+    })),
+    monthlyUsd: monthlyTotal(blueprint, prices, services.cloud.extraIpv4MonthlyUsd),
+    usualSeconds,
+  };
+}
+
+const otherTime = (name: string): OpsError =>
+  new OpsError({
+    code: "restore_unfinished",
+    message: `${name} is already being built as it was at another time.`,
+    state: "Nothing was changed.",
+    hint: `/cluster restore ${name} goes on with that. For another time, run /cluster destroy ${name} first.`,
+  });
+
+/** @throws OpsError `no_backups` */
+export async function readBackups({ vault }: Services, name: string): Promise<BackupAccess> {
+  const access = await vault.backups.read(name);
+  if (access !== null) return access;
+  throw new OpsError({
+    code: "no_backups",
+    message: `${name} has no backups that this bot knows.`,
+    state: "Nothing was changed.",
+    hint: `/cluster build ${name} builds it with empty sites.`,
+  });
+}
+
+/** Machines that a restore did not make itself may have the only copy of something. */
+function checkMachines(
+  { name, regions }: Blueprint,
+  { restoring }: BackupAccess,
+  machines: readonly CloudNode[],
+): void {
+  if (machines.length === 0) return;
+  const isOwn = restoring !== undefined && machines.every(({ region }) => Object.values(regions).includes(region));
+  const hasData = ["db1", "db2", "nfs1", "nfs2"].every((node) =>
+    machines.some(({ label }) => label === `${name}-${node}`),
+  );
+  if (isOwn && (restoring.until === null || hasData)) return;
+  throw new OpsError({
+    code: "cluster_exists",
+    message: `${name} still has machines at Linode: ${joinWithAnd(machines.map(({ label, region }) => `${label} (${region})`))}.`,
+    state: "Nothing was changed, because a restore would replace what they have.",
+    hint: `/cluster build ${name} repairs them. If they may go with all their data, /cluster destroy ${name} deletes them; then restore it.`,
+  });
+}
+
+/** How new the backups are, by what lies in the buckets. @throws OpsError `no_backups` if there are none */
+async function findNewest({ cloud }: Services, access: BackupAccess, context: CloudContext): Promise<string> {
+  const kinds = backupKinds.filter((kind) => kind !== "bot");
+  const found = kinds.map(async (kind) => {
+    const bucket = access.buckets[kind];
+    const storage = await cloud.openObjectStorage(access.endpoint, bucket);
+    let newest = 0;
+    for await (const { isLatest, isMarker, modified } of storage.listVersions(
+      bucket.bucket,
+      `${kind}/snapshots/`,
+      context,
+    ))
+      if (isLatest && !isMarker) newest = Math.max(newest, modified.getTime());
+    if (newest > 0) return `${kind} of ${formatSeconds(Math.floor(newest / 1000))}`;
+    throw new OpsError({
+      code: "no_backups",
+      message: `The bucket ${bucket.bucket} has no backups of ${kind}.`,
+      state: "Nothing was changed.",
+      hint: "If somebody has deleted them, locked versions are still there: see docs/runbooks.md.",
+    });
+  });
+  return `The newest backups: ${joinWithAnd(await Promise.all(found))}.`;
+}

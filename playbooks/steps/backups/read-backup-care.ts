@@ -1,0 +1,13 @@
+import { BackupCare, backupCareSnapshot } from "../../../src/core/backup.ts";
+import type { Run } from "../../../src/core/playbook.ts";
+import { loadBlueprint } from "../load-cluster.ts";
+
+/** What the bot has found in the buckets of a cluster; `undefined` before it has looked. @throws OpsError for an unknown cluster */
+export async function readBackupCare(
+  { services }: Pick<Run, "services">,
+  cluster: string,
+): Promise<BackupCare | undefined> {
+  await loadBlueprint({ services }, cluster);
+  const stored = await services.snapshots.last(cluster, backupCareSnapshot);
+  return stored && BackupCare.parse(stored.facts);
+}

@@ -1,0 +1,99 @@
+import { z } from "zod";
+import { nodesWith, type Cluster, type Node, type PairRole } from "../../../src/core/cluster.ts";
+import type { RestoringCluster } from "../../../src/core/backup.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import { desiredItem, type DesiredItem } from "../../../src/core/operation.ts";
+import { nodeStep, type PlanContext, type Run } from "../../../src/core/playbook.ts";
+import { observeCluster } from "../../../src/checks/collect/observe-cluster.ts";
+import { loadRestored, restoredDatabases, restoredPoint, RestoredPoint } from "../../../src/ops/restored-databases.ts";
+import { restoredStorage } from "../../../src/ops/restored-files.ts";
+import { nothing } from "./switch-on-backups.ts";
+import { convergeStep } from "../converge-step.ts";
+import { findNode } from "../load-cluster.ts";
+import { activeNodes } from "../maintenance/plan-upgrade.ts";
+
+/** `2026-12-22 10:32:05 UTC`, from seconds since 1970. */
+export const formatSeconds = (at: number): string =>
+  `${new Date(at * 1000).toISOString().slice(0, 19).replace("T", " ")} UTC`;
+
+/** Milliseconds for one part of it: 500 GB come at 10 MB/s from a busy object storage. */
+const partMs = 16 * 3_600_000;
+
+/**
+ * Brings the data of all sites from the backups to databases and storage that have none yet. Returns up to which second the
+ * databases came back.
+ */
+export async function restoreData(
+  run: Run,
+  cluster: Cluster,
+  { id, moment }: Pick<RestoringCluster, "id" | "moment">,
+): Promise<RestoredPoint> {
+  const restore = (node: Node, name: string, title: string, item: DesiredItem) =>
+    convergeStep(run, cluster, node, {
+      ...{ ...nodeStep(node, name, title), deadlineMs: partMs },
+      stages: [{ name, items: [item] }],
+    });
+  const [point] = await run.parallel(
+    [
+      async () => {
+        const db = await findActive(run, cluster, "db");
+        const server = (running: boolean) => desiredItem(restoredDatabases, { moment, id, running });
+        await restore(db, "restore databases", "Start the databases from the backups beside those", server(true));
+        const found = await loadDatabases(run, cluster, db);
+        await restore(db, "end second server", "Delete the second server", server(false));
+        return found;
+      },
+      async () => {
+        const nfs = await findActive(run, cluster, "nfs");
+        await restore(
+          nfs,
+          "restore files",
+          "Bring the files from the backups",
+          desiredItem(restoredStorage, { moment, restored: true }),
+        );
+        return null;
+      },
+    ] as const,
+    (part) => part(),
+  );
+  if (point == null) throw new TypeError("the databases did not come back");
+  return point;
+}
+
+/** The node of a new pair that serves. */
+async function findActive(run: Run, cluster: Cluster, role: Extract<PairRole, "db" | "nfs">): Promise<Node> {
+  const title = `Find the active node of ${role}`;
+  const name = await run.step({ name: `active ${role}`, title, value: z.string() }, async (context) => {
+    const active = activeNodes(await observeCluster(context, cluster));
+    const found = nodesWith(cluster, role).find((node) => active.has(node.name));
+    if (found !== undefined) return { sentence: `${found.name}.`, value: found.name };
+    throw new OpsError({
+      code: "no_active_node",
+      message: `Neither node of ${role} serves, or their state is unknown.`,
+      state: "Nothing was loaded.",
+      hint: `/cluster status ${cluster.blueprint.name} shows why. Then give the same command again.`,
+    });
+  });
+  return findNode(cluster, name);
+}
+
+/** Replaces what the active database has of the sites; a repetition does so again. The other one replicates it. */
+function loadDatabases(run: Run, cluster: Cluster, db: Node): Promise<RestoredPoint> {
+  const step = { ...nodeStep(db, "load databases", "Load the databases of all sites"), value: RestoredPoint };
+  return run.step(step, async ({ signal }: PlanContext) => {
+    const target = run.services.connect(cluster.blueprint.name, db);
+    const options = { signal, deadlineMs: partMs };
+    const [point] = await target.read([restoredPoint], options);
+    if (point === null) {
+      throw new OpsError({
+        code: "no_second_server",
+        node: db.name,
+        message: "The server with the databases from the backups does not run any more.",
+        state: "The databases of the cluster are still empty.",
+        hint: "Give the same command again; it starts that server again.",
+      });
+    }
+    await target.pipe(loadRestored(`${cluster.blueprint.network.vlan}.%`), nothing, options);
+    return { sentence: `They are as they were at ${formatSeconds(point.until)}.`, value: point, changed: 1 };
+  });
+}

@@ -1,0 +1,225 @@
+import { z } from "zod";
+import type { BackupAccess, BackupTest } from "../../../src/core/backup.ts";
+import type { Cluster, Node } from "../../../src/core/cluster.ts";
+import { converge, type Stage } from "../../../src/core/converge.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import { joinWithAnd, pluralize } from "../../../src/core/format.ts";
+import { siteDatabase, type HostedSite } from "../../../src/core/hosted-site.ts";
+import { desiredItem } from "../../../src/core/operation.ts";
+import { formatMoment, ownZone } from "../../../src/core/moment.ts";
+import type { PlanContext, Run } from "../../../src/core/playbook.ts";
+import { singleSiteName } from "../../../src/core/site-certificates.ts";
+import { observeValue } from "../../../src/checks/collect/query-node.ts";
+import { trialCluster, trialStages } from "../../../src/desired/trial-machine.ts";
+import { servedContentStages } from "../../../src/desired/web.ts";
+import { newestBackups, type NewestBackups } from "../../../src/ops/facts/newest-backups.ts";
+import { siteAnswer, type SiteAnswer } from "../../../src/ops/facts/site-answer.ts";
+import { loadedDatabases } from "../../../src/ops/loaded-databases.ts";
+import { restoredDatabases, restoredPoint, type RestoredPoint } from "../../../src/ops/restored-databases.ts";
+import { restoredStorage } from "../../../src/ops/restored-files.ts";
+import { copyKeeper } from "../pairs/keep-copy.ts";
+import { askPatiently, describeAnswer, isWell } from "../sites/visit-site.ts";
+
+/** A terabyte takes hours to fetch, and more to load. */
+const restoreMs = 18 * 3_600_000;
+
+/** Copies are made each night. One that is missing has a notice of its own; with these seconds, several are. */
+const oldestCopy = 3 * 86_400;
+
+/** What came back. */
+const Restored = z.object({
+  /** Everything that was written before this second since 1970 is there. */
+  until: z.int(),
+  tables: z.int(),
+  /** What is wrong with the tables of a database, by its name. */
+  differences: z.record(z.string(), z.string()),
+});
+export type Restored = Readonly<z.infer<typeof Restored>>;
+
+/**
+ * Restores everything on the machine, from the buckets and what the store of the bot knows. The databases come twice: as they were when
+ * their rows were counted, to compare, and then with all that was written since, as the files are.
+ */
+export async function restoreEverything(
+  run: Run,
+  living: Cluster,
+  machine: Node,
+  backup: BackupAccess,
+): Promise<Restored> {
+  const { services } = run;
+  const cluster = trialCluster(living.blueprint, machine);
+  const { closed, servers } = trialStages(
+    cluster,
+    machine,
+    await services.vault.secrets(cluster.blueprint.name),
+    backup,
+  );
+  const step = (name: string, title: string, stages: readonly Stage[], deadlineMs = restoreMs) =>
+    run.step({ name, title }, async ({ signal }) => {
+      const target = services.connect(cluster.blueprint.name, machine);
+      // The machine goes in any case, so nothing that has begun there must be finished. No change of it is one of the cluster.
+      const { changed } = await converge(target, stages, { signal, shutdownSignal: signal, deadlineMs });
+      return { sentence: changed.length === 0 ? "That was done before." : "Done." };
+    });
+  const second = (moment: "counted" | "latest", running = true): Stage => ({
+    name: running ? moment : "end of the second server",
+    items: [desiredItem(restoredDatabases, { moment, id: `${run.id}-${moment}`, running })],
+  });
+  const readPoint = async ({ signal }: PlanContext): Promise<RestoredPoint> => {
+    const target = services.connect(cluster.blueprint.name, machine);
+    const [point] = await target.read([restoredPoint], { signal, deadlineMs: 60_000 });
+    if (point !== null) return point;
+    throw new OpsError({ code: "nothing_restored", message: "The server with the restored databases has ended." });
+  };
+  await step("close", "Close the machine to all but Nonet", closed, 900_000);
+  await step("servers", "Set up database and web server", servers, 1_800_000);
+  await run.step(
+    { name: "age", title: "Open the backups with the password of the recovery sheet" },
+    async (context) => {
+      const target = services.connect(cluster.blueprint.name, machine);
+      const [newest] = await target.read([newestBackups], { signal: context.signal, deadlineMs: 600_000 });
+      return { sentence: describeAge(newest, services.clock.now() / 1000) };
+    },
+  );
+  await step("counted", "Restore the databases as they were when their rows were counted", [second("counted")]);
+  const compared = await run.step({ name: "rows", title: "Compare the rows", value: Restored }, async (context) => {
+    const value = compareRows(await readPoint(context));
+    const problems = Object.values(value.differences);
+    const count = pluralize(value.tables, "table");
+    return { sentence: problems.length === 0 ? `${count} had the rows noted then.` : problems.join(" "), value };
+  });
+  await step("latest", "Restore what was written since", [second("latest")]);
+  const until = await run.step({ name: "until", title: "See how far that goes", value: z.int() }, async (context) => {
+    const { until: value } = await readPoint(context);
+    return { sentence: `Everything until ${formatSecond(value)} is there.`, value };
+  });
+  const accounts = `${cluster.blueprint.network.vlan}.%`;
+  const load = { name: "load", items: [desiredItem(loadedDatabases, { id: run.id, accounts, loaded: true })] };
+  await step("load", "Load the databases", [load, second("latest", false)]);
+  const files = desiredItem(restoredStorage, { moment: "latest", restored: true });
+  await step("files", "Restore the files", [{ name: "files", items: [files] }]);
+  await step("content", "Serve the sites", servedContentStages(cluster, machine));
+  return { ...compared, until };
+}
+
+export const formatSecond = (seconds: number): string => formatMoment({ at: seconds * 1000, zone: ownZone() });
+
+/** @throws OpsError `backups_too_old` */
+function describeAge(newest: NewestBackups, now: number): string {
+  const sentences = { databases: "copy of the databases", files: "backup of the files" };
+  const all = (["databases", "files"] as const).map((kind) => ({ at: newest[kind], what: sentences[kind] }));
+  const old = all.find(({ at }) => at === null || now - at > oldestCopy);
+  if (old === undefined)
+    return all.map(({ at, what }) => `The newest ${what} is of ${formatSecond(at ?? 0)}.`).join(" ");
+  throw new OpsError({
+    code: "backups_too_old",
+    message:
+      old.at === null
+        ? `There is no complete ${old.what}.`
+        : `The newest complete ${old.what} is of ${formatSecond(old.at)}.`,
+  });
+}
+
+function compareRows({ until, rows, differences }: RestoredPoint): Restored {
+  const grouped = Map.groupBy(differences ?? [], ({ table }) => table.split(".", 1).join(""));
+  const describe = (tables: NonNullable<RestoredPoint["differences"]>) => {
+    const shown = tables
+      .slice(0, 3)
+      .map(({ table, noted, found }) => `${table} has ${found ?? "no"} rows, not ${noted}`);
+    const more = tables.length - shown.length;
+    return `${joinWithAnd([...shown, ...(more > 0 ? [`${pluralize(more, "more table")} differ`] : [])])}.`;
+  };
+  return {
+    until,
+    tables: Object.keys(rows).length,
+    differences: Object.fromEntries([...grouped].map(([database, tables]) => [database, describe(tables)])),
+  };
+}
+
+/** A site that is asked for its page on both: where people use it, and on the machine. */
+interface TriedSite extends Pick<HostedSite, "name" | "domains" | "check"> {
+  readonly database: string;
+}
+
+export const listTriedSites = ({ blueprint: { site, sites } }: Pick<Cluster, "blueprint">): TriedSite[] => [
+  ...(site.domains.length === 0
+    ? []
+    : [{ name: singleSiteName, domains: site.domains, check: "/", database: site.database.name }]),
+  ...sites.map((one) => ({ ...one, database: siteDatabase(one) })),
+];
+
+const ComparedSites = z.array(z.object({ name: z.string(), answer: z.string(), problem: z.string().nullable() }));
+export type ComparedSites = z.infer<typeof ComparedSites>;
+
+/** Asks each site for its page on the machine, and where people use it. */
+export function visitRestored(
+  run: Run,
+  living: Cluster,
+  machine: Node,
+  { differences }: Restored,
+): Promise<ComparedSites> {
+  const cluster = trialCluster(living.blueprint, machine);
+  return run.step({ name: "visit", title: "Visit all sites", value: ComparedSites }, async (context) => {
+    const value: ComparedSites = [];
+    const others = new Map(Object.entries(differences));
+    for (const site of listTriedSites(living)) {
+      context.report(`asking ${site.name}`);
+      const [there, here] = await Promise.all([
+        observeValue(context, () => ask(context, living, copyKeeper(living), site)),
+        ask(context, cluster, machine, site, true),
+      ]);
+      const own = [...others.keys()].filter((name) => name === site.database || name.startsWith(`${site.database}_`));
+      const rows = own.map((name) => others.get(name) ?? "");
+      for (const name of own) others.delete(name);
+      const answer = describeDifference(here, there.known ? there.value : null);
+      const problem = [...(answer === null ? [] : [answer]), ...rows].join(" ");
+      value.push({ name: site.name, answer: String(here.status), problem: problem === "" ? null : problem });
+    }
+    // Such as that of the status page, which people use as well.
+    for (const [name, problem] of others) value.push({ name, answer: "no page", problem });
+    const bad = value.filter(({ problem }) => problem !== null);
+    const sentence =
+      bad.length === 0
+        ? `${pluralize(value.length, "site")} answered as in the cluster.`
+        : bad.map(({ name, problem }) => `${name}: ${problem}`).join(" ");
+    return { sentence, value };
+  });
+}
+
+async function ask(
+  context: PlanContext,
+  cluster: Cluster,
+  from: Node,
+  { domains: [domain = ""], check: path }: TriedSite,
+  isWebServer?: true,
+): Promise<SiteAnswer> {
+  const at = { address: cluster.floating.lb.address, ...(isWebServer && { isWebServer }) };
+  const question = siteAnswer({ domain, path, at });
+  const target = context.services.connect(cluster.blueprint.name, from);
+  const options = { signal: context.signal, deadlineMs: 60_000 };
+  return askPatiently(context.services, context, async () => (await target.read([question], options))[0]);
+}
+
+/** What differs from the living site, in a sentence. One that is broken there, too, is no fault of the backup. */
+function describeDifference(here: SiteAnswer, there: SiteAnswer | null): string | null {
+  const where = ({ location }: SiteAnswer) => location?.replace(/[?#].*$/, "");
+  if (there === null) return isWell(here) ? null : `Its page ${describeAnswer(here)}.`;
+  if (!isWell(there) || (here.status === there.status && where(here) === where(there))) return null;
+  const to = here.location === undefined ? "" : ` and leads to ${where(here)}`;
+  return `Its page ${describeAnswer(here)}${to}; in the cluster it ${describeAnswer(there)}.`;
+}
+
+/** Joins what was found with what earlier trials have proven. */
+export function noteSites(
+  compared: ComparedSites,
+  until: number,
+  at: number,
+  last: BackupTest | undefined,
+): BackupTest["sites"] {
+  return compared.map(({ name, problem }) => {
+    const before = last?.sites.find((one) => one.name === name);
+    return problem === null
+      ? { name, problem, since: null, proven: until }
+      : { name, problem, since: before?.since ?? at, proven: before?.proven ?? null };
+  });
+}

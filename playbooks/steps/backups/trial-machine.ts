@@ -1,0 +1,159 @@
+import { z } from "zod";
+import { trialTag, type BackupAccess } from "../../../src/core/backup.ts";
+import { smallestRootMb, swapMb, type NodePrice } from "../../../src/core/cloud.ts";
+import { defaultSystem, Node, nodeLabel, nodePlan, nodesWith, type Cluster } from "../../../src/core/cluster.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import { formatSize, joinWithAnd } from "../../../src/core/format.ts";
+import type { PlanContext, Run } from "../../../src/core/playbook.ts";
+import { observeValue } from "../../../src/checks/collect/query-node.ts";
+import { cloudConfig } from "../../../src/desired/base.ts";
+import { systems } from "../../../src/desired/debian.ts";
+import { mountPoint } from "../../../src/desired/nfs.ts";
+import { trialName, trialNode } from "../../../src/desired/trial-machine.ts";
+import { databaseSize } from "../../../src/ops/facts/database-size.ts";
+import { fileSystems } from "../../../src/ops/facts/file-systems.ts";
+import { checkAccount } from "../machines/check-creation.ts";
+import { removeFirewalls } from "../machines/remove-firewalls.ts";
+import { waitForNewMachine } from "../machines/wait-for-ssh.ts";
+
+/** Linode plans for it, the smallest first. */
+const types = [1, 2, 4, 6, 8, 16, 20, 24, 32].map((size) => `g6-standard-${size}`);
+
+/** Where the machine is made, and how large. */
+const TrialSize = z.object({ region: z.string(), type: z.string(), monthlyUsd: z.number() });
+type TrialSize = Readonly<z.infer<typeof TrialSize>>;
+
+/** MB that a trial needs. The databases are there twice for a while, and code lies beside the archives that it comes from. */
+async function measureNeeds(context: PlanContext, cluster: Cluster) {
+  const { blueprint } = cluster;
+  const read = (node: Node) => context.services.connect(blueprint.name, node);
+  const options = { signal: context.signal, deadlineMs: 120_000 };
+  const databases = await Promise.all(
+    nodesWith(cluster, "db").map((node) =>
+      observeValue(context, async () => (await read(node).read([databaseSize], options))[0].usedKib / 1024),
+    ),
+  );
+  const disks = await Promise.all(
+    nodesWith(cluster, "nfs").map((node) =>
+      observeValue(context, async () => {
+        const found = (await read(node).read([fileSystems], options))[0].find(({ path }) => path === mountPoint);
+        return found === undefined ? 0 : (found.bytes.total - found.bytes.free) / 1024 ** 2;
+      }),
+    ),
+  );
+  const largest = (found: typeof disks) => Math.max(0, ...found.map((one) => (one.known ? one.value : 0)));
+  // Where nobody says how much it is, it is no more than the whole disk.
+  const files = largest(disks) || blueprint.storageMb;
+  return {
+    diskMb: Math.ceil(smallestRootMb + swapMb + 2.5 * largest(databases) + 1.5 * files),
+    // Two database servers, and PHP of each site.
+    memoryMb: 1200 + 60 * blueprint.sites.length,
+  };
+}
+
+/**
+ * Finds the smallest machine on which everything has room, where the backups are or else where the cluster is.
+ * @throws OpsError `cloud_out_of_stock` or `trial_too_large`
+ */
+export async function findTrialSize(
+  context: PlanContext,
+  cluster: Cluster,
+  { region: own }: Pick<BackupAccess, "region">,
+): Promise<TrialSize> {
+  const { cloud } = context.services;
+  const needs = await measureNeeds(context, cluster);
+  const isEnough = (price: NodePrice) => price.diskMb >= needs.diskMb && price.memoryMb >= needs.memoryMb;
+  const known = await cloud.regions(context);
+  const regions = [...new Set([own, cluster.blueprint.regions.cluster])].filter((id) =>
+    known.some((region) => region.id === id && ["Vlans", "Metadata"].every((one) => region.capabilities.includes(one))),
+  );
+  const soldOut: string[] = [];
+  for (const region of regions) {
+    for (const type of types) {
+      const price = (await cloud.prices([type], region ?? "", context)).get(type);
+      if (price === undefined || !isEnough(price)) continue;
+      if (price.inStock) return { region: region ?? "", type, monthlyUsd: price.monthlyUsd };
+      soldOut.push(`${type} in ${region}`);
+    }
+  }
+  const state = "Nothing was changed.";
+  if (soldOut.length > 0) {
+    const message = `Linode has none left of what a trial needs: ${joinWithAnd(soldOut)}.`;
+    throw new OpsError({ code: "cloud_out_of_stock", message, state, hint: "Try again later." });
+  }
+  throw new OpsError({
+    code: "trial_too_large",
+    message: `No machine of Linode has the ${formatSize(needs.diskMb * 1024 ** 2)} on its disk that a trial needs.`,
+    state,
+    hint: "Restore single sites to see that they come back: /site restore.",
+  });
+}
+
+/** What the machine costs, as Linode charges by the hour: a month counts 28 days at most. */
+export const describeHourlyPrice = ({ monthlyUsd }: Pick<TrialSize, "monthlyUsd">): string =>
+  `$${(monthlyUsd / (28 * 24)).toFixed(3)} an hour`;
+
+/** Creates the machine and waits until it answers. It is in no inventory, and has a network of its own. */
+export async function createTrialMachine(run: Run, cluster: Cluster, access: BackupAccess): Promise<Node> {
+  const { services } = run;
+  const { blueprint } = cluster;
+  const { name } = blueprint;
+  const size = await run.step({ name: "size", title: "Choose a machine", value: TrialSize }, async (context) => {
+    const value = await findTrialSize(context, cluster, access);
+    return { sentence: `${value.type} in ${value.region}, ${describeHourlyPrice(value)}.`, value };
+  });
+  const { privateIp } = nodePlan(blueprint, "web", 1);
+  return run.step(
+    { name: "create trial", title: "Create the machine", node: trialName, value: Node },
+    async (context) => {
+      const [hostKey, botKey] = [await services.vault.hostKey(name, trialName), await services.vault.botKey(name)];
+      const os = nodesWith(cluster, "db")[0]?.os ?? defaultSystem;
+      await checkAccount(services.cloud, systems[os].image, context);
+      const machine = await services.cloud.ensureNode(
+        {
+          ...{ label: nodeLabel(name, trialName), region: size.region, type: size.type, image: systems[os].image },
+          ...{ tags: [trialTag(name)], authorizedKeys: [botKey.publicKey], dataDiskMb: null, placementGroup: null },
+          userData: cloudConfig(trialName, hostKey, botKey.publicKey),
+          vlan: { label: nodeLabel(name, trialName), ipamAddress: `${privateIp}/24` },
+        },
+        context,
+      );
+      const opened = await removeFirewalls(services, machine.id, context);
+      const { ipv4, ipv6 } = await services.cloud.addresses(machine.id, context);
+      const value = trialNode(blueprint, {
+        ...{ linodeId: machine.id, label: machine.label, region: machine.region, type: machine.type },
+        ...{ ipv4, ipv6, os, hostKey: hostKey.publicKey, sshPort: 22 },
+      });
+      await waitForNewMachine(services, cluster, value, context);
+      return { sentence: `${machine.label} answers (Linode ${machine.id}).${opened}`, value };
+    },
+  );
+}
+
+/** Machines of trials that exist and cost money, a sentence each: that of one under way, or what an ended one has left. */
+export async function describeTrialMachines(context: PlanContext, cluster: string): Promise<readonly string[]> {
+  const { cloud } = context.services;
+  const found = await observeValue(context, () => cloud.listNodes(trialTag(cluster), context));
+  if (!found.known) return [`Whether a trial has left a machine is unknown: ${found.why}`];
+  return found.value.map(
+    ({ label, id, type }) =>
+      `${label} (Linode ${id}, ${type}) exists for a trial and costs money. Unless one is under way, the next one deletes it: /backup test ${cluster}`,
+  );
+}
+
+/** Deletes all machines of trials of a cluster, also those that earlier runs have left, as one step. */
+export const deleteTrialMachines = (run: Run, cluster: string, when: "before" | "after"): Promise<void> =>
+  run.step(
+    {
+      name: `delete ${when}`,
+      title: when === "before" ? "Look for leftovers" : "Delete the machine",
+      isCleanup: when === "after",
+    },
+    async (context) => {
+      const { cloud } = run.services;
+      const found = await cloud.listNodes(trialTag(cluster), context);
+      for (const { id } of found) await cloud.deleteNode(id, trialTag(cluster), context);
+      const labels = joinWithAnd(found.map(({ label, id }) => `${label} (Linode ${id})`));
+      return { sentence: found.length === 0 ? "There is none." : `${labels} is deleted.` };
+    },
+  );

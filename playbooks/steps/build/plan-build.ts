@@ -1,0 +1,176 @@
+import { sha256 } from "../../../src/core/hash.ts";
+import { plannedNodes, type Blueprint, type Inventory } from "../../../src/core/cluster.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import { canonicalJson, type Json } from "../../../src/core/json.ts";
+import type { Plan, PlannedChange } from "../../../src/core/plan.ts";
+import type { PlanContext } from "../../../src/core/playbook.ts";
+import { systems } from "../../../src/desired/debian.ts";
+import { desiredState } from "../../../src/desired/desired-state.ts";
+import { findHugeNetworks } from "../../../src/desired/flows.ts";
+import { checkAvailability, monthlyTotal } from "../machines/availability.ts";
+import { describeClosedSsh } from "./closed-ssh.ts";
+import { checkCreation } from "../machines/check-creation.ts";
+import { loadBlueprint } from "../load-cluster.ts";
+import {
+  planCluster,
+  type PlannedCluster,
+  plannedChangesOn,
+  missingMachines,
+  unknownNodeChange,
+} from "./plan-changes.ts";
+import { adoptedPlans, adoptPlans, findResizes, planResizes } from "../machines/plan-resize.ts";
+import { listMachines } from "../machines/storage-disk.ts";
+import { planConfiguredBackups } from "../backups/switch-on-backups.ts";
+import { isOlder } from "../maintenance/upgrade-system.ts";
+import { joinWithAnd, pluralize } from "../../../src/core/format.ts";
+
+/** Nine machines take four to six minutes in the lab, and about one more at Linode. */
+const usualSeconds = 360;
+
+/** The plan of `/cluster build`: machines to create, and differences on existing ones (one round trip each). */
+export async function planBuild(context: PlanContext, name: string, playbook: { name: string; version: number }) {
+  const { services } = context;
+  const stored = await loadBlueprint(context, name);
+  await refuseDuringRestore(services, name);
+  const storedPrices = await checkAvailability(context, stored);
+  const inventory = await services.clusters.inventory(name);
+  const existing = await listMachines(services.cloud, name, context);
+  const blueprint = adoptPlans(stored, inventory, existing);
+  const prices = blueprint === stored ? storedPrices : await checkAvailability(context, blueprint);
+  const labels = new Set(existing.map(({ label }) => label));
+  const creates = missingMachines(blueprint, labels, prices);
+  const note = await checkCreation(context, blueprint, creates, prices);
+  const planned = planCluster(blueprint, inventory, existing);
+  const adopted = adoptedPlans(stored, blueprint);
+  const resizes = findResizes(planned.cluster, existing);
+  // A node that is not in order yet is repaired before its plan changes.
+  const { changes: newPlans, summary } = await planResizes(context, planned.cluster, resizes, prices);
+  const onNodes = [...(await planChanges(context, planned, labels)), ...newPlans];
+  const backups = await planConfiguredBackups(context, blueprint);
+  const changes = [...onNodes, ...adopted, ...backups.changes];
+  const notes = [
+    formatSummary(creates.length, onNodes),
+    ...(summary === "" ? [] : [` ${summary}`]),
+    ...[describeTicket(creates), note, describeSurplus(blueprint, inventory), describeAdopted(adopted)],
+    describeClosedSsh(planned.cluster, onNodes),
+    ...findHugeNetworks(blueprint).map(({ message }) => ` Careful: ${message}.`),
+    describeOtherSystems(blueprint, inventory),
+    describeScaled(blueprint, await services.clusters.configured(name)),
+    backups.summary,
+  ];
+  const facts = canonicalJson({ blueprint, labels: [...labels].toSorted(), changes });
+  const monthlyUsd = monthlyTotal(blueprint, prices, services.cloud.extraIpv4MonthlyUsd);
+  const plan: Plan = {
+    playbook: playbook.name,
+    version: playbook.version,
+    cluster: name,
+    input: { cluster: name } satisfies Json,
+    risk: newPlans.length > 0 ? "outage" : "reversible",
+    summary: notes.join(""),
+    creates,
+    changes,
+    deletes: [],
+    monthlyUsd,
+    usualSeconds: creates.length === 0 ? 60 : usualSeconds,
+    fingerprint: sha256(facts),
+  };
+  return plan;
+}
+
+/** A build would serve empty sites. @throws OpsError `restore_unfinished` */
+async function refuseDuringRestore({ vault }: PlanContext["services"], name: string): Promise<void> {
+  if ((await vault.backups.read(name))?.restoring?.until !== null) return;
+  throw new OpsError({
+    code: "restore_unfinished",
+    message: `${name} is being built from its backups, and its data are not back yet.`,
+    state: "Nothing was changed.",
+    hint: `/cluster restore ${name} goes on with that. To begin from nothing, run /cluster destroy ${name} first.`,
+  });
+}
+
+/** Changes on existing nodes, including those that new nodes cause there. */
+async function planChanges(
+  context: PlanContext,
+  planned: PlannedCluster,
+  labels: ReadonlySet<string>,
+): Promise<PlannedChange[]> {
+  const existing = planned.cluster.nodes.filter(({ label }) => labels.has(label));
+  // Reading secrets creates them, and a plan for a new cluster must not.
+  const secrets =
+    planned.known.size === 0 ? null : await context.services.vault.secrets(planned.cluster.blueprint.name);
+  const found = await Promise.all(
+    existing.map(async (node) =>
+      secrets !== null && planned.known.has(node.name)
+        ? plannedChangesOn(context, planned, { node, stages: allStages(planned.cluster, node, secrets) })
+        : [unknownNodeChange(node, "exists, not configured yet")],
+    ),
+  );
+  return found.flat();
+}
+
+const allStages = (...parts: Parameters<typeof desiredState>) => desiredState(...parts).flatMap(({ stages }) => stages);
+
+/** A note about what Linode may refuse: the public floating address is the second one of the first load balancer. */
+const describeTicket = (creates: Plan["creates"]): string =>
+  creates.some(({ node }) => node === "lb1")
+    ? " Linode may want a support ticket before it gives lb1 a second IPv4 address; the build asks for it first, and then says what to write."
+    : "";
+
+/** A note about machines that the blueprint no longer wants: only scaling drains them before it deletes them. */
+function describeSurplus(blueprint: Blueprint, inventory: Inventory | undefined): string {
+  const wanted = new Set(plannedNodes(blueprint).map(({ name }) => name));
+  const surplus = Object.keys(inventory?.nodes ?? {}).filter((name) => !wanted.has(name));
+  if (surplus.length === 0) return "";
+  const command = `/cluster scale ${blueprint.name} web ${blueprint.nodes.web.count}`;
+  return ` Not changed, because the blueprint no longer has them: ${joinWithAnd(surplus)}. To delete them, run ${command}.`;
+}
+
+/** A note about machines that run another operating system than the blueprint names. */
+function describeOtherSystems({ name, os }: Blueprint, inventory: Inventory | undefined): string {
+  if (os === undefined) return "";
+  const others = Map.groupBy(Object.entries(inventory?.nodes ?? {}), ([, node]) => node.os);
+  others.delete(os);
+  if (others.size === 0) return "";
+  const found = [...others].map(([other, nodes]) => {
+    return `${joinWithAnd(nodes.map(([node]) => node))} with ${systems[other].name}`;
+  });
+  const way = [...others.keys()].some((other) => isOlder(other, os)) ? `, but /cluster upgrade ${name} ${os} does` : "";
+  return ` Not changed, although the blueprint says ${systems[os].name}: ${found.join("; ")}. A build reinstalls no machine${way}; to keep what runs, remove os from nonet.yaml.`;
+}
+
+/** A note about machines that somebody resized at Linode, and about storage that would have to become smaller. */
+function describeAdopted(adopted: readonly PlannedChange[]): string {
+  const all = adopted.flatMap(({ node, changes }) => changes.map((change) => ({ node, ...change })));
+  const words = all.flatMap(({ node, field, want }) => (field === "plan" ? [`${want} for ${node}`] : []));
+  const plans =
+    words.length === 0 ? "" : ` Somebody changed machines at Linode; wanted from now on: ${joinWithAnd(words)}.`;
+  const storage = all.find(({ field }) => field === "storage");
+  if (storage === undefined) return plans;
+  return `${plans} The storage keeps its ${storage.want}, although ${storage.have} are wanted: a disk with files on it cannot become smaller. For less, build another cluster and copy the files there.`;
+}
+
+/** A note about what chat or Linode changed since: it stays until the same value changes in `nonet.yaml`. */
+function describeScaled(wanted: Blueprint, configured: Blueprint | undefined): string {
+  if (configured === undefined) return "";
+  const [have, said] = [wanted.nodes.web.count, configured.nodes.web.count];
+  const words = [
+    ...(have === said ? [] : [`${have} web servers (there ${said})`]),
+    ...adoptedPlans(configured, wanted).flatMap(({ node, changes }) =>
+      changes.map(({ field, have, want }) =>
+        field === "storage" ? `${want} of storage (there ${have})` : `${want} for ${node} (there ${have})`,
+      ),
+    ),
+  ];
+  return words.length === 0 ? "" : ` Other than in nonet.yaml: ${joinWithAnd(words)}.`;
+}
+
+function formatSummary(creates: number, changes: readonly PlannedChange[]): string {
+  if (creates === 0 && changes.length === 0) return "No changes: the cluster matches its blueprint.";
+  const nodes = new Set(changes.map(({ node }) => node)).size;
+  const soFar = creates > 0 ? " so far; more may follow once all machines have addresses" : "";
+  const parts = [
+    ...(creates > 0 ? [`Creates ${pluralize(creates, "machine")}`] : []),
+    ...(changes.length > 0 ? [`${pluralize(changes.length, "change")} on ${pluralize(nodes, "node")}${soFar}`] : []),
+  ];
+  return `${parts.join("; ")}.`;
+}

@@ -1,0 +1,126 @@
+import { sha256 } from "../../../src/core/hash.ts";
+import { nodeLabel, nodesWith, type Blueprint } from "../../../src/core/cluster.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import { canonicalJson } from "../../../src/core/json.ts";
+import type { Change } from "../../../src/core/operation.ts";
+import type { Plan, PlannedChange, PlanDetails } from "../../../src/core/plan.ts";
+import type { PlanContext } from "../../../src/core/playbook.ts";
+import { joinWithAnd, pluralize } from "../../../src/core/format.ts";
+import { webScalingStages } from "../../../src/desired/web-scaling.ts";
+import { checkAvailability, monthlyTotal, priceKey, type Prices } from "../machines/availability.ts";
+import { checkCreation } from "../machines/check-creation.ts";
+import { planCluster, splitIntoLines, plannedChangesOn, missingMachines, unknownNodeChange } from "./plan-changes.ts";
+import { findWebScaling, type CurrentWebScaling } from "./web-scaling.ts";
+
+/**
+ * The plan of `/cluster scale`. Adding web servers is reversible. Removing them deletes machines and needs the approval of an
+ * outage, but loses no data: theirs is in the database and on the storage.
+ * @throws OpsError `same_size` when there is nothing to do, and what `findWebScaling` throws
+ */
+export async function planScale(context: PlanContext, name: string, count: number): Promise<PlanDetails> {
+  const scaling = await findWebScaling(context, name, count);
+  const { set, existing } = scaling;
+  const prices = await checkAvailability(context, set.target);
+  const creates = missingMachines(set.target, new Set(existing.map(({ label }) => label)), prices).filter(({ node }) =>
+    set.fresh.includes(node),
+  );
+  const note = await checkCreation(context, set.target, creates, prices);
+  const deletes = planDeletes(scaling, prices);
+  const changes = await planChanges(context, scaling);
+  if (creates.length + deletes.length + changes.length === 0) throw sameSizeError(name, count);
+  const facts = { target: set.target, existing: existing.map(({ id }) => id).toSorted((a, b) => a - b), changes };
+  return {
+    summary: `${formatSummary(set.target, { creates, deletes, changes })}${note}`,
+    risk: deletes.length > 0 ? "outage" : "reversible",
+    creates,
+    changes,
+    deletes,
+    monthlyUsd: monthlyTotal(set.target, prices, context.services.cloud.extraIpv4MonthlyUsd),
+    fingerprint: sha256(canonicalJson(facts)),
+  };
+}
+
+function planDeletes({ set, inventory }: CurrentWebScaling, prices: Prices): Plan["deletes"] {
+  const { type } = set.target.nodes.web;
+  const price = prices.get(priceKey(type, set.target.regions.cluster))?.monthlyUsd ?? null;
+  return set.gone.map((node) => {
+    const { label, linodeId: id } = inventory.nodes[node] ?? { label: node, linodeId: 0 };
+    return { node, label, id, monthlyUsd: set.alive.includes(node) ? price : 0 };
+  });
+}
+
+/** Changes on the other nodes. An existing web server that is not used yet is one line. */
+async function planChanges(
+  context: PlanContext,
+  { set, inventory, existing }: CurrentWebScaling,
+): Promise<PlannedChange[]> {
+  const { name } = set.target;
+  const secrets = await context.services.vault.secrets(name);
+  const planned = planCluster(set.target, inventory, existing);
+  const labels = new Set(existing.map(({ label }) => label));
+  const found = await Promise.all(
+    // In the order in which the run changes them.
+    (["db", "nfs", "lb", "web", "admin"] as const)
+      .flatMap((role) => nodesWith(planned.cluster, role))
+      .map(async (node) => {
+        if (set.fresh.includes(node.name)) {
+          return labels.has(nodeLabel(name, node.name))
+            ? [unknownNodeChange(node, "exists, not used by both load balancers")]
+            : [];
+        }
+        const stages = webScalingStages(planned.cluster, node, secrets);
+        return plannedChangesOn(context, planned, { node, stages });
+      }),
+  );
+  const changes = found.flat().map((change) => ({ ...change, changes: change.changes.flatMap(splitChange) }));
+  // Host names matter least, and every node has them.
+  const isHostName = ({ key }: PlannedChange) => key === "/etc/hosts";
+  return [...changes.filter((change) => !isHostName(change)), ...changes.filter(isHostName)];
+}
+
+/** Nagios files have more lines for each web server than a plan should show. */
+const maxLines = 12;
+
+function splitChange(change: Change): Change[] {
+  const lines = splitIntoLines(change);
+  if (lines.length <= maxLines) return lines;
+  const removed = lines.filter(({ want }) => want === "gone").length;
+  const added = lines.filter(({ have }) => have === null).length;
+  return [
+    { field: change.field, have: "current lines", want: `${pluralize(added, "line")} added, ${removed} removed` },
+  ];
+}
+
+function sameSizeError(name: string, count: number): OpsError {
+  return new OpsError({
+    code: "same_size",
+    message: `${name} has ${pluralize(count, "web server")} already.`,
+    state: "Nothing was changed.",
+    hint: `To see their state: /cluster status ${name}.`,
+  });
+}
+
+function formatSummary(
+  target: Blueprint,
+  { creates, deletes, changes }: Pick<Plan, "creates" | "deletes" | "changes">,
+): string {
+  const nodes = new Set(changes.map(({ node }) => node)).size;
+  const parts = [
+    ...(creates.length === 0 ? [] : [`creates ${joinWithAnd(creates.map(({ node }) => node))}`]),
+    ...(deletes.length === 0 ? [] : [`drains and deletes ${joinWithAnd(deletes.map(({ node }) => node))}`]),
+    ...(changes.length === 0 ? [] : [`${pluralize(changes.length, "change")} on ${pluralize(nodes, "other node")}`]),
+  ];
+  return `Scales ${target.name} to ${pluralize(target.nodes.web.count, "web server")}: ${parts.join("; ")}.${formatPriceChange(creates, deletes)}`;
+}
+
+function formatPriceChange(creates: Plan["creates"], deletes: Plan["deletes"]): string {
+  const sum = (list: readonly { readonly monthlyUsd: number | null }[]) =>
+    list.reduce<number | null>(
+      (total, { monthlyUsd }) => (total === null || monthlyUsd === null ? null : total + monthlyUsd),
+      0,
+    );
+  const [more, less] = [sum(creates), sum(deletes)];
+  if (more === null || less === null) return " The change in cost is unknown.";
+  if (more === less) return "";
+  return ` Costs $${Math.abs(more - less).toFixed(2)} ${more > less ? "more" : "less"} a month.`;
+}

@@ -1,0 +1,172 @@
+import { z } from "zod";
+import type { CloudNode, NodeSpec } from "../../../src/core/cloud.ts";
+import {
+  clusterTag,
+  nodeLabel,
+  nodePlan,
+  pairRoles,
+  plannedNodes,
+  systemFor,
+  type Blueprint,
+  type Inventory,
+  type InventoryNode,
+  type Node,
+  type NodePlan,
+} from "../../../src/core/cluster.ts";
+import { OpsError, toFailure, type Failure } from "../../../src/core/errors.ts";
+import { joinWithAnd } from "../../../src/core/format.ts";
+import { runInParallel, type Run, type PlanContext } from "../../../src/core/playbook.ts";
+import type { Services } from "../../../src/core/services.ts";
+import { cloudConfig } from "../../../src/desired/base.ts";
+import { systems } from "../../../src/desired/debian.ts";
+import { isInService, removeFirewalls } from "./remove-firewalls.ts";
+
+const groupLabel = (blueprint: Blueprint, role: string): string => `${blueprint.name}-${role}`;
+const hasGroup = (role: string): boolean => (pairRoles as readonly string[]).includes(role);
+
+/**
+ * Creates the missing machines and addresses of a cluster, and adopts those of an earlier attempt. Returns how many
+ * machines were created or changed.
+ */
+export async function createMachines(run: Run, blueprint: Blueprint): Promise<number> {
+  await run.step({ name: "placement groups", title: "Placement groups" }, async (context) => {
+    const { cluster: region } = blueprint.regions;
+    await runInParallel(pairRoles, (role) =>
+      run.services.cloud.ensurePlacementGroup(groupLabel(blueprint, role), region, context),
+    );
+    return { sentence: "The nodes of each pair run on different hosts." };
+  });
+  const holder = nodePlan(blueprint, "lb", 1);
+  const others = plannedNodes(blueprint).filter(({ name }) => name !== holder.name);
+  const first = await createMachine(run, blueprint, holder);
+  // Linode may want a support ticket first, so it is asked before the other machines cost money.
+  await run.step({ name: "public address", title: "Public floating address" }, (context) =>
+    allocateAddress(run.services, blueprint, holder, context),
+  );
+  const started = await run.parallel(others, (plan) => createMachine(run, blueprint, plan));
+  await run.step({ name: "share address", title: "Share the public address" }, (context) =>
+    shareAddress(run.services, blueprint, holder, context),
+  );
+  return [first, ...started].filter(Boolean).length;
+}
+
+/** Creates a machine as one step, or prepares the existing one. Returns whether it changed anything. */
+export function createMachine(run: Run, blueprint: Blueprint, plan: NodePlan): Promise<boolean> {
+  const step = { name: `create ${plan.name}`, title: `Create ${plan.name}`, node: plan.name, value: z.boolean() };
+  return run.step(step, (context) => createNode(run.services, blueprint, plan, context));
+}
+
+/** A node to create, and what its machine will run. */
+type NodeToCreate = NodePlan & Pick<Node, "os">;
+
+/** The specification of a node's machine. Its host key always comes from the store. */
+export async function machineSpec({ vault }: Services, blueprint: Blueprint, plan: NodeToCreate): Promise<NodeSpec> {
+  const hostKey = await vault.hostKey(blueprint.name, plan.name);
+  const botKey = await vault.botKey(blueprint.name);
+  return {
+    label: nodeLabel(blueprint.name, plan.name),
+    region: plan.region,
+    type: plan.type,
+    image: systems[plan.os].image,
+    tags: [clusterTag(blueprint.name), `ha:role=${plan.role}`, `ha:node=${plan.name}`],
+    authorizedKeys: [botKey.publicKey],
+    userData: cloudConfig(plan.name, hostKey, botKey.publicKey),
+    vlan: plan.privateIp === null ? null : { label: `${blueprint.name}-ha`, ipamAddress: `${plan.privateIp}/24` },
+    dataDiskMb: plan.role === "nfs" ? blueprint.storageMb : null,
+    placementGroup: hasGroup(plan.role) ? groupLabel(blueprint, plan.role) : null,
+  };
+}
+
+async function createNode(services: Services, blueprint: Blueprint, wanted: NodePlan, context: PlanContext) {
+  const os = systemFor(blueprint, await services.clusters.inventory(blueprint.name), wanted);
+  const plan = { ...wanted, os };
+  const node = await services.cloud.ensureNode(await machineSpec(services, blueprint, plan), context);
+  const isDone = node.created || (await isInService(services, blueprint, plan, node, context));
+  const opened = isDone ? "" : await removeFirewalls(services, node.id, context);
+  const { publicKey } = await services.vault.hostKey(blueprint.name, plan.name);
+  await saveNode(services, blueprint, plan, node, publicKey, context);
+  const verb = node.created ? "was created" : node.booted ? "was off and has been booted" : "exists";
+  const changed = node.created || node.booted || opened !== "";
+  const sentence = `${node.label} ${verb} (Linode ${node.id}, ${node.region}).${opened}`;
+  return { sentence, value: changed, changed: changed ? 1 : 0 };
+}
+
+async function saveNode(
+  services: Services,
+  blueprint: Blueprint,
+  plan: NodeToCreate,
+  node: CloudNode,
+  hostKey: string,
+  context: PlanContext,
+): Promise<void> {
+  const { ipv4, ipv6 } = await services.cloud.addresses(node.id, context);
+  await updateInventory(services, blueprint.name, (inventory) => {
+    // SSH of a new machine under the same name listens on port 22 again.
+    const known = inventory.nodes[plan.name];
+    const sshPort = known?.linodeId === node.id ? known.sshPort : 22;
+    const entry: InventoryNode = {
+      ...{ linodeId: node.id, label: node.label, machineType: node.type },
+      ...{ ipv4, ipv6, hostKey, os: plan.os, sshPort },
+    };
+    return { ...inventory, nodes: { ...inventory.nodes, [plan.name]: entry } };
+  });
+}
+
+/** Gives a load balancer the public floating address. @throws OpsError `cloud_quota` with the text of a support ticket */
+async function allocateAddress(services: Services, { name }: Blueprint, holder: NodePlan, context: PlanContext) {
+  const node = (await services.clusters.inventory(name))?.nodes[holder.name];
+  if (node === undefined) throw new Error(`${holder.name} is not in the inventory`);
+  let address: string;
+  try {
+    address = await services.cloud.ensureExtraIpv4(node.linodeId, context);
+  } catch (error) {
+    const failure = toFailure(error);
+    throw failure.code === "cloud_quota" ? ticketError(failure, name, node) : error;
+  }
+  const publicAddress = { address, prefix: node.ipv4.prefix };
+  await updateInventory(services, name, (inventory) => ({ ...inventory, publicAddress }));
+  return { sentence: `The public address is ${address}.` };
+}
+
+function ticketError(failure: Failure, cluster: string, { label, linodeId }: InventoryNode): OpsError {
+  const request = `Please allow one additional public IPv4 address for ${label} (Linode ${linodeId}). Two load balancers share it for failover.`;
+  return new OpsError({
+    ...failure,
+    state: `${label} exists and costs money; no further machine was created.`,
+    hint: `Open a ticket at https://cloud.linode.com/support/tickets: “${request}” Once it is granted, run /cluster build ${cluster} again; it continues here.`,
+  });
+}
+
+/** Lets the other load balancers take over the public address. */
+async function shareAddress(services: Services, blueprint: Blueprint, holder: NodePlan, context: PlanContext) {
+  const inventory = await services.clusters.inventory(blueprint.name);
+  const address = inventory?.publicAddress?.address;
+  if (address === undefined) throw new Error("the public address is not in the inventory");
+  const others = plannedNodes(blueprint).filter(({ role, name }) => role === "lb" && name !== holder.name);
+  for (const { name } of others) {
+    const id = inventory?.nodes[name]?.linodeId;
+    if (id === undefined) throw new Error(`${name} is not in the inventory`);
+    await services.cloud.shareIpv4(id, [address], context);
+  }
+  return { sentence: `${joinWithAnd(others.map(({ name }) => name))} can take over ${address}.` };
+}
+
+const queues = new Map<string, Promise<unknown>>();
+
+/** Changes the inventory. Changes of one cluster run one after the other, so that none is lost. */
+export async function updateInventory(
+  services: Services,
+  cluster: Blueprint["name"],
+  change: (inventory: Inventory) => Inventory,
+): Promise<void> {
+  const update = (queues.get(cluster) ?? Promise.resolve()).then(async () => {
+    const now = (await services.clusters.inventory(cluster)) ?? { cluster, nodes: {}, publicAddress: null };
+    await services.clusters.saveInventory(change(now));
+  });
+  // A failed change must not block the next one; its own caller gets the error.
+  queues.set(
+    cluster,
+    update.catch(() => undefined),
+  );
+  await update;
+}

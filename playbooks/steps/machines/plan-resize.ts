@@ -1,0 +1,192 @@
+import {
+  nodeLabel,
+  pairRoles,
+  peerOf,
+  plannedNodes,
+  roles,
+  withMachineType,
+  withStorageMb,
+  type Blueprint,
+  type Cluster,
+  type Inventory,
+  type Node,
+} from "../../../src/core/cluster.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import { formatSize, joinWithAnd, pluralize } from "../../../src/core/format.ts";
+import type { PlannedChange } from "../../../src/core/plan.ts";
+import type { PlanContext } from "../../../src/core/playbook.ts";
+import { formatStorage } from "../../../src/core/wanted-size.ts";
+import { unresponsiveMs } from "../../../src/core/target.ts";
+import { observePatiently } from "../../../src/checks/collect/observe-cluster.ts";
+import { observeValue } from "../../../src/checks/collect/query-node.ts";
+import { fileSystems } from "../../../src/ops/facts/file-systems.ts";
+import { checkStock, priceKey, rootDiskMb, type Prices } from "./availability.ts";
+import { planLeave } from "../maintenance/check-leave.ts";
+import { failoverImpact } from "../pairs/failover.ts";
+import { requireHealthyPair, sortForUpgrade } from "../maintenance/plan-upgrade.ts";
+import { largestStorageMb, type Machine } from "./storage-disk.ts";
+
+/** A node whose machine differs from what the blueprint wants. */
+export interface Resize {
+  readonly node: Node;
+  /** Its Linode plan. */
+  readonly have: string;
+  /** MB of its storage disk, where that must grow. */
+  readonly storageMb: number | null;
+}
+
+/** The nodes whose machines have another plan than the blueprint wants, or a smaller storage disk. */
+export function findResizes({ blueprint, nodes }: Cluster, machines: readonly Machine[]): Resize[] {
+  return nodes.flatMap((node) => {
+    const machine = machines.find(({ label }) => label === nodeLabel(blueprint.name, node.name));
+    if (machine === undefined) return [];
+    const storageMb = (machine.storageMb ?? Infinity) < blueprint.storageMb ? machine.storageMb : null;
+    return machine.type === node.type && storageMb === null ? [] : [{ node, have: machine.type, storageMb }];
+  });
+}
+
+/**
+ * The blueprint with the plans that somebody has given to machines at Linode. They become the wanted ones, unless the blueprint
+ * has changed, too, since Nonet last worked on the machine. Storage disks cannot become smaller, so the largest one counts.
+ */
+export function adoptPlans(
+  blueprint: Blueprint,
+  inventory: Inventory | undefined,
+  machines: readonly Machine[],
+): Blueprint {
+  const largest = largestStorageMb(machines);
+  const start = largest > blueprint.storageMb ? withStorageMb(blueprint, largest) : blueprint;
+  return plannedNodes(blueprint).reduce((adopted, { name, role, type }) => {
+    const known = inventory?.nodes[name];
+    const machine = machines.find(({ id }) => id === known?.linodeId);
+    const isChanged = machine !== undefined && known?.machineType === type && machine.type !== type;
+    return isChanged ? withMachineType(adopted, role, machine.type) : adopted;
+  }, start);
+}
+
+/** The roles whose wanted plan or storage differs between two blueprints, as part of a plan. */
+export const adoptedPlans = (before: Blueprint, after: Blueprint): PlannedChange[] =>
+  roles.flatMap((role) => {
+    const isOther = before.nodes[role].type !== after.nodes[role].type;
+    const changes = [
+      ...(isOther ? [{ field: "plan", have: before.nodes[role].type, want: after.nodes[role].type }] : []),
+      ...(role === "nfs" && before.storageMb !== after.storageMb
+        ? [{ field: "storage", have: formatStorage(before.storageMb), want: formatStorage(after.storageMb) }]
+        : []),
+    ];
+    return changes.length === 0 ? [] : [{ node: role, operation: "blueprint", key: role, changes }];
+  });
+
+/** New plans of machines, as part of a plan. */
+export interface PlannedResizes {
+  readonly changes: readonly PlannedChange[];
+  /** What happens, and what users notice; empty without changes. */
+  readonly summary: string;
+}
+
+/**
+ * Checks that Linode has the new plans of machines and that their files fit, and describes the changes.
+ * @throws OpsError `cloud_out_of_stock` or `disk_too_full`
+ */
+export async function planResizes(
+  context: PlanContext,
+  { blueprint }: Cluster,
+  resizes: readonly Resize[],
+  prices: Prices,
+): Promise<PlannedResizes> {
+  if (resizes.length === 0) return { changes: [], summary: "" };
+  checkStock(
+    resizes.flatMap(({ node: { name, type, region }, have }) => (have === type ? [] : [{ node: name, type, region }])),
+    prices,
+  );
+  const changes = await Promise.all(
+    resizes.map(async ({ node, have, storageMb }) => {
+      await checkRoom(context, blueprint, node, prices);
+      const storage =
+        storageMb === null
+          ? []
+          : [{ field: "storage", have: formatStorage(storageMb), want: formatStorage(blueprint.storageMb) }];
+      const machine = { node: node.name, operation: "machine", key: node.name };
+      if (have === node.type) return { ...machine, changes: storage };
+      const old = await observeValue(context, () => context.services.cloud.prices([have], node.region, context));
+      const usd = old.known ? old.value.get(have)?.monthlyUsd : undefined;
+      const wanted = prices.get(priceKey(node.type, node.region))?.monthlyUsd;
+      const change = { field: "plan", have: withPrice(have, usd), want: withPrice(node.type, wanted) };
+      return { ...machine, changes: [change, ...storage] };
+    }),
+  );
+  return { changes, summary: describe(resizes, blueprint) };
+}
+
+/**
+ * Puts resizes into the order in which they will be done, after checking that each node can be taken out of service.
+ * @throws OpsError the first check that fails
+ */
+export async function sortResizes(
+  context: PlanContext,
+  cluster: Cluster,
+  resizes: readonly Resize[],
+): Promise<Resize[]> {
+  const observation = await observePatiently(context, cluster);
+  for (const { node } of resizes) {
+    const peer = peerOf(cluster, node);
+    // A stopped change leaves a node in standby. If it has its plan already, nothing here returns it to service.
+    if (peer !== undefined && resizes.every((other) => other.node.name !== peer.name)) {
+      await planLeave(context, cluster, node);
+    }
+    await requireHealthyPair(context, observation, node);
+  }
+  const order = sortForUpgrade(
+    observation,
+    resizes.map(({ node }) => node),
+  );
+  return order.flatMap((node) => resizes.find((resize) => resize.node === node) ?? []);
+}
+
+const withPrice = (type: string, usd: number | undefined): string =>
+  usd === undefined ? type : `${type}, $${usd.toFixed(2)} a month`;
+
+function describe(order: readonly Resize[], { storageMb }: Blueprint): string {
+  const planned = order.filter(({ node, have }) => node.type !== have).map(({ node }) => node.name);
+  const grown = order.filter((one) => one.storageMb !== null).map(({ node }) => node.name);
+  const what = [
+    ...(planned.length === 0 ? [] : [`Changes the Linode plan of ${joinWithAnd(planned)}.`]),
+    ...(grown.length === 0
+      ? []
+      : [`Enlarges the storage disk of ${joinWithAnd(grown)} to ${formatStorage(storageMb)}.`]),
+  ];
+  const moves = pairRoles.filter((role) => order.some(({ node }) => node.role === role));
+  const turns = order.length === 1 ? "It is" : "One after the other, each is";
+  const impacts = moves.map(
+    (role) => ` When the active ${role} node is changed, the other one takes over: ${failoverImpact[role]}`,
+  );
+  const admin = order.some(({ node }) => node.role === "admin") ? " Nagios pauses while admin1 is off." : "";
+  const newMb = Math.max(0, ...order.map((one) => storageMb - (one.storageMb ?? storageMb)));
+  const sync = newMb === 0 ? "" : describeSync(newMb);
+  return `${what.join(" ")} ${turns} off for some minutes while the others serve.${impacts.join("")}${sync}${admin}`;
+}
+
+/** DRBD synchronizes at most 100 MB/s (`resync-rate` in `desired/replicated-disk.ts`). */
+const describeSync = (megabytes: number): string =>
+  ` The new space is synchronized at the end, for at least ${pluralize(Math.ceil(megabytes / 6000), "minute")}; until then, no node can take over the storage.`;
+
+/** Checks that the files of a node fit on the disk of a smaller plan, with a tenth to spare. */
+async function checkRoom(context: PlanContext, blueprint: Blueprint, node: Node, prices: Prices): Promise<void> {
+  const price = prices.get(priceKey(node.type, node.region));
+  if (price === undefined) return;
+  const target = context.services.connect(blueprint.name, node);
+  const options = { signal: context.signal, deadlineMs: 30_000, silenceMs: unresponsiveMs };
+  // A node that does not answer has to be repaired first, which is checked elsewhere.
+  const found = await observeValue(context, async () => (await target.read([fileSystems], options))[0]);
+  const root = found.known ? found.value.find(({ path }) => path === "/") : undefined;
+  const used = root === undefined ? 0 : root.bytes.total - root.bytes.free;
+  const room = rootDiskMb(blueprint, node.role, price) * 1024 * 1024;
+  if (used * 1.1 <= room) return;
+  throw new OpsError({
+    code: "disk_too_full",
+    node: node.name,
+    message: `Its files take ${formatSize(used)}, too much for what ${node.type} has for the system (${formatSize(room)}).`,
+    state: "Nothing was changed.",
+    hint: "Choose a larger plan, or remove files first.",
+  });
+}

@@ -1,0 +1,116 @@
+import { z } from "zod";
+import { currentHolder } from "../../../src/checks/readiness.ts";
+import { queryNode } from "../../../src/checks/collect/query-node.ts";
+import { findWayOut } from "../../../src/checks/ways-out.ts";
+import { type Cluster, type Node, peerOf } from "../../../src/core/cluster.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import type { PlanDetails } from "../../../src/core/plan.ts";
+import { nodeStep, type PlanContext, type HelpfulResult, type Run } from "../../../src/core/playbook.ts";
+import { pairStatus } from "../../../src/ops/facts/pacemaker-status.ts";
+import { bootNode, returnToService } from "../maintenance/return-to-service.ts";
+import { findProviderMachine } from "../load-cluster.ts";
+import { withOutageMeasurement } from "../maintenance/measure-outage.ts";
+import { Condition, waitUntilTrue } from "../wait-until-true.ts";
+import { withNagiosDowntime } from "../maintenance/with-nagios-downtime.ts";
+
+/** What the peer says of the pair: who is active. `null` when it does not answer either. */
+async function askPeer(context: PlanContext, cluster: Cluster, peer: Node): Promise<{ holder?: string } | null> {
+  const [status] = (await queryNode(context, cluster, peer, [pairStatus])).observed;
+  if (!status.known) return null;
+  const holder = currentHolder(status.value);
+  return holder === undefined ? {} : { holder };
+}
+
+/** What is lost with the memory of a machine, and what is not. */
+const losses: Record<Node["role"], string> = {
+  db: "Writes that were acknowledged are on both databases.",
+  nfs: "Writes that were acknowledged are on both disks.",
+  lb: "Open connections through it close.",
+  web: "Pages that it computes are cut off; the other web servers answer meanwhile.",
+  admin: "Nagios and the third vote of all pairs are away meanwhile.",
+};
+
+/**
+ * The plan for a machine that runs, but does not answer: its power is cut and it boots again, as its peer would do it.
+ * @throws OpsError `is_off` when Linode does not say that it runs
+ */
+export async function planPowerRestart(
+  context: PlanContext,
+  cluster: Cluster,
+  node: Node,
+  silence: string,
+): Promise<PlanDetails> {
+  const { name } = cluster.blueprint;
+  const { status } = await findProviderMachine(context, cluster, node);
+  if (status !== "running") {
+    throw new OpsError({
+      code: "is_off",
+      node: node.name,
+      message: `It does not answer, and Linode reports its machine as ${status}.`,
+      state: "Nothing was changed.",
+      hint: `Boot it and return it to service: ${findWayOut("off", name, node.name).command}.`,
+    });
+  }
+  const peer = peerOf(cluster, node);
+  const seen = peer === undefined ? undefined : await askPeer(context, cluster, peer);
+  return {
+    summary: `${node.name} does not answer (${silence}). Cuts its power through Linode, boots it again and returns it to service. ${describePeer(node, peer, seen)}${losses[node.role]}`,
+    changes: [
+      {
+        ...{ node: node.name, operation: "machine", key: node.name },
+        changes: [{ field: "power", have: "on, without an answer", want: "off, then on" }],
+      },
+    ],
+  };
+}
+
+function describePeer(node: Node, peer: Node | undefined, seen: { holder?: string } | null | undefined): string {
+  if (peer === undefined) return "";
+  if (seen === null || seen === undefined) {
+    return `${peer.name} does not answer either, so what both serve is away until ${node.name} is back. `;
+  }
+  if (seen.holder === undefined) return `Neither it nor ${peer.name} is active now. `;
+  return seen.holder === node.name ? `${peer.name} takes over meanwhile. ` : `${peer.name} stays active. `;
+}
+
+/** Longest time for a machine to be off, and for its peer to take over, in milliseconds. */
+const takeoverMs = 300_000;
+
+/** Restarts a machine that does not answer by its power, lets its peer take over meanwhile, and returns it to service. */
+export function restartByPower(run: Run, cluster: Cluster, node: Node): Promise<HelpfulResult> {
+  const { services } = run;
+  const peer = peerOf(cluster, node);
+  const work = async (): Promise<HelpfulResult> => {
+    await run.step(nodeStep(node, "cut", "Cut the power"), async (context) => {
+      await services.cloud.shutdown(node.linodeId, context);
+      return { sentence: `${node.name} is off.`, changed: 1 };
+    });
+    if (peer === undefined) return returnToService(run, cluster, node);
+    const takeover = await run.step(
+      { name: "take over", title: `Wait until ${peer.name} is active`, node: peer.name, value: Condition },
+      async (context) => {
+        const value = await waitUntilTrue(
+          services,
+          context,
+          async () => {
+            const seen = await askPeer(context, cluster, peer);
+            const sentence = seen === null ? `${peer.name} does not answer.` : `${peer.name} is not active yet.`;
+            return seen?.holder === peer.name
+              ? { ok: true, sentence: `${peer.name} is active.` }
+              : { ok: false, sentence };
+          },
+          takeoverMs,
+        );
+        return { sentence: value.sentence, value };
+      },
+    );
+    if (takeover.ok) return returnToService(run, cluster, node);
+    await bootNode(run, cluster, node);
+    const next = findWayOut("silent", cluster.blueprint.name, peer.name);
+    return { ok: false, verdict: `${node.name} runs again, but ${takeover.sentence}`, next: [next] };
+  };
+  return withNagiosDowntime(run, cluster, node, () => withOutageMeasurement(run, cluster, work, node));
+}
+
+/** The stored answer of `findSilence`, which decides how a run goes on. */
+export const Silence = z.string().nullable();

@@ -1,0 +1,39 @@
+import type { Blueprint, NodePlan } from "../../../src/core/cluster.ts";
+import type { CloudNode } from "../../../src/core/cloud.ts";
+import { joinWithAnd } from "../../../src/core/format.ts";
+import type { PlanContext } from "../../../src/core/playbook.ts";
+import type { Services } from "../../../src/core/services.ts";
+
+/**
+ * Removes Linode's Cloud Firewalls from a machine that is set up from the beginning: an account's default one lets in SSH on
+ * port 22 only, and nodes have their own rules. Returns a sentence about it for the step, empty if there were none.
+ */
+export async function removeFirewalls({ cloud }: Services, id: number, context: PlanContext): Promise<string> {
+  const removed = await cloud.removeFirewalls(id, context);
+  if (removed.length === 0) return "";
+  return ` Linode's firewall in front of it (${joinWithAnd(removed)}) was removed, because nodes have their own.`;
+}
+
+/** How long a node that is set up may take to answer, in milliseconds. */
+const answerMs = 15_000;
+
+/** Whether a machine was set up before and can be reached. A Cloud Firewall in front of such a node is meant to be there. */
+export async function isInService(
+  services: Services,
+  blueprint: Blueprint,
+  plan: NodePlan,
+  machine: CloudNode & { readonly booted: boolean },
+  { signal }: PlanContext,
+): Promise<boolean> {
+  const known = (await services.clusters.inventory(blueprint.name))?.nodes[plan.name];
+  if (known?.linodeId !== machine.id || known.sshPort === 22) return false;
+  // It was off, so that it cannot answer yet.
+  if (machine.booted) return true;
+  try {
+    await services.connect(blueprint.name, { name: plan.name, ...known }).ping({ signal, deadlineMs: answerMs });
+    return true;
+  } catch {
+    signal.throwIfAborted();
+    return false;
+  }
+}

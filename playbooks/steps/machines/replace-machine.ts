@@ -1,0 +1,141 @@
+import { z } from "zod";
+import type { NodeSpec } from "../../../src/core/cloud.ts";
+import { peerOf, type Cluster, type Node } from "../../../src/core/cluster.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import { desiredItem } from "../../../src/core/operation.ts";
+import { nodeStep, type Run, type PlanContext } from "../../../src/core/playbook.ts";
+import { queryNode } from "../../../src/checks/collect/query-node.ts";
+import { ban } from "../../../src/ops/ban.ts";
+import { pairStatus } from "../../../src/ops/facts/pacemaker-status.ts";
+import { convergeStep } from "../converge-step.ts";
+import { mountContent, setUpNodes } from "../build/configure.ts";
+import { machineSpec, updateInventory } from "./create.ts";
+import { prepareServers } from "../build/prepare-servers.ts";
+import { removeFirewalls } from "./remove-firewalls.ts";
+import { saveSshPort } from "./wait-for-ssh.ts";
+import type { RejoinOutcome } from "../pairs/compare-tables.ts";
+import { seedDatabase } from "../pairs/rejoin-db.ts";
+import { rejoinStorage } from "../pairs/rejoin-nfs.ts";
+import { allowDatabase } from "../pairs/reseed.ts";
+import { waitForMembership } from "../pairs/wait-for-pair.ts";
+import { waitUntilTrue, type Condition } from "../wait-until-true.ts";
+
+/** Pacemaker's id of the storage service. */
+const storageService = "nfs";
+
+/**
+ * Rebuilds the machine of a node that is out of service, sets it up and copies the data of its peer. The node leaves its pair
+ * cleanly first, so that it is not fenced, and Pacemaker starts no service there before its data is complete.
+ */
+export async function replaceMachine(run: Run, cluster: Cluster, node: Node): Promise<void> {
+  const { services } = run;
+  const oldDisks = await run.step(
+    { ...nodeStep(node, "disks", "List disks"), value: z.array(z.int()) },
+    async (context) => {
+      const value = await services.cloud.diskIds(node.linodeId, context);
+      return { sentence: `${value.join(" and ")}.`, value };
+    },
+  );
+  const peer = peerOf(cluster, node);
+  if (peer !== undefined) await allowService(run, { cluster, node, peer }, false);
+  await shutDown(run, cluster, node);
+  const title = `Rebuild ${node.name}`;
+  await run.step({ name: `rebuild ${node.name}`, title, node: node.name }, async (context) => {
+    const spec = await rebuildSpec(run, cluster, node, context);
+    // Before it is done, so that whoever repeats it after a failure installs the same.
+    await updateInventory(services, cluster.blueprint.name, ({ nodes, ...inventory }) => {
+      const known = nodes[node.name];
+      return {
+        ...inventory,
+        nodes: known === undefined ? nodes : { ...nodes, [node.name]: { ...known, os: node.os } },
+      };
+    });
+    const changed = await services.cloud.rebuildNode(node.linodeId, spec, oldDisks, context);
+    await saveSshPort(services, cluster, node, 22);
+    const opened = await removeFirewalls(services, node.linodeId, context);
+    const sentence = `New disks; ID, addresses and host key are unchanged.${opened}`;
+    return { sentence, changed: changed ? 1 : 0 };
+  });
+  if (node.role === "lb") await prepareServers(run, cluster, "web", node.name);
+  if (peer !== undefined) await prepareServers(run, cluster, "admin", node.name);
+  await setUpNodes(run, cluster, [node]);
+  if (node.role === "web") await mountContent(run, cluster, [node]);
+  if (peer !== undefined) await copyData(run, { cluster, node, peer });
+}
+
+/** A node that is rebuilt, and its active peer. */
+interface Pair {
+  readonly cluster: Cluster;
+  readonly node: Node;
+  readonly peer: Node;
+}
+
+/** DRBD takes no disk that is smaller than that of the peer, whatever the configuration says meanwhile. */
+async function rebuildSpec({ services }: Run, cluster: Cluster, node: Node, context: PlanContext): Promise<NodeSpec> {
+  const spec = await machineSpec(services, cluster.blueprint, node);
+  const peer = peerOf(cluster, node);
+  if (spec.dataDiskMb === null || peer === undefined) return spec;
+  const atPeer = await services.cloud.dataDiskMb(peer.linodeId, context);
+  return { ...spec, dataDiskMb: Math.max(spec.dataDiskMb, atPeer ?? 0) };
+}
+
+/** Allows or bans the services that need a node's data; configured on its active peer. */
+async function allowService(run: Run, { cluster, node, peer }: Pair, allowed: boolean): Promise<void> {
+  if (node.role === "db") return allowDatabase(run, { cluster, node, from: peer }, allowed, "while it has no data");
+  if (node.role !== "nfs") return undefined;
+  const title = allowed ? `Allow storage on ${node.name}` : `Ban storage from ${node.name}`;
+  await convergeStep(run, cluster, peer, {
+    ...{ name: `${allowed ? "allow" : "keep off"} ${node.name}`, title },
+    stages: [
+      { name: "ban", items: [desiredItem(ban, { resource: storageService, node: node.name, banned: !allowed })] },
+    ],
+  });
+}
+
+/** Shuts a machine down and waits until its pair has seen it leave, because a missing node is fenced. */
+export async function shutDown(run: Run, cluster: Cluster, node: Node): Promise<void> {
+  await run.step({ name: `off ${node.name}`, title: `Shut down ${node.name}`, node: node.name }, async (context) => {
+    await run.services.cloud.shutdown(node.linodeId, context);
+    const { ok, sentence } = await waitUntilTrue(run.services, context, () => hasLeft(context, cluster, node));
+    if (ok) return { sentence, changed: 1 };
+    throw new OpsError({
+      code: "not_settled",
+      node: node.name,
+      message: `It is off, but its pair still counts it as a member: ${sentence}`,
+      state: "Its disks are unchanged.",
+      hint: `Check for pending fencing with /inspect pacemaker ${cluster.blueprint.name}.`,
+    });
+  });
+}
+
+async function hasLeft(context: PlanContext, cluster: Cluster, node: Node): Promise<Condition> {
+  const peer = peerOf(cluster, node);
+  if (peer === undefined) return { ok: true, sentence: `${node.name} is off.` };
+  const [status] = (await queryNode(context, cluster, peer, [pairStatus])).observed;
+  if (!status.known)
+    return { ok: false, sentence: `${peer.name} does not report the state of the pair: ${status.why}` };
+  const { online, fenced } = status.value;
+  const isFenced = fenced.some((event) => event.target === node.name && event.status === "pending");
+  if (isFenced) return { ok: false, sentence: `${peer.name} is fencing ${node.name}.` };
+  if (online[node.name] === true) return { ok: false, sentence: `${peer.name} still sees ${node.name} in the pair.` };
+  return { ok: true, sentence: `${node.name} is off and has left its pair.` };
+}
+
+/** Copies the data of the active peer. @throws OpsError `not_filled` when both are not in sync afterwards */
+async function copyData(run: Run, pair: Pair): Promise<void> {
+  const { cluster, node, peer } = pair;
+  if (peer.role === "web" || peer.role === "admin") throw new TypeError(`${peer.name} is not in a pair`);
+  await waitForMembership(run, cluster, peer.role);
+  if (node.role === "lb") return;
+  const { ok, said }: RejoinOutcome =
+    node.role === "db" ? await seedDatabase(run, cluster, node, peer) : await rejoinStorage(run, cluster, node, peer);
+  if (!ok) {
+    throw new OpsError({
+      code: "not_filled",
+      node: node.name,
+      message: `It is not in sync with ${peer.name}: ${said}.`,
+      hint: `To compare and synchronize both again: /node rejoin ${cluster.blueprint.name} ${node.name}.`,
+    });
+  }
+  if (node.role === "nfs") await allowService(run, pair, true);
+}

@@ -1,0 +1,39 @@
+import type { Cluster, Node } from "../../../src/core/cluster.ts";
+import { nodeStep, type Run } from "../../../src/core/playbook.ts";
+import { desiredState } from "../../../src/desired/desired-state.ts";
+import { formatStorage } from "../../../src/core/wanted-size.ts";
+import { convergeStep } from "../converge-step.ts";
+import { machineSpec, updateInventory } from "./create.ts";
+import { shutDown } from "./replace-machine.ts";
+import { waitForSsh } from "./wait-for-ssh.ts";
+
+/**
+ * Gives the machine of a node that is out of service the Linode plan and the storage disk of the blueprint. Its data, id and
+ * addresses stay; the root disk fills the plan.
+ */
+export async function resizeMachine(run: Run, cluster: Cluster, node: Node): Promise<void> {
+  const { services } = run;
+  await shutDown(run, cluster, node);
+  const title = `Resize ${node.name}`;
+  await run.step({ name: `resize ${node.name}`, title, node: node.name }, async (context) => {
+    const spec = await machineSpec(services, cluster.blueprint, node);
+    // A cancelled run finishes it: a machine must not stay off.
+    await services.cloud.resizeNode(node.linodeId, spec, { ...context, signal: context.shutdownSignal });
+    await updateInventory(services, cluster.blueprint.name, ({ nodes, ...inventory }) => {
+      const known = nodes[node.name];
+      const changed = known === undefined ? {} : { [node.name]: { ...known, machineType: node.type } };
+      return { ...inventory, nodes: { ...nodes, ...changed } };
+    });
+    await waitForSsh(services, cluster, node, context);
+    const disk = spec.dataDiskMb === null ? "" : ` with ${formatStorage(spec.dataDiskMb)} of storage`;
+    return { sentence: `It is a ${node.type}${disk} now and answers.`, changed: 1 };
+  });
+  if (node.role !== "db") return;
+  // MariaDB is still stopped, and will start with the memory of the new machine.
+  const secrets = await services.vault.secrets(cluster.blueprint.name);
+  const stages = desiredState(cluster, node, secrets).flatMap((phase) => phase.stages);
+  await convergeStep(run, cluster, node, {
+    ...nodeStep(node, "memory", "Adapt MariaDB to the memory"),
+    stages: stages.filter(({ name }) => name === "database configuration"),
+  });
+}

@@ -1,0 +1,171 @@
+import { z } from "zod";
+import {
+  createCluster,
+  nodePlan,
+  roles,
+  withMachineType,
+  withStorageMb,
+  type Blueprint,
+  type Cluster,
+  type Role,
+} from "../../../src/core/cluster.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import { joinWithAnd } from "../../../src/core/format.ts";
+import { sha256 } from "../../../src/core/hash.ts";
+import { canonicalJson } from "../../../src/core/json.ts";
+import type { PlanDetails } from "../../../src/core/plan.ts";
+import type { PlanContext, HelpfulResult, Run } from "../../../src/core/playbook.ts";
+import type { Services } from "../../../src/core/services.ts";
+import { formatStorage, storageMbOf } from "../../../src/core/wanted-size.ts";
+import { checkAvailability, monthlyTotal } from "./availability.ts";
+import { changeNodes } from "../maintenance/change-nodes.ts";
+import { changeCluster } from "../maintenance/change-cluster.ts";
+import { loadBlueprint, loadCluster } from "../load-cluster.ts";
+import type { Measure } from "../maintenance/measure-outage.ts";
+import { adoptedPlans, adoptPlans, findResizes, planResizes, sortResizes } from "./plan-resize.ts";
+import { resizeMachine } from "./resize-machine.ts";
+import { fillStorage, listMachines, requireGrowth } from "./storage-disk.ts";
+
+/** Another Linode plan for the nodes of a role, or more storage. */
+interface RoleResize {
+  readonly name: string;
+  readonly role: Role;
+  /** `g6-standard-4` or `100GB`. */
+  readonly size: string;
+}
+
+/** The blueprint with another size of a role. */
+function resizedBlueprint(blueprint: Blueprint, { role, size }: RoleResize): Blueprint {
+  const storageMb = storageMbOf(size);
+  return storageMb === null ? withMachineType(blueprint, role, size) : withStorageMb(blueprint, storageMb);
+}
+
+/** The same nodes, as another blueprint wants them. */
+function withBlueprint({ nodes, floating }: Cluster, blueprint: Blueprint): Cluster {
+  const wanted = nodes.map((node) => ({ ...node, ...nodePlan(blueprint, node.role, node.index) }));
+  return createCluster(blueprint, wanted, floating.lb);
+}
+
+/**
+ * The plan of `/cluster scale` with a Linode plan or a storage size.
+ * @throws OpsError `same_size` when there is nothing to do, or what makes the change impossible
+ */
+export async function planResize(context: PlanContext, wanted: RoleResize): Promise<PlanDetails> {
+  const { cloud } = context.services;
+  const { name, role, size } = wanted;
+  const current = await loadCluster(context.services, name);
+  const machines = await listMachines(cloud, name, context);
+  const storageMb = storageMbOf(size);
+  if (storageMb !== null) requireGrowth(current.blueprint, machines, storageMb);
+  const target = withBlueprint(current, resizedBlueprint(current.blueprint, wanted));
+  const prices = await checkAvailability(context, target.blueprint);
+  const resizes = findResizes(target, machines).filter(({ node }) => node.role === role);
+  const adopted = adoptedPlans(current.blueprint, target.blueprint);
+  if (resizes.length === 0 && adopted.length === 0) throw sameSizeError(wanted);
+  const order = await sortResizes(context, target, resizes);
+  const { changes, summary } = await planResizes(context, target, order, prices);
+  const monthlyUsd = monthlyTotal(target.blueprint, prices, cloud.extraIpv4MonthlyUsd);
+  const before = monthlyTotal(
+    current.blueprint,
+    await checkAvailability(context, current.blueprint),
+    cloud.extraIpv4MonthlyUsd,
+  );
+  return {
+    summary: `${summary === "" ? `${describeSize(wanted)} already; this becomes the wanted size.` : summary}${describePrice(before, monthlyUsd)}`,
+    changes: [...changes, ...adopted],
+    monthlyUsd,
+    fingerprint: sha256(canonicalJson({ blueprint: target.blueprint, changes })),
+  };
+}
+
+/** As the beginning of a sentence. */
+function describeSize({ name, role, size }: RoleResize): string {
+  const storageMb = storageMbOf(size);
+  return storageMb === null
+    ? `The ${role} nodes of ${name} are ${size}`
+    : `The storage of ${name} has ${formatStorage(storageMb)}`;
+}
+
+function describePrice(before: number | null, after: number | null): string {
+  if (before === null || after === null) return "";
+  if (before === after) return " The price stays the same.";
+  const difference = Math.abs(after - before).toFixed(2);
+  return ` The cluster costs $${difference} ${after > before ? "more" : "less"} a month.`;
+}
+
+function sameSizeError(wanted: RoleResize): OpsError {
+  return new OpsError({
+    code: "same_size",
+    message: `${describeSize(wanted)} already.`,
+    state: "Nothing was changed.",
+    hint: `To see their state: /cluster status ${wanted.name}.`,
+  });
+}
+
+/** Stores the wanted size of a role, and gives it to its machines one after the other. */
+export async function resizeRole(run: Run, { name, role, size }: RoleResize): Promise<HelpfulResult> {
+  const { services } = run;
+  const storageMb = storageMbOf(size);
+  const title = storageMb === null ? "Save the wanted plan" : "Save the wanted storage";
+  await run.step({ name: "want", title }, async () => {
+    if (storageMb === null) await services.clusters.setMachineType(name, role, size);
+    else await services.clusters.setStorageMb(name, storageMb);
+    return { sentence: `Wanted for ${role} from now on: ${size}.`, changed: 1 };
+  });
+  const cluster = await loadCluster(services, name);
+  return changeCluster(run, cluster, async (measure) => {
+    const { changed } = await resizeNodes(run, cluster, measure);
+    const done =
+      changed.length === 0
+        ? `No machine of ${name} had to change`
+        : storageMb === null
+          ? `${joinWithAnd(changed)} of ${name} now run on ${size}`
+          : `The storage of ${name} now has ${formatStorage(storageMb)}`;
+    return { done, data: { role, ...(storageMb === null ? { plan: size } : { storageMb }), nodes: changed } };
+  });
+}
+
+/** Gives machines the Linode plans and storage disks of the blueprint, one after the other. */
+export async function resizeNodes(
+  run: Run,
+  cluster: Cluster,
+  measure: Measure,
+): Promise<{ /** Names of nodes. */ readonly changed: readonly string[]; readonly changes: number }> {
+  const { services } = run;
+  const due = await run.step(
+    { name: "plans", title: "Compare the plans of the machines", value: z.array(z.string()) },
+    async (context) => {
+      const machines = await listMachines(services.cloud, cluster.blueprint.name, context);
+      const resizes = findResizes(cluster, machines);
+      const found = resizes.map(({ node, have, storageMb }) => {
+        const disk = storageMb === null ? "" : ` with ${formatStorage(storageMb)} of storage`;
+        return `${node.name} is a ${have}${disk}`;
+      });
+      return { sentence: `${found.join(", ") || "All are as wanted"}.`, value: resizes.map(({ node }) => node.name) };
+    },
+  );
+  const nodes = cluster.nodes.filter(({ name }) => due.includes(name));
+  const changed =
+    nodes.length === 0
+      ? []
+      : await changeNodes(run, cluster, nodes, {
+          measure,
+          change: (turn) => resizeMachine(turn.run, turn.cluster, turn.node),
+        });
+  // Also where an earlier run ended before it came to this.
+  const filled = await fillStorage(run, cluster);
+  return { changed, changes: changed.length + filled };
+}
+
+/** Makes the sizes that somebody has given to machines at Linode the wanted ones. Returns the blueprint. */
+export async function takeOverPlans(services: Services, name: string, context: PlanContext): Promise<Blueprint> {
+  const { clusters, cloud } = services;
+  const known = await loadBlueprint({ services }, name);
+  const adopted = adoptPlans(known, await clusters.inventory(name), await listMachines(cloud, name, context));
+  for (const role of roles) {
+    const { type } = adopted.nodes[role];
+    if (known.nodes[role].type !== type) await clusters.setMachineType(name, role, type);
+  }
+  if (known.storageMb !== adopted.storageMb) await clusters.setStorageMb(name, adopted.storageMb);
+  return adopted;
+}

@@ -1,0 +1,95 @@
+import { z } from "zod";
+import type { Cluster, Node } from "../../../src/core/cluster.ts";
+import { findDifferences } from "../../../src/core/converge.ts";
+import { isUnreachable, OpsError, toFailure } from "../../../src/core/errors.ts";
+import { nodeStep, type Run, type PlanContext } from "../../../src/core/playbook.ts";
+import type { Services } from "../../../src/core/services.ts";
+import type { Target } from "../../../src/core/target.ts";
+import { pluralize } from "../../../src/core/format.ts";
+import { observeValue } from "../../../src/checks/collect/query-node.ts";
+import { bootId, rebooted } from "../../../src/ops/reboot.ts";
+import { bootFinished } from "./wait-for-ssh.ts";
+
+/** A Linode restarts within a minute; a service that does not stop can delay that for minutes. */
+const timeoutMs = 600_000;
+/** After so many milliseconds without an answer, the machine may have powered off instead of restarting. */
+const offMs = 60_000;
+const pauseMs = 1000;
+
+/**
+ * Restarts a machine with a clean shutdown, and returns once it answers again. The boot id of the kernel proves the restart.
+ * @throws OpsError `did_not_return` when it does not answer within ten minutes
+ */
+export async function restartMachine(run: Run, cluster: Cluster, node: Node): Promise<void> {
+  const { services } = run;
+  const before = await run.step(
+    { ...nodeStep(node, "boot", "Read the boot ID"), value: z.string() },
+    async ({ signal }) => {
+      const [value] = await services
+        .connect(cluster.blueprint.name, node)
+        .read([bootId], { signal, deadlineMs: 30_000 });
+      return { sentence: `Boot ${shortenBootId(value)}.`, value };
+    },
+  );
+  await run.step({ name: `restart ${node.name}`, title: `Restart ${node.name}`, node: node.name }, async (context) => {
+    const after = await waitForNewBoot(services, cluster, { node, before }, context);
+    return { sentence: `${node.name} has restarted; its boot ID is now ${shortenBootId(after)}.`, changed: 1 };
+  });
+}
+
+const shortenBootId = (id: string): string => id.slice(0, 8);
+
+interface Restarting {
+  readonly node: Node;
+  /** Boot id before the restart. */
+  readonly before: string;
+}
+
+async function waitForNewBoot(
+  services: Services,
+  cluster: Cluster,
+  { node, before }: Restarting,
+  context: PlanContext,
+) {
+  const target = services.connect(cluster.blueprint.name, node);
+  const began = services.clock.now();
+  let lastReplyAt = began;
+  let lastError = "it still runs the same boot";
+  for (;;) {
+    try {
+      await requestRestart(target, before, context);
+      const [id] = await target.read([bootId, bootFinished], { signal: context.signal, deadlineMs: 15_000 });
+      if (id !== before) return id;
+      lastReplyAt = services.clock.now();
+      context.report("waiting for the shutdown");
+    } catch (error) {
+      context.signal.throwIfAborted();
+      const { code, message } = toFailure(error);
+      if (!isUnreachable({ code })) throw error;
+      lastError = message;
+      context.report(`waiting for the restart: ${message}`);
+    }
+    const now = services.clock.now();
+    if (now - began > timeoutMs) throw restartError(node, lastError);
+    if (now - lastReplyAt > offMs) {
+      // Does nothing to a running machine. Without the Linode API, the machine may still restart.
+      await observeValue(context, () => services.cloud.boot(node.linodeId, context));
+      lastReplyAt = now;
+    }
+    await services.clock.sleep(pauseMs, context.signal);
+  }
+}
+
+/** Requests the restart unless it has happened. Safe to repeat while the node is shutting down. */
+async function requestRestart(target: Target, before: string, { signal, shutdownSignal }: PlanContext): Promise<void> {
+  const due = await findDifferences(target, [rebooted(before)], { signal, deadlineMs: 15_000 });
+  if (due.length > 0) await target.apply(due, { signal: shutdownSignal, deadlineMs: 30_000 });
+}
+
+const restartError = (node: Node, lastError: string): OpsError =>
+  new OpsError({
+    code: "did_not_return",
+    node: node.name,
+    message: `It did not come back from its restart within ${pluralize(timeoutMs / 60_000, "minute")} (${lastError}).`,
+    hint: "Check its console in Linode's Cloud Manager; once it answers, run the same command again.",
+  });

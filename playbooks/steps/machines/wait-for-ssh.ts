@@ -1,0 +1,117 @@
+import type { Cluster, Node } from "../../../src/core/cluster.ts";
+import { OpsError, toFailure } from "../../../src/core/errors.ts";
+import type { Fact } from "../../../src/core/fact.ts";
+import type { Run, PlanContext } from "../../../src/core/playbook.ts";
+import type { Services } from "../../../src/core/services.ts";
+import { sh } from "../../../src/core/shell.ts";
+import { pluralize } from "../../../src/core/format.ts";
+import { updateInventory } from "./create.ts";
+
+/**
+ * Milliseconds without progress after which a boot has failed. A new machine answers after 65 s at Linode, and after 10 to
+ * 60 s in the lab; a slow one still prints new lines.
+ */
+const stalledMs = 300_000;
+const tryMs = 15_000;
+const pauseMs = 1000;
+
+/** Whether the machine has finished booting. */
+export const bootFinished: Fact<boolean> = {
+  name: "ready",
+  // With cloud-init, the boot ends when cloud-init does.
+  script: sh`if command -v cloud-init >/dev/null; then cloud-init status --wait >/dev/null 2>&1 || true; fi; echo ready`,
+  parse: (output) => output.trim() === "ready",
+};
+
+/** Waits until a node answers over SSH, as one step. */
+export async function waitForNode(run: Run, cluster: Cluster, node: Node): Promise<void> {
+  await run.step({ name: `reach ${node.name}`, title: `Connect to ${node.name}`, node: node.name }, async (context) => {
+    await waitForSsh(run.services, cluster, node, context);
+    return { sentence: `${node.name} answers at ${node.ipv4.address}.` };
+  });
+}
+
+/** Stores the SSH port of a node in the inventory. */
+export async function saveSshPort(services: Services, cluster: Cluster, node: Node, port: 22 | 322): Promise<void> {
+  await updateInventory(services, cluster.blueprint.name, (inventory) => {
+    const known = inventory.nodes[node.name];
+    if (known === undefined) return inventory;
+    return { ...inventory, nodes: { ...inventory.nodes, [node.name]: { ...known, sshPort: port } } };
+  });
+}
+
+/** Waits until a node answers over SSH, for as long as its boot makes progress. @throws OpsError `unreachable`, `host_key_changed` */
+export async function waitForSsh(
+  services: Services,
+  cluster: Cluster,
+  node: Node,
+  context: PlanContext,
+): Promise<void> {
+  const boot = followBoot(services, node.linodeId);
+  for (;;) {
+    try {
+      const target = services.connect(cluster.blueprint.name, node);
+      await target.read([bootFinished], { signal: context.signal, deadlineMs: tryMs });
+      return;
+    } catch (error) {
+      context.signal.throwIfAborted();
+      const { code, message } = toFailure(error);
+      if (code === "host_key_changed") throw error;
+      const { isStalled, printed } = await boot(message);
+      if (isStalled) throw sshTimeoutError(node, message, printed);
+      const [last] = printed.slice(-1);
+      context.report(`waiting for SSH: ${message}${last === undefined ? "" : ` Last console line: ${last}`}`);
+      await services.clock.sleep(pauseMs, context.signal);
+    }
+  }
+}
+
+/**
+ * The same for a machine that holds nothing yet: one whose first boot stands still is restarted once by its power, as a person
+ * would do it. @throws OpsError `unreachable`, `host_key_changed`
+ */
+export async function waitForNewMachine(
+  services: Services,
+  cluster: Cluster,
+  node: Node,
+  context: PlanContext,
+): Promise<void> {
+  try {
+    await waitForSsh(services, cluster, node, context);
+  } catch (error) {
+    context.signal.throwIfAborted();
+    if (toFailure(error).code !== "unreachable") throw error;
+    context.report("restarting the machine, because its first boot stands still");
+    await services.cloud.shutdown(node.linodeId, context);
+    await services.cloud.boot(node.linodeId, context);
+    await waitForSsh(services, cluster, node, context);
+  }
+}
+
+/**
+ * Watches the boot of a machine: why it does not answer, and its console output where the API offers it. Returns the last
+ * lines of the console, and whether the boot has stalled.
+ */
+function followBoot({ clock, cloud }: Services, id: number) {
+  const known = new Set<string>();
+  let changedAt = clock.now();
+  return async (reason: string): Promise<{ readonly isStalled: boolean; readonly printed: readonly string[] }> => {
+    const printed = ((await cloud.readConsole?.(id)) ?? "").split("\n").filter((line) => line.trim() !== "");
+    const before = known.size;
+    // A boot loop prints the same lines with other numbers, which is no progress.
+    for (const line of [reason, ...printed]) known.add(line.replaceAll(/\d+/g, ""));
+    if (known.size > before) changedAt = clock.now();
+    return { isStalled: clock.now() - changedAt > stalledMs, printed: printed.slice(-8) };
+  };
+}
+
+function sshTimeoutError(node: Node, reason: string, printed: readonly string[]): OpsError {
+  return new OpsError({
+    code: "unreachable",
+    node: node.name,
+    message: `It does not answer over SSH, and its boot has made no progress for ${pluralize(stalledMs / 60_000, "minute")} (${reason}).`,
+    ...(printed.length === 0 ? {} : { output: printed.join("\n") }),
+    state: `The machine exists (Linode ${node.linodeId}) and costs money; nothing was changed on it.`,
+    hint: "Check its console in Linode's Cloud Manager, then run the same command again; it continues here.",
+  });
+}

@@ -1,0 +1,97 @@
+import { nodesWith, pairRoles, peerOf, type Cluster, type Node } from "../../../src/core/cluster.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import type { PlannedChange } from "../../../src/core/plan.ts";
+import type { PlanContext, Run } from "../../../src/core/playbook.ts";
+import { queryNode, slowQueryTimeouts } from "../../../src/checks/collect/query-node.ts";
+import { drbdState } from "../../../src/ops/facts/drbd.ts";
+import { activeUpstreams } from "../../../src/ops/facts/nginx-upstreams.ts";
+import { httpGet } from "../../../src/ops/facts/http.ts";
+import { pairStatus } from "../../../src/ops/facts/pacemaker-status.ts";
+import { quorumState } from "../../../src/ops/facts/quorum.ts";
+import {
+  checkAdminLeave,
+  checkPairLeave,
+  checkWebLeave,
+  LeaveAssessment,
+} from "../../../src/checks/leave-preconditions.ts";
+import { planMove, moveToNode } from "../pairs/check-move.ts";
+import { findWayBack } from "../load-cluster.ts";
+import { parseStatusPage } from "../status-page.ts";
+import { roleMoves } from "../pairs/switch-over.ts";
+
+/**
+ * Checks for a plan that a node can be taken out of service; for an active node, also that its peer can take over.
+ * @throws OpsError the first check that fails
+ */
+export async function planLeave(context: PlanContext, cluster: Cluster, node: Node): Promise<LeaveAssessment> {
+  const leave = await assess(context, cluster, node);
+  const peer = peerOf(cluster, node);
+  if (leave.active === true && peer !== undefined && peer.role !== "web" && peer.role !== "admin") {
+    const move = moveToNode(cluster, peer.role, peer.name);
+    await planMove(context, cluster, move, roleMoves[peer.role].checks);
+  }
+  return leave;
+}
+
+/** The failover that comes first when the node is active in its pair, as part of a plan. */
+export function plannedRoleChange(cluster: Cluster, node: Node, { active }: LeaveAssessment): PlannedChange[] {
+  const peer = peerOf(cluster, node);
+  if (active !== true || peer === undefined) return [];
+  const change = { field: "runs on", have: node.name, want: peer.name };
+  return [{ node: peer.name, operation: "placement", key: node.role, changes: [change] }];
+}
+
+/** The same check as a step of a run. @throws OpsError the first check that fails */
+export async function checkLeave(run: Run, cluster: Cluster, node: Node): Promise<LeaveAssessment> {
+  const title = `Check if ${node.name} can be taken down`;
+  return run.step({ name: `leave ${node.name}`, title, node: node.name, value: LeaveAssessment }, async (context) => {
+    const value = await assess(context, cluster, node);
+    return { sentence: value.finding, value };
+  });
+}
+
+async function assess(context: PlanContext, cluster: Cluster, node: Node): Promise<LeaveAssessment> {
+  const { refusal, ...leave } = await checkRole(context, cluster, node);
+  if (refusal === undefined) return leave;
+  throw new OpsError({ ...refusal, node: node.name, message: leave.finding, state: `${node.name} was not changed.` });
+}
+
+async function checkRole(context: PlanContext, cluster: Cluster, node: Node): Promise<LeaveAssessment> {
+  const query = <const F extends Parameters<typeof queryNode>[3]>(of: Node, facts: F) =>
+    queryNode(context, cluster, of, facts, slowQueryTimeouts);
+  if (node.role === "admin") {
+    const pairs = pairRoles.flatMap((role) => nodesWith(cluster, role));
+    const votes = await Promise.all(
+      pairs.map(async (one) => [one.name, (await query(one, [quorumState])).observed[0]] as const),
+    );
+    return checkAdminLeave(cluster, node, Object.fromEntries(votes));
+  }
+  if (node.role === "web") {
+    const others = nodesWith(cluster, "web").filter(({ name }) => name !== node.name);
+    const balancers = await Promise.all(nodesWith(cluster, "lb").map((lb) => query(lb, [activeUpstreams])));
+    const pages = await Promise.all(
+      others.map(async (web) => {
+        const { observed } = await query(web, [httpGet(`http://${web.privateIp}/?json`, 1, 5)]);
+        const [replies] = observed;
+        const missing = replies.known
+          ? replies.value.map(parseStatusPage).flatMap(({ missing }) => missing ?? [])[0]
+          : replies.why;
+        const isUsed = balancers.some(
+          ({ observed: [used] }) => !used.known || used.value.includes(web.privateIp ?? ""),
+        );
+        return { name: web.name, missing: missing ?? null, isUsed };
+      }),
+    );
+    return checkWebLeave(cluster, node, pages);
+  }
+  const peer = peerOf(cluster, node);
+  if (peer === undefined) throw new TypeError(`${node.name} has no other node`);
+  const { observed, failure } = await query(peer, [pairStatus, quorumState, drbdState]);
+  const [status, quorum, disk] = observed;
+  const back = failure === null ? undefined : (await findWayBack(context, cluster, peer)).command;
+  return checkPairLeave(cluster, node, peer, {
+    ...{ status, quorum },
+    ...(node.role === "nfs" && { disk }),
+    ...(back !== undefined && { back }),
+  });
+}

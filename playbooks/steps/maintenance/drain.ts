@@ -1,0 +1,94 @@
+import { z } from "zod";
+import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts";
+import { nodeStep, type Run, type PlanContext } from "../../../src/core/playbook.ts";
+import type { Services } from "../../../src/core/services.ts";
+import { joinWithAnd, pluralize } from "../../../src/core/format.ts";
+import { webPorts } from "../../../src/desired/flows.ts";
+import { connectedClients } from "../../../src/ops/facts/connections.ts";
+import { queryNode, observeValue } from "../../../src/checks/collect/query-node.ts";
+import { findProviderMachine } from "../load-cluster.ts";
+import { waitUntilTrue, type Condition } from "../wait-until-true.ts";
+
+/** A load balancer times out after a minute; longer connections are large downloads. */
+const timeoutMs = 120_000;
+/** Consecutive checks that must find no connection: an nginx worker that is shutting down may still begin a request. */
+const idleChecks = 3;
+
+interface Undrained {
+  readonly node: string;
+  readonly why: string;
+}
+
+/** A web server, and why connections to it are open, if they are. */
+const Drained = z.object({ node: z.string(), why: z.string().nullable() });
+
+/** The question when connections stay open. */
+interface DrainQuestion {
+  readonly name: string;
+  /** First word of the question: `Delete`. */
+  readonly verb: string;
+  /** What happens without approval. */
+  readonly otherwise: string;
+}
+
+const deletion: DrainQuestion = { name: "cut", verb: "Delete", otherwise: "nothing is deleted" };
+
+/**
+ * Waits until no load balancer has a connection to these web servers. When that takes too long or cannot be determined, asks
+ * for approval to go on. Returns the web servers that must stay.
+ */
+export async function drain(
+  run: Run,
+  cluster: Cluster,
+  webs: readonly Node[],
+  { name, verb, otherwise }: DrainQuestion = deletion,
+): Promise<readonly Undrained[]> {
+  const waited = await run.parallel(webs, (node) =>
+    run.step({ ...nodeStep(node, "drain", "Drain connections"), value: Drained }, async (context) => {
+      const { ok, sentence } = await waitUntilIdle(run.services, cluster, node, context);
+      return { sentence, value: { node: node.name, why: ok ? null : sentence } };
+    }),
+  );
+  const undrained = waited.flatMap(({ node, why }) => (why === null ? [] : [{ node, why }]));
+  if (undrained.length === 0) return [];
+  const names = joinWithAnd(undrained.map(({ node }) => node));
+  const outcome = await run.ask({
+    name,
+    title: `Approve closing connections`,
+    risk: "outage",
+    evidence: { facts: undrained.map(({ node, why }) => [node, why] as const) },
+    question: `${verb} ${names} now? Open connections will be closed.`,
+    otherwise,
+  });
+  return outcome === "approved" ? [] : undrained;
+}
+
+function waitUntilIdle(services: Services, cluster: Cluster, node: Node, context: PlanContext): Promise<Condition> {
+  const balancers = new Map(nodesWith(cluster, "lb").map(({ name, privateIp }) => [privateIp ?? "", name]));
+  let idle = 0;
+  return waitUntilTrue(
+    services,
+    context,
+    async () => {
+      const [connected] = (await queryNode(context, cluster, node, [connectedClients(webPorts)])).observed;
+      if (!connected.known) {
+        const off = await isOff(context, cluster, node);
+        const sentence = off ? `${node.name} is off.` : `Its connections are unknown: ${connected.why}`;
+        return { ok: off, sentence };
+      }
+      const from = connected.value.flatMap((address) => balancers.get(address) ?? []);
+      idle = from.length === 0 ? idle + 1 : 0;
+      const ok = idle >= idleChecks;
+      if (from.length === 0)
+        return { ok, sentence: ok ? "No open connections." : "No open connections at the moment." };
+      return { ok, sentence: `${pluralize(from.length, "connection")} from ${joinWithAnd([...new Set(from)])}.` };
+    },
+    timeoutMs,
+  );
+}
+
+/** Whether Linode reports the machine as off; `false` when it does not answer. */
+async function isOff(context: PlanContext, cluster: Cluster, node: Node): Promise<boolean> {
+  const machine = await observeValue(context, () => findProviderMachine(context, cluster, node));
+  return machine.known && machine.value.status === "offline";
+}

@@ -1,0 +1,158 @@
+import { z } from "zod";
+import { nodesWith, pairRoles, type Cluster, type Node, type Role } from "../../../src/core/cluster.ts";
+import { nodeStep, runInSequence, type Run } from "../../../src/core/playbook.ts";
+import { exchangePhases } from "../../../src/core/services.ts";
+import type { Certificate } from "../../../src/core/certificate.ts";
+import type { ClusterSecrets } from "../../../src/core/secrets.ts";
+import { isFine, summarizeFindings } from "../../../src/checks/finding.ts";
+import { findProblems } from "../../../src/checks/collect/observe-cluster.ts";
+import type { Phase } from "../../../src/desired/desired-state.ts";
+import { fencingServiceStages } from "../../../src/desired/fencing-service.ts";
+import { loginStages, phasesThatDiffer } from "../../../src/desired/exchange.ts";
+import { connectionStage, replicationStages } from "../../../src/desired/replicated-disk.ts";
+import { convergeStep } from "../converge-step.ts";
+import { fetchPages } from "../status-page.ts";
+import { waitForCheck } from "../wait-until-true.ts";
+
+/**
+ * Makes all generated secrets of a cluster anew while it serves: what is asked accepts both values before anybody uses the new
+ * one, and only the new one once all do. How far it is, is stored, so an exchange that failed is finished by the next one.
+ */
+export async function exchangeSecrets(run: Run, cluster: Cluster): Promise<void> {
+  const { exchange } = run.services.vault;
+  const { name } = cluster.blueprint;
+  const phase = await run.step(
+    { name: "last exchange", title: "Look for an unfinished exchange", value: z.enum(exchangePhases) },
+    async () => {
+      const value = await exchange.phase(name);
+      return { sentence: value === "replaced" ? "The last one is finished first." : "None.", value };
+    },
+  );
+  if (phase === "replaced") await finishExchange(run, cluster, "last ");
+  await run.step({ name: "prepare secrets", title: "Generate new secrets" }, async () => {
+    await exchange.prepare(name);
+    return { sentence: "They are stored, and nobody uses them yet.", changed: 1 };
+  });
+  await applyInTurns(run, cluster, [...pairRoles, "admin"], {
+    ...{ name: "accept", title: "Accept old and new secrets", phase: "role" },
+    others: (now) => ({ ...now, alsoValid: undefined }),
+  });
+  await run.step({ name: "replace secrets", title: "Use the new secrets from now on" }, async () => {
+    await exchange.replace(name);
+    return { sentence: "The old ones are kept until no node needs them.", changed: 1 };
+  });
+  await finishExchange(run, cluster, "");
+}
+
+/** For a machine that is about to be installed again. */
+export function renewHostKey(run: Run, cluster: Cluster, node: Node): Promise<void> {
+  return run.step(nodeStep(node, "host key", "Generate another host key"), async () => {
+    await run.services.vault.exchange.renewHostKey(cluster.blueprint.name, node.name);
+    return { sentence: "The new machine gets it, and the old one is refused.", changed: 1 };
+  });
+}
+
+/** Brings the current secrets to all nodes, and ends the validity of the previous ones. */
+async function finishExchange(run: Run, cluster: Cluster, which: string): Promise<void> {
+  const { vault, clock } = run.services;
+  const { name } = cluster.blueprint;
+  // Whoever got in must not read the new secrets as they arrive.
+  await runInSequence(cluster.nodes, (node) => changeLogin(run, cluster, node, which));
+  await useSecrets(run, cluster, which);
+  await waitForCheck(
+    run,
+    { name: `${which}check`, title: "Verify that all work with the new secrets" },
+    async (context) => {
+      // PHP looks for changed files every two seconds (opcache.revalidate_freq).
+      await clock.sleep(2000, context.signal);
+      const findings = await findProblems(context, cluster);
+      if (!isFine(findings)) return { ok: false, sentence: `${summarizeFindings(findings)}.` };
+      return fetchPages(context, cluster);
+    },
+    (sentence) => ({
+      code: "not_whole",
+      message: `The cluster does not work with its new secrets. ${sentence}`,
+      state: "The old secrets are still valid.",
+      hint: `See /inspect all ${name}. Then run /cluster rekey ${name} again; it finishes this exchange first.`,
+    }),
+  );
+  await run.step({ name: `${which}forget`, title: "Forget the old secrets" }, async () => {
+    await vault.exchange.finish(name);
+    return { sentence: "They are deleted.", changed: 1 };
+  });
+  await applyInTurns(run, cluster, [...pairRoles, "admin"], {
+    ...{ name: `${which}refuse`, title: "Refuse the old secrets", phase: "role" },
+    // Whatever the previous ones were: they are forgotten.
+    others: (now) => ({ ...now, alsoValid: { ...now, authority: otherThan(now.authority) } }),
+  });
+}
+
+async function useSecrets(run: Run, cluster: Cluster, which: string): Promise<void> {
+  const others = (now: ClusterSecrets): ClusterSecrets => ({ ...now, ...now.alsoValid, alsoValid: now });
+  const pairs = pairRoles.map((role) => nodesWith(cluster, role));
+  // Corosync reads its key on both nodes of a pair at once.
+  const keys: Part = { name: `${which}keys`, title: "Write the new cluster key", phase: "base", others };
+  await run.parallel(pairs.flat(), (node) => applySecrets(run, cluster, node, keys));
+  await exchangeDiskSecret(run, cluster, which);
+  const rest: Part = { name: `${which}use`, title: "Use the new secrets", phase: "role", others };
+  await applyInTurns(run, cluster, ["web", "admin", ...pairRoles], rest);
+}
+
+/** Both sides at once: a connection that breaks while their secrets differ is given up by one of them, and then made again. */
+async function exchangeDiskSecret(run: Run, cluster: Cluster, which: string): Promise<void> {
+  const secrets = await run.services.vault.secrets(cluster.blueprint.name);
+  const steps = [
+    {
+      name: `${which}disk`,
+      title: "Exchange the secret of the replicated disk",
+      stages: replicationStages(cluster, secrets),
+    },
+    { name: `${which}connection`, title: "Look whether the disks are connected", stages: [connectionStage] },
+  ];
+  for (const { name, title, stages } of steps) {
+    await run.parallel(nodesWith(cluster, "nfs"), (node) =>
+      convergeStep(run, cluster, node, { ...nodeStep(node, name, title), stages }),
+    );
+  }
+}
+
+async function changeLogin(run: Run, cluster: Cluster, node: Node, which: string): Promise<void> {
+  const { vault } = run.services;
+  const { name } = cluster.blueprint;
+  const [host, bot] = await Promise.all([vault.hostKey(name, node.name), vault.botKey(name)]);
+  await convergeStep(run, cluster, node, {
+    ...nodeStep(node, `${which}ssh`, "Exchange the keys of SSH"),
+    stages: loginStages(cluster, node, host, bot.publicKey),
+  });
+}
+
+/** What to bring to a node: the part of a phase that differs between the secrets of now and others. */
+interface Part {
+  readonly name: string;
+  readonly title: string;
+  readonly phase: Phase["name"];
+  readonly others: (now: ClusterSecrets) => ClusterSecrets;
+}
+
+const otherThan = (authority: Certificate): Certificate => ({
+  ...authority,
+  certificate: "another",
+  fingerprint: "0".repeat(64),
+});
+
+/** One node after the other, so that all others serve. */
+const applyInTurns = (run: Run, cluster: Cluster, roles: readonly Role[], part: Part): Promise<unknown> =>
+  runInSequence(
+    roles.flatMap((role) => nodesWith(cluster, role)),
+    (node) => applySecrets(run, cluster, node, part),
+  );
+
+async function applySecrets(run: Run, cluster: Cluster, node: Node, part: Part): Promise<void> {
+  const now = await run.services.vault.secrets(cluster.blueprint.name);
+  const phases = phasesThatDiffer(cluster, node, now, part.others(now));
+  const different = phases.find(({ name }) => name === part.phase)?.stages ?? [];
+  // An earlier version may have set up admin1 without this service, whose certificate is new, too.
+  const service = node.role === "admin" ? fencingServiceStages(cluster, now) : [];
+  const stages = [...service, ...different];
+  await convergeStep(run, cluster, node, { ...nodeStep(node, part.name, part.title), stages });
+}

@@ -1,0 +1,189 @@
+import { z } from "zod";
+import { pluralize } from "../../../src/core/format.ts";
+import { clusterTag, nodesWith, type Cluster, type PairRole } from "../../../src/core/cluster.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import type { PlanContext, Run } from "../../../src/core/playbook.ts";
+import { queryNode, slowQueryTimeouts, observeValue } from "../../../src/checks/collect/query-node.ts";
+import { clockState } from "../../../src/ops/facts/clock.ts";
+import { isPacemakerIdle } from "../../../src/ops/facts/pacemaker-idle.ts";
+import { fenceTrial } from "../../../src/ops/facts/fence-trial.ts";
+import { pairStatus } from "../../../src/ops/facts/pacemaker-status.ts";
+import { quorumState } from "../../../src/ops/facts/quorum.ts";
+import { fenceAgentPath } from "../../../src/desired/fencing.ts";
+import { fenceDevice, isFencingEnabled } from "../../../src/desired/fencing.ts";
+import {
+  checkMovePreconditions,
+  type PlannedRoleMove,
+  type PairObservation,
+} from "../../../src/checks/move-preconditions.ts";
+import { Precondition } from "../../../src/checks/precondition.ts";
+import { currentHolder } from "../../../src/checks/readiness.ts";
+import { findWayOut } from "../../../src/checks/ways-out.ts";
+import { findWayBack } from "../load-cluster.ts";
+import { waitUntilTrue } from "../wait-until-true.ts";
+
+/** Preconditions of a failover that only one role has. */
+export type RoleChecks = (
+  context: PlanContext,
+  cluster: Cluster,
+  move: PlannedRoleMove,
+) => Promise<readonly Precondition[]>;
+
+/** Milliseconds to wait until Pacemaker is idle. Now and then it looks at its resources for a moment; after a change, it has more to do. */
+const patienceMs = { plan: 5000, run: 90_000 } as const;
+
+/** Reads everything again after Pacemaker was busy, because that may have changed it. */
+async function checkAll(
+  context: PlanContext,
+  cluster: Cluster,
+  move: PlannedRoleMove,
+  roleChecks: RoleChecks,
+  timeoutMs: number,
+): Promise<readonly Precondition[]> {
+  const { clock } = context.services;
+  const end = clock.now() + timeoutMs;
+  for (;;) {
+    const [snapshot, ofRole] = await Promise.all([
+      observePair(context, cluster, move.role),
+      roleChecks(context, cluster, move),
+    ]);
+    const isBusy = snapshot.views.some(({ idle }) => idle.known && !idle.value);
+    if (!isBusy || clock.now() >= end) return [...checkMovePreconditions(cluster, move, snapshot), ...ofRole];
+    await waitUntilIdle(context, cluster, move, end - clock.now());
+  }
+}
+
+async function waitUntilIdle(
+  context: PlanContext,
+  cluster: Cluster,
+  { from, to }: PlannedRoleMove,
+  timeoutMs: number,
+): Promise<void> {
+  const fact = isPacemakerIdle([from.name, to.name]);
+  const look = async () => {
+    const [idle] = (await queryNode(context, cluster, to, [fact])).observed;
+    return { ok: idle.known && idle.value, sentence: "Waiting until Pacemaker has finished other actions." };
+  };
+  await waitUntilTrue(context.services, context, look, timeoutMs);
+}
+
+/**
+ * Checks for a plan that a role can move.
+ * @throws OpsError the first check that fails
+ */
+export async function planMove(
+  context: PlanContext,
+  cluster: Cluster,
+  move: PlannedRoleMove,
+  roleChecks: RoleChecks,
+): Promise<void> {
+  for (const one of await checkAll(context, cluster, move, roleChecks, patienceMs.plan)) requirePassed(one);
+}
+
+/**
+ * The same in a run: one step that reads everything, then one for each check.
+ * @throws OpsError the first check that fails
+ */
+export async function checkMove(
+  run: Run,
+  cluster: Cluster,
+  move: PlannedRoleMove,
+  roleChecks: RoleChecks,
+): Promise<void> {
+  const suffix = `${move.role} to ${move.to.name}`;
+  const title = `Check if ${move.to.name} can take over`;
+  const checks = await run.step(
+    { name: `look ${suffix}`, title, value: z.array(Precondition).readonly() },
+    async (context) => {
+      const withServices = context;
+      const value = await checkAll(withServices, cluster, move, roleChecks, patienceMs.run);
+      return { sentence: `${pluralize(value.length, "check")} done.`, value };
+    },
+  );
+  for (const one of checks) {
+    await run.step({ name: `check ${one.name} ${suffix}`, title: one.title }, () =>
+      Promise.resolve(requirePassed(one)),
+    );
+  }
+}
+
+/** @throws OpsError when the check failed */
+function requirePassed({ finding, refusal }: Precondition): { readonly sentence: string } {
+  if (refusal === undefined) return { sentence: finding };
+  throw new OpsError({ ...refusal, message: finding, state: "Nothing was changed." });
+}
+
+async function observePair(context: PlanContext, cluster: Cluster, role: PairRole): Promise<PairObservation> {
+  const { services } = context;
+  const nodes = nodesWith(cluster, role);
+  const names = nodes.map(({ name }) => name);
+  const [machines, ...views] = await Promise.all([
+    observeValue(context, async () => {
+      const list = await services.cloud.listNodes(clusterTag(cluster.blueprint.name), context);
+      return Object.fromEntries(list.map(({ id, status }) => [id, status]));
+    }),
+    ...nodes.map(async (node) => {
+      const others = isFencingEnabled(cluster.blueprint, role) ? nodes.filter((other) => other !== node) : [];
+      const fenceTests = others.map((other) => fenceTrial(fenceAgentPath, fenceDevice(other)));
+      const facts = [pairStatus, quorumState, isPacemakerIdle(names), clockState, ...fenceTests] as const;
+      const [status, quorum, idle, clock, fencing] = (await queryNode(context, cluster, node, facts, slowQueryTimeouts))
+        .observed;
+      return { node, status, quorum, idle, clock, fencing };
+    }),
+  ]);
+  return { views, machines };
+}
+
+/**
+ * The failover to a node or, when none is named, to the standby node.
+ * @param to name of the node
+ * @throws OpsError `unknown_node`, or `no_holder` when it is unknown which node is the standby
+ */
+export async function findMove(
+  context: PlanContext,
+  cluster: Cluster,
+  role: PairRole,
+  to: string | undefined,
+): Promise<PlannedRoleMove> {
+  const nodes = nodesWith(cluster, role);
+  if (to !== undefined) return moveToNode(cluster, role, to);
+  const observed = await Promise.all(
+    nodes.map((node) => queryNode(context, cluster, node, [pairStatus], slowQueryTimeouts)),
+  );
+  const holders = new Set(
+    observed.flatMap(({ observed: [status] }) => (status.known ? (currentHolder(status.value) ?? []) : [])),
+  );
+  const [target, ...others] = nodes.filter(({ name }) => !holders.has(name));
+  if (target !== undefined && others.length === 0) return moveToNode(cluster, role, target.name);
+  const silent = observed.find(({ failure }) => failure !== null);
+  const { name } = cluster.blueprint;
+  const way =
+    silent === undefined
+      ? findWayOut("unused", name, nodes[0]?.name ?? "")
+      : await findWayBack(context, cluster, silent.node);
+  throw new OpsError({
+    code: "no_holder",
+    message:
+      silent === undefined
+        ? `No node of the ${role} pair is active, or they disagree which one is.`
+        : `It is unknown which node of the ${role} pair is active: ${silent.node.name} does not answer.`,
+    state: "Nothing was changed.",
+    hint: `${way.label}: ${way.command}. To see where its resources run: /inspect pacemaker ${name}.`,
+  });
+}
+
+/** The failover to a node from its peer. @throws OpsError `unknown_node` */
+export function moveToNode(cluster: Cluster, role: PairRole, name: string): PlannedRoleMove {
+  const nodes = nodesWith(cluster, role);
+  const to = nodes.find((node) => node.name === name);
+  const from = nodes.find((node) => node.name !== name);
+  if (to !== undefined && from !== undefined) return { role, from, to };
+  throw new OpsError({
+    code: "unknown_node",
+    message: cluster.nodes.some((node) => node.name === name)
+      ? `${name} is not in the ${role} pair.`
+      : `There is no node ${name} in ${cluster.blueprint.name}.`,
+    state: "Nothing was changed.",
+    hint: `The ${role} pair is ${nodes.map((node) => node.name).join(" and ")}.`,
+  });
+}

@@ -1,0 +1,52 @@
+import { peerOf, type Cluster, type Node } from "../../../src/core/cluster.ts";
+import { converge, type Stage } from "../../../src/core/converge.ts";
+import type { Run, PlanContext } from "../../../src/core/playbook.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import { joinWithAnd } from "../../../src/core/format.ts";
+import { observeValue } from "../../../src/checks/collect/query-node.ts";
+import { fenceAgent, ownToken } from "../../../src/desired/fencing.ts";
+import { newAgentTrial } from "../../../src/ops/facts/fence-trial.ts";
+import type { PostponedStage } from "../converge-step.ts";
+
+/** The agent tries for 10 s. */
+const deadlineMs = 30_000;
+
+/**
+ * A node that fences with a token of its own, as earlier versions set it up, keeps agent and token until the new agent could
+ * fence from there: at no moment is a pair without a way to fence.
+ */
+export async function postponeFencing(
+  run: Run,
+  cluster: Cluster,
+  node: Node,
+  stages: readonly Stage[],
+  context: PlanContext,
+): Promise<PostponedStage | null> {
+  const { signal, shutdownSignal } = context;
+  const target = run.services.connect(cluster.blueprint.name, node);
+  const peer = peerOf(cluster, node);
+  const [token] = (await target.check([ownToken], { signal, deadlineMs })) as [{ absent: boolean } | undefined];
+  if (peer === undefined || token?.absent !== false) return null;
+  const trial = await observeValue(context, async () => {
+    // The new agent proves itself by it, and the old one does not know of it.
+    const certificate = stages.filter(({ name }) => name === "fencing certificate");
+    await converge(target, certificate, { signal, shutdownSignal, deadlineMs });
+    const [reason] = await target.read([newAgentTrial(fenceAgent, peer.linodeId)], { signal, deadlineMs });
+    return reason;
+  });
+  const reason = trial.known ? trial.value : trial.why;
+  if (reason === null) return null;
+  const sentence = `It goes on fencing ${peer.name} with a token of its own, because it cannot by way of admin1 yet: ${reason}.`;
+  return { stage: "fencing", sentence };
+}
+
+/** @throws OpsError `old_fencing` when a build could not bring these nodes to fence by way of admin1 */
+export function requireNewFencing({ blueprint }: Cluster, waiting: readonly Node[]): void {
+  if (waiting.length === 0) return;
+  throw new OpsError({
+    code: "old_fencing",
+    message: `${joinWithAnd(waiting.map(({ name }) => name))} cannot fence by way of admin1 yet.`,
+    state: "They fence with tokens of their own, as before.",
+    hint: `Repair admin1, then run /cluster build ${blueprint.name} again.`,
+  });
+}

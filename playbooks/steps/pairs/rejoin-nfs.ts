@@ -1,0 +1,171 @@
+import { z } from "zod";
+import type { Cluster, Node } from "../../../src/core/cluster.ts";
+import { converge } from "../../../src/core/converge.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import { desiredItem } from "../../../src/core/operation.ts";
+import { nodeStep, type Run } from "../../../src/core/playbook.ts";
+import { drbdLink, fenceConstraint } from "../../../src/ops/drbd-link.ts";
+import { diskUse, drbdState } from "../../../src/ops/facts/drbd.ts";
+import { storage } from "../../../src/desired/replicated-disk.ts";
+import { nextDiskStep, whyNotDiscard, sidesTable, DiskNextStep, DiskSide } from "../../../src/checks/split-brain.ts";
+import { convergeStep } from "../converge-step.ts";
+import type { RejoinOutcome } from "./compare-tables.ts";
+import { waitForCheck, waitUntilTrue } from "../wait-until-true.ts";
+
+const { resource } = storage;
+
+/** Milliseconds for two disks to connect when neither has refused. */
+const connectMs = 180_000;
+/** Milliseconds for the resynchronization. */
+const syncMs = 3_600_000;
+
+/** The returning storage node, and the active one. */
+interface StoragePair {
+  readonly cluster: Cluster;
+  readonly node: Node;
+  readonly from: Node;
+}
+
+/** Synchronizes a returning storage node with the active one; discards data only after two approvals. */
+export async function rejoinStorage(run: Run, cluster: Cluster, node: Node, from: Node): Promise<RejoinOutcome> {
+  const sides = { cluster, node, from };
+  const next = await connectDisks(run, sides);
+  if (next.kind === "split") {
+    const states = await compareSides(run, sides);
+    if (!(await confirmDiscardTwice(run, sides, states))) {
+      return {
+        ok: false,
+        said: `${node.name} runs, but the disks have diverged (split-brain) and no side was chosen; both disks are unchanged`,
+      };
+    }
+    await discard(run, sides);
+  }
+  await waitForSync(run, sides);
+  // DRBD removes this constraint after a resynchronization; without one, it stays.
+  await convergeStep(run, cluster, from, {
+    ...{ name: "disk fence", title: "Remove the DRBD fence constraint" },
+    stages: [{ name: "fence", items: [desiredItem(fenceConstraint, { resource, present: false })] }],
+  });
+  return { ok: true, said: "both disks are up to date" };
+}
+
+async function readSides(
+  run: Run,
+  { cluster, node, from }: StoragePair,
+  signal: AbortSignal,
+): Promise<[DiskSide, DiskSide]> {
+  const readSide = async ({ name, ...rest }: Node): Promise<DiskSide> => {
+    const target = run.services.connect(cluster.blueprint.name, { name, ...rest });
+    const [state, use] = await target.read([drbdState, diskUse(storage)], { signal, deadlineMs: 30_000 });
+    return { name, state, use };
+  };
+  return Promise.all([readSide(node), readSide(from)]);
+}
+
+/** Waits until the disks are connected, or one has refused the connection. */
+async function connectDisks(run: Run, sides: StoragePair): Promise<DiskNextStep> {
+  return run.step({ name: "meet", title: "Connect the disks", value: DiskNextStep }, async (context) => {
+    const readNextStep = async () => nextDiskStep(await readSides(run, sides, context.signal));
+    const check = async () => {
+      const now = await readNextStep();
+      return now.kind === "wait"
+        ? { ok: now.met, sentence: `${now.message}.` }
+        : { ok: true, sentence: messages[now.kind] };
+    };
+    const { sentence } = await waitUntilTrue(run.services, context, check, connectMs);
+    return { sentence, value: await readNextStep() };
+  });
+}
+
+const messages = { whole: "Both disks are up to date.", split: "Split-brain: a disk refuses the connection." };
+
+const compareSides = async (run: Run, sides: StoragePair): Promise<readonly DiskSide[]> =>
+  run.step({ name: "sides", title: "Compare both disks", value: z.array(DiskSide).readonly() }, async ({ signal }) => {
+    const value = await checkDiscard(run, sides, signal);
+    return { sentence: `The data of ${sides.node.name} can be discarded.`, value };
+  });
+
+/** @throws OpsError `data_in_use` when the node's data must not be discarded */
+async function checkDiscard(run: Run, sides: StoragePair, signal: AbortSignal): Promise<readonly DiskSide[]> {
+  const { node, from, cluster } = sides;
+  const [victim, survivor] = await readSides(run, sides, signal);
+  const why = whyNotDiscard(victim, survivor);
+  if (why === undefined) return [victim, survivor];
+  throw new OpsError({
+    code: "data_in_use",
+    node: node.name,
+    message: `The disks have diverged (split-brain), and the data of ${node.name} cannot be discarded: ${why}.`,
+    state: "Both disks are unchanged and disconnected.",
+    hint: `Compare both with /inspect drbd ${cluster.blueprint.name}. To discard the data of ${from.name} instead: /node rejoin ${cluster.blueprint.name} ${from.name}.`,
+  });
+}
+
+async function confirmDiscardTwice(
+  run: Run,
+  { node, from }: StoragePair,
+  sides: readonly DiskSide[],
+): Promise<boolean> {
+  const questions = [
+    `The disks have diverged (split-brain). Discard the changes of ${node.name} and keep those of ${from.name}?`,
+    `Everything written on ${node.name} since the split is lost for good. Discard it?`,
+  ];
+  for (const [at, question] of questions.entries()) {
+    const outcome = await run.ask({
+      name: `discard ${node.name} ${at + 1}`,
+      title: at === 0 ? "Choose the disk to keep" : `Confirm discarding ${node.name}`,
+      risk: "dataloss",
+      evidence: {
+        facts: [
+          ["loses its changes", node.name],
+          ["keeps its changes", from.name],
+        ],
+        table: sidesTable(sides),
+      },
+      question,
+      otherwise: "both disks stay unchanged and disconnected",
+    });
+    if (outcome !== "approved") return false;
+  }
+  return true;
+}
+
+async function discard(run: Run, sides: StoragePair): Promise<void> {
+  const { cluster, node, from } = sides;
+  const stage = (linked: boolean, discard: boolean) => ({
+    name: linked ? "connect" : "disconnect",
+    items: [desiredItem(drbdLink, { resource, linked, discard })],
+  });
+  await run.step(nodeStep(node, "discard", "Discard its changes"), async ({ signal, shutdownSignal }) => {
+    // The approval may be hours old.
+    await checkDiscard(run, sides, signal);
+    const target = run.services.connect(cluster.blueprint.name, node);
+    await converge(target, [stage(false, false), stage(true, true)], { signal, shutdownSignal });
+    return { sentence: `${node.name} takes over the data of ${from.name}.`, changed: 1 };
+  });
+  await convergeStep(run, cluster, from, {
+    ...nodeStep(from, "connect", "Connect the disk"),
+    stages: [stage(true, false)],
+  });
+}
+
+async function waitForSync(run: Run, sides: StoragePair): Promise<void> {
+  const { cluster, node } = sides;
+  await waitForCheck(
+    run,
+    { name: "synchronise", title: "Synchronize the disks" },
+    async ({ signal }) => {
+      const next = nextDiskStep(await readSides(run, sides, signal));
+      const message =
+        next.kind === "wait" ? next.message : next.kind === "split" ? "the disks have diverged again" : "";
+      return { ok: next.kind === "whole", sentence: message === "" ? "Both disks are up to date." : `${message}.` };
+    },
+    (sentence) => ({
+      code: "not_settled",
+      node: node.name,
+      message: `Its disk was not in sync within an hour: ${sentence}`,
+      state: "The other node is active, and a running synchronization continues.",
+      hint: `See progress with /inspect drbd ${cluster.blueprint.name}; run the same command to keep waiting.`,
+    }),
+    syncMs,
+  );
+}

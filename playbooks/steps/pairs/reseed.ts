@@ -1,0 +1,205 @@
+import { z } from "zod";
+import type { Cluster, Node } from "../../../src/core/cluster.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import { desiredItem } from "../../../src/core/operation.ts";
+import { nodeStep, type Run } from "../../../src/core/playbook.ts";
+import { pluralize } from "../../../src/core/format.ts";
+import { ban } from "../../../src/ops/ban.ts";
+import { databaseSize } from "../../../src/ops/facts/database-size.ts";
+import { databaseState } from "../../../src/ops/facts/database.ts";
+import {
+  decodeBinlog,
+  writePrivateFile,
+  affectedTables,
+  AffectedTables,
+} from "../../../src/ops/facts/orphaned-transactions.ts";
+import { countTransactions, formatGtidRange } from "../../../src/ops/gtid.ts";
+import { receiveCopy, seededData, sendCompleteCopy, sendCopy } from "../../../src/ops/database-copy.ts";
+import { logRange, type Divergence } from "../../../src/checks/divergence.ts";
+import { convergeStep } from "../converge-step.ts";
+import { waitForCheck } from "../wait-until-true.ts";
+
+/** A database that gets a new copy of the data, and the one it is copied from. */
+export interface Reseeding {
+  readonly cluster: Cluster;
+  readonly node: Node;
+  readonly from: Node;
+}
+
+/** Milliseconds for a copy: a terabyte at 50 MB/s. */
+export const copyMs = 6 * 3_600_000;
+/** Milliseconds to decode transactions, which reads all binary logs. */
+const decodeMs = 30 * 60_000;
+
+/** Pacemaker's id of the MariaDB servers. */
+const servers = "mariadb-clone";
+
+/** Allows or bans MariaDB on a node; configured on its active peer. */
+export async function allowDatabase(run: Run, { cluster, node, from }: Reseeding, allowed: boolean, when: string) {
+  const title = allowed ? `Allow MariaDB on ${node.name}` : `Stop MariaDB on ${node.name}`;
+  const item = desiredItem(ban, { resource: servers, node: node.name, banned: !allowed });
+  await convergeStep(run, cluster, from, {
+    ...{ name: `${allowed ? "allow" : "stop"} database ${when}`, title },
+    stages: [{ name: "ban", items: [item] }],
+  });
+}
+
+/** The file with transactions, and the tables that they affect. */
+const SavedOrphans = z.object({ path: z.string(), touched: AffectedTables });
+type SavedOrphans = z.infer<typeof SavedOrphans>;
+
+/**
+ * Saves the transactions that only one server has, on both nodes, readable by root only. Returns the path and the affected
+ * tables; rows are never shown.
+ */
+export async function saveOrphans(
+  run: Run,
+  { cluster, node, from }: Reseeding,
+  { orphans }: Divergence,
+): Promise<SavedOrphans> {
+  const { services, id } = run;
+  const path = `/var/lib/nonet/orphans/${node.name}-${id}.sql`;
+  const { start, domains } = logRange(orphans);
+  return run.step(
+    { ...nodeStep(node, "save", "Save its own transactions"), value: SavedOrphans },
+    async ({ signal, shutdownSignal }) => {
+      const [source, activeTarget] = [
+        services.connect(cluster.blueprint.name, node),
+        services.connect(cluster.blueprint.name, from),
+      ];
+      const options = { signal: shutdownSignal, deadlineMs: decodeMs };
+      for (const target of [activeTarget, source]) {
+        await target.pipe(writePrivateFile(path), source.stream(decodeBinlog(start, domains), options), options);
+      }
+      const [value] = await activeTarget.read([affectedTables(path)], { signal, deadlineMs: 120_000 });
+      const sentence = `${pluralize(Number(countTransactions(orphans)), "transaction")} saved in ${path} on ${from.name} and ${node.name}.`;
+      return { sentence, value: { path, touched: value }, changed: 2 };
+    },
+  );
+}
+
+/** Whether a version of MariaDB comes before another one: `10.11.19` before `11.8.9`. */
+const isOlderVersion = (one: string, other: string): boolean => one.localeCompare(other, "en", { numeric: true }) < 0;
+
+/**
+ * Checks that a copy is possible. Returns whether the server that is copied has an older version and has to complete the copy
+ * itself.
+ * @throws OpsError `no_room` or `other_version` when it is not
+ */
+export async function checkDiskSpace(run: Run, { cluster, node, from }: Reseeding): Promise<boolean> {
+  return run.step({ ...nodeStep(node, "room", "Check free disk space"), value: z.boolean() }, async ({ signal }) => {
+    const options = { signal, deadlineMs: 120_000 };
+    const read = async (database: Node) =>
+      (await run.services.connect(cluster.blueprint.name, database).read([databaseSize], options))[0];
+    const [source, destination] = [await read(from), await read(node)];
+    const [server = "", tool = "", other = ""] = [source.server, source.tool, destination.tool].map(
+      (version) => version.split("-")[0],
+    );
+    const isOlder = isOlderVersion(server, other);
+    if (server !== tool || (server !== other && !isOlder)) {
+      throw new OpsError({
+        code: "other_version",
+        node: node.name,
+        message: `The versions do not fit, so no copy is possible: ${from.name} has MariaDB ${server} and mariadb-backup ${tool || "missing"}, ${node.name} has mariadb-backup ${other || "missing"}.`,
+        state: "No data was changed.",
+        hint: `Install all updates on ${node.name}, then run the command again.`,
+      });
+    }
+    // mariadb-backup needs extra space to complete the copy.
+    const needed = Math.ceil(source.usedKib * 1.1);
+    const free = isOlder ? Math.min(source.freeKib, destination.freeKib) : destination.freeKib;
+    const [required, room] = [needed, free].map((kib) => `${Math.ceil(kib / 1024)} MiB`);
+    if (free < needed) {
+      throw new OpsError({
+        code: "no_room",
+        node: free === destination.freeKib ? node.name : from.name,
+        message: `Not enough disk space for a copy next to the existing data: ${required} required, ${room} free.`,
+        state: "No data was changed.",
+        hint: "Free space in /var/lib or resize the machine, then run the command again.",
+      });
+    }
+    const versions = isOlder ? ` ${from.name} completes the copy, because ${node.name} has MariaDB ${other}.` : "";
+    const sentence = `${required} required, ${room} free.${versions} The old data is kept until all checks have passed.`;
+    return { sentence, value: isOlder };
+  });
+}
+
+/**
+ * Stops a server, receives a copy next to its data, and starts it with the copy.
+ * @param isOlder the copy is of an older version
+ */
+export async function reseed(run: Run, reseeding: Reseeding, isOlder: boolean): Promise<void> {
+  const { cluster, node, from } = reseeding;
+  const { services, id } = run;
+  const target = (database: Node) => services.connect(cluster.blueprint.name, database);
+  await allowDatabase(run, reseeding, false, "for the copy");
+  await waitForCheck(
+    run,
+    nodeStep(node, "stopped", "Wait for MariaDB to stop"),
+    async ({ signal }) => {
+      const [state] = await target(node).read([databaseState], { signal, deadlineMs: 30_000 });
+      return { ok: state === null, sentence: state === null ? "MariaDB is stopped." : "MariaDB is still running." };
+    },
+    () => ({
+      code: "not_settled",
+      node: node.name,
+      message: "Pacemaker did not stop MariaDB.",
+      state: "Its data is unchanged.",
+      hint: `Check /inspect pacemaker ${cluster.blueprint.name}, then run the same command again.`,
+    }),
+  );
+  await run.step(
+    { ...nodeStep(node, "copy", ""), title: `Copy data from ${from.name} to ${node.name}` },
+    async ({ signal }) => {
+      const options = { signal, deadlineMs: copyMs };
+      const sent = target(from).stream(isOlder ? sendCompleteCopy : sendCopy, options);
+      await target(node).pipe(receiveCopy(id, isOlder), sent, options);
+      return { sentence: "Copied next to the old data.", changed: 1 };
+    },
+  );
+  await convergeStep(run, cluster, node, {
+    ...nodeStep(node, "seed", "Activate the copy"),
+    stages: [{ name: "copy", items: [desiredItem(seededData, { seed: id })] }],
+  });
+  await allowDatabase(run, reseeding, true, "with the copy");
+}
+
+/** Asks for approval to replace the data of a server. */
+export async function confirmReseed(
+  run: Run,
+  { node, from }: Reseeding,
+  { orphans, missing, forgotten }: Divergence,
+  saved: SavedOrphans | null,
+): Promise<boolean> {
+  const facts: (readonly [string, string])[] = [
+    [
+      `only on ${node.name}`,
+      orphans.length === 0 ? "nothing" : `${countTransactions(orphans)} (${formatGtidRange(orphans)})`,
+    ],
+    [
+      `only on ${from.name}`,
+      missing.length === 0 ? "nothing" : `${countTransactions(missing)} (${formatGtidRange(missing)})`,
+    ],
+  ];
+  if (forgotten.length > 0)
+    facts.push(["no longer in binary logs", `${countTransactions(forgotten)} (${formatGtidRange(forgotten)})`]);
+  if (saved !== null) {
+    facts.push(["saved in", `${saved.path} on both nodes, readable by root only`]);
+    if (saved.touched.statements > 0) facts.push(["schema changes", `${saved.touched.statements}`]);
+  }
+  const rows = saved?.touched.rows.map(({ table, verb, count }) => [table, verb.toLowerCase(), String(count)]) ?? [];
+  const table = rows.length === 0 ? {} : { table: { columns: ["table", "change", "rows"], rows } };
+  const lost =
+    orphans.length === 0
+      ? ""
+      : ` ${pluralize(Number(countTransactions(orphans)), "transaction")} of ${node.name} will remain only in the saved file.`;
+  const outcome = await run.ask({
+    name: `replace ${node.name}`,
+    title: `Approve replacing data of ${node.name}`,
+    risk: "dataloss",
+    evidence: { facts, ...table },
+    question: `Replace all data of ${node.name} with a copy of ${from.name}?${lost}`,
+    otherwise: `${node.name} keeps its data and does not replicate`,
+  });
+  return outcome === "approved";
+}

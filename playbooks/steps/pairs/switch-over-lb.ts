@@ -1,0 +1,98 @@
+import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts";
+import { findDifferences } from "../../../src/core/converge.ts";
+import { toFailure } from "../../../src/core/errors.ts";
+import { deepEqual } from "../../../src/core/operation.ts";
+import { runInParallel, type PlanContext } from "../../../src/core/playbook.ts";
+import { joinWithAnd } from "../../../src/core/format.ts";
+import { queryNode, slowQueryTimeouts } from "../../../src/checks/collect/query-node.ts";
+import { httpGet } from "../../../src/ops/facts/http.ts";
+import { balancerStages, healthUrl } from "../../../src/desired/lb.ts";
+import type { PlannedRoleMove } from "../../../src/checks/move-preconditions.ts";
+import { blockingFinding, type Precondition } from "../../../src/checks/precondition.ts";
+import { moveRole, type RoleMove } from "./move-role.ts";
+import { checkPages, fetchPages } from "../status-page.ts";
+import type { Condition } from "../wait-until-true.ts";
+
+/** Failover of the load balancer, which moves the public address. Both must have the same configuration. */
+export const lbMove: RoleMove = {
+  checks,
+  move: (run, cluster, { role, to }) => moveRole(run, cluster, role, to),
+  postconditions: [
+    { name: "page", title: "page on the public address", verify: fetchPages },
+    { name: "outside", title: "public ports from outside", verify: checkPublicPorts },
+  ],
+};
+
+async function checks(context: PlanContext, cluster: Cluster, { to }: PlannedRoleMove): Promise<Precondition[]> {
+  const requests = nodesWith(cluster, "web").length * 4;
+  const facts = [httpGet(healthUrl, 1), httpGet(`http://${to.privateIp}/?json`, requests)] as const;
+  const [{ observed }, configuration] = await Promise.all([
+    queryNode(context, cluster, to, facts, slowQueryTimeouts),
+    compareConfiguration(context, cluster, to),
+  ]);
+  const [health, pages] = observed;
+  const nginx = `Check nginx on ${to.name} with “nginx -t” and “systemctl status nginx”.`;
+  const upstream: Condition = pages.known
+    ? await checkPages(context, cluster, pages.value)
+    : { ok: false, sentence: `${pages.why}.` };
+  return [
+    {
+      ...{ name: "nginx", title: `nginx on ${to.name}` },
+      ...(health.known && health.value[0]?.status === 200
+        ? { finding: "Healthy." }
+        : blockingFinding(
+            "not_healthy",
+            `nginx on ${to.name} is not healthy${health.known ? "" : `: ${health.why}`}.`,
+            nginx,
+          )),
+    },
+    { name: "configuration", title: "Load balancer configuration", ...configuration },
+    {
+      ...{ name: "upstream", title: `Web servers through ${to.name}` },
+      ...(upstream.ok
+        ? { finding: upstream.sentence }
+        : blockingFinding(
+            "does_not_balance",
+            `Through ${to.name}: ${upstream.sentence}`,
+            `Check the named web server. ${nginx}`,
+          )),
+    },
+  ];
+}
+
+/** The one that takes over is configured as declared, or as the other one, from which visitors come. */
+async function compareConfiguration(context: PlanContext, cluster: Cluster, to: Node) {
+  const { name } = cluster.blueprint;
+  const items = balancerStages(cluster, await context.services.vault.secrets(name)).flatMap((stage) => stage.items);
+  const hint = `/cluster build ${name} restores the configuration.`;
+  const options = { signal: context.signal, deadlineMs: 30_000 };
+  try {
+    const found = await runInParallel(nodesWith(cluster, "lb"), async (lb) => {
+      const different = await findDifferences(context.services.connect(name, lb), items, options);
+      return different.map(({ item, have }) => ({ key: item.key, have, lb: lb.name }));
+    });
+    // What both lack, such as a certificate on its way or the changes of a new Nonet, makes no difference to visitors.
+    const all = found.flat();
+    const isOnBoth = ({ key, have, lb }: (typeof all)[number]): boolean =>
+      all.some((other) => other.lb !== lb && other.key === key && deepEqual(other.have, have));
+    const different = all.filter((one) => one.lb === to.name && !isOnBoth(one)).map(({ key, lb }) => `${key} on ${lb}`);
+    if (all.length === 0) return { finding: "Both are configured as declared." };
+    if (different.length === 0)
+      return { finding: `${to.name} is configured well. /cluster build ${name} brings both what is new.` };
+    return blockingFinding("not_as_declared", `Not as declared: ${joinWithAnd(different)}.`, hint);
+  } catch (error) {
+    context.signal.throwIfAborted();
+    return blockingFinding("not_known", `The configuration could not be read: ${toFailure(error).message}`, hint);
+  }
+}
+
+/** Ports 80 and 443, as clients outside of the cluster reach them. */
+async function checkPublicPorts({ services, signal }: PlanContext, cluster: Cluster): Promise<Condition> {
+  const { address } = cluster.floating.lb;
+  const found = await services.portScanner.scan([{ address, ports: [80, 443] }], signal);
+  if (found === null) return { ok: true, sentence: "Skipped: no address to scan from is configured." };
+  const closed = [80, 443].filter((port) => found[address]?.[port] !== "open");
+  return closed.length === 0
+    ? { ok: true, sentence: `Ports 80 and 443 of ${address} are open.` }
+    : { ok: false, sentence: `Not reachable on ${address}: port ${closed.join(" and ")}.` };
+}

@@ -1,0 +1,56 @@
+import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts";
+import { isUnreachable, OpsError, toFailure } from "../../../src/core/errors.ts";
+import type { HostedSite } from "../../../src/core/hosted-site.ts";
+import { nodeStep, type Run } from "../../../src/core/playbook.ts";
+import { siteAnswer } from "../../../src/ops/facts/site-answer.ts";
+import { askPatiently, describeAnswer, isWell } from "./visit-site.ts";
+
+/** Where applications send visitors who shall set them up: whoever comes first would own the site. */
+const installer = /\/(?:install|installation|setup)(?:\.php|\/|$)/;
+
+/**
+ * Asks each web server for the page of a version that visitors do not get yet. One that does not answer shows it like the others when it is
+ * back.
+ * @throws OpsError `version_fails` when the page fails
+ */
+export async function checkVersion(
+  run: Run,
+  cluster: Cluster,
+  { site, key, hasData }: { readonly site: HostedSite; readonly key: string; readonly hasData: boolean },
+): Promise<void> {
+  const [domain = ""] = site.domains;
+  const question = { domain, path: site.check, at: { preview: key } };
+  await run.parallel(nodesWith(cluster, "web"), (web) =>
+    run.step(nodeStep(web, "try", "Try the new site"), async (context) => {
+      const target = run.services.connect(cluster.blueprint.name, web);
+      const options = { signal: context.signal, deadlineMs: 60_000 };
+      const answer = await askPatiently(
+        run.services,
+        context,
+        async () => (await target.read([siteAnswer(question)], options))[0],
+      ).catch((error: unknown) => {
+        if (context.signal.aborted || !isUnreachable(toFailure(error))) throw error;
+        return toFailure(error);
+      });
+      if ("code" in answer) return { sentence: answer.message };
+      if (hasData && installer.test(answer.location ?? "")) throw notInstalledError(web, answer.location ?? "");
+      if (isWell(answer)) return { sentence: `${site.check} ${describeAnswer(answer)}.` };
+      throw new OpsError({
+        code: "version_fails",
+        node: web.name,
+        message: `${site.check} of the new site ${describeAnswer(answer)}.`,
+        state: "No visitor has seen it; they get what they got before.",
+        hint: `Mend what the archive holds and import it again. If another page tells better whether the site works, name it as \`check\` of ${site.name} in nonet.yaml.`,
+      });
+    }),
+  );
+}
+
+const notInstalledError = (web: Node, location: string): OpsError =>
+  new OpsError({
+    code: "version_fails",
+    node: web.name,
+    message: `The new site wants to be installed anew, at ${location}: it does not find its tables in the database.`,
+    state: "No visitor has seen it; they get what they got before.",
+    hint: "Export all tables of the old database with their data, and import it again.",
+  });

@@ -1,0 +1,89 @@
+import type { Cluster, Node } from "../../../src/core/cluster.ts";
+import { isUnreachable, toFailure } from "../../../src/core/errors.ts";
+import type { HostedSite } from "../../../src/core/hosted-site.ts";
+import { desiredItem } from "../../../src/core/operation.ts";
+import type { Run } from "../../../src/core/playbook.ts";
+import { copyDays, riskOfLoss } from "../../../src/core/risk-of-loss.ts";
+import type { Services } from "../../../src/core/services.ts";
+import { copyPath } from "../../../src/ops/site-copy.ts";
+import { copiedFiles } from "../../../src/ops/site-files-copy.ts";
+import { versionLink } from "../../../src/ops/site-version.ts";
+import { copyStaysUntil, packCopy } from "./site-copies.ts";
+import { changeStorage } from "./site-versions.ts";
+
+/** `2026-12-21-083112`, in UTC: what releases and copies are called after. */
+export const nameTime = (time: number): string =>
+  new Date(time).toISOString().slice(0, 19).replace("T", "-").replaceAll(":", "");
+
+/** What the database of a copy is called that was made before commands ran; its files lie beside it. */
+export const copyBefore = (time: string): string => `before-${time}.sql.gz`;
+
+/** What can be put back of what commands of a site do, and how, for their plan. */
+export const describeWayBack = (services: Services, { source }: HostedSite): string =>
+  `Its database and ${source === undefined ? "files" : "shared folders"} are copied first: until ${copyStaysUntil(services, copyDays.beforeCommands)}, the command that the card shows then puts them back. Where there is no room for the copy, two people are asked.`;
+
+/** The command that puts a copy back. */
+export const importCopy = (cluster: Cluster, { name }: HostedSite, copy: string): string =>
+  `/site import ${cluster.blueprint.name} ${name} ${copy}`;
+
+/** The name of the files that lie beside such a database; none beside other copies. */
+export const filesBeside = (copy: string): string | undefined =>
+  /^((?:before|restored)-[\d-]+)\.sql\.gz$/.exec(copy)?.[1];
+
+interface Commands {
+  readonly site: HostedSite;
+  /** The second after which the copy is called: `2026-12-21-083112`. */
+  readonly time: string;
+  /** What runs then, for the question whether it may without a copy: `release 2026-12-21-083112`. */
+  readonly what: string;
+}
+
+/**
+ * Copies database and files of a site before commands run that could delete them. Where there can be no copy, people decide as about a loss.
+ * Returns whether the commands may run, and the name of the copy.
+ */
+export async function copyBeforeCommands(
+  run: Run,
+  cluster: Cluster,
+  web: Node,
+  { site, time, what }: Commands,
+): Promise<{ readonly copy: string | null; readonly isAllowed: boolean }> {
+  const copy = copyBefore(time);
+  // First the database: what people upload meanwhile is in the files then, and no row names a file that is missing.
+  const failure = await packCopy(run, cluster, web, site, {
+    ...{ name: "copy database", title: `Copy the database of ${site.name}`, path: copyPath(site.name, copy) },
+  })
+    .then(() =>
+      changeStorage(run, cluster, web, site, {
+        ...{ name: "copy files", title: `Copy the files of ${site.name}` },
+        item: (files) =>
+          desiredItem(copiedFiles, {
+            ...{ site: site.name, link: versionLink(site), files, name: `before-${time}`, copied: true },
+          }),
+      }),
+    )
+    .then(
+      () => null,
+      (error: unknown) => {
+        const failed = toFailure(error);
+        if (["cancelled", "internal"].includes(failed.code) || isUnreachable(failed)) throw error;
+        return failed;
+      },
+    );
+  if (failure === null) return { copy, isAllowed: true };
+  const outcome = await run.ask({
+    ...{ name: "without copy", title: "Decide whether to go on without a copy" },
+    risk: riskOfLoss("may delete", 0),
+    evidence: {
+      facts: [
+        ["site", site.name],
+        ["runs then", what],
+        ["no copy, because", failure.message],
+      ],
+      ...(failure.output !== undefined && { text: failure.output }),
+    },
+    question: `Run this with all rights to the data of ${site.name}, without a copy of them?`,
+    otherwise: "visitors get what they got before",
+  });
+  return { copy: null, isAllowed: outcome === "approved" };
+}

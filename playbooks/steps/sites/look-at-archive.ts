@@ -1,0 +1,114 @@
+import type { Cluster, Node } from "../../../src/core/cluster.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import { formatSize } from "../../../src/core/format.ts";
+import type { HostedSite } from "../../../src/core/hosted-site.ts";
+import type { PlanContext } from "../../../src/core/playbook.ts";
+import type { Services } from "../../../src/core/services.ts";
+import { checkImportRoom } from "./check-import-room.ts";
+import { siteLook, type ArchiveQuestion, type SiteLook } from "../../../src/ops/facts/site-look.ts";
+
+/** An archive as cards name it: without the end of an address, by which nobody knows it. */
+export const nameOfArchive = (source: string): string => source.replace(/(?:\?.*|\/nonet-[0-9a-f]{16})$/, "");
+
+/** What people want to bring in, and what of it they chose. */
+export interface Archive {
+  /** An address, the name of a file that people brought, or that of a copy. */
+  readonly source: string;
+  readonly isCopy: boolean;
+  readonly choice: ArchiveQuestion["choice"];
+}
+
+/** As many bytes may have to be fetched as the disk of a web server has. */
+const longestLookMs = 4 * 3_600_000;
+
+/**
+ * Has a web server fetch and unpack an archive, and tells what it holds. Nothing of the site changes. What was fetched stays there until it
+ * is brought in, and is fetched again only when it has changed.
+ * @throws OpsError `unusable_archive` when nothing of it can be brought in
+ */
+export async function lookAtArchive(
+  services: Services,
+  cluster: Cluster,
+  web: Node,
+  { name: site, domains, source: repository }: HostedSite,
+  { source, isCopy, choice }: Archive,
+  context: PlanContext,
+): Promise<SiteLook> {
+  const target = services.connect(cluster.blueprint.name, web);
+  const begin = services.clock.now();
+  const kind = isCopy ? "copy" : source.startsWith("https://") ? "address" : "file";
+  const whole = await services.vault.archiveAddresses.reveal(cluster.blueprint.name, source);
+  const hasReleases = repository !== undefined;
+  const question = {
+    site,
+    hasReleases,
+    look: String(begin),
+    kind,
+    source: whole,
+    choice: { ...choice, domains },
+  } as const;
+  for (;;) {
+    const [progress] = await target.read([siteLook(question)], { signal: context.signal, deadlineMs: 60_000 });
+    if (progress.state === "failed") throw unusableError(progress.why);
+    if (progress.state === "outdated") throw outdatedError(cluster, web);
+    if (progress.state === "done") {
+      if (progress.found.refusal !== null) throw unusableError(progress.found.refusal);
+      await checkImportRoom(services, cluster, progress.found, context);
+      return progress.found;
+    }
+    if (services.clock.now() - begin > longestLookMs) throw unusableError("It took longer than four hours to fetch.");
+    context.report(progress.bytes === 0 ? "Looking at it." : `${formatSize(progress.bytes)} are here.`);
+    await services.clock.sleep(1000, context.signal);
+  }
+}
+
+const unusableError = (why: string): OpsError =>
+  new OpsError({
+    code: "unusable_archive",
+    message: why,
+    state: "Nothing was changed.",
+    hint: "An archive should hold the files of one site, or a dump of its database, or both, as zip or tar.",
+  });
+
+const outdatedError = ({ blueprint: { name } }: Cluster, web: Node): OpsError =>
+  new OpsError({
+    code: "outdated_node",
+    node: web.name,
+    message: "It was set up by an earlier version of Nonet, and cannot look at archives yet.",
+    state: "Nothing was changed.",
+    hint: `Run /cluster build ${name}, then give the command again.`,
+  });
+
+/** `pages from homedir/public_html, database from mysql/web12.sql: 14 tables, 212 posts (now 198)`. */
+export function describeLook(
+  { site, database, leftOut, notes, domain, now }: SiteLook,
+  domains: readonly string[],
+  /** The domain of before that its data shall not name any more. */
+  formerDomain?: string,
+  /** Whether it is a copy that has files beside it. */
+  hasFilesBeside = false,
+): string {
+  const counts = Object.entries(database?.rows ?? {})
+    .slice(0, 3)
+    .map(([kind, count]) => {
+      const before = Object.entries(now?.rows ?? {}).find(([name]) => name === kind)?.[1];
+      return `${count} ${kind}${before === undefined ? "" : ` (now ${before})`}`;
+    });
+  const tables = database === null || database.tables === 0 ? [] : [`${database.tables} tables`];
+  const held = [...tables, ...counts].join(", ");
+  const parts = [
+    ...(site === null ? [] : [`pages from ${[".", ""].includes(site.path) ? "all of it" : site.path}`]),
+    ...(database === null ? [] : [`database from ${database.path}${held === "" ? "" : `: ${held}`}`]),
+  ];
+  const files = hasFilesBeside ? " The files come back as they were then, too." : " The files stay.";
+  const missing = site === null ? files : database === null ? " The database stays." : "";
+  const left = leftOut.slice(0, 5).map(({ path, why }) => `${path}, which ${why}`);
+  const [today = ""] = domains;
+  const moved =
+    domain === null || domains.includes(domain)
+      ? ""
+      : domain === formerDomain
+        ? ` Its data name ${today} in place of ${domain} then.`
+        : ` Its data name ${domain}, not ${today}: links and the sign-in lead there, unless you add address=${domain}.`;
+  return `${parts.join(", ")}.${missing}${left.length === 0 ? "" : ` Left out: ${left.join("; ")}.`}${moved}${notes.map((note) => ` ${note}`).join("")}`;
+}

@@ -1,0 +1,207 @@
+import { z } from "zod";
+import type { Cluster, Node } from "../../../src/core/cluster.ts";
+import { siteDatabase, type HostedSite } from "../../../src/core/hosted-site.ts";
+import { desiredItem } from "../../../src/core/operation.ts";
+import type { HelpfulResult, Run } from "../../../src/core/playbook.ts";
+import { completeSite } from "../../../src/core/site-app.ts";
+import { siteDisk, siteFiles, sitePrograms } from "../../../src/ops/site-folders.ts";
+import { forgottenVersion, versionFolder, type SiteVersion } from "../../../src/ops/site-version.ts";
+import { filesBeside } from "./copy-before-commands.ts";
+import { checkVersion } from "./check-version.ts";
+import { convergeStep } from "../converge-step.ts";
+import { findNode } from "../load-cluster.ts";
+import { lookAtArchive, type Archive } from "./look-at-archive.ts";
+import { isDatabaseLost } from "./lost-database.ts";
+import { runInSite } from "./run-in-site.ts";
+import { nameVersion, prepareFiles, type NewVersion } from "./site-versions.ts";
+import { offerPreview, serveVersion } from "./serve-version.ts";
+
+export interface Replacement {
+  /** `null` where only files come, which a copy has. */
+  readonly archive: Archive | null;
+  /** The copy with the files, where there is no archive beside it. */
+  readonly files?: string;
+  /** How people call it: `old.zip`. */
+  readonly name: string;
+  /** Whether it waits beside the site that visitors get, for those who have its link. */
+  readonly isPreview: boolean;
+  /** Whether there was nothing before, to which people could go back. */
+  readonly isNew?: boolean;
+  /** The domain that the site had before, which its data shall not name any more. */
+  readonly formerDomain?: string;
+  /** The command that does all this again, and can be given a choice. */
+  readonly command: string;
+}
+
+/** What a look found, as far as the next steps depend on it. */
+const Found = z.object({
+  hasFiles: z.boolean(),
+  /** Whether they are a part of an application, such as its uploads, and come to the rest. */
+  isPart: z.boolean(),
+  hasDatabase: z.boolean(),
+  prefix: z.string().nullable(),
+  /** That its data name, where it is none of the site. */
+  domain: z.string().nullable(),
+  choices: z.array(z.object({ what: z.string(), paths: z.array(z.string()) })),
+});
+
+/**
+ * Brings an archive in: prepares a second site beside the one that visitors get, sees whether it answers, and switches. Whenever it ends,
+ * visitors get the old site or the new one, each with its own database.
+ */
+export async function replaceSite(
+  run: Run,
+  cluster: Cluster,
+  site: HostedSite,
+  wanted: Replacement,
+): Promise<HelpfulResult> {
+  const { archive, name, command } = wanted;
+  const next = await nameVersion(run, cluster, site);
+  const web = findNode(cluster, next.web);
+  const found = archive === null ? filesAlone : await lookAt(run, cluster, web, { site, archive, name });
+  if (found.choices.length > 0) return askForChoice(found.choices, name, command);
+  const version = {
+    name: next.name,
+    database: found.hasDatabase ? next.name : (next.served?.database ?? "0"),
+  };
+  const forget = () =>
+    convergeStep(run, cluster, web, {
+      ...{ name: "forget version", title: "Delete what could not be used" },
+      stages: [
+        { name: "version", items: [desiredItem(forgottenVersion, { site: site.name, version, forgotten: true })] },
+      ],
+    });
+  const question = { site, key: next.key, hasData: found.hasDatabase };
+  const copy = wanted.files ?? (archive?.isCopy === true ? filesBeside(archive.source) : undefined);
+  const prepared = await prepare(run, cluster, web, {
+    ...{ site, version, next, found, copy, formerDomain: wanted.formerDomain },
+  })
+    .then(async (done) => {
+      if (done.ok && next.hasPages) await checkVersion(run, cluster, question);
+      return done;
+    })
+    .catch(async (error: unknown) => {
+      // One that waits can be mended by SFTP before anybody sees it, but that is for people who asked to see it first.
+      await forget();
+      throw error;
+    });
+  if (!prepared.ok) {
+    await forget();
+    return {
+      ...{ ok: false, text: prepared.output, next: [{ command, label: "Try again" }] },
+      verdict: `${name} could not be brought in, everything is as it was before`,
+    };
+  }
+  const ready = { site, version, name, text: prepared.output, isNew: wanted.isNew ?? false };
+  const result = wanted.isPreview
+    ? offerPreview(cluster, ready, next.key)
+    : await serveVersion(run, cluster, web, { ...ready, next });
+  return found.domain === null || wanted.formerDomain !== undefined
+    ? result
+    : offerNewAddress(result, { from: found.domain, to: site.domains[0] ?? "", command });
+}
+
+/** The links of a site that was moved lead to where it was before. */
+function offerNewAddress(
+  result: HelpfulResult,
+  { from, to, command }: { readonly from: string; readonly to: string; readonly command: string },
+): HelpfulResult {
+  const rename = { command: `${command} address=${from}`, label: `Change ${from} in its data`.slice(0, 75) };
+  return {
+    ...result,
+    text: `${result.text ?? ""}\nIts data name ${from}, so its links lead there. To change them to ${to}, bring it in with address=${from}.`,
+    next: [rename, ...(result.next ?? [])],
+  };
+}
+
+/** What comes with a copy that has no database. */
+const filesAlone: z.infer<typeof Found> = {
+  ...{ hasFiles: false, isPart: false, hasDatabase: false, prefix: null, domain: null, choices: [] },
+};
+
+const lookAt = (
+  run: Run,
+  cluster: Cluster,
+  web: Node,
+  { site, archive, name }: { readonly site: HostedSite; readonly archive: Archive; readonly name: string },
+) =>
+  run.step({ name: "look", title: `Look at ${name}`, value: Found }, async (context) => {
+    const look = await lookAtArchive(run.services, cluster, web, site, archive, context);
+    const { site: files, database, choices } = look;
+    const value = {
+      ...{ hasFiles: files !== null, isPart: typeof files?.into === "string", hasDatabase: database !== null },
+      ...{ prefix: database?.prefix ?? null, choices },
+      domain: look.domain === null || site.domains.includes(look.domain) ? null : look.domain,
+    };
+    return { sentence: describeFound(value), value };
+  });
+
+const describeFound = ({ hasFiles, hasDatabase, choices }: z.infer<typeof Found>): string =>
+  choices.length > 0
+    ? "Several things in it fit equally well."
+    : `It has ${[...(hasFiles ? ["files"] : []), ...(hasDatabase ? ["a database"] : [])].join(" and ")}.`;
+
+/** Nothing was decided: each path is a button. */
+function askForChoice(choices: z.infer<typeof Found>["choices"], name: string, command: string): HelpfulResult {
+  const [first] = choices;
+  const { what = "", paths = [] } = first ?? {};
+  const option = what === "site" ? "pages" : "database";
+  return {
+    ok: false,
+    verdict: `${name} has ${paths.length} that could be the ${option} of the site, so nothing was changed: choose one`,
+    text: paths.join("\n"),
+    next: paths.map((path) => ({ command: `${command} ${option}="${path}"`, label: `Take ${path}`.slice(0, 75) })),
+  };
+}
+
+interface Preparation {
+  readonly site: HostedSite;
+  readonly version: SiteVersion;
+  readonly next: NewVersion;
+  readonly found: z.infer<typeof Found>;
+  /** The copy that has the files of then, if it was made before commands ran. */
+  readonly copy: string | undefined;
+  readonly formerDomain: string | undefined;
+}
+
+/** Loads the database and brings the files to the storage, where visitors get neither. */
+async function prepare(
+  run: Run,
+  cluster: Cluster,
+  web: Node,
+  { site, version, next, found, copy, formerDomain }: Preparation,
+) {
+  const task = { site: site.name, seconds: 4 * 3600, folder: `${siteDisk(site)}/home`, repeatable: true };
+  const program = ["php", sitePrograms["import_site.php"]];
+  const addresses = formerDomain === undefined ? [] : [formerDomain, site.domains[0] ?? ""];
+  const database = found.hasDatabase
+    ? [`${siteDatabase(site)}_${version.name}`, ...addresses.map((domain) => `https://${domain}`)]
+    : [];
+  // Of a site with a repository, only the folders come in that its releases share.
+  const inbox = `${siteFiles(site)}/import`;
+  const part = site.source === undefined ? ["prepare", inbox] : ["share", inbox, completeSite(site).shared.join(",")];
+  const load = (again: string) =>
+    runInSite(run, cluster, web, {
+      ...{ ...task, name: `${again}prepare`, title: "Prepare it beside the site of today" },
+      words: [...program, ...part, ...database],
+    });
+  const first = found === filesAlone ? { ok: true, output: "" } : await load("");
+  const loaded = !first.ok && isDatabaseLost(first.output) ? await load("again ") : first;
+  if (!loaded.ok) return loaded;
+  const isCopy = !found.hasFiles || found.isPart || site.source !== undefined;
+  await prepareFiles(run, cluster, web, {
+    ...{ site, version, key: next.key, isCopy, isStaged: found.hasFiles },
+    ...(copy !== undefined && { copy }),
+  });
+  if (!isCopy || !found.hasDatabase || site.source !== undefined) return loaded;
+  const adapted = await runInSite(run, cluster, web, {
+    ...{ ...task, name: "adapt", title: "Have the files use the new database" },
+    words: [
+      ...program,
+      "adapt",
+      `${siteFiles(site)}/${versionFolder(version)}`,
+      ...(found.prefix === null ? [] : [found.prefix]),
+    ],
+  });
+  return adapted.ok ? loaded : adapted;
+}

@@ -1,0 +1,103 @@
+import type { Cluster, Node } from "../../../src/core/cluster.ts";
+import { OpsError } from "../../../src/core/errors.ts";
+import type { HostedSite } from "../../../src/core/hosted-site.ts";
+import type { HelpfulResult, Run } from "../../../src/core/playbook.ts";
+import { SiteVersion, siteVersions } from "../../../src/ops/site-version.ts";
+import { previewPath } from "../../../src/desired/site-versions.ts";
+import { askWebServer } from "./ask-web-server.ts";
+import { findNode } from "../load-cluster.ts";
+import { copyStaysUntil } from "./site-copies.ts";
+import { nameVersion, prepareFiles, switchVersion, type NewVersion } from "./site-versions.ts";
+import { describeAnswer, isWell, visitSite } from "./visit-site.ts";
+
+interface Served {
+  readonly site: HostedSite;
+  readonly version: SiteVersion;
+  /** It knows what the version of before is called, to which a button leads back. */
+  readonly next: NewVersion;
+  /** What it holds, in a few words: `old.zip`. */
+  readonly name: string;
+  readonly text?: string;
+  /** Whether there was nothing before. */
+  readonly isNew?: boolean;
+}
+
+const importCommand = ({ blueprint: { name } }: Cluster, site: HostedSite, version: string): string =>
+  `/site import ${name} ${site.name} ${version}`;
+
+/** Switches to a version and visits the site from outside. */
+export async function serveVersion(
+  run: Run,
+  cluster: Cluster,
+  web: Node,
+  { site, version, next, name, text = "", isNew = false }: Served,
+): Promise<HelpfulResult> {
+  await switchVersion(run, cluster, web, { site, version, next });
+  const { before, hasPages } = next;
+  const answer = hasPages ? await visitSite(run, cluster, site) : null;
+  const isFine = answer === null || isWell(answer);
+  const but = isFine ? "" : `, but ${site.domains[0] ?? ""} ${describeAnswer(answer)}`;
+  const back = isNew ? [] : [{ command: importCommand(cluster, site, before), label: "Put back what was there" }];
+  const again = { command: `/site status ${cluster.blueprint.name}`, label: "Visit it again" };
+  const deploy = { command: `/site deploy ${cluster.blueprint.name} ${site.name}`, label: "Deploy its code" };
+  const kept = `What was there before is version ${before}, which stays until ${copyStaysUntil(run.services)}.`;
+  const said = [text, isNew ? "" : kept].filter((line) => line !== "").join("\n");
+  return {
+    ok: isFine,
+    verdict: `${site.name} has what ${name} holds${but}`,
+    ...(said !== "" && { text: said }),
+    next: [...(hasPages ? [] : [deploy]), ...(isFine ? [] : [again]), ...back],
+    data: { site: site.name, version: version.name, before },
+  };
+}
+
+/** Says where a version can be seen that waits, and how visitors get it. */
+export function offerPreview(
+  cluster: Cluster,
+  { site, version, name, text = "" }: Omit<Served, "next">,
+  key: string,
+): HelpfulResult {
+  const address = `https://${site.domains[0] ?? ""}${previewPath(key)}`;
+  return {
+    ok: true,
+    verdict: `${name} is ready beside ${site.name}, and visitors get what they got before`,
+    text: `${text}\nWho opens ${address} sees the new site. It sends no mail and reaches no other service until visitors get it.`.trim(),
+    next: [{ command: importCommand(cluster, site, version.name), label: "Let visitors have it" }],
+    data: { site: site.name, version: version.name, address },
+  };
+}
+
+/** A version that lies beside the one that visitors get. @throws OpsError `unknown_version` */
+export async function findVersion(
+  services: Run["services"],
+  cluster: Cluster,
+  site: HostedSite,
+  wanted: string,
+  context: Parameters<typeof askWebServer>[3],
+): Promise<SiteVersion> {
+  const { value } = await askWebServer(services, cluster, siteVersions(site), context);
+  const found = value.kept.find(({ name }) => name === wanted);
+  if (found !== undefined) return found;
+  throw new OpsError({
+    code: "unknown_version",
+    message: `${site.name} has no version ${wanted}.`,
+    state: "Nothing was changed.",
+    hint: `It has ${value.kept.map(({ name }) => name).join(", ") || "none"}; those that visitors do not get stay for 30 days.`,
+  });
+}
+
+/** Puts a version back, or has visitors get one that waited. */
+export async function serveKept(run: Run, cluster: Cluster, site: HostedSite, wanted: string): Promise<HelpfulResult> {
+  const next = await nameVersion(run, cluster, site);
+  const version = await run.step(
+    { name: "version", title: `Find version ${wanted}`, value: SiteVersion },
+    async (context) => ({
+      sentence: "It is there.",
+      value: await findVersion(run.services, cluster, site, wanted, context),
+    }),
+  );
+  const web = findNode(cluster, next.web);
+  if (site.source !== undefined)
+    await prepareFiles(run, cluster, web, { site, version, key: next.key, isCopy: false, isStaged: false });
+  return serveVersion(run, cluster, web, { site, version, next, name: `version ${wanted}` });
+}

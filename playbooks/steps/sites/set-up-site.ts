@@ -1,0 +1,93 @@
+import { z } from "zod";
+import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts";
+import type { Stage } from "../../../src/core/converge.ts";
+import { joinWithAnd } from "../../../src/core/format.ts";
+import type { HostedSite } from "../../../src/core/hosted-site.ts";
+import { nodeStep, type Run } from "../../../src/core/playbook.ts";
+import type { ClusterSecrets } from "../../../src/core/secrets.ts";
+import { observeValue } from "../../../src/checks/collect/query-node.ts";
+import { monitoringStages } from "../../../src/desired/admin.ts";
+import { accountStage, siteSettingsStage } from "../../../src/desired/db.ts";
+import { mountPoint } from "../../../src/desired/nfs.ts";
+import { nrpeStages } from "../../../src/desired/nrpe.ts";
+import { siteShareStages } from "../../../src/desired/site-shares.ts";
+import { contentStages, webStages } from "../../../src/desired/web.ts";
+import { convergeStep } from "../converge-step.ts";
+import { describeLostDomains, findUnusedNames, lookAtDomains } from "./look-at-domains.ts";
+
+/** What nodes have of hosted sites, but for what lies on the storage. */
+function siteStagesOn(cluster: Cluster, node: Node, secrets: ClusterSecrets): readonly Stage[] {
+  switch (node.role) {
+    case "db":
+      return [siteSettingsStage(cluster), accountStage(cluster, secrets)];
+    case "web":
+      return [...webStages(cluster, node, secrets), ...nrpeStages(cluster, node, secrets)];
+    case "admin":
+      return monitoringStages(cluster);
+    case "nfs":
+      return siteShareStages(cluster.blueprint, mountPoint);
+    case "lb":
+      return [];
+  }
+}
+
+/** Has the nodes serve the sites that the blueprint has now. */
+export async function updateSites(run: Run, cluster: Cluster): Promise<void> {
+  const secrets = await run.services.vault.secrets(cluster.blueprint.name);
+  const nodes = cluster.nodes.filter(({ role }) => role !== "lb");
+  await run.parallel(nodes, (node) =>
+    convergeStep(run, cluster, node, {
+      ...nodeStep(node, "sites", "Set up the sites"),
+      stages: siteStagesOn(cluster, node, secrets),
+    }),
+  );
+  const serve = (node: Node) =>
+    convergeStep(run, cluster, node, {
+      ...nodeStep(node, "content", "Serve the sites"),
+      stages: contentStages(cluster, node, secrets),
+    });
+  // The first one writes what all share.
+  const [first, ...others] = nodesWith(cluster, "web");
+  if (first !== undefined) await serve(first);
+  await run.parallel(others, serve);
+}
+
+/**
+ * Has a new site's domains lead to the cluster where that takes a record at Linode only. Returns what visitors have to wait for.
+ * @param former address of machines that no longer exist, whose records are replaced
+ */
+export function checkDomains(
+  run: Run,
+  cluster: Cluster,
+  { domains }: Pick<HostedSite, "domains">,
+  isNew: boolean,
+  former?: string,
+): Promise<string> {
+  return run.step({ name: "domains", title: "Look where the domains lead", value: z.string() }, async (context) => {
+    const found = await observeValue(context, () => lookAtDomains(run.services, cluster, domains, context));
+    if (!found.known) return { sentence: `Unknown: ${found.why}`, value: "" };
+    const { lost, mail } = found.value;
+    if (lost.length === 0) return { sentence: "They lead to this cluster.", value: "" };
+    const unused = isNew ? await findUnusedNames(run.services, cluster, found.value, context, former) : [];
+    const record = { type: "A", value: cluster.floating.lb.address } as const;
+    const added = await Promise.all(
+      // The site is served already: who gets no record is told so.
+      unused.map((domain) =>
+        run.services.cloud.addDomainRecord(domain, record, context).then(
+          () => true,
+          () => false,
+        ),
+      ),
+    );
+    context.signal.throwIfAborted();
+    if (former !== undefined)
+      for (const domain of unused.filter((_, at) => added[at]))
+        await run.services.cloud.removeDomainRecord(domain, { type: "A", value: former }, context);
+    const free = unused.filter((_, at) => added[at]);
+    const rest = lost.filter((domain) => !free.includes(domain));
+    const written = `Linode's name servers get a record for ${joinWithAnd(free)}: visitors find it within some minutes.`;
+    const missing = describeLostDomains(cluster, { lost: rest, mail });
+    const value = [...(free.length === 0 ? [] : [written]), ...(missing === "" ? [] : [missing])].join(" ");
+    return { sentence: value, value, changed: free.length };
+  });
+}

@@ -1,0 +1,75 @@
+import { z } from "zod";
+import type { Cluster, Node } from "../../../src/core/cluster.ts";
+import type { HostedSite } from "../../../src/core/hosted-site.ts";
+import { desiredItem } from "../../../src/core/operation.ts";
+import type { Run, PlanContext } from "../../../src/core/playbook.ts";
+import { copyDays } from "../../../src/core/risk-of-loss.ts";
+import type { Services } from "../../../src/core/services.ts";
+import { copyPath, exportPath, siteCopy, siteCopyNames, type SiteExport } from "../../../src/ops/site-copy.ts";
+import { servedCode } from "../../../src/ops/site-folders.ts";
+import { askWebServer, chooseWebServer } from "./ask-web-server.ts";
+import { convergeStep } from "../converge-step.ts";
+import { failedForDatabase, waitForDatabase } from "./lost-database.ts";
+
+type Named = Pick<HostedSite, "name">;
+type Served = Pick<HostedSite, "name" | "source">;
+
+/** The copies of a site, the newest first. They stay for 30 days. */
+export const listSiteCopies = async (
+  services: Services,
+  cluster: Cluster,
+  { name }: Named,
+  context: PlanContext,
+): Promise<readonly string[]> => (await askWebServer(services, cluster, siteCopyNames(name), context)).value;
+
+/** `shop-2026-12-21-083112.tar.gz`, after the time in UTC. */
+const nameCopy = (services: Services, site: string): string =>
+  `${site}-${new Date(services.clock.now()).toISOString().slice(0, 19).replaceAll(/[T:]/g, "-")}.tar.gz`;
+
+/** The date until which a copy that is made now stays. */
+export const copyStaysUntil = ({ clock }: Services, days: number = copyDays.beforeReplacement): string =>
+  new Date(clock.now() + days * 86_400_000).toISOString().slice(0, 10);
+
+interface Pack {
+  readonly name: string;
+  readonly title: string;
+  /** Where it goes. One that ends with `.sql.gz` has the database alone. */
+  readonly path: string;
+  readonly forOthers?: SiteExport | undefined;
+}
+
+/** Packs a site with its database, once more if that moves meanwhile. */
+export async function packCopy(
+  run: Run,
+  cluster: Cluster,
+  web: Node,
+  site: Served,
+  { name, title, path, forOthers }: Pack,
+): Promise<void> {
+  const wanted = { site: site.name, code: servedCode(site), path, ...(forOthers !== undefined && { forOthers }) };
+  const pack = (again: string) =>
+    convergeStep(run, cluster, web, {
+      ...{ name: `${again}${name}`, title, deadlineMs: 2 * 3_600_000 },
+      stages: [{ name: "copy", items: [desiredItem(siteCopy, wanted)] }],
+    });
+  await pack("").catch(async (error: unknown) => {
+    if (!failedForDatabase(error)) throw error;
+    await waitForDatabase(run, cluster, web, site.name);
+    await pack("again ");
+  });
+}
+
+/** Packs a site with its database, where it is kept, or where people fetch what is for other hosts. Returns the name of the file. */
+export async function packSite(run: Run, cluster: Cluster, site: Served, forOthers?: SiteExport): Promise<string> {
+  const { name } = site;
+  const web = await chooseWebServer(run, cluster, name);
+  const file = await run.step({ name: "name copy", title: "Name the copy", value: z.string() }, () => {
+    const value = nameCopy(run.services, name);
+    return Promise.resolve({ sentence: `${value}.`, value });
+  });
+  const path = (forOthers === undefined ? copyPath : exportPath)(name, file);
+  await packCopy(run, cluster, web, site, {
+    ...{ name: "pack", title: `Copy ${name} with its database`, path, forOthers },
+  });
+  return file;
+}

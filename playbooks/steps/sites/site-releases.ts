@@ -1,0 +1,165 @@
+import { z } from "zod";
+import type { SuggestedCommand } from "../../../src/core/action.ts";
+import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts";
+import { converge } from "../../../src/core/converge.ts";
+import { isUnreachable, OpsError, toFailure } from "../../../src/core/errors.ts";
+import { joinWithAnd } from "../../../src/core/format.ts";
+import type { HostedSite } from "../../../src/core/hosted-site.ts";
+import { desiredItem } from "../../../src/core/operation.ts";
+import { nodeStep, type HelpfulResult, type Run, type PlanContext } from "../../../src/core/playbook.ts";
+import type { Services } from "../../../src/core/services.ts";
+import { fileItem } from "../../../src/ops/file.ts";
+import { siteAnswer } from "../../../src/ops/facts/site-answer.ts";
+import { siteReleases, type SiteReleases } from "../../../src/ops/facts/site-releases.ts";
+import { currentReleaseFile, followedRelease, unpackedRelease } from "../../../src/ops/site-release.ts";
+import { askWebServer } from "./ask-web-server.ts";
+import { describeAnswer, isWell, visitSite } from "./visit-site.ts";
+
+/** The storage may be moving, and then a node waits for it. */
+const deadlineMs = 120_000;
+
+/** @throws OpsError `unknown_site` */
+export function findSite({ blueprint: { name, sites } }: Pick<Cluster, "blueprint">, wanted: string): HostedSite {
+  const site = sites.find((one) => one.name === wanted);
+  if (site !== undefined) return site;
+  throw new OpsError({
+    code: "unknown_site",
+    message: `${name} has no site ${wanted}.`,
+    state: "Nothing was changed.",
+    hint: `Its sites: ${sites.map((one) => one.name).join(", ") || "none"}. Add new ones with /site add, or describe them under “sites” of the cluster in nonet.yaml and run /cluster build ${name}.`,
+  });
+}
+
+/** What the storage has of a site, and the web server that said so: the first that answers. */
+export interface KnownReleases extends SiteReleases {
+  readonly web: string;
+}
+
+/** @throws OpsError `no_web_server` */
+export async function readReleases(
+  services: Services,
+  cluster: Cluster,
+  { name }: Pick<HostedSite, "name">,
+  context: PlanContext,
+): Promise<KnownReleases> {
+  const { web, value } = await askWebServer(services, cluster, siteReleases(name), context);
+  return { web: web.name, ...value };
+}
+
+interface Chosen {
+  readonly site: HostedSite;
+  readonly release: string;
+}
+
+/**
+ * Brings a release to all web servers and asks for its page there, unseen by visitors. One that does not answer gets the release
+ * when it is back. Returns the names of the others.
+ * @throws OpsError `release_fails` when the page fails
+ */
+export async function prepareRelease(
+  run: Run,
+  cluster: Cluster,
+  { site, release }: Chosen,
+): Promise<readonly string[]> {
+  const [domain = ""] = site.domains;
+  const question = { domain, path: site.check, at: { release, site: site.name } };
+  const prepared = await run.parallel(nodesWith(cluster, "web"), (web) =>
+    run.step({ ...nodeStep(web, "prepare", "Try the release"), value: z.array(z.string()) }, async (context) => {
+      const target = run.services.connect(cluster.blueprint.name, web);
+      const stages = [{ name: "release", items: [desiredItem(unpackedRelease, { site: site.name, release })] }];
+      const { signal, shutdownSignal } = context;
+      const answer = await converge(target, stages, { signal, shutdownSignal, deadlineMs })
+        .then(async () => (await target.read([siteAnswer(question)], { signal, deadlineMs }))[0])
+        .catch((error: unknown) => {
+          // One that answers, but cannot take the release, would go on serving the old one.
+          if (signal.aborted || !isUnreachable(toFailure(error))) throw error;
+          return toFailure(error);
+        });
+      if ("code" in answer) return { sentence: `${answer.message} It gets the release when it is back.`, value: [] };
+      if (!isWell(answer)) {
+        throw new OpsError({
+          code: "release_fails",
+          node: web.name,
+          message: `${site.check} of the new release ${describeAnswer(answer)}.`,
+          state: "No visitor has seen it; they get what they got before.",
+          hint: `Mend it and deploy again. If another page tells better whether the site works, name it as \`check\` of ${site.name} in nonet.yaml.`,
+        });
+      }
+      return { sentence: `${site.check} ${describeAnswer(answer)}.`, value: [web.name] };
+    }),
+  );
+  const ready = prepared.flat();
+  if (ready.length > 0) return ready;
+  throw new OpsError({
+    code: "no_web_server",
+    message: "No web server could take the release.",
+    state: "Visitors get what they got before.",
+    hint: `Run /cluster status ${cluster.blueprint.name}.`,
+  });
+}
+
+/** Has web servers serve a release, all at once. `again` tells the steps of a second switch in one run apart. */
+async function switchRelease(
+  run: Run,
+  cluster: Cluster,
+  { site, release, webs }: Chosen & { readonly webs: readonly Node[] },
+  again: "" | "back " = "",
+): Promise<void> {
+  const apply = (web: Node, name: string, title: string, items: Parameters<typeof stageOf>[0]) =>
+    run.step(nodeStep(web, `${again}${name}`, title), async ({ signal, shutdownSignal }) => {
+      const target = run.services.connect(cluster.blueprint.name, web);
+      const { changed } = await converge(target, stageOf(items), { signal, shutdownSignal, deadlineMs });
+      return { sentence: changed.length === 0 ? "It was so already." : "Done.", changed: changed.length };
+    });
+  const [first] = webs;
+  if (first === undefined) return;
+  // What is written here counts for web servers that are away, too.
+  await apply(first, "choose", `Choose release ${release}`, [fileItem(currentReleaseFile(site), `${release}\n`)]);
+  await run.parallel(webs, (web) =>
+    apply(web, "switch", `Serve release ${release}`, [
+      desiredItem(followedRelease, { site: site.name, follows: true, release }),
+    ]),
+  );
+}
+
+const stageOf = (items: readonly ReturnType<typeof fileItem>[]) => [{ name: "release", items }];
+
+interface Switch extends Chosen {
+  /** What visitors got before; `null` for the first release. */
+  readonly before: string | null;
+  /** Names of the web servers that have the release. */
+  readonly ready: readonly string[];
+}
+
+/** What follows once the code is mended. */
+export const deployAgain = ({ blueprint }: Cluster, site: HostedSite): SuggestedCommand => ({
+  command: `/site deploy ${blueprint.name} ${site.name}`,
+  label: "Deploy again",
+});
+
+/** Switches to a release, asks for the site from outside as a visitor would, and goes back when that fails. */
+export async function serveRelease(
+  run: Run,
+  cluster: Cluster,
+  { site, release, before, ready }: Switch,
+): Promise<HelpfulResult> {
+  const webs = nodesWith(cluster, "web").filter(({ name }) => ready.includes(name));
+  await switchRelease(run, cluster, { site, release, webs });
+  const [domain = ""] = site.domains;
+  const answer = await visitSite(run, cluster, site);
+  const away = nodesWith(cluster, "web").flatMap(({ name }) => (ready.includes(name) ? [] : [name]));
+  const later = away.length === 0 ? "" : `; ${joinWithAnd(away)} will when back`;
+  const data = { site: site.name, release };
+  if (answer === null || isWell(answer)) {
+    const seen = answer === null ? ", but nobody could visit it from outside" : "";
+    return { ok: true, verdict: `${joinWithAnd(ready)} serve release ${release} of ${site.name}${later}${seen}`, data };
+  }
+  const next = [deployAgain(cluster, site)];
+  if (before === null || before === release) {
+    const verdict = `${domain} ${describeAnswer(answer)}, and there is no release to go back to`;
+    return { ok: false, verdict, next, data };
+  }
+  await switchRelease(run, cluster, { site, release: before, webs }, "back ");
+  const verdict = `${domain} ${describeAnswer(answer)} with release ${release}, so visitors get release ${before} again`;
+  return { ok: false, verdict, next, data: { ...data, release: before } };
+}
