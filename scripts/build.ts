@@ -1,61 +1,63 @@
 import { spawnSync } from "node:child_process";
-import { cpSync, existsSync, rmSync, writeFileSync } from "node:fs";
-import { extname, join } from "node:path";
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { extname, join, relative } from "node:path";
+import { bundle } from "./bundle.ts";
 
 /**
- * Compiles Nonet to `dist`, which is what the package holds: Node runs no TypeScript below `node_modules`. `dist` has the
- * folders of the checkout, so files find each other in the same way. A checkout itself always runs from its source.
+ * Makes `dist`, which is what the package holds: the bundle, the files that it reads in the folders of the checkout, types for
+ * extensions, and the lists of its parts. A checkout itself always runs from its source.
  */
-const compiler = "node_modules/typescript/bin/tsc";
+rmSync("dist", { recursive: true, force: true });
+const compiler = ["node_modules/typescript/bin/tsc", "-p", "tsconfig.build.json"];
+const { status } = spawnSync(process.execPath, compiler, { stdio: "inherit" });
+if (status !== 0) process.exit(status ?? 1);
+
+/** What is read of libraries, not imported: fonts of pictures, and scripts for browsers. */
+const readFiles = {
+  "dejavu-fonts-ttf": ["Condensed", "Condensed-Bold", "Mono", "Mono-Bold"].map((name) => `ttf/DejaVuSans${name}.ttf`),
+  "lit-html": ["lit-html.js", "directive.js", "directive-helpers.js", "directives/repeat.js"],
+};
+for (const [library, files] of Object.entries(readFiles)) {
+  for (const file of ["package.json", ...files].map((name) => join("node_modules", library, name)))
+    cpSync(file, join("dist", file));
+}
+cpSync("packages", "dist/packages", { recursive: true, filter: isRead });
+const libraries = [
+  ...(await bundle("dist")).map((folder) => relative(".", folder)),
+  ...Object.keys(readFiles).map((library) => join("node_modules", library)),
+];
+writeFileSync("dist/THIRD-PARTY-LICENSES.txt", libraries.map(readLicense).join("\n\n"));
+writeFileSync("dist/sbom.cdx.json", `${JSON.stringify(listParts(libraries), null, 2)}\n`);
+
 /** Read as text: what the bot serves to browsers, and runs on nodes and in the lab. */
-const asText = join("packages", "web-page", "src");
-
-if (existsSync(compiler)) {
-  rmSync("dist", { recursive: true, force: true });
-  const { status } = spawnSync(process.execPath, [compiler, "-p", "tsconfig.build.json"], { stdio: "inherit" });
-  if (status !== 0) process.exit(status ?? 1);
-  for (const folder of ["src", "packages"]) cpSync(folder, join("dist", folder), { recursive: true, filter: isCopied });
-  const parts = listParts();
-  if (parts === null)
-    console.log("This npm is too old to list the parts of a package: one that is made here has no list.");
-  else writeFileSync(join("dist", "sbom.cdx.json"), parts);
-} else {
-  console.log("Without the compiler (npm ci --omit=dev) no package can be made. Nonet runs from its source.");
+function isRead(path: string): boolean {
+  if (/^packages\/[^/]+\/(test|node_modules|README\.md|\w+\.json)$/.test(path)) return false;
+  return extname(path) !== ".ts" || path.startsWith("packages/web-page/src");
 }
 
-function isCopied(path: string): boolean {
-  if (/^packages\/[^/]+\/(test|node_modules|README\.md|tsconfig\.json)$/.test(path)) return false;
-  return extname(path) !== ".ts" || path.startsWith(asText);
+function readLicense(folder: string): string {
+  const { name, version, license = "" } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
+  const files = readdirSync(folder).filter((file) => /^(licen[cs]e|notice)/i.test(file));
+  return [`== ${name} ${version} ${license}`, ...files.map((file) => readFileSync(join(folder, file), "utf8"))].join("\n\n");
 }
 
-interface BillOfMaterials {
-  readonly components: readonly {
-    readonly "bom-ref": string;
-    readonly properties: readonly { readonly name: string }[];
-  }[];
-  readonly dependencies: readonly { readonly ref: string; readonly dependsOn?: readonly string[] }[];
+interface Locked {
+  readonly name?: string;
+  readonly version: string;
+  readonly integrity?: string;
+  readonly dev?: true;
 }
 
-/**
- * The software bill of materials (CycloneDX): every package that Nonet installs, with version and checksum. The option
- * `--omit=dev` would leave out what tests and Nonet both use. `null` where npm does not know the command, as that of Debian 12.
- */
-function listParts(): string | null {
-  const options = ["--package-lock-only", "--sbom-format=cyclonedx", "--sbom-type=application"];
-  const { status, stdout } = spawnSync("npm", ["sbom", ...options], {
-    encoding: "utf8",
-    maxBuffer: 2 ** 26,
-    stdio: ["ignore", "pipe", "inherit"],
+/** The software bill of materials (CycloneDX): every library in the bundle or installed beside it, with version and checksum. */
+function listParts(bundled: readonly string[]): object {
+  const { packages }: { packages: Record<string, Locked> } = JSON.parse(readFileSync("package-lock.json", "utf8"));
+  const components = Object.entries(packages).flatMap(([folder, { name: alias, version, integrity, dev }]) => {
+    if (integrity === undefined || (dev && !bundled.includes(folder))) return [];
+    const name = alias ?? folder.replace(/^.*node_modules\//, "");
+    const content = Buffer.from(integrity.replace("sha512-", ""), "base64").toString("hex");
+    const purl = `pkg:npm/${name.replace("@", "%40")}@${version}`;
+    return { type: "library", name, version, purl, hashes: [{ alg: "SHA-512", content }] };
   });
-  if (stdout.startsWith("Unknown command")) return null;
-  if (status !== 0) process.exit(status ?? 1);
-  const all = JSON.parse(stdout) as BillOfMaterials;
-  const isInstalled = ({ properties }: BillOfMaterials["components"][number]): boolean =>
-    !properties.some(({ name }) => name === "cdx:npm:package:development");
-  const components = all.components.filter(isInstalled);
-  const leftOut = new Set(all.components.filter((part) => !isInstalled(part)).map((part) => part["bom-ref"]));
-  const dependencies = all.dependencies
-    .filter(({ ref }) => !leftOut.has(ref))
-    .map(({ ref, dependsOn = [] }) => ({ ref, dependsOn: dependsOn.filter((part) => !leftOut.has(part)) }));
-  return `${JSON.stringify({ ...all, components, dependencies }, null, 2)}\n`;
+  const metadata = { component: { type: "application", name: "nonet", version: packages[""]?.version } };
+  return { bomFormat: "CycloneDX", specVersion: "1.5", version: 1, metadata, components };
 }
