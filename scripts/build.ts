@@ -38,7 +38,9 @@ function isRead(path: string): boolean {
 function readLicense(folder: string): string {
   const { name, version, license = "" } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
   const files = readdirSync(folder).filter((file) => /^(licen[cs]e|notice)/i.test(file));
-  return [`== ${name} ${version} ${license}`, ...files.map((file) => readFileSync(join(folder, file), "utf8"))].join("\n\n");
+  return [`== ${name} ${version} ${license}`, ...files.map((file) => readFileSync(join(folder, file), "utf8"))].join(
+    "\n\n",
+  );
 }
 
 interface Locked {

@@ -52,10 +52,11 @@ const rooms: Record<string, readonly string[]> = {
     ...["src/monitor", "src/cloud", "src/acme", "src/backup", "src/ssh", "src/telemetry"],
     "src/deprecated-members.ts",
   ],
+  "packages/fake-authority": ["src/store"],
   // Only the demo knows the lab and the stand-ins.
   "packages/demo": [
     ...["src/core", "src/desired", "src/render", "src/chat", "src/sim", "src/main"],
-    ...["packages/lab", "packages/fake-slack"],
+    ...["packages/lab", "packages/fake-slack", "packages/fake-authority"],
   ],
   "src/main.ts": ["src/core", "src/main", "packages/demo"],
 };

@@ -1,4 +1,3 @@
-import dns from "node:dns";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,8 +14,9 @@ import { demoConfigFor, openDemoEnvironment } from "../packages/demo/src/environ
 import { commands } from "../src/main/registry.ts";
 import { liveConfig } from "../src/main/reload.ts";
 import { demoStateDir, machineOwner, socketPath } from "../src/main/state-dir.ts";
-import { startAuthority } from "../test/support/authority.ts";
+import { startAuthority } from "../packages/fake-authority/src/authority.ts";
 import { serveZones } from "./trial-zones.ts";
+import { resolveAllTo } from "../packages/demo/src/hosting.ts";
 
 /** A command, and how it ended. */
 interface Typed {
@@ -29,8 +29,6 @@ interface Typed {
 }
 
 interface Options {
-  /** Domains that lead to the cluster. */
-  readonly domains: readonly string[];
   /** As in `sites:` of nonet.yaml. */
   readonly sites?: readonly object[];
   /** How long certificates are valid; 90 days when left out. */
@@ -46,7 +44,7 @@ export const report = (line: string): void => console.error(`${new Date().toISOS
  * The demo in the lab, which is built first where it is not yet, with a bot of this process and a certificate authority that this
  * process trusts. Where no lab can run, the process ends.
  */
-export async function openTrialLab({ domains, sites = [], lifeSeconds, zones = [] }: Options) {
+export async function openTrialLab({ sites = [], lifeSeconds, zones = [] }: Options = {}) {
   const environment = await openDemoEnvironment(false, report);
   if (environment.reason !== null) {
     console.error(environment.reason);
@@ -95,11 +93,7 @@ export async function openTrialLab({ domains, sites = [], lifeSeconds, zones = [
   const { address, stateDir, names } = harness;
   // As the records of the domains would have it.
   await authority.leadTo(address);
-  const { lookup } = dns;
-  Object.assign(dns, {
-    lookup: (host: string, ...rest: unknown[]) =>
-      Reflect.apply(lookup, dns, [domains.includes(host) ? address : host, ...rest]) as unknown,
-  });
+  resolveAllTo(address);
   const ca = await authority.root();
   tls.setDefaultCACertificates([...tls.getCACertificates("default"), ca]);
   void bot.listen();

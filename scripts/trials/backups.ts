@@ -18,7 +18,7 @@ import { ordersPage } from "../trial-pages.ts";
  */
 const minutes = Number(process.argv[2] ?? 60);
 const site = { name: "shop", domains: ["shop.example.org"] };
-const lab = await openTrialLab({ domains: site.domains });
+const lab = await openTrialLab();
 const { stateDir, webs, address, harness } = lab;
 const [web = ""] = webs;
 const problems: string[] = [];

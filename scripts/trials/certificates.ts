@@ -18,7 +18,6 @@ const domains = {
   refused: ["all-refused.example.net"],
 };
 const lab = await openTrialLab({
-  domains: Object.values(domains).flat(),
   sites: Object.entries(domains).map(([name, of]) => ({ name, domains: of })),
   ...{ lifeSeconds: 600, zones: ["example.org"] },
 });

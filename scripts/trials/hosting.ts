@@ -15,7 +15,6 @@ const minutes = Number(process.argv[2] ?? 60);
 const domain = "shop.example.org";
 const site = { name: "shop", domains: [domain], cron: [{ schedule: "* * * * *", run: ["php", "tick.php"] }] };
 const { type, address, ca, stateDir, close } = await openTrialLab({
-  domains: [domain],
   sites: [site],
   lifeSeconds: 600,
 });

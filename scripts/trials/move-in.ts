@@ -23,7 +23,7 @@ const perSecond = Number(process.argv[2] ?? 0.5);
 /** A new one, for which there is no certificate yet. */
 const domain = `holm-${Date.now().toString(36)}.example.org`;
 const address = `https://${domain}`;
-const lab = await openTrialLab({ domains: [domain] });
+const lab = await openTrialLab();
 const { type, stateDir, webs, harness } = lab;
 const folder = join(lab.folder, "sites");
 mkdirSync(folder);

@@ -18,7 +18,7 @@ const turns = 3;
 const turnMs = 45_000;
 const names = ["calm", "greedy", "other"];
 const sites = names.map((name) => ({ name, domains: [`${name}.example.org`] }));
-const { stateDir, webs, address, close } = await openTrialLab({ domains: [], sites });
+const { stateDir, webs, address, close } = await openTrialLab({ sites });
 
 /** A page as sites have them: a query, and a file on the storage. */
 const calmPage = `<?php

@@ -18,7 +18,7 @@ const [shop, blog] = ["shop", "blog"].map((name) => `${name}-${Date.now().toStri
   string,
   string,
 ];
-const lab = await openTrialLab({ domains: [shop, blog] });
+const lab = await openTrialLab();
 const { type, stateDir, webs } = lab;
 const folder = join(lab.folder, "sites");
 await mkdir(folder);

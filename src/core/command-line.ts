@@ -8,12 +8,18 @@ const scripts: Readonly<Record<string, string>> = {
   doctor: "npm run doctor",
   backup: "npm run backup",
 };
+
 /** A package holds compiled files only. */
 const isCheckout = import.meta.url.endsWith(".ts");
 
-/** What people type here to run one of Nonet's programs: `npm run doctor` in a checkout, `nonet doctor` in a package. */
+/** What people type here to run one of Nonet's programs: what they typed this time, as `bin/nonet` reports it, or an npm script. */
 export function formatCommandLine(program: string, options = ""): string {
-  const script = isCheckout ? scripts[program] : undefined;
+  const typed = process.env["_NONET_TYPED"];
+  const script = isCheckout && typed === undefined ? scripts[program] : undefined;
   if (script !== undefined) return options === "" ? script : `${script} -- ${options}`;
-  return `${isCheckout ? "bin/nonet" : "nonet"} ${program} ${options}`.trimEnd();
+  return `${typed ?? (isCheckout ? "bin/nonet" : "nonet")} ${program} ${options}`.trimEnd();
 }
+
+/** The full path of a file of the manual in this installation: `docsPath("web.md")`. */
+export const docsPath = (file: string): string =>
+  decodeURIComponent(new URL(`${isCheckout ? "" : "../"}../../docs/${file}`, import.meta.url).pathname);

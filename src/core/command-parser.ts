@@ -45,6 +45,10 @@ export function findCommand(
   usable: () => readonly Command[],
 ): ParsedCommand {
   const words = [...text.matchAll(/\S+/g)].filter(([word]) => cleanWord(word) !== "");
+  // In Slack, all commands can follow /nonet; people type that elsewhere, too.
+  const [first, second] = words;
+  if (cleanWord(first?.[0] ?? "") === "nonet")
+    return findCommand(second ? text.slice(second.index) : "help", commands, usable);
   const typed = words.map(([word]) => cleanWord(word));
   const help = commands.find(({ name }) => name === "help");
   if (help !== undefined && asksForHelp(typed, commands)) return { command: help, rest: typed.slice(0, -1).join(" ") };

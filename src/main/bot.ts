@@ -36,8 +36,8 @@ export interface Bot {
   readonly httpUrl: string | null;
   /** Address of the web console; `null` if not configured. */
   readonly webUrl: string | null;
-  /** Starts monitoring and connects to the configured chats; consoles can connect before. Never rejects. */
-  listen(): Promise<void>;
+  /** Starts monitoring and connects to the configured chats; consoles can connect before. Resolves with a sentence about each chat. */
+  listen(): Promise<string[]>;
   /** Refuses new commands; resolves when no step is running any more, or after `timeoutMs`. */
   drain(timeoutMs: number): Promise<void>;
   /** Loads the configuration again; returns the result in one sentence, which is logged as well. */
@@ -130,7 +130,7 @@ async function serve(parts: BotParts): Promise<Bot> {
     keySource: state.keySource,
     async listen() {
       monitoring ??= startBackgroundWork(state, services, engine, live.current, telemetry);
-      await chats.listen(api);
+      return chats.listen(api);
     },
     reload: () => reload(live, parts.saveBlueprints, telemetry.reloadLog),
     async drain(timeoutMs: number) {

@@ -25,8 +25,8 @@ export interface Chats {
   readonly isMember: (identity: Identity) => Promise<boolean>;
   /** See `findUnreachedPeople`. */
   readonly findUnreached: () => Promise<readonly string[]>;
-  /** Connects; resolves once each chat is connected, or has failed, which the log and health show. */
-  listen(api: BotApi): Promise<void>;
+  /** Connects; resolves once each chat is connected or has failed, with a sentence about each. Log and health show failures, too. */
+  listen(api: BotApi): Promise<string[]>;
   /** Whether they are connected. */
   readonly vital: HealthChecks;
   close(): Promise<void>;
@@ -90,17 +90,25 @@ export async function openChats({ current, commands, log, onRateLimit, onShared 
     notifiers: [...open.map(({ adapter }) => adapter.notifier), ...(pagerDuty === null ? [] : [pagerDuty])],
     routes: slack?.http ? { "/slack/events": slack.http } : {},
     findUnreached: () => findUnreachedPeople(current(), slack?.reach ?? null, Date.now()),
-    listen: async (api) => {
-      const connect = async ({ name, adapter }: (typeof open)[number]) =>
-        adapter.listen(api).catch((error: unknown) => {
-          // The other chats and the console must go on.
-          log.error({ failure: toFailure(error) }, `${name} is not connected: ${describeFailure(toFailure(error))}`);
-        });
-      await Promise.all(open.map(connect));
-    },
+    listen: (api) =>
+      Promise.all(open.map(({ name, adapter }) => connect(name, () => adapter.listen(api), current(), log))),
     vital: Object.fromEntries(open.map(({ name, adapter }) => [name, () => adapter.check()])),
     close: async () => void (await Promise.all(open.map(({ adapter }) => adapter.close()))),
   };
+}
+
+async function connect(name: string, listen: () => Promise<void>, { accessConfig }: Config, log: Log): Promise<string> {
+  const title = name === "slack" ? "Slack" : "Discord";
+  try {
+    await listen();
+    const channel = accessConfig.channels.find((one) => Reflect.get(one, name) !== undefined);
+    return `Connected to ${title}. Type /cluster plan${channel === undefined ? " there" : ` in #${channel.name}`}.`;
+  } catch (error) {
+    // The other chats and the console must go on.
+    const problem = `${title} is not connected: ${describeFailure(toFailure(error))}`;
+    log.error({ failure: toFailure(error) }, problem);
+    return `! ${problem}`;
+  }
 }
 
 const nameOf = ({ accessConfig }: Config, channelRef: ChannelRef): string =>

@@ -21,6 +21,7 @@ import { readText } from "./config/text.ts";
 import { hasHome } from "../store/home.ts";
 import { stateDirOf } from "./state-dir.ts";
 import { openRegistry } from "./registry.ts";
+import { docsPath } from "../core/command-line.ts";
 
 type File = z.infer<typeof ConfigFile>;
 
@@ -123,7 +124,7 @@ export async function readConfig(env: Variables, commands: readonly Command[]): 
 /** One problem on the same line, several as a list. */
 function configError(problems: readonly string[]): OpsError {
   const [first = "", ...others] = problems;
-  const [code, docs] = ["bad_config", "docs/configuration.md explains every key and variable"] as const;
+  const [code, docs] = ["bad_config", `${docsPath("configuration.md")} explains every key and variable`] as const;
   if (others.length > 0) {
     const list = problems.map((problem) => `\n- ${problem}`).join("");
     return new OpsError({ code, message: `The configuration has ${problems.length} problems; ${docs}:${list}` });

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { openPrompt } from "../chat/console/prompt.ts";
 import { describeFailure, toFailure } from "../core/errors.ts";
 import { logDestination } from "../telemetry/log.ts";
@@ -11,7 +12,7 @@ import { shutDown, waitForStopSignal } from "./shutdown.ts";
 import { machineOwner, readLogin, socketPath } from "./state-dir.ts";
 
 /**
- * `npm start`: the bot, with a prompt if this is a terminal. SIGHUP loads the configuration again; SIGTERM and SIGINT shut
+ * `nonet start`: the bot, with a prompt if this is a terminal. SIGHUP loads the configuration again; SIGTERM and SIGINT shut
  * the bot down.
  */
 export async function main(): Promise<number> {
@@ -37,10 +38,13 @@ async function runBot(): Promise<number> {
   };
   process.on("SIGHUP", () => void reload());
   const bot = await opening;
-  void bot.listen();
+  const connecting = bot.listen();
   // Before the line below: scripts may send signals once they read it.
   const stopped = waitForStopSignal();
   console.log(`Nonet runs as process ${process.pid}. Its secrets are encrypted with the key from ${bot.keySource}.`);
+  // Before the prompt, unless a chat takes long. A log on standard output has it anyway.
+  const shown = connecting.then((lines) => lines.forEach((line) => isLogHere || console.log(line)));
+  if (process.stdin.isTTY) await Promise.race([shown, stopped, setTimeout(5000, undefined, { ref: false })]);
   const options = {
     socket: socketPath(stateDir),
     user: machineOwner,

@@ -4,7 +4,7 @@ import { newAccountKey } from "../../src/acme/account.ts";
 import { deactivateAccount } from "../../src/acme/deactivation.ts";
 import { findRenewal } from "../../src/acme/renewal.ts";
 import { startAcmeClient } from "../support/acme-client.ts";
-import { createProblem } from "../support/authority-refusals.ts";
+import { createProblem } from "../../packages/fake-authority/src/refusals.ts";
 import { present } from "../support/rendered-files.ts";
 
 const { signal } = new AbortController();

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { usualRules } from "../support/authority-rules.ts";
+import { usualRules } from "../../packages/fake-authority/src/rules.ts";
 import { startAcmeClient } from "../support/acme-client.ts";
 import { present } from "../support/rendered-files.ts";
 

@@ -16,7 +16,7 @@ import type { PublicCertificate } from "../../src/core/site-certificates.ts";
 import { createWebCertificate, generateSecrets } from "../../src/store/generate.ts";
 import { createCertificateRequest, readSignedCertificate } from "../../src/store/pki.ts";
 import { aCluster, aSite } from "../fixtures/cluster.ts";
-import { startAuthority, type Authority } from "../support/authority.ts";
+import { startAuthority, type Authority } from "../../packages/fake-authority/src/authority.ts";
 import { startBalancer, type Balancer } from "../support/balancer.ts";
 import { openMemory } from "../support/certificate-memory.ts";
 import { present } from "../support/rendered-files.ts";

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { newAccountKey, thumbprintOf } from "../../src/acme/account.ts";
 import { orderCertificate, type CertificateOrder } from "../../src/acme/order.ts";
 import { createCertificateRequest, readSignedCertificate } from "../../src/store/pki.ts";
-import { startAuthority } from "./authority.ts";
+import { startAuthority } from "../../packages/fake-authority/src/authority.ts";
 
 /** An authority, and a web server that answers it for all domains in the name of one account. */
 export async function startAcmeClient() {

@@ -70,13 +70,14 @@ export async function openNewMachine() {
         80,
       );
     },
-    /** `nonet start`. Resolves once it listens. */
+    /** `nonet start`. Resolves once it says that both chats are connected. */
     async start() {
       const bot = spawn(process.execPath, [main, "start"], { cwd: folder, env, stdio: ["ignore", "pipe", "inherit"] });
       let output = "";
       const until = watch(bot.stdout, 60_000, (text) => (output += text));
       await until(
-        () => output.includes("Nonet runs"),
+        () =>
+          ["Slack", "Discord"].every((chat) => output.includes(`Connected to ${chat}. Type /cluster plan in #ops.`)),
         () => `The bot did not start:\n${output}`,
       );
       return async () => {

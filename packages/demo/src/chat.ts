@@ -1,7 +1,6 @@
 import { readFileSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
-import { findPackageJSON } from "node:module";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { openFakeSlack } from "../../fake-slack/src/open.ts";
 import { installFrom, nonetConfig } from "../../fake-slack/src/setup.ts";
 import type { FakeSlack } from "../../fake-slack/src/slack.ts";
@@ -9,7 +8,8 @@ import { openPrompt } from "../../../src/chat/console/prompt.ts";
 import { openBot } from "../../../src/main/bot.ts";
 import { loadConfig } from "../../../src/main/config.ts";
 import { demoConfigFor, openDemoEnvironment } from "./environment.ts";
-import { openBrowser } from "./open-browser.ts";
+import { choosePort, describeTunnel, openBrowser } from "./screen.ts";
+import { docsPath } from "../../../src/core/command-line.ts";
 import { liveConfig } from "../../../src/main/reload.ts";
 import { removeAtExit } from "./remove-at-exit.ts";
 import { demoStateDir, machineOwner, socketPath, stateDirOf } from "../../../src/main/state-dir.ts";
@@ -26,8 +26,8 @@ export async function runChatDemo(): Promise<number> {
   const { isTTY } = process.stdin;
   const stateDir = demoStateDir({ stateDir: stateDirOf(process.env) }, "simulated");
   removeAtExit(stateDir);
-  const manifest = join(dirname(findPackageJSON(import.meta.url) ?? ""), "docs/slack-manifest.yaml");
-  const slack = await openFakeSlack(installFrom(readFileSync(manifest, "utf8")));
+  const app = installFrom(readFileSync(docsPath("slack-manifest.yaml"), "utf8"));
+  const slack = await openFakeSlack({ ...app, port: await choosePort("chat") });
   const file = join(stateDir, "nonet.yaml");
   await mkdir(stateDir, { recursive: true, mode: 0o700 });
   const person = { name: "bob", console: machineOwner, approvesAlone: true };
@@ -41,21 +41,24 @@ export async function runChatDemo(): Promise<number> {
     SLACK_BOT_TOKEN: slack.tokens.bot,
     SLACK_APP_TOKEN: slack.tokens.app,
   });
-  const web = { url: null, host: "127.0.0.1", port: 0, channel: null };
+  const web = { url: null, host: "127.0.0.1", port: await choosePort("console"), channel: null };
   const live = await liveConfig(() => Promise.resolve({ ...config, ...demoConfigFor(environment), web }));
   const bot = await openBot(live, environment.access);
   await bot.listen();
   const url = `${slack.url}/?who=${bob}&at=${channel}`;
   console.log(`Nonet builds a simulated cluster. Watch it in your browser:\n\n  ${url}\n`);
+  for (const line of describeTunnel([url, bot.webUrl])) console.log(line);
   openBrowser(url);
+  const history = join(stateDir, "history");
+  // Opened now: what is typed during the build runs after it.
+  const prompt = isTTY ? await openPrompt({ socket: socketPath(stateDir), user: machineOwner, history }) : null;
   await playScene(slack);
   console.log(`In a stand-in of Slack, Alice asks for a failover of the database. You are Bob: click Approve.
 Then type /failover db, /cluster status or /nonet help there${isTTY ? ", or here, where you are Bob, too" : ""}.
 To ask as Alice, choose her after “I am” on the page. ${isTTY ? "exit" : "Ctrl-C"} ends the demo.`);
   // Without a terminal, it plays on until a signal ends the process.
-  if (!isTTY) return new Promise(() => undefined);
-  const history = join(stateDir, "history");
-  await (await openPrompt({ socket: socketPath(stateDir), user: machineOwner, history })).run();
+  if (prompt === null) return new Promise(() => undefined);
+  await prompt.run();
   await bot.close();
   await environment.remove();
   await slack.close();

@@ -9,11 +9,13 @@ import { terminalFont } from "../../../src/render/pictures/font.ts";
 import { terminalSvg } from "../../../src/render/terminal-svg.ts";
 import { cardLines } from "../../../src/render/terminal.ts";
 import { openBot } from "../../../src/main/bot.ts";
-import { machineOwner, socketPath, demoStateDir } from "../../../src/main/state-dir.ts";
+import { machineOwner, socketPath, demoStateDir, stateDirOf } from "../../../src/main/state-dir.ts";
 import { demoConfigFor, openDemoEnvironment, type DemoEnvironment } from "./environment.ts";
 import { runCommand } from "../../../src/main/run-command.ts";
 import { liveConfig } from "../../../src/main/reload.ts";
 import { removeAtExit } from "./remove-at-exit.ts";
+import { openHosting, type Hosting } from "./hosting.ts";
+import { choosePort, describeTunnel } from "./screen.ts";
 
 const simulatedNote = "This demo uses simulated nodes; nothing real is built.";
 
@@ -42,14 +44,19 @@ export async function main(args: readonly string[]): Promise<number> {
     console.log(line),
   );
   if (environment.reason !== null) console.log(`${simulatedNote} ${environment.reason}`);
-  const live = await liveConfig(() => demoConfig(environment));
-  const config = live.current();
+  const stateDir = demoStateDir({ stateDir: stateDirOf(process.env) }, environment.kind);
   // What an earlier demo stored is about machines that are gone.
-  if (environment.isNew) await rm(config.stateDir, { recursive: true, force: true });
-  if (environment.folder !== null) [environment.folder, config.stateDir].forEach(removeAtExit);
+  if (environment.isNew) await rm(stateDir, { recursive: true, force: true });
+  const hosting =
+    environment.kind === "lab" && !once ? await openHosting(stateDir, environment.operator, console.log) : null;
+  const port = await choosePort("console");
+  const live = await liveConfig(() => demoConfig(environment, hosting, port));
+  if (environment.folder !== null) [environment.folder, stateDir].forEach(removeAtExit);
   const bot = await openBot(live, environment.access);
   void bot.listen();
-  const [socket, history] = [socketPath(config.stateDir), join(config.stateDir, "history")];
+  // A closed terminal ends the input as well.
+  if (hosting !== null) process.on("SIGHUP", () => void bot.reload().then(console.log));
+  const [socket, history] = [socketPath(stateDir), join(stateDir, "history")];
   // Opened now: what is typed during the build runs after it.
   const prompt = once ? null : await openPrompt({ socket, user: machineOwner, history });
   let ok = false;
@@ -66,6 +73,9 @@ export async function main(args: readonly string[]): Promise<number> {
     if (prompt !== null) {
       console.log("The cluster exists until you leave with exit. Try /cluster status, /failover db or /help.");
       console.log(`Web console: ${bot.webUrl} (sign in with /console link)`);
+      const address = ok ? /Public address: ([\d.]+\d)/.exec(result.verdict)?.[1] : undefined;
+      const forSites = address === undefined ? [] : ((await hosting?.serve(address)) ?? []);
+      for (const line of [...describeTunnel([bot.webUrl]), ...forSites]) console.log(line);
       await prompt.run();
     } else {
       if (environment.kind === "simulated") console.log(simulatedNote);
@@ -76,10 +86,11 @@ export async function main(args: readonly string[]): Promise<number> {
   } finally {
     prompt?.close();
     await bot.close();
+    await hosting?.close();
     // After a failed build the machines stay, so that people can look at them and the next demo continues.
     if (ok || environment.kind === "simulated") {
       await environment.remove();
-      await rm(config.stateDir, { recursive: true, force: true });
+      await rm(stateDir, { recursive: true, force: true });
     }
   }
   return ok ? 0 : 1;
@@ -91,10 +102,10 @@ function pictureOf(card: Card): Promise<Buffer> {
 }
 
 /**
- * The configuration of this process, with a store and cluster of the demo's own. Of the chats, only stand-ins are connected:
+ * The configuration of this process, with a store and cluster of the demo's own; a cluster `demo` there describes its sites. Of the chats, only stand-ins are connected:
  * in the real ones, the demo would take clicks away from the bot that runs there.
  */
-async function demoConfig(environment: DemoEnvironment): Promise<Config> {
+async function demoConfig(environment: DemoEnvironment, hosting: Hosting | null, port: number): Promise<Config> {
   const config = await loadConfig(process.env);
   const { slack, discord, pagerduty } = config.chat;
   const chat = {
@@ -102,6 +113,15 @@ async function demoConfig(environment: DemoEnvironment): Promise<Config> {
     discord: discord && isStandIn(discord) ? discord : null,
     pagerduty: pagerduty && isStandIn(pagerduty) ? pagerduty : null,
   };
+  const lab = demoConfigFor(environment);
+  const described = config.clusters.find(({ name }) => name === "demo");
+  const clusters = lab.clusters.map((cluster) => ({
+    ...(described ?? cluster),
+    operators: cluster.operators,
+    files: [...(described?.files ?? []), ...(hosting?.settings.files ?? [])],
+    // The demo orders nothing from a real authority.
+    certificates: described?.certificates?.file === undefined ? hosting?.settings.certificates : described.certificates,
+  }));
   const isAlone = chat.slack === null && chat.discord === null;
   return {
     ...config,
@@ -110,8 +130,9 @@ async function demoConfig(environment: DemoEnvironment): Promise<Config> {
     accessConfig: isAlone ? { ...config.accessConfig, people: [] } : config.accessConfig,
     stateDir: demoStateDir(config, environment.kind),
     databaseUrl: null,
-    ...demoConfigFor(environment),
-    web: { url: null, host: "127.0.0.1", port: 0, channel: null },
+    ...lab,
+    clusters,
+    web: { url: null, host: "127.0.0.1", port, channel: null },
   };
 }
 

@@ -69,6 +69,8 @@ export async function openPrompt(options: PromptOptions): Promise<Prompt> {
   const session: Session = { options, reader, echo, interrupt: null };
   let isOpen = true;
   reader.once("close", () => (isOpen = false));
+  // A terminal that was closed is an input that has ended, also where no signal says so, as below `su`.
+  for (const stream of [reader, process.stdin, process.stdout]) stream.on("error", () => reader.close());
   /** Lines that were typed and not run yet. */
   let typed = 0;
   reader.on("line", () => (typed += 1));
@@ -91,7 +93,7 @@ export async function openPrompt(options: PromptOptions): Promise<Prompt> {
           echo.isShown = true;
           reader.prompt(true);
         }
-        const line = await lines.next();
+        const line = await lines.next().catch(() => ({ done: true }) as const);
         const text = line.done === true ? "exit" : line.value.trim();
         if (text === "exit" || text === "quit") break;
         typed -= 1;

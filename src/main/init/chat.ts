@@ -25,7 +25,7 @@ export async function askChats(setup: Setup): Promise<TeamChat[]> {
     name: "--chat",
     text: "Set up Slack, Discord, both or none",
     explanation:
-      known.length === 0 ? "\nChat" : `\nChat: ${known.join(" and ")} stay as they are, unless you set them up again.`,
+      known.length === 0 ? "\nChat" : `\nChat\nAlready set up: ${known.join(" and ")}. Answer none to change nothing.`,
     usual,
     check(answer) {
       const found = choices[answer.toLowerCase()];

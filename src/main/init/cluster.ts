@@ -31,9 +31,14 @@ export async function askCluster(setup: Setup, linode: Linode, context: CloudCon
     text: `Domain of the site${blueprint.site.domains.length === 0 ? ", or Enter for none yet" : ""}`,
     usual: blueprint.site.domains.join(" "),
     check: (answer) =>
-      splitList(answer).map((domain) => {
-        if (domain.includes(".") && z.hostname().safeParse(domain).success) return domain;
-        throw new OpsError({ code: "bad_answer", message: `“${domain}” is no domain, such as www.example.org.` });
+      splitList(answer).map((typed) => {
+        // People paste the address of a page.
+        const domain = URL.parse(typed.includes("://") ? typed : `https://${typed}`)?.hostname.replace(/\.$/, "") ?? "";
+        if (!typed.includes("@") && domain.includes(".") && z.hostname().safeParse(domain).success) return domain;
+        throw new OpsError({
+          code: "bad_answer",
+          message: `“${typed}” is not a domain name, such as www.example.org.`,
+        });
       }),
   });
   const operators = await askOperators(setup, linode, known?.operators);
@@ -59,27 +64,32 @@ async function askRegions({ interview }: Setup, blueprint: Blueprint, regions: r
   /** One for the other node, as long as nobody has chosen it. */
   const elsewhere = (id: string) =>
     [blueprint.regions.admin, "us-east", ...usable].find((other) => other !== id && usable.includes(other)) ?? "";
+  /** The id of the region that is named by its id or its city. */
+  const find = (answer: string): string => {
+    const city = (text: string) => text.toLowerCase().split(",", 1)[0];
+    return usable.find((id) => city(describe(id)) === city(answer)) ?? answer.toLowerCase();
+  };
   const check = (cluster: string, admin: string) =>
     checkRegions(regions, { ...blueprint, regions: { cluster, admin } });
   const cluster = await interview.ask({
     name: "--region",
     text: "Region",
-    explanation: `Linode's regions: ${usable.join(", ")}`,
+    explanation: `Linode's regions: ${usable.map((id) => `${id} (${describe(id).split(",", 1)[0]})`).join(", ")}`,
     usual: blueprint.regions.cluster,
     check(answer) {
-      check(answer, elsewhere(answer));
-      return answer;
+      check(find(answer), elsewhere(find(answer)));
+      return find(answer);
     },
     describe,
   });
   const admin = await interview.ask({
     name: "--admin-region",
     text: "Region of the monitoring node",
-    explanation: "One node stands in another region, to see an outage of the first.",
+    explanation: "One node runs in another region, so that it notices an outage of the first.",
     usual: elsewhere(cluster),
     check(answer) {
-      check(cluster, answer);
-      return answer;
+      check(cluster, find(answer));
+      return find(answer);
     },
     describe,
   });
@@ -129,7 +139,7 @@ async function askOperators({ interview, env }: Setup, linode: Linode, known: re
         if (parsed.success) return sized;
         throw new OpsError({
           code: "bad_answer",
-          message: `“${network}” is no network.`,
+          message: `“${network}” is not a network address.`,
           hint: "Write one like 198.51.100.7 or 198.51.100.0/24.",
         });
       }),

@@ -7,6 +7,7 @@ import { endSentence, pluralize } from "../../core/format.ts";
 import { ConfigFile } from "../config-schema.ts";
 import { openConfigFile, withoutMessages } from "../config/config-file.ts";
 import { readTextFile } from "../config/env-file.ts";
+import { docsPath } from "../../core/command-line.ts";
 
 type ListName = "clusters" | "people" | "channels";
 
@@ -25,7 +26,8 @@ export interface ConfigEditor {
 }
 
 const newFile = `# yaml-language-server: $schema=nonet.schema.json
-# docs/configuration.md explains every key. This file holds no secrets; \`kill -HUP\` reloads it.
+# ${docsPath("configuration.md")} explains every key.
+# This file holds no secrets; \`kill -HUP\` reloads it.
 `;
 
 /** @throws OpsError `bad_config` if the file has a mistake, which must be corrected by hand. */
@@ -87,7 +89,7 @@ function keepFormat(source: string, document: Document): string {
 async function describeMistakes(env: Readonly<Record<string, string | undefined>>): Promise<OpsError> {
   const file = await openConfigFile(env);
   const issues = ConfigFile.safeParse(file.content, withoutMessages).error?.issues ?? [];
-  const [first = `${file.path}: it is understood, but not written as in docs/configuration.md`, ...others] = [
+  const [first = `${file.path}: it is understood, but not written as in ${docsPath("configuration.md")}`, ...others] = [
     ...file.errors,
     ...issues.flatMap((issue) => file.describe(issue)),
   ];

@@ -4,6 +4,7 @@ import { toSingleLine } from "../../core/format.ts";
 import { wrap } from "../../render/terminal.ts";
 import { displayWidth, padToWidth } from "../../render/text-width.ts";
 import type { Terminal } from "./terminal.ts";
+import { readText } from "../config/text.ts";
 
 interface Question<T> {
   /** The option that answers it, such as `--region`; for a secret the variable, such as `LINODE_TOKEN`. */
@@ -58,7 +59,7 @@ export function openInterview(
       for (;;) {
         if (answer === undefined && terminal === null) throw missingAnswer(question);
         const text: string = answer ?? (await terminal?.ask(promptOf(question), isSecret(name))) ?? "";
-        const chosen = text.trim() === "" ? question.usual : text.trim();
+        const chosen = cleanAnswer(text, name) || question.usual;
         answer = undefined;
         try {
           if (chosen === undefined) throw new OpsError({ code: "bad_answer", message: "This needs an answer." });
@@ -74,6 +75,14 @@ export function openInterview(
     },
   };
 }
+
+/** An answer without what is pasted with it: invisible characters, quotes, and the name of its variable. */
+const cleanAnswer = (text: string, name: string): string =>
+  readText(Buffer.from(text))
+    .trim()
+    .replace(new RegExp(`^(export )?${name} ?[=:] ?`), "")
+    .replace(/^(["'`])(.*)\1$/, "$2")
+    .trim();
 
 function inColumns(rows: readonly (readonly string[])[]): string[] {
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => displayWidth(row[column] ?? ""))));

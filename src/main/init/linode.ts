@@ -9,10 +9,10 @@ import type { Setup } from "./setup.ts";
 
 const linodeToken = `Linode
 Create two API tokens at https://cloud.linode.com/profile/tokens
-The first is for Nonet. Give it Linodes and IPs Read/Write, Events and Account Read Only.
-Linode lets tokens end after six months by default; Nonet tells four weeks ahead.`;
+The first is for Nonet. Give it Linodes and IPs Read/Write, Events and Account Read Only, and for backups Object Storage Read/Write.
+Tokens expire after six months by default; Nonet warns four weeks before.`;
 const fenceToken =
-  "With the second, a database switches its failed twin off (fencing). It is stored on the nodes, so give it Linodes Read/Write and nothing else. If it belongs to another user, let it expire never: Nonet cannot see its end.";
+  "The second lets the cluster power off a failed node (fencing). It is stored on the monitoring node, so give it Linodes Read/Write and nothing else. If it belongs to another user, set its expiry to Never: Nonet cannot see when it expires.";
 
 /** All that a token on nodes may do. */
 const fenceScopes: readonly string[] = ["linodes:read_write", "linodes:*"];

@@ -25,7 +25,8 @@ export async function askPeople(setup: Setup, chats: readonly TeamChat[], given:
   if (people.length === 0) {
     const self = Name.safeParse(env["USER"]).data;
     const usual = self === undefined || self === "root" || !interview.isInteractive ? undefined : `${self} admin`;
-    await askPerson(setup, chats, { explanation, text: "Your name and role, such as alice admin", usual });
+    while (config.entries("people").length === 0)
+      await askPerson(setup, chats, { explanation, text: "Your name and role, such as alice admin", usual });
   } else {
     interview.say(`${explanation}\nListed now: ${people.map(({ name }) => name).join(", ")}.`);
   }
@@ -52,16 +53,21 @@ async function askPerson(setup: Setup, chats: readonly TeamChat[], question: Per
   const accounts: Record<string, string> = {};
   for (const [index, chat] of chats.entries()) {
     const canBeNone = index + 1 < chats.length || Object.keys(accounts).length > 0;
+    // Scripts are told when nobody has the name.
+    const isKnown = !interview.isInteractive || (await chat.findPerson(person.name).then(Boolean, () => false));
+    const otherwise = canBeNone ? ", or none" : isKnown ? "" : `, or Enter to leave ${person.name} out`;
     const found = await interview.ask({
       name: "--person",
       given: person.accounts[chat.via],
-      text: `${chat.title} name or id of ${person.name}${canBeNone ? ", or none" : ""}`,
-      usual: person.name,
-      check: (answer) => (canBeNone && answer === "none" ? null : findAccount(setup, chat, person.name, answer)),
+      text: `${chat.title} name or id of ${person.name}${otherwise}`,
+      usual: isKnown ? person.name : canBeNone ? "none" : "",
+      check: (answer) =>
+        answer === "" || (canBeNone && answer === "none") ? null : findAccount(setup, chat, person.name, answer),
       describe: describeAccount,
     });
     if (found !== null) accounts[chat.via] = found.id;
   }
+  if (chats.length > 0 && Object.keys(accounts).length === 0) return true;
   config.setIn("people", person.name, { roles: [person.role], ...accounts });
   return true;
 }

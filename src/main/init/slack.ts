@@ -1,6 +1,4 @@
 import { readFileSync } from "node:fs";
-import { findPackageJSON } from "node:module";
-import { dirname, join } from "node:path";
 import { parse, stringify } from "yaml";
 import { z } from "zod";
 import { ChatEnvironment } from "../../chat/settings.ts";
@@ -10,6 +8,7 @@ import { Secret } from "../../core/secret.ts";
 import type { TeamChat } from "./team-chat.ts";
 import { checkToken, choose, parseAnswer } from "./answers.ts";
 import type { Setup } from "./setup.ts";
+import { docsPath } from "../../core/command-line.ts";
 
 const Manifest = z.looseObject({
   features: z.looseObject({
@@ -22,9 +21,7 @@ const Manifest = z.looseObject({
  * no hints and short descriptions: the actions of `/cluster`, or the first words.
  */
 export function createAppLink(): string {
-  // A package has the compiled files one folder deeper.
-  const root = dirname(findPackageJSON(import.meta.url) ?? "");
-  const text = readFileSync(join(root, "docs/slack-manifest.yaml"), "utf8");
+  const text = readFileSync(docsPath("slack-manifest.yaml"), "utf8");
   const { _metadata, ...manifest } = Manifest.parse(parse(text));
   const commands = manifest.features.slash_commands.map(({ command, description }) => ({
     command,
@@ -64,7 +61,8 @@ Slack
 
 ${createAppLink()}
 
-1. Open this long link: it creates the app. Choose your workspace, then Next and Create.
+1. Open this long link: it creates the app. Choose your workspace, then Next and Create. If the link breaks when you copy it, choose Create New App, From a manifest at https://api.slack.com/apps, and paste this file:
+${docsPath("slack-manifest.yaml")}
 2. Open Install App in the app's settings, install it, and copy the Bot User OAuth Token.`,
     usual: env["SLACK_BOT_TOKEN"],
     async check(answer) {

@@ -1,8 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import { z } from "zod";
-import type { AcmeAnswer, AcmeRequest } from "./authority-front.ts";
-import { createAuthorityLimits, type AuthorityLimits } from "./authority-limits.ts";
-import { createProblem, refuseByCaa, refuseNames } from "./authority-refusals.ts";
+import type { AcmeAnswer, AcmeRequest } from "./front.ts";
+import { createAuthorityLimits, type AuthorityLimits } from "./limits.ts";
+import { createProblem, refuseByCaa, refuseNames } from "./refusals.ts";
 
 /** What may be changed while an authority runs. */
 export interface AuthorityRules {

@@ -1,4 +1,4 @@
-import type { AcmeAnswer } from "./authority-front.ts";
+import type { AcmeAnswer } from "./front.ts";
 
 /** A problem, of one of the kinds in RFC 8555, 6.7. */
 export const createProblem = (status: number, kind: string, detail: string, more: object = {}): AcmeAnswer => ({

@@ -1,5 +1,5 @@
-import type { AcmeAnswer } from "./authority-front.ts";
-import { createProblem } from "./authority-refusals.ts";
+import type { AcmeAnswer } from "./front.ts";
+import { createProblem } from "./refusals.ts";
 
 /** How much an authority takes; letsencrypt.org/docs/rate-limits has the usual numbers (December 2026). */
 export interface AuthorityLimits {

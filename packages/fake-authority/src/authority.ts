@@ -4,10 +4,10 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import tls from "node:tls";
-import { createAuthority } from "../../src/store/pki.ts";
-import { openAuthorityFront } from "./authority-front.ts";
-import { createAuthorityRules, usualRules, type AuthorityRules } from "./authority-rules.ts";
-import { freePort } from "./sshd.ts";
+import { createAuthority } from "../../../src/store/pki.ts";
+import { openAuthorityFront } from "./front.ts";
+import { createAuthorityRules, usualRules, type AuthorityRules } from "./rules.ts";
+import { freePort } from "./free-port.ts";
 
 /** A real ACME authority (Pebble) that is as strict as Let's Encrypt, with name servers of its own. */
 export interface Authority {
