@@ -39,7 +39,8 @@ export async function prefer(stateDir: string, nodes: readonly string[]): Promis
   };
 }
 
-async function withChildren(pid: number): Promise<number[]> {
+/** A process and all below it. */
+export async function withChildren(pid: number): Promise<number[]> {
   const children = await Promise.all((await childrenOf(pid)).map(withChildren));
   return [pid, ...children.flat()];
 }

@@ -1,8 +1,9 @@
-import { spawn, type ChildProcess } from "node:child_process";
+import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freshDir } from "../test/support/engine.ts";
+import { openTeam, teamEnvironment, teamFile } from "../test/support/two-chats/people.ts";
 import { repository } from "./results.ts";
 
 const times = 7;
@@ -10,32 +11,43 @@ const times = 7;
 /** Something that is started, and what it says when it is ready; without that its end counts. */
 interface Start {
   readonly what: string;
-  readonly command: readonly [program: string, ...args: string[]];
-  readonly ready?: string;
+  readonly args: readonly string[];
+  readonly ready?: readonly string[];
+  readonly env?: NodeJS.ProcessEnv;
 }
 
-/** How soon Nonet answers after it was started, beside what Node takes to start at all. */
+/** How soon Nonet answers after it was started, from its package and from a checkout, beside what Node takes to start at all. */
 export async function* startup(): AsyncGenerator<object> {
+  execFileSync(process.execPath, ["scripts/build.ts"], { cwd: repository });
   const folder = freshDir();
-  const empty = join(folder, "empty.ts");
-  writeFileSync(empty, "");
-  const main = join(repository, "src/main.ts");
-  const node = process.execPath;
-  const list = "/cluster list";
-  const bot: Start = { what: "bot", command: [node, main, "start"], ready: "Nonet runs" };
-  const npmStart: Start = { what: "npm start", command: ["npm", "start"], ready: "Nonet runs" };
+  const team = await openTeam();
+  const file = join(folder, "nonet.yaml");
+  writeFileSync(file, JSON.stringify(teamFile));
+  const [packaged, checkout] = [join(repository, "dist/src/main.js"), join(repository, "src/main.ts")];
+  const command = (what: string, main: string): Start => ({
+    what,
+    args: [main, "run", "/cluster list"],
+    ready: ["cluster"],
+  });
+  const bot: Start = { what: "bot", args: [packaged, "start"], ready: ["Nonet runs"] };
   const alone: Start[] = [
-    { what: "node -e 0", command: [node, "-e", "0"] },
-    { what: "node empty.ts", command: [node, empty] },
-    { what: "command, no bot runs", command: [node, main, "run", list], ready: list },
+    { what: "node -e 0", args: ["-e", "0"] },
+    command("command, no bot runs", packaged),
+    command("the same from a checkout", checkout),
     bot,
-    npmStart,
+    {
+      what: "bot, until Slack and Discord are connected",
+      args: bot.args,
+      ready: ["Connected to Slack", "Connected to Discord"],
+      env: { ...teamEnvironment(team), NONET_CONFIG: file },
+    },
   ];
   for (const start of alone) yield await measured(start, folder);
+  await team.close();
   const running = begin(bot, folder);
-  await said(running, "Nonet runs");
+  await said(running, ["Nonet runs"]);
   try {
-    yield await measured({ what: "command, a bot runs", command: [node, main, "run", list], ready: list }, folder);
+    yield await measured(command("command, a bot runs", packaged), folder);
   } finally {
     await end(running);
   }
@@ -63,19 +75,19 @@ function workOfChildren(): number {
   return (Number(fields[13]) + Number(fields[14])) * 10;
 }
 
-function begin({ command: [program, ...args] }: Start, folder: string): ChildProcess {
+function begin({ args, env: own }: Start, folder: string): ChildProcess {
   // Without the configuration and the tokens of the person who runs the benchmark.
-  const env = { ...process.env, NONET_STATE_DIR: join(folder, "state"), NONET_CONFIG: "/dev/null" };
-  return spawn(program, args, { cwd: repository, env, stdio: ["ignore", "pipe", "inherit"] });
+  const env = { ...process.env, NONET_STATE_DIR: join(folder, "state"), NONET_CONFIG: "/dev/null", ...own };
+  return spawn(process.execPath, args, { cwd: repository, env, stdio: ["ignore", "pipe", "inherit"] });
 }
 
-async function said(child: ChildProcess, words: string): Promise<void> {
+async function said(child: ChildProcess, words: readonly string[]): Promise<void> {
   let text = "";
   for await (const chunk of child.stdout?.iterator({ destroyOnReturn: false }) ?? []) {
     text += String(chunk);
-    if (text.includes(words)) return;
+    if (words.every((part) => text.includes(part))) return;
   }
-  throw new Error(`it ended without saying “${words}”: ${text}`);
+  throw new Error(`it ended without saying “${words.join("” and “")}”: ${text}`);
 }
 
 async function end(child: ChildProcess): Promise<void> {

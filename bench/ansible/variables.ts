@@ -1,3 +1,4 @@
+import { totalmem } from "node:os";
 import type { DesiredItem, Operation } from "../../src/core/operation.ts";
 import { reveal, type MaybeSecret } from "../../src/core/secret.ts";
 import { quote, sh } from "../../src/core/shell.ts";
@@ -155,13 +156,8 @@ export const kinds: ReadonlyMap<Operation<object>, Kind> = new Map<Operation<obj
   covers(timeZones, (_want, to, item) =>
     to.scripts.push(unless(sh`find /var/lib/mysql/mysql/time_zone_name.MAD -size +16`, ["time_zone_name"], item)),
   ),
-  // The right size depends on the machine; any does for the comparison.
-  covers(databaseMemory, ({ path }, to) =>
-    to.files.push({ path, ...root, mode: "0644", content: "[mariadbd]\ninnodb_buffer_pool_size = 128M\n" }),
-  ),
-  covers(phpWorkers, ({ path }, to) =>
-    to.files.push({ path, ...root, mode: "0644", content: "[www]\npm.max_children = 5\n" }),
-  ),
+  covers(databaseMemory, (_want, to, item) => to.files.push(fileByMemory(item))),
+  covers(phpWorkers, (_want, to, item) => to.files.push(fileByMemory(item))),
   covers(replication, ({ masterHost }, to, item) => {
     const parts = [`Master_Host: ${masterHost}`, "Slave_SQL_Running: Yes", "Using_Gtid: Slave_Pos"];
     to.scripts.push(unless(sh`mariadb -e ${"SHOW SLAVE STATUS\\G"}`, parts, item));
@@ -200,6 +196,14 @@ for part in ${wanted}; do case $found in *"$part"*) ;; *) missing=yes ;; esac; d
 [ -z "$missing" ] || { sh -c ${quote(action.script)} && echo changed; }`,
     stdin: text(action.stdin),
   };
+}
+
+/** The file that an operation writes on a node with the memory of this machine, which is what containers see. */
+function fileByMemory({ operation, want }: DesiredItem): Variables["files"][number] {
+  const [answer] = operation.source.parse(`@${Math.floor(totalmem() / 1024)}\n`, [operation.query(want)]);
+  const [action] = operation.apply(want, [], operation.fromAnswer(answer, want));
+  if (action?.kind !== "write") throw new TypeError(`${operation.name} writes no file`);
+  return { path: action.path, ...root, mode: action.mode, content: reveal(action.content) };
 }
 
 const text = (of: MaybeSecret | undefined): string => (of === undefined ? "" : reveal(of));

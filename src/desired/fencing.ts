@@ -153,8 +153,6 @@ function device(node: Node, others: readonly string[]): Primitive {
       // pacemaker-fenced(7) has these in place of the general timeout above, which it calls unused.
       pcmk_off_timeout: fencingTimeout,
       pcmk_reboot_timeout: fencingTimeout,
-      // If both ever fence each other, the first node wins: the delay is long enough for the other one to shut down.
-      ...(node.index === 1 ? { pcmk_delay_base: `${node.name}:10s` } : {}),
     },
     operations: [
       { name: "start", timeout: "60s" },

@@ -13,6 +13,8 @@ import re
 import socket
 import ssl
 import sys
+import threading
+import time
 import urllib.error
 import urllib.request
 
@@ -20,6 +22,14 @@ CREDENTIALS = pathlib.Path(os.environ["CREDENTIALS_DIRECTORY"])
 # Seconds: fence_linode gives up an answer after 10.
 LONGEST_ANSWER = 9
 PATH = re.compile(r"/v4/linode/instances/(\d+)(?:/(?:shutdown|boot))?")
+# Seconds for which an order to switch a node off counts. fence_linode repeats it each second until the shutdown has begun.
+ORDER_COUNTS = 5
+# Seconds within which a shutdown ends, or fence_linode gives up.
+LONGEST_SHUTDOWN = 300
+
+# When each Linode was last ordered off.
+ordered_off = {}
+orders = threading.Lock()
 
 
 class NoRedirect(urllib.request.HTTPRedirectHandler):
@@ -61,13 +71,37 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return f"{node['name']} may only switch its own peer, Linode {node['peer']}"
         return ""
 
+    def is_being_fenced(self, access):
+        """Notes an order to switch the peer off, unless the peer gave one first: if both nodes fence each other, one must be left."""
+        node = access["nodes"][name_of(self.client_address)]
+        own = [other["peer"] for other in access["nodes"].values() if other["pair"] == node["pair"] and other["peer"] != node["peer"]]
+        with orders:
+            since = min((time.monotonic() - ordered_off[one] for one in own if one in ordered_off), default=LONGEST_SHUTDOWN)
+            if since < ORDER_COUNTS:
+                return True
+            if since < LONGEST_SHUTDOWN:
+                status, _, content = self.ask_api(access["api_url"], "GET", f"/v4/linode/instances/{own[0]}")
+                if status == 200 and json.loads(content).get("status") == "shutting_down":
+                    return True
+            ordered_off[node["peer"]] = time.monotonic()
+            return False
+
+    def decide(self, access):
+        """Returns status, headers and content of the answer."""
+        refusal = self.find_refusal(access)
+        if refusal:
+            return 403, {}, explain(refusal)
+        if self.command == "POST" and self.path.endswith("/shutdown") and self.is_being_fenced(access):
+            return 409, {}, explain("the node that asks is being fenced by its peer, which asked first")
+        return self.ask_api(access["api_url"], self.command, self.path)
+
     def answer(self):
         # Both are read each time, because a build may have written them anew.
         access = json.loads(pathlib.Path(sys.argv[1]).read_text(encoding="utf-8"))
-        refusal = self.find_refusal(access)
-        status, headers, content = (403, {}, explain(refusal)) if refusal else self.ask_api(access["api_url"])
-        if self.command == "POST" or refusal:
-            print(f"{name_of(self.client_address)}: {self.command} {self.path}: {refusal or status}", flush=True)
+        status, headers, content = self.decide(access)
+        if self.command == "POST" or status == 403:
+            reason = content.decode(errors="replace") if status in (403, 409) else ""
+            print(f"{name_of(self.client_address)}: {self.command} {self.path}: {status} {reason}", flush=True)
         self.send_response(status)
         for name in ("Content-Type", "Retry-After", "X-OAuth-Scopes"):
             if name in headers:
@@ -78,12 +112,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     do_GET = do_POST = answer
 
-    def ask_api(self, url):
+    def ask_api(self, url, method, path):
         """Returns status, headers and content of its answer, whatever that is."""
         token = (CREDENTIALS / "token").read_text(encoding="ascii").strip()
         headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
-        body = b"{}" if self.command == "POST" else None
-        request = urllib.request.Request(url.rstrip("/") + self.path, data=body, headers=headers, method=self.command)
+        body = b"{}" if method == "POST" else None
+        request = urllib.request.Request(url.rstrip("/") + path, data=body, headers=headers, method=method)
         try:
             with opener.open(request, timeout=LONGEST_ANSWER) as answer:
                 return answer.status, answer.headers, answer.read()

@@ -34,8 +34,9 @@ export interface Agent {
   /**
    * Starts it as Pacemaker does: options on standard input. `api_url` is where the service finds the API.
    * @param peer the Linode that db2 may switch; the one of the option `plug` if left out
+   * @param own the Linode of db2 itself
    */
-  run(options: Readonly<Record<string, string | number>>, peer?: number | null): Promise<Outcome>;
+  run(options: Readonly<Record<string, string | number>>, peer?: number | null, own?: number): Promise<Outcome>;
   /** Resolves once no process of it runs any more, such as one that boots a machine in the background. */
   idle(): Promise<void>;
   /** Starts it with a command line. */
@@ -95,9 +96,10 @@ export async function installAgent(): Promise<Agent> {
     access,
     giveToken: (token) => void write("token", `${token}\n`),
     giveReplies: (...rounds) => void write("rounds", rounds.map((addresses) => `${addresses.join(" ")}\n`).join("")),
-    run({ api_url, ...options }, peer = Number(options["plug"])) {
+    run({ api_url, ...options }, peer = Number(options["plug"]), own) {
       const nodes = peer === null ? {} : { "127.0.0.1": { name: "db2", pair: "prod-db", peer } };
-      write("peers.json", JSON.stringify({ api_url, nodes }));
+      const other = own === undefined ? {} : { "192.0.2.1": { name: "db1", pair: "prod-db", peer: own } };
+      write("peers.json", JSON.stringify({ api_url, nodes: { ...nodes, ...other } }));
       const all = Object.entries({ ...access, nodename: "db1", ...options });
       return start([], all.map(([name, value]) => `${name}=${value}\n`).join(""));
     },

@@ -88,3 +88,19 @@ test("a node can try the new agent before it is installed", async () => {
   expect(await attempt(id)).toBeNull();
   expect(await attempt(id + 1)).toContain(`db2 may only switch its own peer, Linode ${id}`);
 });
+
+test("of two nodes that fence each other, the one that asked first stays on", async () => {
+  const [one, other] = [await aLinode(bench, "prod-one"), await aLinode(bench, "prod-other")];
+  const fence = (plug: number, own: number, seconds: number) =>
+    agent.run({ action: "off", plug, api_url: bench.url, power_timeout: seconds }, plug, own);
+  expect(await fence(other, one, 60)).toMatchObject({ code: 0 });
+  const late = await fence(one, other, 1);
+  expect(late).toMatchObject({
+    code: 7,
+    stderr: expect.stringContaining("is being fenced by its peer, which asked first"),
+  });
+  expect(await statusOf(bench, one)).toBe("running");
+  // Once it is back, it can fence like any other.
+  await agent.run({ action: "on", plug: other, api_url: bench.url }, other, one);
+  expect(await fence(one, other, 60)).toMatchObject({ code: 0 });
+});
