@@ -11,17 +11,14 @@ export interface Pty {
   close(): Promise<void>;
 }
 
-/** Milliseconds after which what was expected will not come any more. */
-const timeoutMs = 60_000;
-
 /** Why no terminal can be made here; `null` where it can. */
 export const noPty =
   spawnSync("script", ["-qfec", "true", "/dev/null"], { stdio: "ignore" }).status === 0
     ? null
     : "script of util-linux is not installed";
 
-/** Starts a program on a terminal with so many columns and 24 rows (script(1) of util-linux makes it). */
-export function openPty(command: readonly string[], width: number): Pty {
+/** Starts a program on a terminal with so many columns and 24 rows (script(1) of util-linux makes it). What is expected must come within `timeoutMs`. */
+export function openPty(command: readonly string[], width: number, timeoutMs = 60_000): Pty {
   const quoted = command.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(" ");
   const child = spawn("script", ["-qfec", `stty cols ${width} rows 24; exec ${quoted}`, "/dev/null"], {
     stdio: ["pipe", "pipe", "inherit"],
