@@ -140,7 +140,12 @@ function runWith(services: Services): Pick<Way, "run" | "took"> {
     },
     async step({ name }, work) {
       const started = performance.now();
-      const { value, sentence } = await work({ services, signal, shutdownSignal: signal, report: () => undefined });
+      const { value, sentence } = await work({
+        services: this.services,
+        signal,
+        shutdownSignal: signal,
+        report: () => undefined,
+      });
       took.push({ step: name, ms: performance.now() - started, sentence });
       return value as never;
     },

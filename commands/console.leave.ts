@@ -9,9 +9,7 @@ export default command({
   input: z.object({}),
   async run({ signIns }) {
     const ended = await signIns.endAll();
-    return respond({
-      ok: true,
-      verdict: `Signed out: ${pluralize(ended, "session")} ended. Unused sign-in links no longer work.`,
-    });
+    const verdict = `Signed out: ${pluralize(ended, "session")} ended. Unused sign-in links no longer work.`;
+    return respond({ ok: true, verdict });
   },
 });

@@ -5,6 +5,7 @@ import { respond, command } from "../src/core/command.ts";
 import { shortId } from "../src/core/cards/run-summary.ts";
 import { noticeToJson, type Notice } from "../src/core/notice.ts";
 import { formatAgo, formatDuration, pluralize } from "../src/core/format.ts";
+import { uniqueCommands } from "../playbooks/steps/inspection.ts";
 import { describeMute } from "./shared/mutes.ts";
 
 export default command({
@@ -47,7 +48,6 @@ function row({ id, severity, title, count, firstAt, text }: Notice, now: number,
 /** What helps with the first few notices, and to acknowledge what is listed. */
 function suggestCommands(open: readonly Notice[], cluster: string | undefined): SuggestedCommand[] {
   const help = open.flatMap(({ next }) => next.find(({ command }) => !command.startsWith("/notices ")) ?? []);
-  const byCommand = new Map(help.map((suggested) => [suggested.command, suggested]));
   const label = open.length === 1 ? "Acknowledge" : "Acknowledge all";
-  return [...[...byCommand.values()].slice(0, 3), { command: `/notices ack ${cluster ?? "all"}`, label }];
+  return [...uniqueCommands(help).slice(0, 3), { command: `/notices ack ${cluster ?? "all"}`, label }];
 }

@@ -11,9 +11,9 @@ export default command({
   async run({ reviews, services }) {
     const open = await reviews.open();
     const now = services.clock.now();
-    const rows = open.map(({ id, actor, at, reason, runId }, index) => [
-      ...[reason, actor, formatAgo(now - Date.parse(at)), shortId(runId), String(index + 1), id],
-    ]);
+    const rows = open.map(({ id, actor, at, reason, runId }, index) => {
+      return [reason, actor, formatAgo(now - Date.parse(at)), shortId(runId), String(index + 1), id];
+    });
     return respond({
       ok: true,
       verdict: open.length === 0 ? "No open reviews." : `${pluralize(open.length, "open review")}.`,

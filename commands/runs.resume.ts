@@ -14,23 +14,22 @@ export default command({
   input: z.object({ id: RunId }),
   async run(context, { id }) {
     const run = await context.runs.find(id, "repeat");
-    const error = validateResume(run);
-    if (error !== undefined) throw error;
+    requireResumable(run);
     return context.runs.repeat(run, true);
   },
 });
 
-function validateResume(run: RunView): OpsError | undefined {
+function requireResumable(run: RunView): void {
   const short = shortId(run.id);
   if (!isFinished(run)) {
-    return new OpsError({
+    throw new OpsError({
       code: "run_unfinished",
       message: `${commandLineOf(run)} has not finished, so it cannot be resumed.`,
       hint: `/runs show ${short} shows its progress.`,
     });
   }
-  if (run.state !== "done" || run.result?.ok !== true) return undefined;
-  return new OpsError({
+  if (run.state !== "done" || run.result?.ok !== true) return;
+  throw new OpsError({
     code: "run_ended_well",
     message: `${commandLineOf(run)} was successful: ${run.result.verdict}`,
     hint: `/runs retry ${short} runs it again.`,

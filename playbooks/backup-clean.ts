@@ -2,33 +2,26 @@ import { z } from "zod";
 import { BackupCleaning, backupCleaningSnapshot } from "../src/core/backup-cleaning.ts";
 import { chooseKept } from "../src/core/backup-retention.ts";
 import { backupSettingsOf } from "../src/core/backup-settings.ts";
-import { nodesWith, type Cluster, type Node } from "../src/core/cluster.ts";
-import { valueIfKnown } from "../src/core/fact.ts";
+import type { Cluster, Node } from "../src/core/cluster.ts";
 import { OpsError } from "../src/core/errors.ts";
 import { pluralize } from "../src/core/format.ts";
 import { desiredItem } from "../src/core/operation.ts";
 import { playbook, type PlanContext } from "../src/core/playbook.ts";
-import { currentHolder } from "../src/checks/readiness.ts";
-import { queryNode, readNode } from "../src/checks/collect/query-node.ts";
+import { queryRole, readFact } from "../src/checks/collect/query-node.ts";
 import { backupDeletion, storedSnapshots } from "../src/ops/backup-cleaning.ts";
 import { pairStatus } from "../src/ops/facts/pacemaker-status.ts";
 import { convergeStep } from "./steps/converge-step.ts";
 import { clusterInput } from "./steps/inspection.ts";
 import { findNode, loadCluster } from "./steps/load-cluster.ts";
+import { holderOf } from "./steps/pairs/active-nodes.ts";
 
 /** Ten thousand snapshots are listed in less. */
 const listMs = 600_000;
 
 /** The node of a pair that serves nobody. @throws OpsError `no_standby` */
 async function findStandby(context: PlanContext, cluster: Cluster, role: "db" | "nfs"): Promise<Node> {
-  const replies = await Promise.all(
-    nodesWith(cluster, role).map((node) => queryNode(context, cluster, node, [pairStatus])),
-  );
-  const known = replies.flatMap(({ node, observed: [status] }) => {
-    const value = valueIfKnown(status);
-    return value === undefined ? [] : [{ node, holder: currentHolder(value) }];
-  });
-  const found = known.find(({ node, holder }) => holder !== undefined && holder !== node.name);
+  const replies = await queryRole(context, cluster, role, { status: pairStatus });
+  const found = replies.find(({ node, status }) => ![undefined, node.name].includes(holderOf(status)));
   if (found !== undefined) return found.node;
   const { name } = cluster.blueprint;
   throw new OpsError({
@@ -49,37 +42,32 @@ export const backupClean = playbook({
   risk: "reversible",
   async run(run, { cluster: name, part }) {
     const cluster = await loadCluster(run.services, name);
-    const chosen = await run.step(
-      { name: "choose", title: "Choose the backups that are no longer needed", value: BackupCleaning },
-      async (context) => {
-        const { clock, snapshots } = run.services;
-        const now = Math.floor(clock.now() / 1000);
-        const [db, nfs] = [await findStandby(context, cluster, "db"), await findStandby(context, cluster, "nfs")];
-        const [copies] = await readNode(context, cluster, db, [storedSnapshots("databases")], listMs);
-        const [files] = await readNode(context, cluster, nfs, [storedSnapshots("files")], listMs);
-        const { keep } = backupSettingsOf(cluster.blueprint);
-        const databases = chooseKept(copies, keep, now);
-        // Each copy of the databases needs the files of its moment.
-        const { forgotten } = chooseKept(files, keep, now, databases.moments);
-        const value: BackupCleaning = {
-          ...{ run: run.id, from: clock.now(), moments: [...databases.moments] },
-          databases: { node: db.name, forgotten: [...databases.forgotten] },
-          files: { node: nfs.name, forgotten: [...forgotten] },
-        };
-        // Before anything is deleted, so that the bot knows its own deletions from those of others.
-        await snapshots.keep(name, backupCleaningSnapshot, value);
-        const count = databases.forgotten.length + forgotten.length;
-        return { sentence: `${pluralize(count, "snapshot")} of ${copies.length + files.length} can go.`, value };
-      },
-    );
+    const choice = { name: "choose", title: "Select expired backups", value: BackupCleaning };
+    const chosen = await run.step(choice, async (context) => {
+      const { clock, snapshots } = run.services;
+      const now = Math.floor(clock.now() / 1000);
+      const [db, nfs] = [await findStandby(context, cluster, "db"), await findStandby(context, cluster, "nfs")];
+      const copies = await readFact(context, cluster, db, storedSnapshots("databases"), listMs);
+      const files = await readFact(context, cluster, nfs, storedSnapshots("files"), listMs);
+      const { keep } = backupSettingsOf(cluster.blueprint);
+      const databases = chooseKept(copies, keep, now);
+      // Each copy of the databases needs the files of its moment.
+      const { forgotten } = chooseKept(files, keep, now, databases.moments);
+      const value: BackupCleaning = {
+        ...{ run: run.id, from: clock.now(), moments: [...databases.moments] },
+        databases: { node: db.name, forgotten: [...databases.forgotten] },
+        files: { node: nfs.name, forgotten: [...forgotten] },
+      };
+      // Before anything is deleted, so that the bot knows its own deletions from those of others.
+      await snapshots.keep(name, backupCleaningSnapshot, value);
+      const count = databases.forgotten.length + forgotten.length;
+      return { sentence: `${pluralize(count, "snapshot")} of ${copies.length + files.length} can go.`, value };
+    });
     for (const kind of ["databases", "files"] as const) {
       const { node, forgotten: forget } = chosen[kind];
       const item = desiredItem(backupDeletion, { kind, id: run.id, forget, part });
       const step = { name: `clean ${kind}`, title: `Begin to clean the backups of the ${kind}` };
-      await convergeStep(run, cluster, findNode(cluster, node), {
-        ...step,
-        stages: [{ name: "cleaning", items: [item] }],
-      });
+      await convergeStep(run, cluster, findNode(cluster, node), step, item);
     }
     const nodes = `${chosen.databases.node} and ${chosen.files.node}`;
     return { ok: true, verdict: `${nodes} clean the backups of ${name} now; /backup status says how it went` };

@@ -1,13 +1,13 @@
-import type { BackupAccess, IdleBackups } from "../src/core/backup.ts";
-import { nodesWith } from "../src/core/cluster.ts";
+import type { IdleBackups } from "../src/core/backup.ts";
 import { OpsError } from "../src/core/errors.ts";
 import { joinWithAnd } from "../src/core/format.ts";
 import { nodeStep, playbook } from "../src/core/playbook.ts";
 import { stoppedBackupStages } from "../src/desired/backup.ts";
+import { bucketNames } from "./steps/backups/backup-buckets.ts";
 import { convergeStep } from "./steps/converge-step.ts";
 import { clusterInput } from "./steps/inspection.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
-import { backupChanges } from "./steps/backups/switch-on-backups.ts";
+import { backupChanges, backupNodes } from "./steps/backups/switch-on-backups.ts";
 
 /** Has a cluster bring nothing to its backups any more. What is stored stays, with what opens it. */
 export const backupDisable = playbook({
@@ -23,7 +23,7 @@ export const backupDisable = playbook({
     if (access === null) return { summary: `Backups of ${name} are off; checks that no node makes any.` };
     if ((await services.clusters.configured(name))?.backup !== undefined) throw describedError(name);
     return {
-      summary: `Has nodes of ${name} back up nothing any more: a mistake or a break-in from then on cannot be undone. ${describeRest(access)}`,
+      summary: `Has nodes of ${name} back up nothing any more: a mistake or a break-in from then on cannot be undone. ${describeRest({ region: access.region, buckets: bucketNames(access) })}`,
       changes: backupChanges(nodes, [`in ${access.region ?? access.endpoint}`, "nowhere"]),
     };
   },
@@ -35,18 +35,14 @@ export const backupDisable = playbook({
     await run.step({ name: "forget keys", title: "Revoke the keys of the buckets" }, async (context) => {
       const access = await vault.backups.read(name);
       if (access === null) return { sentence: "None are in use." };
-      const { databases, files, bot } = access.buckets;
+      const names = bucketNames(access);
       if (access.region !== null)
-        for (const { bucket } of [databases, files, bot]) await cloud.revokeStorageKeysNamed(bucket, context);
-      const names = { databases: databases.bucket, files: files.bucket, bot: bot.bucket };
+        for (const bucket of Object.values(names)) await cloud.revokeStorageKeysNamed(bucket, context);
       await vault.backups.saveIdle(name, { ...access, buckets: names, wereUsed: true });
       return { sentence: "Nodes cannot reach them any more.", changed: 1 };
     });
-    await run.parallel([...nodesWith(cluster, "db"), ...nodesWith(cluster, "nfs")], (node) =>
-      convergeStep(run, cluster, node, {
-        ...nodeStep(node, "stop backups", "Stop backups"),
-        stages: stoppedBackupStages(node),
-      }),
+    await run.parallel(backupNodes(cluster), (node) =>
+      convergeStep(run, cluster, node, nodeStep(node, "stop backups", "Stop backups"), stoppedBackupStages(node)),
     );
     const idle = await vault.backups.readIdle(name);
     const text = idle === null ? "" : `${describeRest(idle)} /backup enable ${name} goes on with them.`;
@@ -55,9 +51,8 @@ export const backupDisable = playbook({
 });
 
 /** What stays, and what that costs. */
-function describeRest({ region, buckets }: BackupAccess | IdleBackups): string {
-  const all = Object.values(buckets).map((one) => (typeof one === "string" ? one : one.bucket));
-  const names = joinWithAnd([...new Set(all)]);
+function describeRest({ region, buckets }: Pick<IdleBackups, "region" | "buckets">): string {
+  const names = joinWithAnd([...new Set(Object.values(buckets))]);
   if (region === null) return `What is stored in ${names} stays.`;
   return `What is stored stays in ${names}, and goes on costing $5 a month with 250 GB and $0.02 for each GB more, until you delete these buckets in Linode's Cloud Manager; locked backups cannot be deleted before 35 days have passed.`;
 }
@@ -66,6 +61,5 @@ const describedError = (name: string): OpsError =>
   new OpsError({
     code: "backup_described",
     message: `\`backup\` of ${name} stands in nonet.yaml, so the next build would switch them on again.`,
-    state: "Nothing was changed.",
     hint: `Take it out there and reload Nonet, then run /backup disable ${name}.`,
   });

@@ -43,9 +43,7 @@ export const backupEnable = playbook({
   async run(run, { cluster: name, ...choice }) {
     const cluster = await loadCluster(run.services, name);
     const text = await switchOnBackups(run, cluster, choice);
-    return {
-      ...{ ok: true, verdict: `Backups of ${name} are on`, text },
-      next: [{ command: `/backup status ${name}`, label: "Show the backups" }],
-    };
+    const next = [{ command: `/backup status ${name}`, label: "Show the backups" }];
+    return { ok: true, verdict: `Backups of ${name} are on`, text, next };
   },
 });

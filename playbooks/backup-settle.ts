@@ -1,12 +1,13 @@
 import { settledBackupsSnapshot } from "../src/core/backup-cleaning.ts";
 import { sha256 } from "../src/core/hash.ts";
-import { playbook, type Run } from "../src/core/playbook.ts";
+import { playbook } from "../src/core/playbook.ts";
+import type { Services } from "../src/core/services.ts";
 import { clusterInput } from "./steps/inspection.ts";
 import { readBackupCare } from "./steps/backups/read-backup-care.ts";
 
 /** What the bot has found in the backups of a cluster, and nobody has settled. */
-async function readAlarms(run: Pick<Run, "services">, cluster: string) {
-  const care = await readBackupCare(run, cluster);
+async function readAlarms(services: Services, cluster: string) {
+  const care = await readBackupCare(services, cluster);
   return { at: care?.at ?? 0, alarms: [...(care?.deletions ?? []), ...(care?.damage ?? [])] };
 }
 
@@ -22,23 +23,19 @@ export const backupSettle = playbook({
   risk: "dataloss",
 
   async plan(context, { cluster }) {
-    const { alarms } = await readAlarms(context, cluster);
+    const { alarms } = await readAlarms(context.services, cluster);
     if (alarms.length === 0) return { summary: `No changes: nothing is wrong in the buckets of ${cluster}.` };
+    const change = { field: "stand", have: String(alarms.length), want: "0" };
     return {
       summary: `Ends these alarms. What was deleted by others can be brought back for 30 more days, then it is gone: ${alarms.join(" ")}`,
-      changes: [
-        {
-          ...{ node: cluster, operation: "backup alarms", key: "buckets" },
-          changes: [{ field: "stand", have: String(alarms.length), want: "0" }],
-        },
-      ],
+      changes: [{ node: cluster, operation: "backup alarms", key: "buckets", changes: [change] }],
       fingerprint: sha256(alarms.join("\n")),
     };
   },
 
   async run(run, { cluster }) {
     await run.step({ name: "settle", title: "End the alarms" }, async () => {
-      const { at, alarms } = await readAlarms(run, cluster);
+      const { at, alarms } = await readAlarms(run.services, cluster);
       if (alarms.length === 0) return { sentence: "There are none." };
       // What is found later is an alarm again.
       await run.services.snapshots.keep(cluster, settledBackupsSnapshot, { until: at * 1000 + 999, by: run.actor });

@@ -19,7 +19,8 @@ import {
 import type { DetailedCheckResult } from "../src/checks/alerts/alert.ts";
 import { backedUpSites } from "../src/checks/backups.ts";
 import { observeBackups } from "../src/checks/collect/observe-backups.ts";
-import { clusterInput } from "./steps/inspection.ts";
+import { toIso } from "./steps/backups/describe-site-backups.ts";
+import { clusterInput, uniqueCommands } from "./steps/inspection.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
 import { describeTrialMachines } from "./steps/backups/trial-machine.ts";
 
@@ -108,22 +109,15 @@ function reportBackups(backups: WatchedBackups, access: BackupAccess): Report {
 /** What ends the problems; whoever has none can try a restore. */
 function findNext({ cluster, state }: WatchedBackups, { alerts }: DetailedCheckResult): SuggestedCommand[] {
   const commands = alerts.flatMap(({ next }) => next ?? []);
-  const isStuck = ["backup databases", "backup files", "backup copies"].some((key) =>
-    alerts.some((one) => one.key === key),
-  );
+  const isStuck = alerts.some(({ key }) => ["backup databases", "backup files", "backup copies"].includes(key));
   const reasons = [state.databases, state.files, state.copies].map(({ last }) => last?.problem ?? "");
   const repair = reasons.some((reason) => reason.includes("key of the bucket"))
     ? { command: `/cluster rekey ${cluster}`, label: "Make new keys" }
     : { command: `/backup enable ${cluster}`, label: "Set up again" };
-  const all = [
-    ...(isStuck ? [repair] : []),
-    ...commands.filter(({ command }) => !command.startsWith("/backup status")),
-    testCommand(cluster),
-  ];
-  return [...new Map(all.map((one) => [one.command, one])).values()];
+  const others = commands.filter(({ command }) => !command.startsWith("/backup status"));
+  const all = [...(isStuck ? [repair] : []), ...others, testCommand(cluster)];
+  return uniqueCommands(all);
 }
-
-const toIso = (at: number | null): string | null => (at === null ? null : new Date(at).toISOString());
 
 /** What does not fit on a phone's width beside the sites, a line each; first what somebody has to do. */
 function describeDetails({ cluster, state, care, sheet }: WatchedBackups, access: BackupAccess): string[] {

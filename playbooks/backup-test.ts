@@ -6,6 +6,7 @@ import { joinWithAnd, pluralize } from "../src/core/format.ts";
 import { playbook, type HelpfulResult, type Run } from "../src/core/playbook.ts";
 import type { Services } from "../src/core/services.ts";
 import { trialName } from "../src/desired/trial-machine.ts";
+import { readBackups } from "./steps/backups/plan-restore.ts";
 import { clusterInput } from "./steps/inspection.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
 import {
@@ -24,16 +25,8 @@ import {
 } from "./steps/backups/trial-machine.ts";
 
 /** @throws OpsError `no_backups` */
-async function readAccess({ vault }: Pick<Services, "vault">, cluster: string): Promise<BackupAccess> {
-  const access = await vault.backups.read(cluster);
-  if (access !== null) return access;
-  throw new OpsError({
-    code: "no_backups",
-    message: `${cluster} has no backups.`,
-    state: "Nothing was changed.",
-    hint: `Switch them on: /backup enable ${cluster}.`,
-  });
-}
+const readAccess = (services: Services, cluster: string): Promise<BackupAccess> =>
+  readBackups(services, cluster, `Switch them on: /backup enable ${cluster}.`);
 
 /** Restores everything on a machine made for it, compares it with what people have, and deletes the machine. */
 async function tryRestore(run: Run, name: string): Promise<HelpfulResult> {

@@ -16,12 +16,10 @@ export const backupUndelete = playbook({
   async plan(context, { cluster }) {
     const since = await findFirstDeletion(context, cluster);
     if (since === null) return { summary: `No changes: nobody has deleted backups of ${cluster}.` };
+    const change = { field: "state", have: "as it is", want: `as before ${formatDateTime(since)}` };
     return {
       summary: `Brings back all backups of ${cluster} that were deleted or replaced since ${formatDateTime(since)}. Whoever did it has the key of a node: first find out how, and run /cluster rekey ${cluster}, or it happens again.`,
-      changes: ["databases", "files"].map((key) => ({
-        ...{ node: cluster, operation: "backups", key },
-        changes: [{ field: "state", have: "as it is", want: `as before ${formatDateTime(since)}` }],
-      })),
+      changes: ["databases", "files"].map((key) => ({ node: cluster, operation: "backups", key, changes: [change] })),
     };
   },
 
@@ -38,10 +36,7 @@ export const backupUndelete = playbook({
       return { sentence: `${pluralize(value, "object")} ${value === 1 ? "is" : "are"} back.`, value, changed: value };
     });
     if (count === 0) return { ok: true, verdict: `Nobody has deleted backups of ${cluster}`, data: { objects: 0 } };
-    return {
-      ...{ ok: true, verdict: `Backups of ${cluster} are as before anybody deleted some of them` },
-      data: { objects: count },
-      next: [{ command: `/backup test ${cluster}`, label: "Try a restore now" }],
-    };
+    const next = [{ command: `/backup test ${cluster}`, label: "Test a restore" }];
+    return { ok: true, verdict: `Recovered the deleted backups of ${cluster}`, data: { objects: count }, next };
   },
 });

@@ -1,7 +1,8 @@
-import { z } from "zod";
-import { Blueprint, ClusterName } from "../src/core/cluster.ts";
+import { Blueprint } from "../src/core/cluster.ts";
 import { playbook } from "../src/core/playbook.ts";
 import { inspectAfter, inspectBefore } from "./steps/compare-inspections.ts";
+import { clusterInput } from "./steps/inspection.ts";
+import { joinLines } from "./steps/join-text.ts";
 import { checkAvailability } from "./steps/machines/availability.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
 import { configure } from "./steps/build/configure.ts";
@@ -13,33 +14,27 @@ import { switchOnConfiguredBackups } from "./steps/backups/switch-on-backups.ts"
 import { verifyCluster } from "./steps/build/verify.ts";
 import { pluralize } from "../src/core/format.ts";
 
-const name = "build";
-const version = 5;
-
 /** Builds a cluster, or restores it to its blueprint, and verifies it from outside. */
 export const build = playbook({
-  name,
+  name: "build",
   command: "cluster build",
   summary: "Build a cluster, or bring it back to its blueprint, and check it from outside",
   access: "operator",
-  version,
-  input: z.object({ cluster: ClusterName }),
+  version: 5,
+  input: clusterInput,
   risk: "reversible",
-  plan: (context, input) => planBuild(context, input.cluster, { name, version }),
+  plan: (context, input) => planBuild(context, input.cluster),
 
   async run(run, input) {
-    const { services } = run;
-    const blueprint = await run.step(
-      { name: "blueprint", title: "Check the blueprint", value: Blueprint },
-      async (context) => {
-        const value = await takeOverPlans(services, input.cluster, context);
-        await checkAvailability(context, value);
-        return { sentence: "Regions and plans are available.", value };
-      },
-    );
+    const step = { name: "blueprint", title: "Check the blueprint", value: Blueprint };
+    const blueprint = await run.step(step, async (context) => {
+      const value = await takeOverPlans(context, input.cluster);
+      await checkAvailability(context, value);
+      return { sentence: "Regions and plans are available.", value };
+    });
     const before = await inspectBefore(run, blueprint);
     const started = await createMachines(run, blueprint);
-    const cluster = await loadCluster(services, input.cluster);
+    const cluster = await loadCluster(run.services, input.cluster);
     const { checked, changed: configured } = await configure(run, cluster);
     return withOutageMeasurementPerNode(run, cluster, async (measure) => {
       const resized = await resizeNodes(run, cluster, measure);
@@ -53,7 +48,7 @@ export const build = playbook({
           ? `${input.cluster} runs on ${pluralize(cluster.nodes.length, "node")}; all checks passed. ${changed === 0 ? "No changes" : pluralize(changed, "change")} (${pluralize(checked, "check")}). Public address: ${cluster.floating.lb.address}.`
           : `${input.cluster} is built, but these checks failed: ${verification.failed.join(" ")}`,
         ...after,
-        text: [backups, after.text].filter((part) => part !== "").join("\n"),
+        text: joinLines(backups, after.text),
         next: verification.next,
         data: { checked, changed, nodes: cluster.nodes.length, proof: verification.results },
       };

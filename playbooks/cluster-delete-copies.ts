@@ -1,11 +1,9 @@
 import { joinWithAnd } from "../src/core/format.ts";
-import { desiredItem } from "../src/core/operation.ts";
 import { playbook } from "../src/core/playbook.ts";
-import { keptCopies } from "../src/ops/kept-copies.ts";
 import { convergeStep } from "./steps/converge-step.ts";
 import { clusterInput } from "./steps/inspection.ts";
-import { copyKeeper, listCopies } from "./steps/pairs/keep-copy.ts";
-import { loadCluster } from "./steps/load-cluster.ts";
+import { listCopies, noCopies } from "./steps/pairs/keep-copy.ts";
+import { adminOf, loadCluster } from "./steps/load-cluster.ts";
 
 /** Deletes the copies of databases that were made before their version changed. */
 export const clusterDeleteCopies = playbook({
@@ -17,25 +15,26 @@ export const clusterDeleteCopies = playbook({
 
   async plan(context, { cluster: name }) {
     const cluster = await loadCluster(context.services, name);
-    const keeper = copyKeeper(cluster).name;
-    const names = await listCopies(context.services, cluster, context);
+    const keeper = adminOf(cluster).name;
+    const names = await listCopies(context, cluster);
     if (names.length === 0) return { summary: `No changes: ${keeper} keeps no copies of the databases of ${name}.` };
+    const changes = [{ field: "kept", have: "yes", want: "no" }];
     return {
       summary: `Deletes the copies of the databases of ${name} on ${keeper}: ${joinWithAnd(names)}. They are from before an upgrade; the databases themselves stay as they are.`,
-      changes: names.map((copy) => {
-        const change = { field: "kept", have: "yes", want: "no" };
-        return { node: keeper, operation: "database copy", key: copy, changes: [change] };
-      }),
+      changes: names.map((copy) => ({ node: keeper, operation: "database copy", key: copy, changes })),
     };
   },
 
   async run(run, { cluster: name }) {
     const cluster = await loadCluster(run.services, name);
-    const keeper = copyKeeper(cluster);
-    const { changed } = await convergeStep(run, cluster, keeper, {
-      ...{ name: "delete", title: "Delete the copies" },
-      stages: [{ name: "copies", items: [desiredItem(keptCopies, { names: [] })] }],
-    });
+    const keeper = adminOf(cluster);
+    const { changed } = await convergeStep(
+      run,
+      cluster,
+      keeper,
+      { name: "delete", title: "Delete the copies" },
+      noCopies,
+    );
     const verdict = changed === 0 ? `${keeper.name} keeps no copies.` : `${keeper.name} keeps no copies any more.`;
     return { ok: true, verdict };
   },

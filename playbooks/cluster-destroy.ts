@@ -1,8 +1,10 @@
 import { z } from "zod";
-import { clusterTag, pairRoles, ClusterName } from "../src/core/cluster.ts";
+import { clusterTag, pairRoles } from "../src/core/cluster.ts";
 import { sha256 } from "../src/core/hash.ts";
-import { playbook, type PlanContext, type Run } from "../src/core/playbook.ts";
+import { playbook, type PlanContext } from "../src/core/playbook.ts";
 import { pluralize } from "../src/core/format.ts";
+import type { Services } from "../src/core/services.ts";
+import { clusterInput } from "./steps/inspection.ts";
 
 /** Machines that carry the cluster's tag at Linode, split by whether the inventory has them. */
 async function findMachines(context: PlanContext, name: string) {
@@ -25,7 +27,7 @@ export const destroy = playbook({
   command: "cluster destroy",
   summary: "Delete a cluster's machines and all their data",
   access: "admin",
-  input: z.object({ cluster: ClusterName }),
+  input: clusterInput,
   risk: "dataloss",
 
   async plan(context, { cluster: name }) {
@@ -43,36 +45,33 @@ export const destroy = playbook({
   },
 
   async run(run, { cluster: name }) {
-    const ours = await run.step(
-      { name: "list", title: `List the machines of ${name}`, value: z.array(Machine) },
-      async (context) => {
-        const found = await findMachines(context, name);
-        const value = found.ours.map(({ id, label, node }) => ({ id, label, node }));
-        return { sentence: `${pluralize(value.length, "machine")} found.`, value };
-      },
-    );
+    const { cloud, clusters, vault, snapshots } = run.services;
+    const listing = { name: "list", title: `List the machines of ${name}`, value: z.array(Machine) };
+    const ours = await run.step(listing, async (context) => {
+      const found = await findMachines(context, name);
+      const value = found.ours.map(({ id, label, node }) => ({ id, label, node }));
+      return { sentence: `${pluralize(value.length, "machine")} found.`, value };
+    });
     await run.parallel(ours, ({ id, label, node }) =>
       run.step({ name: `delete ${node}`, title: `Delete ${node}`, node }, async (context) => {
-        await run.services.cloud.deleteNode(id, clusterTag(name), context);
+        await cloud.deleteNode(id, clusterTag(name), context);
         return { sentence: `${label} is deleted.`, changed: 1 };
       }),
     );
-    const left = await run.step(
-      { name: "forget", title: "Check for leftovers", value: z.array(z.string()) },
-      async (context) => {
-        for (const role of pairRoles) await run.services.cloud.deletePlacementGroup(`${name}-${role}`, context);
-        const found = await run.services.cloud.listNodes(clusterTag(name), context);
-        const inventory = await run.services.clusters.inventory(name);
-        await rememberAddress(run.services, name, inventory?.publicAddress?.address);
-        if (inventory !== undefined) {
-          await run.services.clusters.saveInventory({ ...inventory, nodes: {}, publicAddress: null });
-        }
-        await run.services.vault.forget(name);
-        await run.services.snapshots.forget(name);
-        const value = found.map(({ label, type }) => `${label} (${type})`);
-        return { sentence: value.length === 0 ? "None." : `Still there: ${value.join(", ")}.`, value };
-      },
-    );
+    const cleanup = { name: "forget", title: "Check for leftovers", value: z.array(z.string()) };
+    const left = await run.step(cleanup, async (context) => {
+      for (const role of pairRoles) await cloud.deletePlacementGroup(`${name}-${role}`, context);
+      const found = await cloud.listNodes(clusterTag(name), context);
+      const inventory = await clusters.inventory(name);
+      await rememberAddress(run.services, name, inventory?.publicAddress?.address);
+      if (inventory !== undefined) {
+        await clusters.saveInventory({ ...inventory, nodes: {}, publicAddress: null });
+      }
+      await vault.forget(name);
+      await snapshots.forget(name);
+      const value = found.map(({ label, type }) => `${label} (${type})`);
+      return { sentence: value.length === 0 ? "None." : `Still there: ${value.join(", ")}.`, value };
+    });
     const verdict =
       left.length === 0
         ? `${name} is deleted. No machine is left, and no more costs arise.`
@@ -80,14 +79,14 @@ export const destroy = playbook({
     if (left.length > 0) {
       return { ok: false, verdict, next: [{ command: `/cluster destroy ${name}`, label: "Look for them again" }] };
     }
-    if ((await run.services.vault.backups.read(name)) === null) return { ok: true, verdict };
+    if ((await vault.backups.read(name)) === null) return { ok: true, verdict };
     const restore = { command: `/cluster restore ${name}`, label: "Build it again from its backups" };
     return { ok: true, verdict: `${verdict} Its backups stay, and so does their price.`, next: [restore] };
   },
 });
 
 /** Domains that still lead to the old address can follow when the cluster is built again from its backups. */
-async function rememberAddress({ vault }: Run["services"], name: string, address: string | undefined): Promise<void> {
+async function rememberAddress({ vault }: Services, name: string, address: string | undefined): Promise<void> {
   const backup = await vault.backups.read(name);
   if (backup === null) return;
   const { restoring: _ended, ...access } = backup;

@@ -1,10 +1,9 @@
-import { z } from "zod";
-import { ClusterName } from "../src/core/cluster.ts";
-import { Plan } from "../src/core/plan.ts";
+import { completePlan, Plan } from "../src/core/plan.ts";
 import { playbook } from "../src/core/playbook.ts";
 import { pluralize } from "../src/core/format.ts";
 import { build } from "./cluster-build.ts";
 import { planBuild } from "./steps/build/plan-build.ts";
+import { clusterInput } from "./steps/inspection.ts";
 
 /** Shows what a build would change; changes nothing. */
 export const plan = playbook({
@@ -12,25 +11,18 @@ export const plan = playbook({
   command: "cluster plan",
   summary: "Preview a build: changes, costs and duration",
   access: "viewer",
-  input: z.object({ cluster: ClusterName }),
+  input: clusterInput,
   risk: "read",
 
   async run(run, { cluster: name }) {
-    const plan = await run.step(
-      { name: "plan", title: `Compare ${name} with its blueprint`, value: Plan },
-      async (context) => {
-        const value = await planBuild(context, name, build);
-        return { sentence: value.summary, value };
-      },
-    );
-    const columns = ["node", "item", "current", "planned"];
-    const table = { columns, rows: toRows(plan) };
-    return {
-      ok: true,
-      verdict: formatVerdict(plan),
-      table,
-      data: { creates: plan.creates.length, changes: plan.changes.length },
-    };
+    const step = { name: "plan", title: `Compare ${name} with its blueprint`, value: Plan };
+    const plan = await run.step(step, async (context) => {
+      const value = completePlan(build, { cluster: name }, await planBuild(context, name));
+      return { sentence: value.summary, value };
+    });
+    const table = { columns: ["node", "item", "current", "planned"], rows: toRows(plan) };
+    const data = { creates: plan.creates.length, changes: plan.changes.length };
+    return { ok: true, verdict: formatVerdict(plan), table, data };
   },
 });
 

@@ -132,10 +132,7 @@ async function visitSites(run: Run, cluster: Cluster) {
   const own = site.domains.length === 0 ? [] : [{ name: site.database.name, domains: site.domains, check: "/" }];
   return run.parallel([...own, ...sites], async (one) => {
     const answer = await visitSite(stepsOfNode(run, one), cluster, one);
-    return {
-      site: one.name,
-      answer: answer === null ? "unknown" : describeAnswer(answer),
-      isFine: answer !== null && isWell(answer),
-    };
+    if (answer === null) return { site: one.name, answer: "unknown", isFine: false };
+    return { site: one.name, answer: describeAnswer(answer), isFine: isWell(answer) };
   });
 }

@@ -1,9 +1,9 @@
 import { z } from "zod";
-import { ClusterName } from "../src/core/cluster.ts";
 import { describeLock } from "../src/core/cards/run-queue-position.ts";
 import type { TopologyDrawing } from "../src/core/cards/drawing.ts";
 import { SuggestedCommand } from "../src/core/action.ts";
 import { playbook } from "../src/core/playbook.ts";
+import { clusterInput } from "./steps/inspection.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
 import { isFine, summarizeFindings, remainingFindings, type Finding } from "../src/checks/finding.ts";
 import { topologyDrawing } from "../src/checks/consistency/drawing.ts";
@@ -38,38 +38,36 @@ export const status = playbook({
   summary: "Show cluster health: a summary and a table of all nodes",
   access: "viewer",
   version: 3,
-  input: z.object({ cluster: ClusterName }),
+  input: clusterInput,
   risk: "read",
 
   async run(run, { cluster: name }) {
     const cluster = await loadCluster(run.services, name);
-    const health = await run.step(
-      { name: "look", title: `Query all nodes of ${name}`, value: Health },
-      async (context) => {
-        const [observation, sites, unused, backups] = await Promise.all([
-          observeCluster(context, cluster, { disks: fileSystems }),
-          findFailingSites(context, cluster),
-          findLeftOut(context, cluster),
-          observeValue(context, () => describeBackups(context, cluster)),
-        ]);
-        const rows = [...clusterConsistency(observation), ...diskSpaceRows(observation), ...unused, ...sites];
-        const answered = observation.observations.filter(({ failure }) => failure === null).length;
-        const locks = (await run.services.clusters.locks()).filter(({ cluster: of }) => of === null || of === name);
-        const now = run.services.clock.now();
-        const drawing = topologyDrawing(observation, rows, now);
-        const all = rows.flatMap((row) => row.findings);
-        const verdict = verdictSince(summarizeFindings(all), rows, await run.services.monitor.round(name), now);
-        const help = helpfulCommands(observation);
-        // A disk can refuse to be written to without saying so.
-        const [broken] = help.every(({ command }) => command.startsWith("/inspect ")) ? unused : [];
-        const next = broken === undefined ? help : [findWayOut("unwritable", name, broken.web)];
-        const value = {
-          ...{ rows, verdict, locks: locks.map(describeLock), drawing, next: isFine(all) ? [] : next },
-          backups: backups.known ? backups.value : [],
-        };
-        return { sentence: `${answered} of ${observation.observations.length} nodes answered.`, value };
-      },
-    );
+    const step = { name: "look", title: `Query all nodes of ${name}`, value: Health };
+    const health = await run.step(step, async (context) => {
+      const [observation, sites, unused, backups] = await Promise.all([
+        observeCluster(context, cluster, { disks: fileSystems }),
+        findFailingSites(context, cluster),
+        findLeftOut(context, cluster),
+        observeValue(context, () => describeBackups(context, cluster)),
+      ]);
+      const rows = [...clusterConsistency(observation), ...diskSpaceRows(observation), ...unused, ...sites];
+      const answered = observation.observations.filter(({ failure }) => failure === null).length;
+      const locks = (await run.services.clusters.locks()).filter(({ cluster: of }) => of === null || of === name);
+      const now = run.services.clock.now();
+      const drawing = topologyDrawing(observation, rows, now);
+      const all = rows.flatMap((row) => row.findings);
+      const verdict = verdictSince(summarizeFindings(all), rows, await run.services.monitor.round(name), now);
+      const help = helpfulCommands(observation);
+      // A disk can refuse to be written to without saying so.
+      const [broken] = help.every(({ command }) => command.startsWith("/inspect ")) ? unused : [];
+      const next = broken === undefined ? help : [findWayOut("unwritable", name, broken.web)];
+      const value = {
+        ...{ rows, verdict, locks: locks.map(describeLock), drawing, next: isFine(all) ? [] : next },
+        backups: backups.known ? backups.value : [],
+      };
+      return { sentence: `${answered} of ${observation.observations.length} nodes answered.`, value };
+    });
     const findings = health.rows.flatMap((row) => row.findings);
     const columns = ["subject", "Linode", "Pacemaker", "nodes", "network", "verdict"];
     const rows = health.rows.map((row) => [

@@ -1,5 +1,6 @@
 import { isFine, summarizeFindings, remainingFindings, type Finding } from "../src/checks/finding.ts";
-import { playbook } from "../src/core/playbook.ts";
+import type { Cluster } from "../src/core/cluster.ts";
+import { playbook, type PlanContext } from "../src/core/playbook.ts";
 import { drbdReport } from "./inspect-drbd.ts";
 import { inspectFirewall } from "./inspect-iptables.ts";
 import { nagiosReport } from "./inspect-nagios.ts";
@@ -7,14 +8,7 @@ import { nodeReport } from "./inspect-node.ts";
 import { pacemakerReport } from "./inspect-pacemaker.ts";
 import { replicationReport } from "./inspect-replication.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
-import {
-  clusterInput,
-  countFindings,
-  findRepairs,
-  listNext,
-  type InspectionContext,
-  InspectionReport,
-} from "./steps/inspection.ts";
+import { clusterInput, countFindings, findRepairs, listNext, InspectionReport } from "./steps/inspection.ts";
 import { fileSystems } from "../src/ops/facts/file-systems.ts";
 import { observeCluster } from "../src/checks/collect/observe-cluster.ts";
 import { clusterConsistency } from "../src/checks/consistency/rows.ts";
@@ -23,10 +17,10 @@ import { joinWithAnd } from "../src/core/format.ts";
 const inspections: readonly {
   readonly name: string;
   readonly title: string;
-  readonly inspect: (context: InspectionContext) => Promise<InspectionReport>;
+  readonly inspect: (context: PlanContext, cluster: Cluster) => Promise<InspectionReport>;
 }[] = [
   { name: "status", title: "Active nodes and addresses", inspect: consistencyReport },
-  { name: "iptables", title: "Firewall", inspect: (context) => inspectFirewall(context, context.cluster.nodes) },
+  { name: "iptables", title: "Firewall", inspect: inspectFirewall },
   { name: "replication", title: "Database replication", inspect: replicationReport },
   { name: "drbd", title: "Storage replication", inspect: drbdReport },
   { name: "pacemaker", title: "Pacemaker", inspect: pacemakerReport },
@@ -43,12 +37,11 @@ export const inspectAll = playbook({
   risk: "read",
 
   async run(run, { cluster: name }) {
-    const { services } = run;
-    const cluster = await loadCluster(services, name);
+    const cluster = await loadCluster(run.services, name);
     const reports = await run.parallel(inspections, async ({ name: part, title, inspect }) => ({
       part,
       report: await run.step({ name: part, title, value: InspectionReport }, async (context) => {
-        const value = await inspect({ cluster, context });
+        const value = await inspect(context, cluster);
         return { sentence: countFindings(value.findings), value };
       }),
     }));
@@ -70,16 +63,16 @@ export const inspectAll = playbook({
   },
 });
 
-async function consistencyReport({ cluster, context }: InspectionContext): Promise<InspectionReport> {
+async function consistencyReport(context: PlanContext, cluster: Cluster): Promise<InspectionReport> {
   const observation = await observeCluster(context, cluster, { disks: fileSystems });
   const findings = clusterConsistency(observation).flatMap((row) => row.findings);
   return { findings, next: findRepairs(observation) };
 }
 
-async function nodesReport(context: InspectionContext): Promise<InspectionReport> {
-  const reports = await Promise.all(context.cluster.nodes.map((node) => nodeReport(context, node)));
+async function nodesReport(context: PlanContext, cluster: Cluster): Promise<InspectionReport> {
+  const reports = await Promise.all(cluster.nodes.map((node) => nodeReport(context, cluster, node)));
   const findings = reports.flatMap((report, at) =>
-    report.findings.map((finding) => ({ finding, node: context.cluster.nodes[at]?.name ?? "" })),
+    report.findings.map((finding) => ({ finding, node: cluster.nodes[at]?.name ?? "" })),
   );
   return { findings: joinCommon(findings), next: reports.flatMap(({ next = [] }) => next) };
 }

@@ -1,14 +1,15 @@
 import { z } from "zod";
 import { NodeName } from "../src/core/option.ts";
-import { nodesWith, pairRoles, type PairRole } from "../src/core/cluster.ts";
+import { nodesWith, pairRoles, peerOf, type PairRole, type Cluster } from "../src/core/cluster.ts";
 import { valueIfKnown } from "../src/core/fact.ts";
+import type { PlanContext } from "../src/core/playbook.ts";
 import { pairStatus } from "../src/ops/facts/pacemaker-status.ts";
 import { simulateNodeFailure, type Transition } from "../src/ops/facts/simulated-failover.ts";
 import { fenceDevice } from "../src/desired/fencing.ts";
 import { createFinding, type Finding } from "../src/checks/finding.ts";
 import { vip } from "../src/desired/floating.ts";
-import { queryNode, slowQueryTimeouts } from "../src/checks/collect/query-node.ts";
-import { inspection, clusterInput, type InspectionContext, type InspectionReport } from "./steps/inspection.ts";
+import { queryByName, slowQueryTimeouts } from "../src/checks/collect/query-node.ts";
+import { inspection, clusterInput, reportUnknown, type InspectionReport } from "./steps/inspection.ts";
 import { findNode } from "./steps/load-cluster.ts";
 
 /** Simulates the death of a node in Pacemaker's scheduler; changes nothing. */
@@ -25,50 +26,38 @@ export const inspectFailover = inspection({
     node: NodeName.optional().describe("the node that dies; without it, the one that has the floating address"),
   }),
   otherwise: ({ cluster }) => `/inspect pacemaker ${cluster}`,
-  async inspect(context, { role, node }) {
-    if (node !== undefined) findNode(context.cluster, node);
-    return failoverReport(context, role, node);
+  async inspect(context, cluster, { role, node }) {
+    if (node !== undefined) findNode(cluster, node);
+    return failoverReport(context, cluster, role, node);
   },
 });
 
 async function failoverReport(
-  { cluster, context }: InspectionContext,
+  context: PlanContext,
+  cluster: Cluster,
   role: PairRole,
   chosen: string | undefined,
 ): Promise<InspectionReport> {
-  const nodes = nodesWith(cluster, role);
   // Each node simulates the death of its peer.
   const simulations = await Promise.all(
-    nodes.map(async (node) => {
-      const [dead] = nodes.filter((other) => other !== node);
-      const facts = [pairStatus, simulateNodeFailure(dead?.name ?? "", true)] as const;
-      return {
-        dead: dead?.name ?? "",
-        ...(await queryNode(context, cluster, node, facts, slowQueryTimeouts)),
-      };
+    nodesWith(cluster, role).map(async (node) => {
+      const dead = peerOf(cluster, node)?.name ?? "";
+      const facts = { pair: pairStatus, transition: simulateNodeFailure(dead, true) };
+      return { dead, ...(await queryByName(context, cluster, node, facts, slowQueryTimeouts)) };
     }),
   );
-  const views = simulations.flatMap(({ observed: [pair] }) => valueIfKnown(pair) ?? []);
+  const views = simulations.flatMap(({ pair }) => valueIfKnown(pair) ?? []);
   const dead = chosen ?? views.flatMap(({ running }) => running[vip] ?? [])[0]?.node;
-  if (dead === undefined)
-    return {
-      findings: [{ level: "unknown", message: `neither ${role} node reports which one has the floating address` }],
-    };
+  if (dead === undefined) return reportUnknown(`neither ${role} node reports which one has the floating address`);
   const survivor = simulations.find((simulation) => simulation.dead === dead);
-  if (survivor === undefined)
-    return { findings: [{ level: "unknown", message: `${dead} is not in the ${role} pair` }] };
-  const [, transition] = survivor.observed;
-  if (!transition.known)
-    return { findings: [{ level: "unknown", message: `${survivor.node.name}: ${transition.why}` }] };
+  if (survivor === undefined) return reportUnknown(`${dead} is not in the ${role} pair`);
+  const { transition } = survivor;
+  if (!transition.known) return reportUnknown(`${survivor.node.name}: ${transition.why}`);
   return toReport(role, dead, survivor.node.name, transition.value);
 }
 
-function toReport(
-  role: PairRole,
-  dead: string,
-  survivor: string,
-  { before, after, steps }: Transition,
-): InspectionReport {
+function toReport(role: PairRole, dead: string, survivor: string, transition: Transition): InspectionReport {
+  const { before, after, steps } = transition;
   const locations = (all: Transition["before"], id: string) =>
     (all[id] ?? []).map(({ node }) => node).join(", ") || "stopped";
   const ids = [...new Set([...Object.keys(before), ...Object.keys(after)])];

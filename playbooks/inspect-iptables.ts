@@ -1,11 +1,12 @@
 import type { Cluster, Node } from "../src/core/cluster.ts";
 import { NodeName } from "../src/core/option.ts";
 import { notObserved, type Observed } from "../src/core/fact.ts";
+import type { PlanContext } from "../src/core/playbook.ts";
 import { firewallState, type FirewallState } from "../src/ops/facts/firewall.ts";
 import { firewallReport, type FirewallReport } from "../src/checks/firewall-report.ts";
 import { firewallRules } from "../src/desired/firewall.ts";
 import { queryNode, slowQueryTimeouts } from "../src/checks/collect/query-node.ts";
-import { inspection, clusterInput, type InspectionContext, type InspectionReport } from "./steps/inspection.ts";
+import { inspection, clusterInput, type InspectionReport } from "./steps/inspection.ts";
 import { findNode } from "./steps/load-cluster.ts";
 
 /** Compares the firewall rules of nodes, running and saved for boot, with the declared ones, and explains each difference. */
@@ -16,8 +17,8 @@ export const inspectIptables = inspection({
   title: "Compare with the declared rules",
   input: clusterInput.extend({ node: NodeName.optional() }),
   otherwise: ({ cluster }) => `/cluster status ${cluster}`,
-  inspect: (context, { node }) =>
-    inspectFirewall(context, node === undefined ? context.cluster.nodes : [findNode(context.cluster, node)]),
+  inspect: (context, cluster, { node }) =>
+    inspectFirewall(context, cluster, node === undefined ? cluster.nodes : [findNode(cluster, node)]),
 });
 
 export interface FirewallObservation {
@@ -25,8 +26,9 @@ export interface FirewallObservation {
   readonly observed: Observed<FirewallState>;
 }
 
-export async function readFirewalls(
-  { cluster, context }: InspectionContext,
+export function readFirewalls(
+  context: PlanContext,
+  cluster: Cluster,
   nodes: readonly Node[],
 ): Promise<FirewallObservation[]> {
   return Promise.all(
@@ -51,9 +53,13 @@ export function checkFirewalls(cluster: Cluster, observations: readonly Firewall
 }
 
 /** Reads and checks firewall rules, and offers to restore the declared ones. */
-export async function inspectFirewall(context: InspectionContext, nodes: readonly Node[]): Promise<InspectionReport> {
-  const { findings, diff } = checkFirewalls(context.cluster, await readFirewalls(context, nodes));
-  const command = `/repair firewall ${context.cluster.blueprint.name}`;
+export async function inspectFirewall(
+  context: PlanContext,
+  cluster: Cluster,
+  nodes = cluster.nodes,
+): Promise<InspectionReport> {
+  const { findings, diff } = checkFirewalls(cluster, await readFirewalls(context, cluster, nodes));
+  const command = `/repair firewall ${cluster.blueprint.name}`;
   return {
     findings: findings.map(({ level, message }) => ({ level, message })),
     diff,

@@ -1,9 +1,9 @@
 import { pluralize } from "../src/core/format.ts";
 import { z } from "zod";
 import { lastLogs } from "../src/ops/facts/logs.ts";
-import { queryNode, slowQueryTimeouts } from "../src/checks/collect/query-node.ts";
+import { queryFact, slowQueryTimeouts } from "../src/checks/collect/query-node.ts";
 import { NodeName } from "../src/core/option.ts";
-import { inspection, clusterInput } from "./steps/inspection.ts";
+import { inspection, clusterInput, reportUnknown } from "./steps/inspection.ts";
 import { findNode } from "./steps/load-cluster.ts";
 
 /** Name of a systemd unit; cannot contain shell syntax or begin like an option. */
@@ -21,10 +21,10 @@ export const inspectLogs = inspection({
   title: "Read the journal",
   input: clusterInput.extend({ node: NodeName, unit: Unit.optional() }),
   otherwise: ({ cluster }) => `/cluster status ${cluster}`,
-  async inspect({ cluster, context }, { node: name, unit }) {
+  async inspect(context, cluster, { node: name, unit }) {
     const node = findNode(cluster, name);
-    const [logs] = (await queryNode(context, cluster, node, [lastLogs(unit)], slowQueryTimeouts)).observed;
-    if (!logs.known) return { findings: [{ level: "unknown", message: `${name}: ${logs.why}` }] };
+    const logs = await queryFact(context, cluster, node, lastLogs(unit), slowQueryTimeouts);
+    if (!logs.known) return reportUnknown(`${name}: ${logs.why}`);
     const of = unit === undefined ? "warnings and errors" : unit;
     return {
       findings: [{ level: "note", message: `last ${pluralize(logs.value.length, "line")} of ${of} on ${name}` }],

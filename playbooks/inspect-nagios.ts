@@ -1,12 +1,14 @@
-import { nodesWith } from "../src/core/cluster.ts";
+import type { Cluster } from "../src/core/cluster.ts";
 import { notObserved } from "../src/core/fact.ts";
 import { formatAgo } from "../src/core/format.ts";
+import type { PlanContext } from "../src/core/playbook.ts";
 import { checkName, nagiosState, type NagiosCheck } from "../src/ops/facts/nagios.ts";
 import type { Finding } from "../src/checks/finding.ts";
 import { toFindings } from "../src/checks/alerts/alert.ts";
 import { checkNagios } from "../src/checks/alerts/nagios.ts";
-import { queryNode } from "../src/checks/collect/query-node.ts";
-import { inspection, clusterInput, type InspectionContext, type InspectionReport } from "./steps/inspection.ts";
+import { queryByName } from "../src/checks/collect/query-node.ts";
+import { inspection, clusterInput, type InspectionReport } from "./steps/inspection.ts";
+import { adminOf } from "./steps/load-cluster.ts";
 
 export const inspectNagios = inspection({
   name: "inspect nagios",
@@ -22,11 +24,9 @@ export const inspectNagios = inspection({
 const maxNodes = 2;
 
 /** Hosts and services that are not OK, and since when. */
-export async function nagiosReport({ cluster, context }: InspectionContext): Promise<InspectionReport> {
-  const [admin] = nodesWith(cluster, "admin");
-  if (admin === undefined) return { findings: [{ level: "unknown", message: "there is no admin node" }] };
-  const { observed, failure } = await queryNode(context, cluster, admin, [nagiosState]);
-  const [state] = observed;
+export async function nagiosReport(context: PlanContext, cluster: Cluster): Promise<InspectionReport> {
+  const admin = adminOf(cluster);
+  const { state, failure } = await queryByName(context, cluster, admin, { state: nagiosState });
   const result = checkNagios(admin, cluster.nodes, failure === null ? state : notObserved("unreachable"));
   if (!state.known) return { findings: toFindings(result) };
   const { checks, now } = state.value;

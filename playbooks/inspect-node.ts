@@ -1,5 +1,6 @@
-import type { Node } from "../src/core/cluster.ts";
+import type { Node, Cluster } from "../src/core/cluster.ts";
 import { NodeName } from "../src/core/option.ts";
+import type { PlanContext } from "../src/core/playbook.ts";
 import { interfaces } from "../src/ops/facts/address.ts";
 import { certificates } from "../src/ops/facts/certificates.ts";
 import { clockState } from "../src/ops/facts/clock.ts";
@@ -17,8 +18,8 @@ import { checkUpdates } from "../src/checks/alerts/updates.ts";
 import { watchedCertificates } from "../src/checks/alerts/certificates.ts";
 import type { ClockObservation } from "../src/checks/alerts/clocks.ts";
 import { requiredUnits } from "../src/desired/debian.ts";
-import { queryNode, slowQueryTimeouts } from "../src/checks/collect/query-node.ts";
-import { inspection, clusterInput, type InspectionContext, type InspectionReport } from "./steps/inspection.ts";
+import { queryByName, queryFact, slowQueryTimeouts } from "../src/checks/collect/query-node.ts";
+import { inspection, clusterInput, reportUnknown, type InspectionReport } from "./steps/inspection.ts";
 import { findNode } from "./steps/load-cluster.ts";
 
 /** Shows load, memory, clock, disks, updates, certificates, services, addresses and ports of a node. */
@@ -28,49 +29,43 @@ export const inspectNode = inspection({
   access: "viewer",
   title: "Query the node",
   input: clusterInput.extend({ node: NodeName }),
-  inspect: (context, { node }) => nodeReport(context, findNode(context.cluster, node)),
+  inspect: (context, cluster, { node }) => nodeReport(context, cluster, findNode(cluster, node)),
   otherwise: ({ cluster, node }) => `/inspect logs ${cluster} ${node}`,
 });
 
-export async function nodeReport({ cluster, context }: InspectionContext, node: Node): Promise<InspectionReport> {
+export async function nodeReport(context: PlanContext, cluster: Cluster, node: Node): Promise<InspectionReport> {
   const { role, name } = node;
-  const facts = [
-    hostState,
-    interfaces,
-    unitStates(requiredUnits(node)),
-    listeningPorts,
-    fileSystems,
+  const facts = {
+    host: hostState,
+    nics: interfaces,
+    units: unitStates(requiredUnits(node)),
+    ports: listeningPorts,
+    disks: fileSystems,
     updates,
     restarts,
-    certificates(watchedCertificates(cluster, role)),
-    rootKeysFact,
-  ] as const;
-  const [botKeys, clock, { observed, failure }] = await Promise.all([
-    context.services.vault.botPublicKeys(cluster.blueprint.name),
-    queryClock({ cluster, context }, node),
-    queryNode(context, cluster, node, facts, slowQueryTimeouts),
-  ]);
-  if (failure !== null) {
-    return { findings: [{ level: "unknown", message: `${name} is unreachable` }], lines: [failure] };
-  }
-  const [host, nics, units, ports, disks, pendingUpdates, findDueRestarts, found, keys] = observed;
-  const observation = {
-    ...{ host, nics, units, ports, disks, clock },
-    ...{ updates: pendingUpdates, restarts: findDueRestarts, certificates: found },
+    certificates: certificates(watchedCertificates(cluster, role)),
+    keys: rootKeysFact,
   };
+  const [botKeys, clock, { failure, keys, ...observed }] = await Promise.all([
+    context.services.vault.botPublicKeys(cluster.blueprint.name),
+    queryClock(context, cluster, node),
+    queryByName(context, cluster, node, facts, slowQueryTimeouts),
+  ]);
+  if (failure !== null) return { ...reportUnknown(`${name} is unreachable`), lines: [failure] };
+  const observation = { ...observed, clock };
   const foreignKeys = toFindings(checkRootKeys(name, keys, botKeys, cluster.blueprint));
   const upgrade = { command: `/cluster upgrade ${cluster.blueprint.name}`, label: "Install updates" };
   return {
     findings: [...foreignKeys, ...hostFindings(node, observation)],
     lines: hostLines(observation),
-    next: toFindings(checkUpdates(name, pendingUpdates)).length === 0 ? [] : [upgrade],
+    next: toFindings(checkUpdates(name, observed.updates)).length === 0 ? [] : [upgrade],
   };
 }
 
 /** A round trip of its own: the shorter it is, the more exactly the clock is known. */
-async function queryClock({ cluster, context }: InspectionContext, node: Node): Promise<ClockObservation> {
+async function queryClock(context: PlanContext, cluster: Cluster, node: Node): Promise<ClockObservation> {
   const { clock } = context.services;
   const asked = clock.now();
-  const { observed } = await queryNode(context, cluster, node, [clockState]);
-  return { name: node.name, observed: observed[0], asked, answered: clock.now() };
+  const observed = await queryFact(context, cluster, node, clockState);
+  return { name: node.name, observed, asked, answered: clock.now() };
 }

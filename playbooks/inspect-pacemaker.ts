@@ -1,8 +1,10 @@
 import { summarizeFindings } from "../src/checks/finding.ts";
 import { pairConsistency } from "../src/checks/consistency/rows.ts";
+import type { Cluster } from "../src/core/cluster.ts";
+import type { PlanContext } from "../src/core/playbook.ts";
 import { formatFailure, formatFencing } from "../src/ops/facts/pacemaker-status.ts";
 import { valueIfKnown } from "../src/core/fact.ts";
-import { inspection, clusterInput, type InspectionContext, type InspectionReport } from "./steps/inspection.ts";
+import { inspection, clusterInput, type InspectionReport } from "./steps/inspection.ts";
 import { observeCluster } from "../src/checks/collect/observe-cluster.ts";
 
 export const inspectPacemaker = inspection({
@@ -15,7 +17,7 @@ export const inspectPacemaker = inspection({
   otherwise: ({ cluster }) => `/cluster build ${cluster}`,
 });
 
-export async function pacemakerReport({ cluster, context }: InspectionContext): Promise<InspectionReport> {
+export async function pacemakerReport(context: PlanContext, cluster: Cluster): Promise<InspectionReport> {
   const observation = await observeCluster(context, cluster);
   const rows = pairConsistency(observation);
   const views = observation.observations.flatMap(({ node, pair }) => {

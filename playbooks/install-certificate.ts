@@ -1,9 +1,8 @@
 import { z } from "zod";
 import { nodesWith } from "../src/core/cluster.ts";
-import { converge } from "../src/core/converge.ts";
 import { joinWithAnd } from "../src/core/format.ts";
 import { nodeStep, playbook } from "../src/core/playbook.ts";
-import { observeValue } from "../src/checks/collect/query-node.ts";
+import { convergeNode, observeValue } from "../src/checks/collect/query-node.ts";
 import { balancerUnit, certificateItems } from "../src/desired/site-certificate.ts";
 import { clusterInput } from "./steps/inspection.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
@@ -24,23 +23,17 @@ export const installCertificate = playbook({
     const cluster = await loadCluster(run.services, name);
     const missed: string[] = [];
     for (const lb of nodesWith(cluster, "lb")) {
-      const hasIt = await run.step(
-        { ...nodeStep(lb, "certificate", "Install the certificates"), value: z.boolean() },
-        async (context) => {
-          const { signal, shutdownSignal } = context;
-          const secrets = await run.services.vault.secrets(name);
-          const stages = [
-            { name: "certificates", items: certificateItems(cluster, secrets) },
-            { name: "balancer", items: [balancerUnit()] },
-          ];
-          const target = run.services.connect(name, lb);
-          const done = await observeValue(context, () =>
-            converge(target, stages, { signal, shutdownSignal, deadlineMs }),
-          );
-          if (!done.known) return { sentence: done.why, value: false };
-          return { sentence: "nginx has read it.", value: true, changed: done.value.changed.length };
-        },
-      );
+      const step = { ...nodeStep(lb, "certificate", "Install the certificates"), value: z.boolean() };
+      const hasIt = await run.step(step, async (context) => {
+        const secrets = await run.services.vault.secrets(name);
+        const stages = [
+          { name: "certificates", items: certificateItems(cluster, secrets) },
+          { name: "balancer", items: [balancerUnit()] },
+        ];
+        const done = await observeValue(context, () => convergeNode(context, cluster, lb, stages, deadlineMs));
+        if (!done.known) return { sentence: done.why, value: false };
+        return { sentence: "nginx has read it.", value: true, changed: done.value.changed.length };
+      });
       if (!hasIt) missed.push(lb.name);
     }
     const verdict = "The balancers serve today's certificates";

@@ -1,15 +1,16 @@
 import { z } from "zod";
+import { connectNode, convergeNode, readFact, readNode } from "../src/checks/collect/query-node.ts";
 import { clusterTag, peerOf, type Cluster, type Node } from "../src/core/cluster.ts";
 import { isUnreachable, OpsError, toFailure } from "../src/core/errors.ts";
+import { notObserved, type Observed } from "../src/core/fact.ts";
 import { desiredItem } from "../src/core/operation.ts";
 import { playbook, nodeStep, type PlanContext } from "../src/core/playbook.ts";
-import { converge } from "../src/core/converge.ts";
 import { otherPairAddresses } from "../src/desired/fencing.ts";
-import { confirmedDead } from "../src/ops/confirmed-dead.ts";
+import { confirmedDead, type ConfirmedDead } from "../src/ops/confirmed-dead.ts";
 import { databaseState } from "../src/ops/facts/database.ts";
 import { arpReplies } from "../src/ops/facts/arp.ts";
 import { quorumState } from "../src/ops/facts/quorum.ts";
-import { loadCluster, findNode } from "./steps/load-cluster.ts";
+import { loadNode } from "./steps/load-cluster.ts";
 import { inspectAfter, inspectBefore } from "./steps/compare-inspections.ts";
 import { NodeName } from "../src/core/option.ts";
 import { clusterInput } from "./steps/inspection.ts";
@@ -45,49 +46,31 @@ export const nodeConfirmDead = playbook({
   risk: "dataloss",
 
   async plan(context, input) {
-    const cluster = await loadCluster(context.services, input.cluster);
-    const node = findNode(cluster, input.node);
+    const { cluster, node } = await loadNode(context.services, input);
     const silence = await checkSilence(context, cluster, node);
     const { peer, awaited, isOff, isQuorate } = silence;
     if (!awaited) return { summary: `No changes: ${peer.name} is not waiting for ${node.name}.` };
+    const change = { field: "awaited", have: "yes", want: "no" };
     return {
       summary: `Confirms to Pacemaker that ${node.name} is off, so that ${peer.name} takes over. ${describeSilence(silence, node)}${isQuorate ? "" : describeAge(silence, node)}`,
       // Who approved the death of a machine that is off has not approved that of one that may run.
       fingerprint: [isOff ? "" : "may be running", isQuorate ? "" : "may be older"].join(""),
-      changes: [
-        {
-          ...{ node: peer.name, operation: "node death", key: node.name },
-          changes: [{ field: "awaited", have: "yes", want: "no" }],
-        },
-      ],
+      changes: [{ node: peer.name, operation: "node death", key: node.name, changes: [change] }],
     };
   },
 
   async run(run, input) {
-    const { services } = run;
-    const cluster = await loadCluster(services, input.cluster);
-    const node = findNode(cluster, input.node);
+    const { cluster, node } = await loadNode(run.services, input);
     const before = await inspectBefore(run, cluster.blueprint);
-    const peer = await run.step(
-      { ...nodeStep(node, "confirm", "Confirm that it is off"), value: z.string() },
-      async (context) => {
-        // The approval may be hours old, so everything is checked again.
-        const found = await listenForNode(context, cluster, node);
-        const target = services.connect(input.cluster, found.peer);
-        const { signal, shutdownSignal } = context;
-        const items = [desiredItem(confirmedDead, { node: node.name, awaited: false })];
-        const { changed } = await converge(target, [{ name: "death", items }], {
-          signal,
-          shutdownSignal,
-          deadlineMs: 120_000,
-        });
-        const sentence =
-          changed.length === 0
-            ? `${found.peer.name} is not waiting for it.`
-            : `Confirmed to Pacemaker on ${found.peer.name}.`;
-        return { sentence, value: found.peer.name, changed: changed.length };
-      },
-    );
+    const step = { ...nodeStep(node, "confirm", "Confirm that it is off"), value: z.string() };
+    const peer = await run.step(step, async (context) => {
+      // The approval may be hours old, so everything is checked again.
+      const { peer } = await listenForNode(context, cluster, node);
+      const { changed } = await convergeNode(context, cluster, peer, notAwaited(node), 120_000);
+      const sentence =
+        changed.length === 0 ? `${peer.name} is not waiting for it.` : `Confirmed to Pacemaker on ${peer.name}.`;
+      return { sentence, value: peer.name, changed: changed.length };
+    });
     const after = await inspectAfter(run, cluster, before);
     return {
       ok: true,
@@ -97,6 +80,9 @@ export const nodeConfirmDead = playbook({
     };
   },
 });
+
+/** The pair of a node does not wait for it. */
+const notAwaited = ({ name }: Node) => desiredItem(confirmedDead, { node: name, awaited: false });
 
 /** What is known, and what would happen if the node were alive. */
 function describeSilence({ peer, status, isOff }: Silence, { name }: Node): string {
@@ -128,58 +114,55 @@ async function listenForNode(context: PlanContext, cluster: Cluster, node: Node)
   }
 }
 
-/**
- * Checks with Linode, the node itself, its peer and Pacemaker.
- * @throws OpsError `not_dead` when one of them reports it alive, or cannot be asked
- */
+/** @throws OpsError `not_dead` at the first sign of life, or when the silence proves nothing */
 async function checkSilence(context: PlanContext, cluster: Cluster, node: Node): Promise<Silence> {
-  const { services, signal } = context;
-  const { name } = cluster.blueprint;
-  const peer = peerOf(cluster, node);
-  if (peer === undefined || node.privateIp === null)
-    throw notDeadError(cluster.blueprint.name, node, "it is not part of a pair, so Pacemaker does not wait for it");
-  const machines = await services.cloud.listNodes(clusterTag(name), context);
-  const status = machines.find(({ id }) => id === node.linodeId)?.status ?? "gone";
-  // `stopped` is what a machine is while Linode repairs its host.
-  const isOff = status === "offline" || status === "stopped";
-  const sshReply = await services
-    .connect(name, node)
-    .read([databaseState], { signal, deadlineMs: 10_000 })
-    .then(() => "it answers over SSH")
-    .catch((error: unknown) => {
-      signal.throwIfAborted();
-      const { code, message } = toFailure(error);
-      return isUnreachable({ code }) ? null : `SSH failed with: ${message}`;
-    });
-  if (sshReply !== null) throw notDeadError(cluster.blueprint.name, node, sshReply);
-  const peerTarget = services.connect(name, peer);
-  const others = otherPairAddresses(cluster, node.role);
-  const probes = [node.privateIp, ...others].map((address) => ({ address, nic: "eth1" }));
-  const [arp, quorum] = await peerTarget.read([arpReplies(probes), quorumState], { signal, deadlineMs: 20_000 });
-  const isHeard = (address: string): boolean => (arp[address] ?? []).length > 0;
-  if (isHeard(node.privateIp)) throw notDeadError(cluster.blueprint.name, node, `it answers ${peer.name} on the VLAN`);
-  if (status !== "offline" && !others.some(isHeard))
-    throw notDeadError(
-      cluster.blueprint.name,
-      node,
-      `${peer.name} hears no other node on the VLAN either, so this silence proves nothing`,
-    );
-  const [state] = await peerTarget.check([desiredItem(confirmedDead, { node: node.name, awaited: false })], {
-    signal,
-    deadlineMs: 20_000,
-  });
-  if (state === undefined)
-    throw notDeadError(cluster.blueprint.name, node, `Pacemaker on ${peer.name} does not report its state`);
-  const { awaited } = state as { readonly awaited: boolean };
-  return { peer, isOff, awaited, isQuorate: quorum?.quorate === true, status };
-}
-
-function notDeadError(cluster: string, node: Node, why: string): OpsError {
-  return new OpsError({
+  const found = await observeSilence(context, cluster, node);
+  if (found.known) return found.value;
+  throw new OpsError({
     code: "not_dead",
     node: node.name,
-    message: `Cannot confirm that it is off: ${why}.`,
+    message: `Cannot confirm that it is off: ${found.why}.`,
     state: "Nothing was changed; Pacemaker is still waiting.",
-    hint: `If it hangs, restart it by its power: /node reboot ${cluster} ${node.name}. If Linode does not do that, power it off in Cloud Manager, then run this command again.`,
+    hint: `If it hangs, restart it by its power: /node reboot ${cluster.blueprint.name} ${node.name}. If Linode does not do that, power it off in Cloud Manager, then run this command again.`,
   });
+}
+
+/** Asks Linode, the node itself, its peer and Pacemaker, in this order, and stops at the first reason to doubt that it is off. */
+async function observeSilence(context: PlanContext, cluster: Cluster, node: Node): Promise<Observed<Silence>> {
+  const peer = peerOf(cluster, node);
+  if (peer === undefined || node.privateIp === null)
+    return notObserved("it is not part of a pair, so Pacemaker does not wait for it");
+  const machines = await context.services.cloud.listNodes(clusterTag(cluster.blueprint.name), context);
+  const status = machines.find(({ id }) => id === node.linodeId)?.status ?? "gone";
+
+  const sshReply = await askOverSsh(context, cluster, node);
+  if (sshReply !== null) return notObserved(sshReply);
+
+  const others = otherPairAddresses(cluster, node.role);
+  const probes = [node.privateIp, ...others].map((address) => ({ address, nic: "eth1" }));
+  const [arp, quorum] = await readNode(context, cluster, peer, [arpReplies(probes), quorumState], 20_000);
+  const isHeard = (address: string): boolean => (arp[address] ?? []).length > 0;
+  if (isHeard(node.privateIp)) return notObserved(`it answers ${peer.name} on the VLAN`);
+  if (status !== "offline" && !others.some(isHeard))
+    return notObserved(`${peer.name} hears no other node on the VLAN either, so this silence proves nothing`);
+
+  const options = { signal: context.signal, deadlineMs: 20_000 };
+  const [state] = await connectNode(context, cluster, peer).check([notAwaited(node)], options);
+  if (state === undefined) return notObserved(`Pacemaker on ${peer.name} does not report its state`);
+  const { awaited } = state as ConfirmedDead;
+  // `stopped` is what a machine is while Linode repairs its host.
+  const isOff = status === "offline" || status === "stopped";
+  return { known: true, value: { peer, isOff, awaited, isQuorate: quorum?.quorate === true, status } };
+}
+
+/** The sign of life that SSH gives; `null` when nothing answers. */
+async function askOverSsh(context: PlanContext, cluster: Cluster, node: Node): Promise<string | null> {
+  try {
+    await readFact(context, cluster, node, databaseState, 10_000);
+    return "it answers over SSH";
+  } catch (error) {
+    context.signal.throwIfAborted();
+    const failure = toFailure(error);
+    return isUnreachable(failure) ? null : `SSH failed with: ${failure.message}`;
+  }
 }

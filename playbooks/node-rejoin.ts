@@ -4,18 +4,18 @@ import { joinWithAnd } from "../src/core/format.ts";
 import { NodeName } from "../src/core/option.ts";
 import type { PlannedChange } from "../src/core/plan.ts";
 import { playbook, type PlanContext } from "../src/core/playbook.ts";
-import { queryNode } from "../src/checks/collect/query-node.ts";
+import { queryFact } from "../src/checks/collect/query-node.ts";
 import type { SuggestedCommand } from "../src/core/action.ts";
 import { isFine, summarizeFindings, type Finding } from "../src/checks/finding.ts";
 import { activeRoleLabels } from "../src/checks/movable-resources.ts";
-import { currentHolder } from "../src/checks/readiness.ts";
 import { findWayOut } from "../src/checks/ways-out.ts";
 import { pairStatus } from "../src/ops/facts/pacemaker-status.ts";
 import { findObstacles } from "../src/ops/pacemaker-obstacles.ts";
 import { findNodeProblems, findSilence, returnToService } from "./steps/maintenance/return-to-service.ts";
 import { inspectAfter, inspectBefore } from "./steps/compare-inspections.ts";
 import { clusterInput } from "./steps/inspection.ts";
-import { loadCluster, findNode, findProviderMachine } from "./steps/load-cluster.ts";
+import { findProviderMachine, loadNode } from "./steps/load-cluster.ts";
+import { isActive } from "./steps/pairs/active-nodes.ts";
 
 /** What follows once the node runs; its data can only be compared then. */
 const nextSteps: Record<Node["role"], string> = {
@@ -39,14 +39,11 @@ export const nodeRejoin = playbook({
   risk: "reversible",
 
   async plan(context, input) {
-    const cluster = await loadCluster(context.services, input.cluster);
-    const node = findNode(cluster, input.node);
+    const { cluster, node } = await loadNode(context.services, input);
     const { status } = await findProviderMachine(context, cluster, node);
     if (status !== "running") {
-      return {
-        summary: `Boots ${node.name}. ${nextSteps[node.role]}`,
-        changes: [stateChange(node, `${status} at Linode`)],
-      };
+      const summary = `Boots ${node.name}. ${nextSteps[node.role]}`;
+      return { summary, changes: [stateChange(node, `${status} at Linode`)] };
     }
     const silence = await findSilence(context, cluster, node);
     if (silence !== null) {
@@ -54,34 +51,29 @@ export const nodeRejoin = playbook({
         code: "does_not_answer",
         node: node.name,
         message: `Its machine runs, but does not answer: ${silence}`,
-        state: "Nothing was changed.",
         hint: `Restart it by its power, which also returns it to service: ${findWayOut("silent", input.cluster, node.name).command}.`,
       });
     }
     const obstacles = await readObstacles(context, cluster, node);
     const { findings, next } = await findNodeProblems(context, cluster, node);
-    if (obstacles.length === 0) {
-      if (isFine(findings)) {
-        await requireStandby(context, cluster, node);
-        return { summary: `No changes: ${node.name} is running and healthy.` };
-      }
-      requireThisWay(input.cluster, node, findings, next);
+    const rejoining = stateChange(node, "running, with problems");
+    if (obstacles.length > 0) {
+      const change = { field: "obstacles", have: obstacles.join(", "), want: "none" };
+      return {
+        summary: `Clears what keeps Pacemaker from using ${node.name}: ${joinWithAnd(obstacles)}. ${nextSteps[node.role]}`,
+        changes: [{ node: node.name, operation: "pacemaker obstacles", key: node.name, changes: [change] }, rejoining],
+      };
     }
-    const change = { field: "obstacles", have: obstacles.join(", "), want: "none" };
-    return {
-      summary: `${obstacles.length === 0 ? "" : `Has Pacemaker use ${node.name} again, which ${joinWithAnd(obstacles)} ${obstacles.length === 1 ? "keeps" : "keep"} it from. `}${nextSteps[node.role]}`,
-      changes: [
-        ...(obstacles.length === 0
-          ? []
-          : [{ node: node.name, operation: "pacemaker obstacles", key: node.name, changes: [change] }]),
-        stateChange(node, "running, with problems"),
-      ],
-    };
+    if (isFine(findings)) {
+      await requireStandby(context, cluster, node);
+      return { summary: `No changes: ${node.name} is running and healthy.` };
+    }
+    requireThisWay(input.cluster, node, findings, next);
+    return { summary: nextSteps[node.role], changes: [rejoining] };
   },
 
   async run(run, input) {
-    const cluster = await loadCluster(run.services, input.cluster);
-    const node = findNode(cluster, input.node);
+    const { cluster, node } = await loadNode(run.services, input);
     const before = await inspectBefore(run, cluster.blueprint);
     const result = await returnToService(run, cluster, node);
     return { ...result, ...(await inspectAfter(run, cluster, before)) };
@@ -96,7 +88,7 @@ const stateChange = ({ name }: Node, have: string): PlannedChange => ({
 /** What keeps Pacemaker from using a node, by its own report. */
 async function readObstacles(context: PlanContext, cluster: Cluster, node: Node): Promise<readonly string[]> {
   if (peerOf(cluster, node) === undefined) return [];
-  const [status] = (await queryNode(context, cluster, node, [pairStatus])).observed;
+  const status = await queryFact(context, cluster, node, pairStatus);
   return status.known ? findObstacles(status.value, node.name) : [];
 }
 
@@ -114,7 +106,6 @@ function requireThisWay(
     code: "other_way",
     node: node.name,
     message: `It takes part already. What is wrong is something else: ${summarizeFindings(findings)}.`,
-    state: "Nothing was changed.",
     hint: `${way.label}: ${way.command}.`,
   });
 }
@@ -123,13 +114,11 @@ function requireThisWay(
 async function requireStandby(context: PlanContext, cluster: Cluster, node: Node): Promise<void> {
   const peer = peerOf(cluster, node);
   if (peer === undefined || (node.role !== "db" && node.role !== "nfs")) return;
-  const [status] = (await queryNode(context, cluster, node, [pairStatus])).observed;
-  if (!status.known || currentHolder(status.value) !== node.name) return;
+  if (!(await isActive(context, cluster, node))) return;
   throw new OpsError({
     code: "is_active",
     node: node.name,
     message: `It is the active ${activeRoleLabels[node.role]} already, so there is nothing to rejoin.`,
-    state: "Nothing was changed.",
     hint: `To rejoin ${peer.name}: ${findWayOut("unused", cluster.blueprint.name, peer.name).command}.`,
   });
 }

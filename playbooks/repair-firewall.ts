@@ -1,15 +1,20 @@
 import { z } from "zod";
+import { connectNode, convergeNode, observeValue } from "../src/checks/collect/query-node.ts";
 import type { Cluster, Node } from "../src/core/cluster.ts";
-import { converge, findDifferences } from "../src/core/converge.ts";
-import { toFailure } from "../src/core/errors.ts";
+import { findDifferences } from "../src/core/converge.ts";
+import { valueIfKnown } from "../src/core/fact.ts";
 import type { PlannedChange } from "../src/core/plan.ts";
 import { runInSequence, playbook, nodeStep, type PlanContext } from "../src/core/playbook.ts";
 import { joinWithAnd } from "../src/core/format.ts";
 import { firewallStage } from "../src/desired/base.ts";
+import { toStepOutcome } from "./steps/converge-step.ts";
+import { joinSentences } from "./steps/join-text.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
 import { inspectAfter, inspectBefore } from "./steps/compare-inspections.ts";
 import { splitIntoLines } from "./steps/build/plan-changes.ts";
 import { clusterInput } from "./steps/inspection.ts";
+
+const asDeclared = "No changes: the firewall rules are as declared.";
 
 /** Restores the declared firewall rules, running and saved for boot, on one node after the other. */
 export const repairFirewall = playbook({
@@ -20,75 +25,50 @@ export const repairFirewall = playbook({
   risk: "reversible",
 
   async plan(context, { cluster: name }) {
-    const cluster = await loadCluster(context.services, name);
-    const found = await Promise.all(cluster.nodes.map((node) => findChanges(context, cluster, node)));
-    const changes = found.flatMap((one) => one.changes);
-    const failures = found.flatMap(({ failure }) => failure ?? []);
-    const nodes = new Set(changes.map(({ node }) => node));
-    const skipped =
-      failures.length === 0 ? "" : ` Skipped, because their rules could not be read: ${failures.join(" ")}`;
-    return {
-      summary:
-        changes.length === 0
-          ? `No changes: the firewall rules are as declared.${skipped}`
-          : `Restores the declared firewall rules on ${joinWithAnd([...nodes])}.${skipped}`,
-      changes,
-    };
+    const { changes, nodes, failures } = await findChanges(context, await loadCluster(context.services, name));
+    const summary = joinSentences(
+      changes.length === 0 ? asDeclared : `Restores the declared firewall rules on ${joinWithAnd(nodes)}.`,
+      failures.length > 0 && `Skipped, because their rules could not be read: ${failures.join(" ")}`,
+    );
+    return { summary, changes };
   },
 
   async run(run, { cluster: name }) {
-    const { services } = run;
-    const cluster = await loadCluster(services, name);
+    const cluster = await loadCluster(run.services, name);
     const before = await inspectBefore(run, cluster.blueprint);
-    const due = await run.step(
-      { name: "find", title: "Find changed firewalls", value: z.array(z.string()) },
-      async (context) => {
-        const found = await Promise.all(cluster.nodes.map((node) => findChanges(context, cluster, node)));
-        const value = [...new Set(found.flatMap(({ changes }) => changes.map(({ node }) => node)))];
-        return { sentence: value.length === 0 ? "None." : `${joinWithAnd(value)}.`, value };
-      },
+    const step = { name: "find", title: "Find changed firewalls", value: z.array(z.string()) };
+    const due = await run.step(step, async (context) => {
+      const value = (await findChanges(context, cluster)).nodes;
+      return {
+        sentence: value.length === 0 ? "No firewall differs." : `Rules differ on ${joinWithAnd(value)}.`,
+        value,
+      };
+    });
+    const nodes = cluster.nodes.filter((node) => due.includes(node.name));
+    const sentences = { changed: "Restored; a new SSH connection works.", unchanged: "No changes." };
+    await runInSequence(nodes, (node) =>
+      run.step(nodeStep(node, "repair", "Restore the declared rules"), async (context) =>
+        toStepOutcome(await convergeNode(context, cluster, node, [firewallStage(cluster, node)], 180_000), sentences),
+      ),
     );
-    await runInSequence(
-      cluster.nodes.filter((node) => due.includes(node.name)),
-      (node) =>
-        run.step(nodeStep(node, "repair", "Restore the declared rules"), async ({ signal, shutdownSignal }) => {
-          const target = services.connect(name, node);
-          const { changed } = await converge(target, [firewallStage(cluster, node)], {
-            signal,
-            shutdownSignal,
-            deadlineMs: 180_000,
-          });
-          const sentence = changed.length === 0 ? "No changes." : "Restored; a new SSH connection works.";
-          return { sentence, changed: changed.length };
-        }),
-    );
-    const after = await inspectAfter(run, cluster, before);
-    return {
-      ok: true,
-      verdict:
-        due.length === 0
-          ? "No changes: the firewall rules are as declared."
-          : `The declared firewall rules are restored on ${joinWithAnd(due)}.`,
-      ...after,
-    };
+    const verdict = due.length === 0 ? asDeclared : `The declared firewall rules are restored on ${joinWithAnd(due)}.`;
+    return { ok: true, verdict, ...(await inspectAfter(run, cluster, before)) };
   },
 });
 
-/** The differing rules of a node; `failure` says why they could not be read. */
-async function findChanges(
-  { services, signal }: PlanContext,
-  cluster: Cluster,
-  node: Node,
-): Promise<{ readonly changes: readonly PlannedChange[]; readonly failure?: string }> {
-  try {
-    const target = services.connect(cluster.blueprint.name, node);
-    const found = await findDifferences(target, firewallStage(cluster, node).items, { signal, deadlineMs: 30_000 });
-    const changes = found.map(({ item: { operation, key }, changes: fields }) => {
-      return { node: node.name, operation: operation.name, key, changes: fields.flatMap(splitIntoLines) };
-    });
-    return { changes };
-  } catch (error) {
-    signal.throwIfAborted();
-    return { changes: [], failure: `${node.name}: ${toFailure(error).message}` };
-  }
+/** The rules that differ, the nodes that have them, and why the rules of other nodes could not be read. */
+async function findChanges(context: PlanContext, cluster: Cluster) {
+  const options = { signal: context.signal, deadlineMs: 30_000 };
+  const compare = (node: Node) =>
+    findDifferences(connectNode(context, cluster, node), firewallStage(cluster, node).items, options);
+  const replies = await Promise.all(
+    cluster.nodes.map(async (node) => ({ node: node.name, found: await observeValue(context, () => compare(node)) })),
+  );
+  const changes = replies.flatMap(({ node, found }) =>
+    (valueIfKnown(found) ?? []).map(({ item: { operation, key }, changes: fields }): PlannedChange => {
+      return { node, operation: operation.name, key, changes: fields.flatMap(splitIntoLines) };
+    }),
+  );
+  const failures = replies.flatMap(({ node, found }) => (found.known ? [] : [`${node}: ${found.why}`]));
+  return { changes, nodes: [...new Set(changes.map(({ node }) => node))], failures };
 }

@@ -1,5 +1,6 @@
 import { z } from "zod";
-import { ClusterName, nodesWith, withSite, type Cluster } from "../src/core/cluster.ts";
+import { ClusterName, withSite, type Cluster } from "../src/core/cluster.ts";
+import { valueIfKnown } from "../src/core/fact.ts";
 import { listFileKeepers } from "../src/core/file-keeper.ts";
 import { OpsError, toFailure } from "../src/core/errors.ts";
 import { toAsciiDomain } from "../src/core/domain.ts";
@@ -8,6 +9,7 @@ import { HostedSite, siteApps, SiteName } from "../src/core/hosted-site.ts";
 import { playbook, type HelpfulResult, type Run } from "../src/core/playbook.ts";
 import { refuseReservedNames } from "../src/core/reserved-names.ts";
 import { observeValue } from "../src/checks/collect/query-node.ts";
+import { joinLines, joinSentences } from "./steps/join-text.ts";
 import { deployRelease } from "./steps/sites/deploy-release.ts";
 import { loadBlueprint, loadCluster } from "./steps/load-cluster.ts";
 import { checkDomains, updateSites } from "./steps/sites/set-up-site.ts";
@@ -15,7 +17,7 @@ import { nameOfArchive } from "./steps/sites/look-at-archive.ts";
 import { findUnusedNames, lookAtDomains } from "./steps/sites/look-at-domains.ts";
 import { replaceSite } from "./steps/sites/replace-site.ts";
 import { sftpCommand } from "./steps/sites/sftp-command.ts";
-import { findSite } from "./steps/sites/site-releases.ts";
+import { loadSite, siteChanges } from "./steps/sites/site-releases.ts";
 import { ArchiveSource } from "./site-import.ts";
 
 /** An archive of a whole site, which a git address never names. */
@@ -79,17 +81,17 @@ export const siteAdd = playbook({
     const begins = nameOfArchive(firstFiles(wanted) ?? wanted.from ?? "files that people bring");
     const isPrivate = wanted.from !== undefined && !wanted.from.startsWith("https:");
     const { publicKey } = isPrivate ? await context.services.vault.deployKey(wanted.cluster, wanted.site) : {};
-    const key = publicKey === undefined ? "" : ` First give the repository this deploy key: ${publicKey}`;
-    const look = await observeValue(context, () => lookAtDomains(context.services, cluster, [wanted.domain], context));
-    const { mail } = look.known ? look.value : { mail: "" };
-    const unused = look.known ? await findUnusedNames(context.services, cluster, look.value, context) : [];
-    const record = unused.length > 0 ? ` Its DNS record with ${cluster.floating.lb.address} is written at Linode.` : "";
+    const look = await observeValue(context, () => lookAtDomains(context, cluster, [wanted.domain]));
+    const unused = look.known ? await findUnusedNames(context, cluster, look.value) : [];
+    const summary = joinSentences(
+      `Serves ${wanted.domain} on ${cluster.blueprint.name} as ${wanted.site}, starting with ${begins}. The site gets its own user, database and password.`,
+      unused.length > 0 && `Adds a DNS record for ${cluster.floating.lb.address} at Linode.`,
+      valueIfKnown(look)?.mail,
+      publicKey !== undefined && `First give the repository this deploy key: ${publicKey}`,
+    );
     return {
-      summary: `Serves ${wanted.domain} on ${cluster.blueprint.name} as ${wanted.site}, beginning with ${begins}. It gets a user, a database and a password of its own.${record}${mail === "" ? "" : ` ${mail}`}${key}`,
-      changes: nodesWith(cluster, "web").map((web) => ({
-        ...{ node: web.name, operation: "site", key: wanted.site },
-        changes: [{ field: "domain", have: null, want: wanted.domain }],
-      })),
+      summary,
+      changes: siteChanges(cluster, wanted.site, { field: "domain", have: null, want: wanted.domain }),
     };
   },
 
@@ -104,16 +106,12 @@ export const siteAdd = playbook({
       await services.clusters.addSite(wanted.cluster, HostedSite.parse(describeSite(wanted)));
       return { sentence: "The cluster has it from now on.", value: true, changed: 1 };
     });
-    const cluster = await loadCluster(services, wanted.cluster);
-    const site = findSite(cluster, wanted.site);
+    const { cluster, site } = await loadSite(services, wanted);
     await updateSites(run, cluster);
     const result = await begin(run, cluster, site, wanted, isNew);
     const missing = await checkDomains(run, cluster, site, true);
-    const certificate =
-      cluster.blueprint.certificates === undefined
-        ? "Browsers do not trust its certificate: add `certificates` to the cluster in nonet.yaml."
-        : "";
-    const text = [result.text, missing, certificate].filter((line) => line !== undefined && line !== "").join("\n");
+    const untrusted = "Browsers do not trust its certificate: add `certificates` to the cluster in nonet.yaml.";
+    const text = joinLines(result.text, missing, cluster.blueprint.certificates === undefined && untrusted);
     return { ...result, ...(text !== "" && { text }) };
   },
 });
@@ -159,23 +157,15 @@ async function begin(
     return { ok: false, verdict: failure.message, text: failure.output ?? "", next: [retry] };
   });
   const { ok, verdict, text = "", next = [] } = result;
-  if (source === wordpress) {
-    if (ok) {
-      const hurry = "Open it now: whoever comes first chooses the password of its administrator.";
-      return { ok, verdict: `${name} serves ${site.name} at https://${site.domains.join(", ")}`, text: hurry };
-    }
-    // People who move a site in bring their own files next.
-    const why = [`There is no new WordPress in it yet. ${verdict}`, text].filter((line) => line !== "").join("\n");
-    return {
-      ...{
-        ok: true,
-        verdict: `${site.name} is empty: ${served} it has files`,
-        text: `${describeBringing(cluster, site)}\n${why}`,
-      },
-      next: [{ command: again, label: "Try again to set up a new WordPress" }],
-    };
-  }
-  return ok
-    ? { ok, verdict: `${name} serves ${site.name} at https://${site.domains.join(", ")}`, text, next }
-    : { ok, verdict: `${site.name} exists: ${verdict}`, text, next };
+  const live = `${name} serves ${site.name} at https://${site.domains.join(", ")}`;
+  if (source !== wordpress) return { ok, verdict: ok ? live : `${site.name} exists: ${verdict}`, text, next };
+  if (ok)
+    return { ok, verdict: live, text: "Open it now: whoever comes first chooses the password of its administrator." };
+  // People who move a site in bring their own files next.
+  return {
+    ok: true,
+    verdict: `${site.name} is empty: ${served} it has files`,
+    text: joinLines(describeBringing(cluster, site), `There is no new WordPress in it yet. ${verdict}`, text),
+    next: [{ command: again, label: "Try again to set up a new WordPress" }],
+  };
 }

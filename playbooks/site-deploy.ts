@@ -6,10 +6,10 @@ import { SiteName } from "../src/core/hosted-site.ts";
 import { playbook } from "../src/core/playbook.ts";
 import { copyDays, riskOfLoss } from "../src/core/risk-of-loss.ts";
 import { completeSite } from "../src/core/site-app.ts";
+import { joinSentences } from "./steps/join-text.ts";
 import { describeWayBack } from "./steps/sites/copy-before-commands.ts";
 import { deployRelease, sourceOf } from "./steps/sites/deploy-release.ts";
-import { loadCluster } from "./steps/load-cluster.ts";
-import { findSite, readReleases } from "./steps/sites/site-releases.ts";
+import { loadSite, readReleases, siteChanges } from "./steps/sites/site-releases.ts";
 
 /** Serves new code of a site. */
 export const siteDeploy = playbook({
@@ -26,28 +26,24 @@ export const siteDeploy = playbook({
   }),
   risk: riskOfLoss("may delete", copyDays.beforeCommands),
 
-  async plan(context, { cluster: name, site: wanted, ref }) {
-    const cluster = await loadCluster(context.services, name);
-    const site = findSite(cluster, wanted);
+  async plan(context, input) {
+    const { cluster, site } = await loadSite(context.services, input);
     const source = sourceOf(site);
     const webs = nodesWith(cluster, "web");
-    const { current, kept } = await readReleases(context.services, cluster, site, context);
+    const { current, kept } = await readReleases(context, cluster, site);
     const have = kept.find((one) => one.name === current)?.commit ?? current;
-    const want = `${ref ?? source.ref} of ${source.git}`;
+    const want = `${input.ref ?? source.ref} of ${source.git}`;
     const commands = completeSite(site).migrate.map((words) => words.join(" "));
-    const migrates = commands.length === 0 ? "" : ` Runs ${joinWithAnd(commands)} for it.`;
-    const wayBack = site.app === "static" ? "" : ` ${describeWayBack(context.services, site)}`;
-    return {
-      summary: `Deploys ${want} to ${joinWithAnd(webs.map((web) => web.name))} as ${site.name}.${migrates}${wayBack}`,
-      changes: webs.map((web) => ({
-        ...{ node: web.name, operation: "site", key: site.name },
-        changes: [{ field: "release", have, want }],
-      })),
-    };
+    const summary = joinSentences(
+      `Deploys ${want} to ${joinWithAnd(webs.map((web) => web.name))} as ${site.name}.`,
+      commands.length > 0 && `Runs ${joinWithAnd(commands)} for it.`,
+      site.app !== "static" && describeWayBack(context.services, site),
+    );
+    return { summary, changes: siteChanges(cluster, site.name, { field: "release", have, want }) };
   },
 
-  async run(run, { cluster: name, site, ref }) {
-    const cluster = await loadCluster(run.services, name);
-    return deployRelease(run, cluster, findSite(cluster, site), ref);
+  async run(run, input) {
+    const { cluster, site } = await loadSite(run.services, input);
+    return deployRelease(run, cluster, site, input.ref);
   },
 });

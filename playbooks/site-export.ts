@@ -6,9 +6,8 @@ import { SiteName, type HostedSite } from "../src/core/hosted-site.ts";
 import { playbook } from "../src/core/playbook.ts";
 import { completeSite } from "../src/core/site-app.ts";
 import type { SiteExport } from "../src/ops/site-copy.ts";
-import { loadCluster } from "./steps/load-cluster.ts";
 import { packSite } from "./steps/sites/site-copies.ts";
-import { findSite } from "./steps/sites/site-releases.ts";
+import { loadSite } from "./steps/sites/site-releases.ts";
 import { sftpCommand } from "./steps/sites/sftp-command.ts";
 
 /** What a site has besides its files and database, for people who set it up at another host. */
@@ -34,11 +33,10 @@ export const siteExport = playbook({
   input: z.object({ cluster: ClusterName, site: SiteName }),
   risk: "reversible",
 
-  async plan(context, { cluster: name, site: wanted }) {
-    const { blueprint } = await loadCluster(context.services, name);
-    const site = findSite({ blueprint }, wanted);
+  async plan(context, input) {
+    const { cluster, site } = await loadSite(context.services, input);
     const changes = [{ field: "export", have: null, want: "a new archive" }];
-    const people = listFileKeepers(blueprint, site).map((keeper) => keeper.name);
+    const people = listFileKeepers(cluster.blueprint, site).map((keeper) => keeper.name);
     const who = people.length === 0 ? "whoever `files` in nonet.yaml names for it" : joinWithAnd(people);
     return {
       summary: `Packs files and database of ${site.name} into one archive on the storage. Visitors notice nothing. For 30 days ${who} can fetch it by SFTP, with all passwords and keys in its settings, such as its .env.`,
@@ -46,13 +44,12 @@ export const siteExport = playbook({
     };
   },
 
-  async run(run, { cluster: name, site: wanted }) {
-    const cluster = await loadCluster(run.services, name);
-    const site = findSite(cluster, wanted);
+  async run(run, input) {
+    const { cluster, site } = await loadSite(run.services, input);
     const file = await packSite(run, cluster, site, describeExport(site));
     const text =
       listFileKeepers(cluster.blueprint, site).length === 0
-        ? `Nobody can fetch it yet: name people under \`files\` of the cluster in nonet.yaml, then run /cluster build ${name}.`
+        ? `Nobody can fetch it yet: name people under \`files\` of the cluster in nonet.yaml, then run /cluster build ${input.cluster}.`
         : `Fetch it with: ${sftpCommand(site)}:export/${file}`;
     return { ok: true, verdict: `export/${file} holds ${site.name} with its database`, text, data: { file } };
   },

@@ -1,19 +1,18 @@
 import { z } from "zod";
-import { ClusterName, nodesWith, type Cluster } from "../src/core/cluster.ts";
+import { ClusterName, type Cluster } from "../src/core/cluster.ts";
 import { siteDatabase, SiteName, type HostedSite } from "../src/core/hosted-site.ts";
 import { playbook, type PlanContext } from "../src/core/playbook.ts";
 import { copyDays, riskOfLoss } from "../src/core/risk-of-loss.ts";
 import { siteVersions } from "../src/ops/site-version.ts";
 import { askWebServer } from "./steps/sites/ask-web-server.ts";
 import { describeWrites } from "./steps/sites/describe-writes.ts";
-import { loadCluster } from "./steps/load-cluster.ts";
 import { filesBeside } from "./steps/sites/copy-before-commands.ts";
 import { describeLook, lookAtArchive, nameOfArchive } from "./steps/sites/look-at-archive.ts";
 import { replaceSite } from "./steps/sites/replace-site.ts";
 import { findVersion, serveKept } from "./steps/sites/serve-version.ts";
 import { copyStaysUntil, listSiteCopies } from "./steps/sites/site-copies.ts";
 import { checkDomains } from "./steps/sites/set-up-site.ts";
-import { findSite } from "./steps/sites/site-releases.ts";
+import { loadSite, siteChanges } from "./steps/sites/site-releases.ts";
 
 /** Where an archive comes from: neither a path nor an option of a program. */
 export const ArchiveSource = z
@@ -76,50 +75,40 @@ export const siteImport = playbook({
   risk: riskOfLoss("replaces", copyDays.beforeReplacement),
 
   async plan(context, wanted) {
-    const cluster = await loadCluster(context.services, wanted.cluster);
-    const site = findSite(cluster, wanted.site);
+    const { cluster, site } = await loadSite(context.services, wanted);
     const { from, mode } = wanted;
-    const until = copyStaysUntil(context.services);
-    const changes = nodesWith(cluster, "web").map((web) => ({
-      ...{ node: web.name, operation: "site", key: site.name },
-      changes: [{ field: "content", have: "as it is", want: nameOfArchive(from) }],
-    }));
+    const kept = `The current version is kept until ${copyStaysUntil(context.services)}.`;
+    const changes = siteChanges(cluster, site.name, { field: "content", have: "as it is", want: nameOfArchive(from) });
     if (isVersion(from)) {
       const lost = await describeSwitch(context, cluster, site, from);
-      return {
-        summary: `Visitors of ${site.name} get version ${from}.${lost} What is there now stays until ${until}.`,
-        changes,
-      };
+      return { summary: `Switches ${site.name} to version ${from}.${lost} ${kept}`, changes };
     }
-    const copies = await listSiteCopies(context.services, cluster, site, context);
+    const copies = await listSiteCopies(context, cluster, site);
     const isCopy = from.endsWith(".gz") && copies.includes(from);
     const hasFilesBeside = isCopy && copies.includes(filesBeside(from) ?? "");
-    const { web } = await askWebServer(context.services, cluster, siteVersions(site), context);
-    const look = await lookAtArchive(context.services, cluster, web, site, toArchive(wanted, isCopy), context);
+    const { web } = await askWebServer(context, cluster, siteVersions(site));
+    const look = await lookAtArchive(context, cluster, web, site, toArchive(wanted, isCopy));
     // Without a change there is nothing to approve: the run says between what to choose.
     if (look.choices.length > 0) return { summary: `${nameOfArchive(from)} has several things that fit equally well.` };
     const since = isCopy ? await describeWrites(context, cluster, site, { copy: from }) : "";
     const how = `Visitors get the old site until ${mode === "preview" ? "you switch" : "the new one answers"}.`;
     return {
-      summary: `Brings ${nameOfArchive(from)} to ${site.name}: ${describeLook(look, site.domains, wanted.address, hasFilesBeside)}${since} ${how} What is there now stays until ${until}.`,
+      summary: `Brings ${nameOfArchive(from)} to ${site.name}: ${describeLook(look, site.domains, wanted.address, hasFilesBeside)}${since} ${how} ${kept}`,
       changes,
       fingerprint: JSON.stringify([look.site, look.database]),
     };
   },
 
   async run(run, wanted) {
-    const cluster = await loadCluster(run.services, wanted.cluster);
-    const site = findSite(cluster, wanted.site);
+    const { cluster, site } = await loadSite(run.services, wanted);
     const { from, mode } = wanted;
     if (isVersion(from)) return serveKept(run, cluster, site, from);
-    const isCopy = await run.step(
-      { name: "copies", title: `Look at the copies of ${site.name}`, value: z.boolean() },
-      async (context) => {
-        const copies = await listSiteCopies(run.services, cluster, site, context);
-        const value = from.endsWith(".gz") && copies.includes(from);
-        return { sentence: value ? `${from} is one of them.` : `${from} is none of them.`, value };
-      },
-    );
+    const step = { name: "copies", title: `List the copies of ${site.name}`, value: z.boolean() };
+    const isCopy = await run.step(step, async (context) => {
+      const copies = await listSiteCopies(context, cluster, site);
+      const value = from.endsWith(".gz") && copies.includes(from);
+      return { sentence: `${from} is ${value ? "" : "not "}a copy of ${site.name}.`, value };
+    });
     const chosen = (["mode", "pages", "database", "address"] as const).flatMap((option) =>
       wanted[option] === undefined ? [] : [`${option}="${wanted[option]}"`],
     );
@@ -140,8 +129,8 @@ async function describeSwitch(
   site: HostedSite,
   wanted: string,
 ): Promise<string> {
-  const version = await findVersion(context.services, cluster, site, wanted, context);
-  const { value } = await askWebServer(context.services, cluster, siteVersions(site), context);
+  const version = await findVersion(context, cluster, site, wanted);
+  const { value } = await askWebServer(context, cluster, siteVersions(site));
   // Both have the same database where only files were brought.
   if ((value.served?.database ?? "0") === version.database) return "";
   const [latest = ""] = [version.name, value.served?.name ?? ""].toSorted().toReversed();

@@ -4,8 +4,7 @@ import { SiteName } from "../src/core/hosted-site.ts";
 import { playbook } from "../src/core/playbook.ts";
 import { copyDays, riskOfLoss } from "../src/core/risk-of-loss.ts";
 import { deployRelease } from "./steps/sites/deploy-release.ts";
-import { loadCluster } from "./steps/load-cluster.ts";
-import { findSite, readReleases } from "./steps/sites/site-releases.ts";
+import { loadSite, readReleases } from "./steps/sites/site-releases.ts";
 
 /**
  * Serves what was pushed to the repository of a site. Whoever gave the repository its secret wanted this, so nobody is asked unless there
@@ -15,19 +14,16 @@ export const sitePush = playbook({
   name: "site push",
   input: z.object({ cluster: ClusterName, site: SiteName, commit: z.string().regex(/^[0-9a-f]{40,64}$/) }),
   risk: riskOfLoss("may delete", copyDays.beforeCommands),
-  async run(run, { cluster: name, site: wanted, commit }) {
-    const cluster = await loadCluster(run.services, name);
-    const site = findSite(cluster, wanted);
-    const short = commit.slice(0, 7);
-    const isServed = await run.step(
-      { name: "pushed", title: `Look for commit ${short}`, value: z.boolean() },
-      async (context) => {
-        const { current, kept } = await readReleases(run.services, cluster, site, context);
-        const [hash = ""] = (kept.find((one) => one.name === current)?.commit ?? "").split(" ", 1);
-        const value = hash !== "" && commit.startsWith(hash);
-        return { sentence: value ? "Visitors get it already." : "Visitors do not get it yet.", value };
-      },
-    );
+  async run(run, input) {
+    const { cluster, site } = await loadSite(run.services, input);
+    const short = input.commit.slice(0, 7);
+    const step = { name: "pushed", title: `Check if commit ${short} is deployed`, value: z.boolean() };
+    const isServed = await run.step(step, async (context) => {
+      const { current, kept } = await readReleases(context, cluster, site);
+      const [hash = ""] = (kept.find((one) => one.name === current)?.commit ?? "").split(" ", 1);
+      const value = hash !== "" && input.commit.startsWith(hash);
+      return { sentence: `Commit ${short} is ${value ? "already deployed" : "not deployed yet"}.`, value };
+    });
     if (isServed) return { ok: true, verdict: `Visitors of ${site.name} get commit ${short} already` };
     return deployRelease(run, cluster, site);
   },

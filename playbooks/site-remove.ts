@@ -1,8 +1,8 @@
 import { z } from "zod";
-import { ClusterName, nodesWith, type Cluster } from "../src/core/cluster.ts";
+import { ClusterName, nodesWith } from "../src/core/cluster.ts";
 import { OpsError } from "../src/core/errors.ts";
 import { siteDatabase, SiteName } from "../src/core/hosted-site.ts";
-import { desiredItem } from "../src/core/operation.ts";
+import { desiredItem, type DesiredItem } from "../src/core/operation.ts";
 import { nodeStep, playbook, type PlanContext } from "../src/core/playbook.ts";
 import { riskOfLoss } from "../src/core/risk-of-loss.ts";
 import { droppedDatabase } from "../src/ops/mariadb.ts";
@@ -11,7 +11,7 @@ import { convergeStep } from "./steps/converge-step.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
 import { updateSites } from "./steps/sites/set-up-site.ts";
 import { copyStaysUntil, packSite } from "./steps/sites/site-copies.ts";
-import { findSite } from "./steps/sites/site-releases.ts";
+import { loadSite, siteChanges } from "./steps/sites/site-releases.ts";
 
 /** Takes a site off a cluster. A copy of it stays for a while. */
 export const siteRemove = playbook({
@@ -23,15 +23,11 @@ export const siteRemove = playbook({
   risk: riskOfLoss("replaces", 0),
 
   async plan(context, { cluster: name, site: wanted }) {
-    const cluster = await loadCluster(context.services, name);
-    const site = findSite(cluster, wanted);
-    await refuseDescribed(context, cluster, wanted);
+    const { cluster, site } = await loadSite(context.services, { cluster: name, site: wanted });
+    await refuseDescribed(context, name, wanted);
     return {
       summary: `Deletes files, database, account and typed settings of ${wanted}; ${site.domains.join(", ")} ${site.domains.length === 1 ? "is" : "are"} no longer served. Typed settings, keys and earlier versions cannot be put back; a copy of its files and database stays until ${copyStaysUntil(context.services)}, for /site import.`,
-      changes: nodesWith(cluster, "web").map((web) => ({
-        ...{ node: web.name, operation: "site", key: wanted },
-        changes: [{ field: "served", have: "yes", want: "no" }],
-      })),
+      changes: siteChanges(cluster, wanted, { field: "served", have: "yes", want: "no" }),
     };
   },
 
@@ -48,33 +44,25 @@ export const siteRemove = playbook({
     });
     const cluster = await loadCluster(run.services, name);
     await updateSites(run, cluster);
-    const remove = (role: "web" | "db", items: ReturnType<typeof desiredItem>[]) =>
+    const remove = (role: "web" | "db", item: DesiredItem) =>
       run.parallel(nodesWith(cluster, role), (node) =>
-        convergeStep(run, cluster, node, {
-          ...nodeStep(node, "remove", `Delete ${site}`),
-          stages: [{ name: "removed site", items }],
-        }),
+        convergeStep(run, cluster, node, nodeStep(node, "remove", `Delete ${site}`), item),
       );
-    await remove("web", [desiredItem(removedSite, { site, removed: true })]);
+    await remove("web", desiredItem(removedSite, { site, removed: true }));
     const host = `${cluster.blueprint.network.vlan}.%`;
-    await remove("db", [desiredItem(droppedDatabase, { name: siteDatabase({ name: site }), host, dropped: true })]);
+    await remove("db", desiredItem(droppedDatabase, { name: siteDatabase({ name: site }), host, dropped: true }));
     const text = `Its copy ${file} stays until ${copyStaysUntil(run.services)}. To bring the site back, add it again with /site add, then run /site import ${name} ${site} ${file}.`;
     return { ok: true, verdict: `${name} no longer has ${site}`, text, data: { site, copy: file } };
   },
 });
 
 /** What the configuration describes would be back after the next start. @throws OpsError `site_described` */
-async function refuseDescribed(
-  { services }: PlanContext,
-  { blueprint: { name } }: Cluster,
-  site: string,
-): Promise<void> {
+async function refuseDescribed({ services }: PlanContext, name: string, site: string): Promise<void> {
   const configured = await services.clusters.configured(name);
   if (configured?.sites.every((one) => one.name !== site) !== false) return;
   throw new OpsError({
     code: "site_described",
     message: `${site} stands in nonet.yaml, so it would be back after the next start.`,
-    state: "Nothing was changed.",
     hint: `Take it out of “sites” there and reload Nonet. Visitors get it until the next /cluster build ${name}, and its files and database stay.`,
   });
 }

@@ -1,7 +1,6 @@
 import { z } from "zod";
 import { BackupCleaning, backupCleaningSnapshot } from "../src/core/backup-cleaning.ts";
-import { ClusterName, nodesWith, type Cluster } from "../src/core/cluster.ts";
-import { OpsError } from "../src/core/errors.ts";
+import { ClusterName, type Cluster } from "../src/core/cluster.ts";
 import { joinWithAnd } from "../src/core/format.ts";
 import { SiteName, type HostedSite } from "../src/core/hosted-site.ts";
 import { describeMoment, findMoment, formatMoment, ownZone, type Moment } from "../src/core/moment.ts";
@@ -9,17 +8,18 @@ import { playbook, type HelpfulResult, type PlanContext, type Run } from "../src
 import { copyDays, riskOfLoss } from "../src/core/risk-of-loss.ts";
 import { badTime, MomentText, readSaidMoment, twoReadings } from "../src/core/said-moment.ts";
 import { FormerAddress } from "./site-import.ts";
+import { readBackups } from "./steps/backups/plan-restore.ts";
 import { chooseWebServer } from "./steps/sites/ask-web-server.ts";
 import { backUpNow } from "./steps/backups/back-up-now.ts";
 import { checkRange, findBackupRange, type BackupRange, type BackupSource } from "./steps/backups/backup-range.ts";
 import { checkRestoreRoom } from "./steps/backups/check-restore-room.ts";
 import { nameTime } from "./steps/sites/copy-before-commands.ts";
 import { describeWrites } from "./steps/sites/describe-writes.ts";
-import { findNode, loadCluster } from "./steps/load-cluster.ts";
+import { findNode } from "./steps/load-cluster.ts";
 import { replaceSite } from "./steps/sites/replace-site.ts";
 import { removeCopy, restoreDatabase, restoreFiles } from "./steps/backups/restore-copy.ts";
 import { copyStaysUntil } from "./steps/sites/site-copies.ts";
-import { findSite, readReleases } from "./steps/sites/site-releases.ts";
+import { loadSite, readReleases, siteChanges } from "./steps/sites/site-releases.ts";
 
 const input = z.object({
   cluster: ClusterName,
@@ -67,9 +67,9 @@ export const siteRestore = playbook({
   risk: "reversible",
 
   async plan(context, wanted) {
-    const cluster = await loadCluster(context.services, wanted.cluster);
-    const site = findSite(cluster, wanted.site);
-    await requireBackups(context, wanted.cluster);
+    const { cluster, site } = await loadSite(context.services, wanted);
+    const hint = `/backup enable ${wanted.cluster} switches them on. The state before a deploy or an import is among the copies and versions of the site: see /site status ${wanted.cluster}.`;
+    await readBackups(context.services, wanted.cluster, hint);
     const moment = await settleMoment(context, cluster, site, wanted.time);
     const now = context.services.clock.now();
     const ranges = await Promise.all(sourcesOf(wanted).map((source) => findBackupRange(context, cluster, source)));
@@ -82,20 +82,17 @@ export const siteRestore = playbook({
     const end = isReplaced
       ? `Visitors get it as soon as it answers. What is there now stays until ${copyStaysUntil(context.services)}.`
       : "Visitors get the site of today until you switch.";
+    const change = { field: isReplaced ? "content" : "beside it", have: "as it is", want: nameBackup(wanted, moment) };
     return {
       summary: `Brings ${describeParts(site, wanted)} back as it was on ${describeMoment(moment, now)}.${describeRest(site, wanted)}${since} ${describeSource(ranges, moment, isReplaced)} ${end}`,
       ...(isReplaced && { risk: riskOfLoss("replaces", copyDays.beforeReplacement) }),
       input: { ...withoutGaps(wanted), time: formatMoment(moment) },
-      changes: nodesWith(cluster, "web").map((web) => ({
-        ...{ node: web.name, operation: "site", key: site.name },
-        changes: [{ field: isReplaced ? "content" : "beside it", have: "as it is", want: nameBackup(wanted, moment) }],
-      })),
+      changes: siteChanges(cluster, site.name, change),
     };
   },
 
   async run(run, wanted) {
-    const cluster = await loadCluster(run.services, wanted.cluster);
-    const site = findSite(cluster, wanted.site);
+    const { cluster, site } = await loadSite(run.services, wanted);
     // The plan has settled it.
     const said = readSaidMoment(wanted.time);
     if (said.kind === "release") throw new TypeError("the time was not settled");
@@ -141,20 +138,16 @@ async function restore(
   }
 }
 
+const RestoringNodes = z.object({ databases: z.string().exactOptional(), files: z.string() });
+
 const chooseNodes = (run: Run, cluster: Cluster, sources: readonly BackupSource[]) =>
-  run.step(
-    {
-      ...{ name: "nodes", title: "Choose where it comes back" },
-      value: z.object({ databases: z.string().exactOptional(), files: z.string() }),
-    },
-    async (context) => {
-      const ranges = await Promise.all(sources.map((source) => findBackupRange(context, cluster, source)));
-      const find = (wanted: BackupSource) => ranges.find(({ source }) => source === wanted)?.node.name;
-      const databases = find("databases");
-      const value = { files: find("files") ?? "", ...(databases !== undefined && { databases }) };
-      return { sentence: `${ranges.map(({ source, node }) => `${source} on ${node.name}`).join(", ")}.`, value };
-    },
-  );
+  run.step({ name: "nodes", title: "Choose the nodes for the restore", value: RestoringNodes }, async (context) => {
+    const ranges = await Promise.all(sources.map((source) => findBackupRange(context, cluster, source)));
+    const find = (wanted: BackupSource) => ranges.find(({ source }) => source === wanted)?.node.name;
+    const databases = find("databases");
+    const value = { files: find("files") ?? "", ...(databases !== undefined && { databases }) };
+    return { sentence: `${ranges.map(({ source, node }) => `${source} on ${node.name}`).join(", ")}.`, value };
+  });
 
 /** `table wp_posts of 2026-12-21 18:00:00 +01:00` */
 const nameBackup = (wanted: Input, moment: Moment): string =>
@@ -178,12 +171,10 @@ const describeParts = ({ name }: HostedSite, wanted: Input): string =>
   isWhole(wanted) ? name : `${joinWithAnd(listParts(wanted).map((part) => `the ${part}`))} of ${name}`;
 
 /** What does not come back. */
-const describeRest = ({ source }: HostedSite, wanted: Input): string =>
-  isWhole(wanted)
-    ? source === undefined
-      ? ""
-      : " That is its database and its shared folders; its code stays."
-    : " The rest is as it is today.";
+function describeRest({ source }: HostedSite, wanted: Input): string {
+  if (!isWhole(wanted)) return " Everything else keeps its current state.";
+  return source === undefined ? "" : " This covers its database and shared folders; its code stays.";
+}
 
 /** Which backups it comes from, as far as that is known before. */
 function describeSource(ranges: readonly BackupRange[], moment: Moment, isReplaced: boolean): string {
@@ -195,31 +186,15 @@ function describeSource(ranges: readonly BackupRange[], moment: Moment, isReplac
     : `The backups go until ${last}.`;
 }
 
-/** @throws OpsError `no_backups` */
-async function requireBackups({ services }: PlanContext, cluster: string): Promise<void> {
-  if ((await services.vault.backups.read(cluster)) !== null) return;
-  throw new OpsError({
-    code: "no_backups",
-    message: `${cluster} has no backups.`,
-    state: "Nothing was changed.",
-    hint: `/backup enable ${cluster} begins with them. What was there before a deploy or an import is among the copies and versions of the site: see /site status ${cluster}.`,
-  });
-}
-
 /** The moment that people mean. @throws OpsError `bad_time` */
 async function settleMoment(context: PlanContext, cluster: Cluster, site: HostedSite, text: string): Promise<Moment> {
   const said = readSaidMoment(text);
   if (said.kind !== "release") return findMoment(said, context.services.clock.now());
-  const { current, kept } = await readReleases(context.services, cluster, site, context);
-  const [newest = current] = kept
-    .map(({ name }) => name)
-    .toSorted()
-    .toReversed();
-  if (newest === null || current === null) throw badTime(`${site.name} has no release.`);
-  const [one, other] = [current, newest].map((name) => formatMoment({ at: timeOf(name), zone: ownZone() })) as [
-    string,
-    string,
-  ];
+  const { current, kept } = await readReleases(context, cluster, site);
+  const names = kept.map(({ name }) => name);
+  if (current === null) throw badTime(`${site.name} has no release.`);
+  const write = (release: string) => formatMoment({ at: timeOf(release), zone: ownZone() });
+  const [one, other] = [write(current), write(names.toSorted().at(-1) ?? current)];
   // After a rollback, or a deploy that failed.
   if (one !== other)
     throw twoReadings(text, `${one}, before what visitors get now,`, `${other}, before the newest one`);

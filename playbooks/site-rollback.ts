@@ -1,15 +1,14 @@
 import { z } from "zod";
-import { ClusterName, nodesWith } from "../src/core/cluster.ts";
+import { ClusterName } from "../src/core/cluster.ts";
 import { OpsError } from "../src/core/errors.ts";
 import { SiteName } from "../src/core/hosted-site.ts";
 import { playbook } from "../src/core/playbook.ts";
 import { ReleaseName } from "../src/ops/site-release.ts";
 import type { SiteReleases } from "../src/ops/facts/site-releases.ts";
-import { loadCluster } from "./steps/load-cluster.ts";
 import { completeSite } from "../src/core/site-app.ts";
 import { copyBefore } from "./steps/sites/copy-before-commands.ts";
 import { listSiteCopies } from "./steps/sites/site-copies.ts";
-import { findSite, prepareRelease, readReleases, serveRelease } from "./steps/sites/site-releases.ts";
+import { loadSite, prepareRelease, readReleases, serveRelease, siteChanges } from "./steps/sites/site-releases.ts";
 
 /** Serves an earlier release of a site again: the one before the current one, unless another is named. */
 export const siteRollback = playbook({
@@ -23,13 +22,13 @@ export const siteRollback = playbook({
   }),
   risk: "reversible",
 
-  async plan(context, { cluster: name, site: wanted, release }) {
-    const cluster = await loadCluster(context.services, name);
-    const site = findSite(cluster, wanted);
-    const known = await readReleases(context.services, cluster, site, context);
-    const earlier = findEarlier(site.name, known, release);
-    const [have, want] = [known.current, earlier.name].map((one) => `${one} ${commitOf(known, one)}`);
-    const copies = await listSiteCopies(context.services, cluster, site, context);
+  async plan(context, input) {
+    const { cluster, site } = await loadSite(context.services, input);
+    const known = await readReleases(context, cluster, site);
+    const earlier = findEarlier(site.name, known, input.release);
+    const describe = (release: string | null) => `${release} ${commitOf(known, release)}`;
+    const change = { field: "release", have: describe(known.current), want: describe(earlier.name) };
+    const copies = await listSiteCopies(context, cluster, site);
     // What later releases did to the database stays, unless somebody puts a copy back.
     const later =
       completeSite(site).migrate.length === 0 ? [] : known.kept.filter(({ name: one }) => one > earlier.name);
@@ -38,29 +37,18 @@ export const siteRollback = playbook({
       changed === undefined
         ? "What newer code changed in the database stays."
         : `Careful: release ${changed.name} has changed the database, which stays as it is. Its copy from before that is ${copyBefore(changed.name)}: /site import puts it back, without what was written since.`;
-    return {
-      summary: `Serves release ${earlier.name} of ${site.name} again. ${note}`,
-      changes: nodesWith(cluster, "web").map((web) => ({
-        ...{ node: web.name, operation: "site", key: site.name },
-        changes: [{ field: "release", have: have ?? null, want: want ?? earlier.name }],
-      })),
-    };
+    const summary = `Rolls ${site.name} back to release ${earlier.name}. ${note}`;
+    return { summary, changes: siteChanges(cluster, site.name, change) };
   },
 
-  async run(run, { cluster: name, site: wanted, release }) {
-    const cluster = await loadCluster(run.services, name);
-    const site = findSite(cluster, wanted);
-    const found = await run.step(
-      { name: "look", title: `Look at the releases of ${site.name}`, value: Found },
-      async (context) => {
-        const known = await readReleases(run.services, cluster, site, context);
-        const earlier = findEarlier(site.name, known, release);
-        return {
-          sentence: `${earlier.name}: ${earlier.commit}.`,
-          value: { before: known.current, release: earlier.name },
-        };
-      },
-    );
+  async run(run, input) {
+    const { cluster, site } = await loadSite(run.services, input);
+    const step = { name: "look", title: `List the releases of ${site.name}`, value: Found };
+    const found = await run.step(step, async (context) => {
+      const known = await readReleases(context, cluster, site);
+      const { name, commit } = findEarlier(site.name, known, input.release);
+      return { sentence: `${name}: ${commit}.`, value: { before: known.current, release: name } };
+    });
     const ready = await prepareRelease(run, cluster, { site, release: found.release });
     return serveRelease(run, cluster, { site, ...found, ready });
   },

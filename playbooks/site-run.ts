@@ -2,14 +2,15 @@ import { z } from "zod";
 import { ClusterName } from "../src/core/cluster.ts";
 import { OpsError } from "../src/core/errors.ts";
 import { CommandName, readCommand, SiteName, type HostedSite } from "../src/core/hosted-site.ts";
-import { playbook, type Run } from "../src/core/playbook.ts";
+import { playbook } from "../src/core/playbook.ts";
 import { copyDays, riskOfLoss, type Consequence } from "../src/core/risk-of-loss.ts";
 import { servedCode } from "../src/ops/site-folders.ts";
 import { chooseWebServer } from "./steps/sites/ask-web-server.ts";
 import { copyBeforeCommands, describeWayBack, importCopy, nameTime } from "./steps/sites/copy-before-commands.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
 import { runInSite } from "./steps/sites/run-in-site.ts";
-import { findSite } from "./steps/sites/site-releases.ts";
+import { nameCopyStep } from "./steps/sites/site-copies.ts";
+import { findSite, loadSite } from "./steps/sites/site-releases.ts";
 
 /** Runs a command that `nonet.yaml` names, as the site's own user, on one web server. */
 export const siteRun = playbook({
@@ -24,45 +25,36 @@ export const siteRun = playbook({
     const { words, effect } = findCommand(site, command);
     const text = words.join(" ");
     const wayBack = effect === "may delete" ? ` ${describeWayBack(context.services, site)}` : "";
+    const change = { field: "run", have: null, want: text };
     return {
       summary: `Runs ${text} where the code of ${site.name} lies, on one web server.${wayBack}`,
       risk: riskOfLoss(effect, copyDays.beforeCommands),
-      changes: [
-        { node: "web", operation: "site", key: site.name, changes: [{ field: "run", have: null, want: text }] },
-      ],
+      changes: [{ node: "web", operation: "site", key: site.name, changes: [change] }],
     };
   },
 
-  async run(run, { cluster: name, site: wanted, command }) {
-    const cluster = await loadCluster(run.services, name);
-    const site = findSite(cluster, wanted);
+  async run(run, input) {
+    const { cluster: name, command } = input;
+    const { cluster, site } = await loadSite(run.services, input);
     const { words, effect } = findCommand(site, command);
     const web = await chooseWebServer(run, cluster, site.name);
-    const { copy, isAllowed } =
-      effect === "may delete"
-        ? await copyBeforeCommands(run, cluster, web, {
-            ...{ site, time: await nameNow(run), what: words.join(" ") },
-          })
-        : { copy: null, isAllowed: true };
+    const makeCopy = async () => {
+      const time = await nameCopyStep(run, () => nameTime(run.services.clock.now()));
+      return copyBeforeCommands(run, cluster, web, { site, time, what: words.join(" ") });
+    };
+    const { copy, isAllowed } = effect === "may delete" ? await makeCopy() : { copy: null, isAllowed: true };
     const again = { command: `/site run ${name} ${site.name} ${command}`, label: "Run it again" };
     if (!isAllowed) {
       const verdict = `${command} of ${site.name} did not run: there was no copy of its data`;
       return { ok: false, verdict, next: [again] };
     }
-    const { ok, output } = await runInSite(run, cluster, web, {
-      ...{ name: "run", title: `Run ${command}`, site: site.name, seconds: 1800, folder: servedCode(site), words },
-    });
+    const task = { site: site.name, seconds: 1800, folder: servedCode(site), words };
+    const { ok, output } = await runInSite(run, cluster, web, { name: "run", title: `Run ${command}` }, task);
     const back = copy === null ? [] : [{ command: importCopy(cluster, site, copy), label: "Undo it" }];
     const next = ok ? back : [again, ...back];
     return { ok, verdict: `${command} of ${site.name} ${ok ? "ended well" : "failed"}`, text: output, next };
   },
 });
-
-const nameNow = (run: Run): Promise<string> =>
-  run.step({ name: "name copy", title: "Name the copy", value: z.string() }, () => {
-    const value = nameTime(run.services.clock.now());
-    return Promise.resolve({ sentence: `${value}.`, value });
-  });
 
 /** What a command may do at worst, by the risk that `nonet.yaml` gives it. */
 const effects = { reversible: "keeps", outage: "interrupts", dataloss: "may delete" } as const satisfies Record<

@@ -1,23 +1,24 @@
-import { nodesWith, type Cluster } from "../src/core/cluster.ts";
+import type { Cluster } from "../src/core/cluster.ts";
 import { listFileKeepers } from "../src/core/file-keeper.ts";
 import { findProblems } from "../src/checks/collect/observe-cluster.ts";
-import { observeValue } from "../src/checks/collect/query-node.ts";
+import { observeValue, readFact } from "../src/checks/collect/query-node.ts";
 import { createFinding, isFine, type Finding } from "../src/checks/finding.ts";
-import { notObserved } from "../src/core/fact.ts";
+import { notObserved, valueIfKnown } from "../src/core/fact.ts";
 import type { PlanContext } from "../src/core/playbook.ts";
 import type { Services } from "../src/core/services.ts";
 import { singleSiteName } from "../src/core/site-certificates.ts";
 import { siteAnswer } from "../src/ops/facts/site-answer.ts";
 import { skippedJobs } from "../src/ops/facts/skipped-jobs.ts";
 import { completeSite } from "../src/core/site-app.ts";
+import { adminOf, firstOf } from "./steps/load-cluster.ts";
 import { askWebServer } from "./steps/sites/ask-web-server.ts";
-import { clusterInput, inspection, type InspectionContext, type InspectionReport } from "./steps/inspection.ts";
+import { clusterInput, inspection, type InspectionReport } from "./steps/inspection.ts";
 import { describeSiteBackups } from "./steps/backups/describe-site-backups.ts";
 import { describeCertificates } from "./steps/sites/describe-certificates.ts";
-import { copyKeeper } from "./steps/pairs/keep-copy.ts";
 import { lookAtDomains } from "./steps/sites/look-at-domains.ts";
 import { sftpCommand } from "./steps/sites/sftp-command.ts";
 import { readReleases } from "./steps/sites/site-releases.ts";
+import { fromOutside } from "./steps/sites/visit-site.ts";
 
 /** Each site of a cluster: what it serves, what a visitor gets, what it can go back to, and its deploy key. */
 export const siteStatus = inspection({
@@ -28,7 +29,7 @@ export const siteStatus = inspection({
   input: clusterInput,
   // Once records of domains are written, or a slow page is computed, it is over.
   otherwise: ({ cluster }) => `/site status ${cluster}`,
-  async inspect({ cluster, context }) {
+  async inspect(context, cluster) {
     const { services } = context;
     const { name, site, sites } = cluster.blueprint;
     const own = site.domains
@@ -43,23 +44,17 @@ export const siteStatus = inspection({
     const moved =
       certificates.findings.length === 0
         ? notObserved("nobody has to write any")
-        : await observeValue(context, () => lookAtDomains(services, cluster, domains, context));
-    const late = await findLateJobs(services, cluster, context);
-    const looks = await Promise.all([...own, ...hosted].map((one) => lookAt(services, cluster, context, one)));
+        : await observeValue(context, () => lookAtDomains(context, cluster, domains));
+    const late = await findLateJobs(context, cluster);
+    const looks = await Promise.all([...own, ...hosted].map((one) => lookAt(context, cluster, one)));
     const access = await describeAccess(services, cluster);
-    const none = createFinding(
-      "note",
-      `${name} has no sites: add one with /site add, or describe it under “sites” in nonet.yaml`,
-    );
-    if (looks.length === 0) return { findings: [none], data: { sites: [] } };
-    const cause = await findCause({ cluster, context }, looks);
+    const none = `${name} has no sites: add one with /site add, or describe it under “sites” in nonet.yaml`;
+    if (looks.length === 0) return { findings: [createFinding("note", none)], data: { sites: [] } };
+    const cause = await findCause(context, cluster, looks);
     const backups = await describeSiteBackups(context, cluster);
     const table = {
       columns: ["site", "domain", "release", "commit", "answer", "certificate", ...backups.columns],
-      rows: looks.map(({ row, certified }) => [
-        ...[...row, certificates.lasting(certified)],
-        ...backups.cells(certified),
-      ]),
+      rows: looks.map(({ row, certified }) => [...row, certificates.lasting(certified), ...backups.cells(certified)]),
     };
     return {
       ...cause,
@@ -99,7 +94,8 @@ async function describeAccess({ vault }: Services, { blueprint }: Cluster): Prom
 
 /** Why a site fails, if its cluster is the reason; else what helps its own code. */
 async function findCause(
-  { cluster, context }: InspectionContext,
+  context: PlanContext,
+  cluster: Cluster,
   looks: readonly Awaited<ReturnType<typeof lookAt>>[],
 ): Promise<Pick<InspectionReport, "findings" | "next">> {
   const failing = looks.find(({ findings }) => !isFine(findings));
@@ -107,29 +103,25 @@ async function findCause(
   const findings = await findProblems(context, cluster);
   if (!isFine(findings)) return { findings };
   const { name } = cluster.blueprint;
-  const [web] = nodesWith(cluster, "web");
+  const web = firstOf(cluster, "web");
   const back = { command: `/site rollback ${name} ${failing.name}`, label: "Serve the release before" };
-  const logs = { command: `/inspect logs ${name} ${web?.name}`, label: `Errors on ${web?.name}` };
+  const logs = { command: `/inspect logs ${name} ${web.name}`, label: `Errors on ${web.name}` };
   return { findings, next: [failing.earlier.length > 0 ? back : logs] };
 }
 
 /** Jobs that take longer than the time between two of their turns. */
-async function findLateJobs(services: Services, cluster: Cluster, context: PlanContext): Promise<Finding[]> {
+async function findLateJobs(context: PlanContext, cluster: Cluster): Promise<Finding[]> {
   const { sites } = cluster.blueprint;
   if (sites.length === 0) return [];
-  const skipped = await observeValue(context, () => askWebServer(services, cluster, skippedJobs, context));
+  const skipped = await observeValue(context, () => askWebServer(context, cluster, skippedJobs));
   // Each site is visited, too, which says what is wrong with the web servers.
   if (!skipped.known) return [];
   return skipped.value.value.flatMap(({ site, job, time }) => {
     const described = sites.find(({ name }) => name === site);
     const words = described && completeSite(described).cron[Number(job.replace("job", "")) - 1]?.run;
     if (words === undefined) return [];
-    return [
-      createFinding(
-        "note",
-        `${site} left out a turn of ${words.join(" ")} at ${time} UTC, because the last one still ran`,
-      ),
-    ];
+    const message = `${site} skipped a run of ${words.join(" ")} at ${time} UTC, because the previous one was still running`;
+    return [createFinding("note", message)];
   });
 }
 
@@ -143,20 +135,13 @@ interface Visited {
   readonly certified: string;
 }
 
-async function lookAt(
-  services: Services,
-  cluster: Cluster,
-  context: PlanContext,
-  { name, domain, path, isOwn, certified }: Visited,
-) {
-  const target = services.connect(cluster.blueprint.name, copyKeeper(cluster));
-  const question = { domain, path, at: { address: cluster.floating.lb.address } };
-  const options = { signal: context.signal, deadlineMs: 40_000 };
+async function lookAt(context: PlanContext, cluster: Cluster, { name, domain, path, isOwn, certified }: Visited) {
+  const page = siteAnswer(fromOutside(cluster, { domains: [domain], check: path }));
   const [answer, releases] = await Promise.all([
-    observeValue(context, async () => (await target.read([siteAnswer(question)], options))[0]),
-    isOwn ? undefined : observeValue(context, () => readReleases(services, cluster, { name }, context)),
+    observeValue(context, () => readFact(context, cluster, adminOf(cluster), page, 40_000)),
+    isOwn ? undefined : observeValue(context, () => readReleases(context, cluster, { name })),
   ]);
-  const known = releases?.known === true ? releases.value : undefined;
+  const known = valueIfKnown(releases);
   const findings: Finding[] = [];
   if (known !== undefined && known.current === null) findings.push(createFinding("note", `${name} was never deployed`));
   else if (!answer.known) findings.push(createFinding("unknown", `${domain}: ${answer.why}`));

@@ -1,15 +1,14 @@
 import { z } from "zod";
 import { joinInventory, type Blueprint, type Cluster, type Node } from "../../src/core/cluster.ts";
-import { valueIfKnown, type Observed } from "../../src/core/fact.ts";
+import { valueIfKnown } from "../../src/core/fact.ts";
 import { lineDiff } from "../../src/core/line-diff.ts";
-import type { Result, Run } from "../../src/core/playbook.ts";
-import { ipFamilies, type FirewallState, type FirewallTables } from "../../src/ops/facts/firewall.ts";
+import type { Result, Run, PlanContext } from "../../src/core/playbook.ts";
+import { ipFamilies } from "../../src/ops/facts/firewall.ts";
 import { firewallEffects } from "../../src/checks/firewall-effects.ts";
 import { ipVersionLabels } from "../../src/checks/firewall-report.ts";
 import { summarizeFindings, Finding } from "../../src/checks/finding.ts";
 import { readFirewalls, checkFirewalls } from "../inspect-iptables.ts";
 import { replicationReport } from "../inspect-replication.ts";
-import type { InspectionContext } from "./inspection.ts";
 
 /** Firewall and replication at one moment; `rules` of a node are `null` when they could not be read. */
 const InspectionSnapshot = z.object({
@@ -41,7 +40,7 @@ export async function inspectBefore(run: Run, blueprint: Blueprint): Promise<Ins
     const inventory = await services.clusters.inventory(blueprint.name);
     const cluster = inventory && joinInventory(blueprint, inventory);
     if (cluster === undefined) return { sentence: "The cluster is not built yet.", value: null };
-    const { snapshot } = await takeSnapshot({ cluster, context });
+    const { snapshot } = await takeSnapshot(context, cluster);
     return { sentence: formatSnapshot(snapshot), value: snapshot };
   });
 }
@@ -53,7 +52,7 @@ export async function inspectAfter(
   before: InspectionSnapshot | null,
 ): Promise<Required<Pick<Result, "text" | "diff">>> {
   return run.step(comparison, async (context) => {
-    const { snapshot, changes } = await takeSnapshot({ cluster, context });
+    const { snapshot, changes } = await takeSnapshot(context, cluster);
     const nodes = before === null ? [] : cluster.nodes.map((node) => compareRules(cluster, node, before, snapshot));
     const lines = [
       ...nodes.flatMap(({ effects }) => effects),
@@ -66,20 +65,18 @@ export async function inspectAfter(
 }
 
 async function takeSnapshot(
-  context: InspectionContext,
+  context: PlanContext,
+  cluster: Cluster,
 ): Promise<{ readonly snapshot: InspectionSnapshot; readonly changes: readonly string[] }> {
   const [firewalls, replication] = await Promise.all([
-    readFirewalls(context, context.cluster.nodes),
-    replicationReport(context),
+    readFirewalls(context, cluster, cluster.nodes),
+    replicationReport(context, cluster),
   ]);
-  const rules = firewalls.map(({ node, observed }) => [node.name, runningRules(observed)] as const);
-  const { findings: firewall } = checkFirewalls(context.cluster, firewalls);
+  const rules = firewalls.map(({ node, observed }) => [node.name, valueIfKnown(observed)?.running ?? null] as const);
+  const { findings: firewall } = checkFirewalls(cluster, firewalls);
   const snapshot = { rules: Object.fromEntries(rules), firewall, replication: replication.findings };
   return { snapshot, changes: replication.diff ?? [] };
 }
-
-const runningRules = (observed: Observed<FirewallState>): FirewallTables | null =>
-  valueIfKnown(observed)?.running ?? null;
 
 const formatSnapshot = ({ firewall, replication }: InspectionSnapshot): string =>
   `Firewall: ${summarizeFindings(firewall)}. Replication: ${summarizeFindings(replication)}.`;

@@ -1,16 +1,18 @@
 import { z } from "zod";
+import { convergeNode, type WantedState } from "../../src/checks/collect/query-node.ts";
 import type { Cluster, Node } from "../../src/core/cluster.ts";
-import { converge, type Stage } from "../../src/core/converge.ts";
-import type { Run, PlanContext } from "../../src/core/playbook.ts";
+import type { ConvergeResult } from "../../src/core/converge.ts";
+import type { Run, PlanContext, StepName, StepOutcome } from "../../src/core/playbook.ts";
 import { pluralize } from "../../src/core/format.ts";
+import { joinSentences } from "./join-text.ts";
 
 /** The longest action installs packages from a slow mirror. */
 const defaultDeadlineMs = 600_000;
 
-interface ConvergeStep {
-  readonly name: string;
-  readonly title: string;
-  readonly stages: readonly Stage[];
+/** Names a step whose node is given separately. */
+export type StepLabel = Pick<StepName, "name" | "title">;
+
+interface ConvergeStep extends StepLabel {
   /** Milliseconds for all of it; ten minutes when left out. */
   readonly deadlineMs?: number;
   /** Finds a stage that has to wait for a later run, and says why; asked within the same step, before anything changes. */
@@ -29,31 +31,37 @@ export interface PostponedStage {
 const ConvergeOutcome = z.object({ checked: z.int(), changed: z.int(), postponed: z.string().exactOptional() });
 type ConvergeOutcome = z.infer<typeof ConvergeOutcome>;
 
-/** Brings a node to the state of these stages, as one step. */
+/** Brings a node to a state, as one step. */
 export function convergeStep(
   run: Run,
   cluster: Cluster,
   node: Node,
-  { name, title, stages, postpone, atEnd, deadlineMs = defaultDeadlineMs }: ConvergeStep,
+  { name, title, postpone, atEnd, deadlineMs = defaultDeadlineMs }: ConvergeStep,
+  wanted: WantedState,
 ): Promise<ConvergeOutcome> {
   return run.step({ name, title, node: node.name, value: ConvergeOutcome }, async (context) => {
-    const { signal, shutdownSignal } = context;
     const postponed = await postpone?.(context);
-    const due = postponed ? stages.filter((stage) => stage.name !== postponed.stage) : stages;
-    const target = run.services.connect(cluster.blueprint.name, node);
-    const { checked, changed } = await converge(target, due, { signal, shutdownSignal, deadlineMs });
+    const due = postponed && !("operation" in wanted) ? wanted.filter(({ name }) => name !== postponed.stage) : wanted;
+    const { checked, changed } = await convergeNode(context, cluster, node, due, deadlineMs);
     await atEnd?.();
     const operations = [...new Set(changed.map(({ item }) => item.operation.name))].join(", ");
     const sentence =
       changed.length === 0
         ? `No changes (${pluralize(checked, "check")}).`
         : `${changed.length} of ${checked} changed: ${operations}.`;
-    const value = { checked, changed: changed.length };
-    if (!postponed) return { sentence, changed: changed.length, value };
-    return {
-      sentence: `${postponed.sentence} ${sentence}`,
-      changed: changed.length,
-      value: { ...value, postponed: postponed.stage },
-    };
+    const value = { checked, changed: changed.length, ...(postponed && { postponed: postponed.stage }) };
+    return { sentence: joinSentences(postponed?.sentence, sentence), changed: changed.length, value };
   });
 }
+
+/** The sentence of a step if it has changed something, and if it had nothing to do. */
+export interface ChangeSentences {
+  readonly changed: string;
+  readonly unchanged: string;
+}
+
+/** The outcome of a step that converges a node and says in its own words what it did. */
+export const toStepOutcome = ({ changed }: ConvergeResult, sentences: ChangeSentences): StepOutcome<void> => ({
+  sentence: changed.length === 0 ? sentences.unchanged : sentences.changed,
+  changed: changed.length,
+});

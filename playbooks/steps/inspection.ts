@@ -30,11 +30,6 @@ export const InspectionReport = z.object({
 });
 export type InspectionReport = Readonly<z.infer<typeof InspectionReport>>;
 
-export interface InspectionContext {
-  readonly cluster: Cluster;
-  readonly context: PlanContext;
-}
-
 export const clusterInput = z.object({ cluster: ClusterName });
 
 /** Declares a read-only playbook with one step. */
@@ -44,7 +39,7 @@ export function inspection<S extends z.ZodObject<{ cluster: typeof ClusterName }
   readonly access: Access;
   readonly title: string;
   readonly input: S;
-  readonly inspect: (context: InspectionContext, input: z.infer<S>) => Promise<InspectionReport>;
+  readonly inspect: (context: PlanContext, cluster: Cluster, input: z.infer<S>) => Promise<InspectionReport>;
   /** Offered for problems that neither the state of the cluster nor the report has a command for: `/inspect logs CLUSTER db1`. */
   readonly otherwise: (input: z.infer<S>) => string;
 }) {
@@ -55,9 +50,8 @@ export function inspection<S extends z.ZodObject<{ cluster: typeof ClusterName }
     async run(run, values) {
       const cluster = await loadCluster(run.services, String(values["cluster"]));
       const report = await run.step({ name: "inspect", title, value: InspectionReport }, async (context) => {
-        const inspected = { cluster, context };
-        const found = await inspect(inspected, values);
-        const value = { ...found, next: await findNext(inspected, found, otherwise(values)) };
+        const found = await inspect(context, cluster, values);
+        const value = { ...found, next: await findNext(context, cluster, found, otherwise(values)) };
         return { sentence: countFindings(value.findings), value };
       });
       return toResult(report);
@@ -65,12 +59,16 @@ export function inspection<S extends z.ZodObject<{ cluster: typeof ClusterName }
   });
 }
 
+/** The report of an inspection that could not find out anything. */
+export const reportUnknown = (message: string): InspectionReport => ({ findings: [{ level: "unknown", message }] });
+
 /** Commands offered for the problems of one inspection. */
 const maxCommands = 4;
 
 /** The commands that end the problems of a cluster, and those of its report; none when all is well. */
 async function findNext(
-  { cluster, context }: InspectionContext,
+  context: PlanContext,
+  cluster: Cluster,
   { findings, next = [] }: Pick<InspectionReport, "findings" | "next">,
   otherwise: string,
 ): Promise<readonly SuggestedCommand[]> {
@@ -83,9 +81,14 @@ async function findNext(
 export const findRepairs = (observation: ClusterObservation): SuggestedCommand[] =>
   helpfulCommands(observation).filter(({ command }) => !command.startsWith("/inspect "));
 
+/** Each command once. */
+export const uniqueCommands = (commands: readonly SuggestedCommand[]): SuggestedCommand[] => [
+  ...new Map(commands.map((one) => [one.command, one])).values(),
+];
+
 /** Each command once, and not too many; another one where there is none. */
 export function listNext(commands: readonly SuggestedCommand[], otherwise: string): readonly SuggestedCommand[] {
-  const found = [...new Map(commands.map((one) => [one.command, one])).values()];
+  const found = uniqueCommands(commands);
   return found.length === 0 ? [{ command: otherwise, label: "Go on" }] : found.slice(0, maxCommands);
 }
 
@@ -97,11 +100,5 @@ export function countFindings(findings: readonly Finding[]): string {
 
 function toResult({ findings, lines = [], next = [], ...rest }: InspectionReport): HelpfulResult {
   const text = [...remainingFindings(findings), ...lines].join("\n");
-  return {
-    ok: isFine(findings),
-    verdict: summarizeFindings(findings),
-    next,
-    ...rest,
-    ...(text === "" ? {} : { text }),
-  };
+  return { ok: isFine(findings), verdict: summarizeFindings(findings), next, ...rest, ...(text !== "" && { text }) };
 }

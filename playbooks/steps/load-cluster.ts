@@ -1,6 +1,16 @@
 import type { SuggestedCommand } from "../../src/core/action.ts";
 import { pluralize } from "../../src/core/format.ts";
-import { type Blueprint, joinInventory, type Cluster, type Node, clusterTag } from "../../src/core/cluster.ts";
+import {
+  nodesWith,
+  pairRoles,
+  type Blueprint,
+  joinInventory,
+  type Cluster,
+  type Node,
+  clusterTag,
+  type PairRole,
+  type Role,
+} from "../../src/core/cluster.ts";
 import { OpsError } from "../../src/core/errors.ts";
 import type { PlanContext } from "../../src/core/playbook.ts";
 import type { Services } from "../../src/core/services.ts";
@@ -45,6 +55,22 @@ export function findNode(cluster: Cluster, name: string): Node {
   });
 }
 
+/** The cluster and the node that a command names. @throws OpsError `unknown_cluster`, `not_built` or `unknown_node` */
+export async function loadNode(services: Services, input: { readonly cluster: string; readonly node: string }) {
+  const cluster = await loadCluster(services, input.cluster);
+  return { cluster, node: findNode(cluster, input.node) };
+}
+
+/** The first node of a role; a cluster has at least one of each. */
+export function firstOf(cluster: Cluster, role: Role): Node {
+  const [node] = nodesWith(cluster, role);
+  if (node === undefined) throw new TypeError(`${cluster.blueprint.name} has no ${role} node`);
+  return node;
+}
+
+/** The admin node. It is in another region, so it sees the cluster as visitors do, and keeps copies of the databases. */
+export const adminOf = (cluster: Cluster): Node => firstOf(cluster, "admin");
+
 /** The machine of a node, as Linode lists it. @throws OpsError `machine_gone` */
 export async function findProviderMachine(context: PlanContext, cluster: Cluster, node: Node): Promise<CloudNode> {
   const { name } = cluster.blueprint;
@@ -69,3 +95,6 @@ export async function findWayBack(context: PlanContext, cluster: Cluster, node: 
     : "unknown";
   return findWayOut(troubleOf(machine), name, node.name);
 }
+
+/** Whether the nodes of a role are a pair. */
+export const isPairRole = (role: Role): role is PairRole => (pairRoles as readonly Role[]).includes(role);

@@ -1,24 +1,21 @@
 import { joinWithAnd } from "../../src/core/format.ts";
 import { z } from "zod";
-import { queryNode } from "../../src/checks/collect/query-node.ts";
+import { queryFact, readNode } from "../../src/checks/collect/query-node.ts";
 import { type HttpAnswer, httpGet } from "../../src/ops/facts/http.ts";
 import { leftOut } from "../../src/ops/facts/left-out.ts";
 import { nodesWith, type Cluster } from "../../src/core/cluster.ts";
 import { runInParallel, type PlanContext } from "../../src/core/playbook.ts";
-import type { Services } from "../../src/core/services.ts";
-import { waitUntilTrue, type Condition } from "./wait-until-true.ts";
+import { adminOf } from "./load-cluster.ts";
+import type { Condition } from "./wait-until-true.ts";
 
 /** Reply of the status page to `?json`. */
 const Page = z.object({ ok: z.boolean(), server: z.string(), row: z.string().nullable(), file: z.string().nullable() });
 
-/** The web server that answered, and one sentence about what its page lacks. */
-export interface StatusPageReply {
-  readonly server?: string;
-  readonly missing?: string;
-}
-
-/** Checks a reply of the status page: it needs the database row, the file, and status 200. */
-export function parseStatusPage({ status, body }: HttpAnswer): StatusPageReply {
+/**
+ * Checks a reply of the status page: it needs the database row, the file, and status 200. Returns the web server that answered,
+ * and one sentence about what its page lacks.
+ */
+function parseStatusPage({ status, body }: HttpAnswer): { readonly server?: string; readonly missing?: string } {
   const page = Page.safeParse(parseJson(body));
   if (!page.success) {
     return {
@@ -31,6 +28,10 @@ export function parseStatusPage({ status, body }: HttpAnswer): StatusPageReply {
   return { server, missing: `The page of ${server} lacks ${missing.join(" and ")}.` };
 }
 
+/** What replies of the status page lack, a sentence each. */
+export const findMissing = (answers: readonly HttpAnswer[]): string[] =>
+  answers.flatMap((answer) => parseStatusPage(answer).missing ?? []);
+
 function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -39,22 +40,13 @@ function parseJson(text: string): unknown {
   }
 }
 
-/** Waits until every web server serves the complete page through the public address, over HTTP and HTTPS. */
-export function verifyPage(services: Services, cluster: Cluster, context: PlanContext): Promise<Condition> {
-  return waitUntilTrue(services, context, () => fetchPages(context, cluster));
-}
-
 /** Requests the page from admin, through the public address, over HTTP and HTTPS. */
 export async function fetchPages(context: PlanContext, cluster: Cluster): Promise<Condition> {
-  const { services, signal } = context;
-  const [admin] = nodesWith(cluster, "admin");
-  if (admin === undefined) return { ok: false, sentence: "There is no admin node." };
   const { address } = cluster.floating.lb;
   // Round robin reaches every web server; four requests each allow for retries in between.
   const times = nodesWith(cluster, "web").length * 4;
   const facts = [httpGet(`http://${address}/?json`, times), httpGet(`https://${address}/?json`, 2)] as const;
-  const target = services.connect(cluster.blueprint.name, admin);
-  const [http, https] = await target.read(facts, { signal, deadlineMs: 120_000 });
+  const [http, https] = await readNode(context, cluster, adminOf(cluster), facts, 120_000);
   return checkPages(context, cluster, [...http, ...https]);
 }
 
@@ -74,7 +66,7 @@ export async function checkPages(
   const silent: string[] = [];
   const reasons: string[] = [];
   await runInParallel(others, async (node) => {
-    const [why] = (await queryNode(context, cluster, node, [leftOut])).observed;
+    const why = await queryFact(context, cluster, node, leftOut);
     if (why.known && why.value !== null) reasons.push(` ${node.name} is left out: ${why.value}.`);
     else silent.push(node.name);
   });

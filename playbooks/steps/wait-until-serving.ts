@@ -1,9 +1,8 @@
+import { observeValue, readFact } from "../../src/checks/collect/query-node.ts";
 import { nodesWith, type Cluster, type Node } from "../../src/core/cluster.ts";
-import { toFailure } from "../../src/core/errors.ts";
-import { runInParallel, nodeStep, type Run, type StepContext } from "../../src/core/playbook.ts";
-import type { Services } from "../../src/core/services.ts";
+import { runInParallel, nodeStep, type Run, type PlanContext } from "../../src/core/playbook.ts";
 import { httpGet } from "../../src/ops/facts/http.ts";
-import { parseStatusPage } from "./status-page.ts";
+import { findMissing } from "./status-page.ts";
 import { waitForCheck, type Condition } from "./wait-until-true.ts";
 
 /** A restarted web server serves within two seconds. */
@@ -17,7 +16,7 @@ export async function waitUntilServing(run: Run, cluster: Cluster, node: Node): 
   await waitForCheck(
     run,
     nodeStep(node, "serves", "Wait for the page"),
-    (context) => checkPage(run.services, cluster, node, context),
+    (context) => checkPage(context, cluster, node),
     (sentence) => ({
       code: "does_not_serve",
       node: node.name,
@@ -28,23 +27,12 @@ export async function waitUntilServing(run: Run, cluster: Cluster, node: Node): 
   );
 }
 
-async function checkPage(
-  services: Services,
-  cluster: Cluster,
-  node: Node,
-  { signal }: StepContext,
-): Promise<Condition> {
+async function checkPage(context: PlanContext, cluster: Cluster, node: Node): Promise<Condition> {
   const page = `http://${node.privateIp}/?json`;
   const problems = await runInParallel([node, ...nodesWith(cluster, "lb")], async (from) => {
-    try {
-      const target = services.connect(cluster.blueprint.name, from);
-      const [replies] = await target.read([httpGet(page, 1, 5)], { signal, deadlineMs: 15_000 });
-      const missing = replies.map(parseStatusPage).flatMap(({ missing }) => missing ?? []);
-      return missing.map((missing) => (from === node ? missing : `Through ${from.name}: ${missing}`));
-    } catch (error) {
-      signal.throwIfAborted();
-      return [`${from.name}: ${toFailure(error).message}`];
-    }
+    const replies = await observeValue(context, () => readFact(context, cluster, from, httpGet(page, 1, 5), 15_000));
+    if (!replies.known) return [`${from.name}: ${replies.why}`];
+    return findMissing(replies.value).map((missing) => (from === node ? missing : `Through ${from.name}: ${missing}`));
   });
   const [first] = problems.flat();
   const sentence = first ?? `${node.name} serves the complete page to both load balancers.`;

@@ -48,6 +48,19 @@ export function waitForCheck(
   });
 }
 
+/** A step that repeats a check until it passes or its time is up, and returns the last result instead of failing. */
+export function waitForCondition(
+  run: Run,
+  name: StepName,
+  check: (context: PlanContext) => Promise<Condition>,
+  timeoutMs?: number,
+): Promise<Condition> {
+  return run.step({ ...name, value: Condition }, async (context) => {
+    const value = await waitUntilTrue(run.services, context, () => check(context), timeoutMs);
+    return { sentence: value.sentence, value };
+  });
+}
+
 function notYet(error: unknown): Condition {
   if (error instanceof OpsError && ["deadline", "unreadable_fact"].includes(error.code)) {
     return { ok: false, sentence: error.message };

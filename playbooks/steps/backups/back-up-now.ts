@@ -1,9 +1,8 @@
 import { nodesWith, type Cluster } from "../../../src/core/cluster.ts";
-import { converge } from "../../../src/core/converge.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import { desiredItem } from "../../../src/core/operation.ts";
 import type { PlanContext, Run } from "../../../src/core/playbook.ts";
-import { observeValue, readNode } from "../../../src/checks/collect/query-node.ts";
+import { convergeNode, interruptible, observeValue, readFact } from "../../../src/checks/collect/query-node.ts";
 import { clockState } from "../../../src/ops/facts/clock.ts";
 import { startedBackup } from "../../../src/ops/started-backup.ts";
 import { backupSources, findBackupRange, type BackupSource } from "./backup-range.ts";
@@ -23,16 +22,17 @@ export const backUpNow = (run: Run, cluster: Cluster, source: BackupSource, want
     let failures: readonly string[] = [];
     for (let attempt = 0; ; attempt += 1) {
       const range = await findBackupRange(context, cluster, source);
-      if ((range.until ?? 0) >= until * 1000)
-        return { sentence: attempt === 0 ? "It is." : "Done.", changed: Math.min(1, attempt) };
+      if ((range.until ?? 0) >= until * 1000) {
+        const sentence =
+          attempt === 0 ? `The backup of the ${source} was already up to date.` : `Backed up the ${source}.`;
+        return { sentence, changed: Math.min(1, attempt) };
+      }
       if (attempt === attempts) throw notStoredError(cluster, source, range.problem ?? failures.at(-1) ?? "");
       const item = desiredItem(startedBackup, { job, until, id: `${run.id}-${attempt}` });
       const replies = await Promise.all(
-        nodesWith(cluster, role).map((node) => {
-          const target = run.services.connect(cluster.blueprint.name, node);
-          const options = { signal: context.signal, shutdownSignal: context.signal, deadlineMs: copyMs };
-          return observeValue(context, () => converge(target, [{ name: "backup", items: [item] }], options));
-        }),
+        nodesWith(cluster, role).map((node) =>
+          observeValue(context, () => convergeNode(interruptible(context), cluster, node, item, copyMs)),
+        ),
       );
       failures = replies.flatMap((reply) => (reply.known ? [] : [reply.why]));
     }
@@ -41,7 +41,7 @@ export const backUpNow = (run: Run, cluster: Cluster, source: BackupSource, want
 /** Seconds since 1970 by the clock that the notes of backups have. */
 async function readTime(context: PlanContext, cluster: Cluster, source: BackupSource): Promise<number> {
   const { node } = await findBackupRange(context, cluster, source);
-  const [{ at }] = await readNode(context, cluster, node, [clockState]);
+  const { at } = await readFact(context, cluster, node, clockState);
   return Math.floor(at / 1000);
 }
 

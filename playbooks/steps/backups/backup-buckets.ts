@@ -71,7 +71,7 @@ async function openBuckets(
     for (const bucket of Object.values(buckets)) {
       context.report(`making ${bucket}`);
       await useNewStorageKey(services.clock, context, () => storage.createBucket(bucket, context));
-      if (lock !== null) await setLock(storage, bucket, lock, context);
+      if (lock !== null) await storage.setDefaultLock(bucket, lock, lockDays, context).catch(ignoreMissingLocks);
       await storage.setVersionExpiry(bucket, lockDays + 1, context);
     }
   };
@@ -81,15 +81,8 @@ async function openBuckets(
 }
 
 /** A bucket without locks is found out by the trial, which says what it means. */
-async function setLock(
-  storage: ObjectStorage,
-  bucket: string,
-  lock: NonNullable<BackupAccess["lock"]>,
-  context: PlanContext,
-): Promise<void> {
-  await storage.setDefaultLock(bucket, lock, lockDays, context).catch((error: unknown) => {
-    if (toFailure(error).code !== "storage_no_lock") throw error;
-  });
+function ignoreMissingLocks(error: unknown): void {
+  if (toFailure(error).code !== "storage_no_lock") throw error;
 }
 
 /** Names that another customer has are given up, so that the next attempt takes others. */
@@ -100,11 +93,13 @@ async function explainRefusal({ services }: PlanContext, cluster: string, error:
   if (isTaken) await services.vault.backups.save(cluster, null);
   const state = "The cluster is as it was, and has no backups. Buckets that were made are empty.";
   const again = `run /backup enable ${cluster} again`;
-  return new OpsError({
-    ...{ code, message, state, cause: error },
-    hint: isTaken ? `Please ${again}: it takes other names.` : `${hint} Then ${again}; it goes on with them.`,
-  });
+  const next = isTaken ? `Please ${again}: it takes other names.` : `${hint} Then ${again}; it goes on with them.`;
+  return new OpsError({ code, message, state, hint: next, cause: error });
 }
+
+/** The buckets without their keys. */
+export const bucketNames = ({ buckets }: BackupAccess): IdleBackups["buckets"] =>
+  forEach((kind) => buckets[kind].bucket);
 
 /** Gives each bucket at Linode a key that opens no other; those of before stay valid. */
 export async function createBucketKeys(

@@ -1,14 +1,14 @@
-import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts";
+import type { Cluster, Node } from "../../../src/core/cluster.ts";
 import { OpsError } from "../../../src/core/errors.ts";
-import { valueIfKnown } from "../../../src/core/fact.ts";
 import { joinWithAnd } from "../../../src/core/format.ts";
 import { describeMoment, formatMoment, type Moment } from "../../../src/core/moment.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
 import { judgeJob } from "../../../src/checks/backups.ts";
-import { queryNode } from "../../../src/checks/collect/query-node.ts";
-import { currentHolder } from "../../../src/checks/readiness.ts";
+import { queryRole } from "../../../src/checks/collect/query-node.ts";
 import { backupNotes } from "../../../src/ops/facts/backup-notes.ts";
 import { pairStatus } from "../../../src/ops/facts/pacemaker-status.ts";
+import { joinSentences } from "../join-text.ts";
+import { holderOf } from "../pairs/active-nodes.ts";
 
 /** Which pair of nodes has the parts of a site, and the job that brings them to the backups. */
 export const backupSources = { databases: { role: "db", job: "logs" }, files: { role: "nfs", job: "files" } } as const;
@@ -35,32 +35,22 @@ export async function findBackupRange(
   source: BackupSource,
 ): Promise<BackupRange> {
   const { role, job } = backupSources[source];
-  const replies = await Promise.all(
-    nodesWith(cluster, role).map((node) => queryNode(context, cluster, node, [pairStatus, backupNotes])),
-  );
-  const active = replies.flatMap(({ observed: [status] }) => {
-    const known = valueIfKnown(status);
-    return known === undefined ? [] : (currentHolder(known) ?? []);
-  })[0];
+  const replies = await queryRole(context, cluster, role, { status: pairStatus, notes: backupNotes });
+  const [active] = replies.flatMap(({ status }) => holderOf(status) ?? []);
   const found = replies.find(
     ({ node, failure }) => failure === null && active !== undefined && (node.name === active) === (source === "files"),
   );
-  if (found === undefined)
-    throw noNodeError(
-      cluster,
-      source,
-      replies.flatMap(({ failure }) => failure ?? []),
-    );
-  const notes = replies.map(({ node, observed: [, observed] }) => ({ node, observed }));
+  if (found === undefined) throw noNodeError(cluster, source, joinSentences(...replies.map(({ failure }) => failure)));
+  const notes = replies.map(({ node, notes: observed }) => ({ node, observed }));
   const { since, until, last } = judgeJob(job, notes);
   return { source, node: found.node, since, until, problem: last?.problem ?? null };
 }
 
-const noNodeError = ({ blueprint: { name } }: Cluster, source: BackupSource, failures: readonly string[]): OpsError =>
+const noNodeError = ({ blueprint: { name } }: Cluster, source: BackupSource, failures: string): OpsError =>
   new OpsError({
     code: "no_holder",
     message:
-      `No node can bring the ${source} back: ${source === "databases" ? "the database that does not accept writes has to answer" : "one has to serve the storage"}. ${failures.join(" ")}`.trim(),
+      `No node can bring the ${source} back: ${source === "databases" ? "the database that does not accept writes has to answer" : "one has to serve the storage"}. ${failures}`.trim(),
     state: "Nothing was changed.",
     hint: `Run /cluster status ${name}; it says how to get it back.`,
   });
@@ -77,8 +67,7 @@ export function checkRange(
   kept: readonly number[] = [],
 ): void {
   const write = (at: number) => formatMoment({ ...moment, at });
-  const refuse = (message: string, hint: string) =>
-    new OpsError({ code: "no_backup", message, state: "Nothing was changed.", hint });
+  const refuse = (message: string, hint: string) => new OpsError({ code: "no_backup", message, hint });
   if (moment.at > now) {
     throw refuse(
       `${describeMoment(moment, now).replace(/, [^,]*$/, "")} is in the future.`,

@@ -1,8 +1,8 @@
-import type { Cluster } from "../../../src/core/cluster.ts";
+import type { Cluster, Node } from "../../../src/core/cluster.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import { formatSize } from "../../../src/core/format.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
-import { readNode } from "../../../src/checks/collect/query-node.ts";
+import { readFact, readNode } from "../../../src/checks/collect/query-node.ts";
 import { exportPath } from "../../../src/desired/nfs.ts";
 import { databaseSize } from "../../../src/ops/facts/database-size.ts";
 import { fileSystems } from "../../../src/ops/facts/file-systems.ts";
@@ -25,28 +25,25 @@ export async function checkRestoreRoom(
   { source, node }: BackupRange,
 ): Promise<void> {
   const isDatabase = source === "databases";
-  const { need, free } = await (isDatabase
-    ? measureDatabases(context, cluster, node)
-    : measureFiles(context, cluster, node, site));
+  const { need, free } = await (isDatabase ? measureDatabases : measureFiles)(context, cluster, node, site);
   if (need <= free) return;
   const { name } = cluster.blueprint;
   throw new OpsError({
     code: "no_room",
     node: node.name,
     message: `It has no room for what comes back: ${formatSize(need)} required, ${formatSize(free)} free.`,
-    state: "Nothing was changed.",
     hint: `Make it larger with /cluster scale ${name} ${isDatabase ? "db PLAN" : "nfs SIZE"}, then give the command again.`,
   });
 }
 
 type Measured = Promise<{ readonly need: number; readonly free: number }>;
 
-async function measureDatabases(context: PlanContext, cluster: Cluster, node: BackupRange["node"]): Measured {
-  const [size] = await readNode(context, cluster, node, [databaseSize], 120_000);
+async function measureDatabases(context: PlanContext, cluster: Cluster, node: Node): Measured {
+  const size = await readFact(context, cluster, node, databaseSize, 120_000);
   return { need: size.usedKib * 1024 * databaseFactor, free: size.freeKib * 1024 };
 }
 
-async function measureFiles(context: PlanContext, cluster: Cluster, node: BackupRange["node"], site: string): Measured {
+async function measureFiles(context: PlanContext, cluster: Cluster, node: Node, site: string): Measured {
   const [disks, shares] = await readNode(context, cluster, node, [fileSystems, siteShares]);
   const disk = disks.find(({ path }) => path === exportPath);
   const used = shares.find((share) => share.site === site)?.usedMb ?? 0;

@@ -11,6 +11,9 @@ interface SiteBackups {
   readonly data: (site: string) => { readonly recoveryPoint?: string | null; readonly proven?: string | null };
 }
 
+/** Milliseconds since 1970 as `--json` has them. */
+export const toIso = (at: number | null): string | null => (at === null ? null : new Date(at).toISOString());
+
 /** Up to when sites can be restored, and from when on each is known to come back. */
 export async function describeSiteBackups(context: PlanContext, cluster: Cluster): Promise<SiteBackups> {
   const observed = await observeValue(context, () => observeBackups(context, cluster));
@@ -20,7 +23,6 @@ export async function describeSiteBackups(context: PlanContext, cluster: Cluster
     const found = state.sites.find(({ name }) => name === site);
     return found === undefined ? [null, null] : [state.recoveryPoint, found.proven];
   };
-  const toIso = (at: number | null) => (at === null ? null : new Date(at).toISOString());
   return {
     columns: ["saved", "restore tried"],
     cells: (site) => momentsOf(site).map((at) => (at === null ? "–" : formatAgo(now - at))),

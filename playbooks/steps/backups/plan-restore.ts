@@ -8,6 +8,7 @@ import { joinWithAnd } from "../../../src/core/format.ts";
 import type { PlanDetails } from "../../../src/core/plan.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
 import type { Services } from "../../../src/core/services.ts";
+import { joinSentences } from "../join-text.ts";
 import { checkAvailability, monthlyTotal } from "../machines/availability.ts";
 import { checkCreation } from "../machines/check-creation.ts";
 import { loadBlueprint } from "../load-cluster.ts";
@@ -43,7 +44,7 @@ export async function planRestore(context: PlanContext, { cluster: name, region,
   if (machines.length > 0 && moment !== null && access.restoring?.moment !== moment) throw otherTime(name);
   const prices = await checkAvailability(context, blueprint);
   const creates = missingMachines(blueprint, new Set(machines.map(({ label }) => label)), prices);
-  const note = await checkCreation(context, blueprint, creates, prices);
+  const notes = await checkCreation(context, blueprint, creates, prices);
   const newest = await findNewest(services, access, context);
   const { regions } = blueprint;
   const where =
@@ -52,7 +53,10 @@ export async function planRestore(context: PlanContext, { cluster: name, region,
     moment === null ? "with all sites from its backups" : `with all sites as they were at ${formatSeconds(moment)}`;
   const what = access.restoring === undefined ? "Builds" : "Goes on with building";
   return {
-    summary: `${what} ${name} anew${where}, ${state}. ${newest} What was written later is lost.${note}`,
+    summary: joinSentences(
+      `${what} ${name} anew${where}, ${state}. ${newest} What was written later is lost.`,
+      ...notes,
+    ),
     creates,
     input: {
       cluster: name,
@@ -73,19 +77,26 @@ const otherTime = (name: string): OpsError =>
   new OpsError({
     code: "restore_unfinished",
     message: `${name} is already being built as it was at another time.`,
-    state: "Nothing was changed.",
     hint: `/cluster restore ${name} goes on with that. For another time, run /cluster destroy ${name} first.`,
   });
 
-/** @throws OpsError `no_backups` */
-export async function readBackups({ vault }: Services, name: string): Promise<BackupAccess> {
+/**
+ * What opens the backups of a cluster.
+ * @param hint what to do without backups
+ * @throws OpsError `no_backups`
+ */
+export async function readBackups(
+  { vault }: Services,
+  name: string,
+  hint = `/cluster build ${name} builds it with empty sites.`,
+): Promise<BackupAccess> {
   const access = await vault.backups.read(name);
   if (access !== null) return access;
   throw new OpsError({
     code: "no_backups",
-    message: `${name} has no backups that this bot knows.`,
+    message: `Nonet has no backups of ${name}.`,
     state: "Nothing was changed.",
-    hint: `/cluster build ${name} builds it with empty sites.`,
+    hint,
   });
 }
 
@@ -115,18 +126,14 @@ async function findNewest({ cloud }: Services, access: BackupAccess, context: Cl
   const found = kinds.map(async (kind) => {
     const bucket = access.buckets[kind];
     const storage = await cloud.openObjectStorage(access.endpoint, bucket);
+    const versions = storage.listVersions(bucket.bucket, `${kind}/snapshots/`, context);
     let newest = 0;
-    for await (const { isLatest, isMarker, modified } of storage.listVersions(
-      bucket.bucket,
-      `${kind}/snapshots/`,
-      context,
-    ))
+    for await (const { isLatest, isMarker, modified } of versions)
       if (isLatest && !isMarker) newest = Math.max(newest, modified.getTime());
     if (newest > 0) return `${kind} of ${formatSeconds(Math.floor(newest / 1000))}`;
     throw new OpsError({
       code: "no_backups",
       message: `The bucket ${bucket.bucket} has no backups of ${kind}.`,
-      state: "Nothing was changed.",
       hint: "If somebody has deleted them, locked versions are still there: see docs/runbooks.md.",
     });
   });

@@ -1,12 +1,9 @@
 import { BackupCare, backupCareSnapshot } from "../../../src/core/backup.ts";
-import type { Run } from "../../../src/core/playbook.ts";
+import type { Services } from "../../../src/core/services.ts";
 import { loadBlueprint } from "../load-cluster.ts";
 
 /** What the bot has found in the buckets of a cluster; `undefined` before it has looked. @throws OpsError for an unknown cluster */
-export async function readBackupCare(
-  { services }: Pick<Run, "services">,
-  cluster: string,
-): Promise<BackupCare | undefined> {
+export async function readBackupCare(services: Services, cluster: string): Promise<BackupCare | undefined> {
   await loadBlueprint({ services }, cluster);
   const stored = await services.snapshots.last(cluster, backupCareSnapshot);
   return stored && BackupCare.parse(stored.facts);

@@ -1,9 +1,10 @@
 import { z } from "zod";
-import { nodesWith, type Cluster } from "../../../src/core/cluster.ts";
-import { nodeStep, runInSequence, type Run } from "../../../src/core/playbook.ts";
+import type { Cluster } from "../../../src/core/cluster.ts";
+import { nodeStep, type Run } from "../../../src/core/playbook.ts";
 import { createSheetPassword } from "../../../src/core/recovery-sheet.ts";
 import { repositoryItem } from "../../../src/ops/backup-repository.ts";
-import { createBucketKeys, revokeOtherKeys } from "./backup-buckets.ts";
+import { firstOf } from "../load-cluster.ts";
+import { bucketNames, createBucketKeys, revokeOtherKeys } from "./backup-buckets.ts";
 import { convergeStep } from "../converge-step.ts";
 import { updateBackups } from "./switch-on-backups.ts";
 
@@ -24,30 +25,22 @@ export async function renewBackupKeys(run: Run, cluster: Cluster): Promise<void>
     const access = await vault.backups.read(name);
     if (access === null) return { sentence: "There are no backups.", value: false };
     const { region, buckets } = access;
-    const names = { databases: buckets.databases.bucket, files: buckets.files.bucket, bot: buckets.bot.bucket };
-    const renewed = region === null ? buckets : await createBucketKeys(context, region, names);
+    const renewed = region === null ? buckets : await createBucketKeys(context, region, bucketNames(access));
     await vault.backups.save(name, { ...access, buckets: renewed, nodePassword: createSheetPassword() });
-    const people = "The password is new; only you can renew the key of your bucket.";
-    return {
-      sentence: region === null ? people : "The old ones are valid until no node needs them.",
-      value: true,
-      changed: 1,
-    };
+    const sentence =
+      region === null
+        ? "Generated a new backup password. Rotate the key of your own bucket yourself."
+        : "Generated new backup keys; the old ones stay valid until no node needs them.";
+    return { sentence, value: true, changed: 1 };
   });
   if (!haveBackups) return;
-  await run.parallel(pairs, ({ role }) =>
-    runInSequence(nodesWith(cluster, role), (node) =>
-      updateBackups(run, cluster, node, "new backup keys", "Use the new keys of the backups"),
-    ),
-  );
+  await updateBackups(run, cluster, "new backup keys", "Install the new backup keys");
   await run.parallel(pairs, async ({ role, kind }) => {
-    const [node] = nodesWith(cluster, role);
+    const node = firstOf(cluster, role);
     const access = await vault.backups.read(name);
-    if (node === undefined || access === null) return;
-    await convergeStep(run, cluster, node, {
-      ...nodeStep(node, "old backup password", "Remove the old password of the backups"),
-      stages: [{ name: "backup repository", items: [repositoryItem(access, kind, true)] }],
-    });
+    if (access === null) return;
+    const removal = nodeStep(node, "old backup password", "Remove the old backup password");
+    await convergeStep(run, cluster, node, removal, repositoryItem(access, kind, true));
   });
   await run.step({ name: "old backup keys", title: "Revoke the old keys of the buckets" }, async (context) => {
     const access = await vault.backups.read(name);

@@ -1,9 +1,9 @@
 import { z } from "zod";
+import { convergeNode, interruptible, pipeNodes, readFact } from "../../../src/checks/collect/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster.ts";
 import { findNearest } from "../../../src/core/command-words.ts";
-import { converge } from "../../../src/core/converge.ts";
 import { OpsError, toFailure } from "../../../src/core/errors.ts";
-import { joinWithOr } from "../../../src/core/format.ts";
+import { joinWithOr, pluralize } from "../../../src/core/format.ts";
 import { siteDatabase, type HostedSite } from "../../../src/core/hosted-site.ts";
 import { desiredItem, type DesiredItem } from "../../../src/core/operation.ts";
 import { nodeStep, type Run, type StepName } from "../../../src/core/playbook.ts";
@@ -13,6 +13,7 @@ import { removedCopy } from "../../../src/ops/removed-copy.ts";
 import { dumpRestored, restoredDatabases } from "../../../src/ops/restored-databases.ts";
 import { databaseThen, restoredFiles } from "../../../src/ops/restored-files.ts";
 import { versionLink } from "../../../src/ops/site-version.ts";
+import { toStepOutcome, type ChangeSentences } from "../converge-step.ts";
 import { copyMs } from "../pairs/reseed.ts";
 import { packCopy } from "../sites/site-copies.ts";
 import { filesOnStorage } from "../sites/site-versions.ts";
@@ -32,51 +33,47 @@ export interface RestoredCopy {
 }
 
 /** Changes what no visitor gets, so that a cancelled run need not wait until it is done. */
-const change = (run: Run, cluster: Cluster, node: Node, step: StepName, item: DesiredItem): Promise<void> =>
-  run.step({ ...step, node: node.name }, async ({ signal }) => {
-    const target = run.services.connect(cluster.blueprint.name, node);
-    const options = { signal, shutdownSignal: signal, deadlineMs: copyMs };
-    const { changed } = await converge(target, [{ name: "restore", items: [item] }], options).catch(
-      (error: unknown) => {
-        throw explain(error);
-      },
-    );
-    return { sentence: changed.length === 0 ? "There is nothing to do." : "Done.", changed: changed.length };
+const change = (
+  run: Run,
+  cluster: Cluster,
+  node: Node,
+  step: StepName & ChangeSentences,
+  item: DesiredItem,
+): Promise<void> => {
+  const { changed, unchanged, ...name } = step;
+  return run.step({ ...name, node: node.name }, async (context) => {
+    const result = await convergeNode(interruptible(context), cluster, node, item, copyMs).catch(rethrowWithCause);
+    return toStepOutcome(result, { changed, unchanged });
   });
+};
 
 /** What the program on the node said last tells why. */
-function explain(error: unknown): unknown {
+function rethrowWithCause(error: unknown): never {
   const failure = toFailure(error);
   const why = failure.output?.trim().split("\n").at(-1) ?? "";
-  return failure.code === "action_failed" && why !== ""
-    ? new OpsError({ ...failure, message: why, state: "Visitors get what they got before." })
-    : error;
+  if (failure.code !== "action_failed" || why === "") throw error;
+  throw new OpsError({ ...failure, message: why, state: "Visitors get what they got before." });
 }
 
 /** Deletes a copy that came from the backups: when it is not needed any more, or what an interrupted run has left of it. */
-export const removeCopy = (
-  run: Run,
-  cluster: Cluster,
-  { site, name, storage }: RestoredCopy,
-  isCleanup: boolean,
-): Promise<void> =>
-  change(
-    ...([run, cluster, storage] as const),
-    isCleanup
-      ? { name: "delete copy", title: "Delete what is not needed any more", isCleanup }
-      : { name: "make room", title: "Make room for what comes back" },
-    desiredItem(removedCopy, { site: site.name, files: filesOnStorage(site), name, removed: true }),
-  );
+export function removeCopy(run: Run, cluster: Cluster, copy: RestoredCopy, isCleanup: boolean): Promise<void> {
+  const { site, name, storage } = copy;
+  const step = isCleanup
+    ? { name: "delete copy", title: "Delete the temporary copy", isCleanup }
+    : { name: "make room", title: "Delete leftovers of an earlier restore" };
+  const sentences = { changed: `Deleted ${name}.`, unchanged: "There was nothing to delete." };
+  const item = desiredItem(removedCopy, { site: site.name, files: filesOnStorage(site), name, removed: true });
+  return change(run, cluster, storage, { ...step, ...sentences }, item);
+}
 
 /** Brings files from the backups to the storage. */
-export function restoreFiles(
-  run: Run,
-  cluster: Cluster,
-  { site, name, moment, folder, storage }: RestoredCopy,
-): Promise<void> {
+export function restoreFiles(run: Run, cluster: Cluster, copy: RestoredCopy): Promise<void> {
+  const { site, name, moment, folder, storage } = copy;
   const wanted = { site: site.name, link: versionLink(site), moment, name, restored: true };
   const item = desiredItem(restoredFiles, { ...wanted, ...(folder !== undefined && { folder }) });
-  return change(run, cluster, storage, { name: "restore files", title: `Bring back ${folder ?? "the files"}` }, item);
+  const step = { name: "restore files", title: `Restore ${folder ?? "the files"}` };
+  const sentences = { changed: `Restored the files into ${name}.`, unchanged: `${name} already had the files.` };
+  return change(run, cluster, storage, { ...step, ...sentences }, item);
 }
 
 interface DatabaseNodes {
@@ -102,12 +99,21 @@ export async function restoreDatabase(
     const path = dumpOfToday(site.name, name);
     await packCopy(run, cluster, nodes.web, site, { name: "pack today", title: "Copy the data of today", path });
   }
-  const set = (running: boolean, step: Parameters<typeof nodeStep>[1], title: string) =>
-    change(
-      ...([run, cluster, nodes.server] as const),
-      { ...nodeStep(nodes.server, step, title), isCleanup: !running },
-      desiredItem(restoredDatabases, { moment, id: run.id, running }),
+  const set = (running: boolean, step: string, title: string) => {
+    const state = running ? "running" : "stopped";
+    const sentences = {
+      changed: `The temporary server is ${state}.`,
+      unchanged: `The temporary server was already ${state}.`,
+    };
+    const item = desiredItem(restoredDatabases, { moment, id: run.id, running });
+    return change(
+      run,
+      cluster,
+      nodes.server,
+      { ...nodeStep(nodes.server, step, title), isCleanup: !running, ...sentences },
+      item,
     );
+  };
   try {
     await set(true, "start second", "Start a second server with everything as it was");
     return await takeDatabase(run, cluster, copy, database, nodes);
@@ -118,40 +124,37 @@ export async function restoreDatabase(
 }
 
 /** The name of the database that visitors got then: each import has brought one of its own. */
-const findDatabase = (run: Run, cluster: Cluster, { site, moment, storage }: RestoredCopy): Promise<string> =>
-  run.step(
-    { name: "database", title: "Look which database the site had", node: storage.name, value: z.string() },
-    async ({ signal }) => {
-      const target = run.services.connect(cluster.blueprint.name, storage);
-      const [version] = await target.read([databaseThen(site, moment)], { signal, deadlineMs: 600_000 });
-      const value = `${siteDatabase(site)}${version === "0" ? "" : `_${version}`}`;
-      return { sentence: `${value}.`, value };
-    },
-  );
+function findDatabase(run: Run, cluster: Cluster, { site, moment, storage }: RestoredCopy): Promise<string> {
+  const step = {
+    name: "database",
+    title: "Find the database that the site used",
+    node: storage.name,
+    value: z.string(),
+  };
+  return run.step(step, async (context) => {
+    const version = await readFact(context, cluster, storage, databaseThen(site, moment), 600_000);
+    const value = `${siteDatabase(site)}${version === "0" ? "" : `_${version}`}`;
+    return { sentence: `${site.name} used ${value}.`, value };
+  });
+}
 
-const takeDatabase = (
+function takeDatabase(
   run: Run,
   cluster: Cluster,
   { site, name, table }: RestoredCopy,
   database: string,
   { server, web }: DatabaseNodes,
-): Promise<boolean> =>
-  run.step(
-    {
-      ...{ name: "restore database", node: server.name, value: z.boolean() },
-      title: `Bring back the ${table === undefined ? "database" : `table ${table}`}`,
-    },
-    async ({ signal }) => {
-      const connect = (node: Node) => run.services.connect(cluster.blueprint.name, node);
-      const options = { signal, deadlineMs: copyMs };
-      const [tables] = await connect(server).read([restoredTables(database)], { signal, deadlineMs: 60_000 });
-      if (table !== undefined && !tables.includes(table)) throw noTableError(table, tables);
-      if (tables.length === 0) return { sentence: "The site had no tables.", value: false };
-      const dump = dumpRestored(database, table === undefined ? [] : [table]);
-      await connect(web).pipe(receiveDump(site.name, name), connect(server).stream(dump, options), options);
-      return { sentence: `${table ?? `All ${tables.length} tables`} came back.`, value: true, changed: 1 };
-    },
-  );
+): Promise<boolean> {
+  const title = `Restore the ${table === undefined ? "database" : `table ${table}`}`;
+  return run.step({ name: "restore database", title, node: server.name, value: z.boolean() }, async (context) => {
+    const tables = await readFact(context, cluster, server, restoredTables(database), 60_000);
+    if (table !== undefined && !tables.includes(table)) throw noTableError(table, tables);
+    if (tables.length === 0) return { sentence: "The site had no tables.", value: false };
+    const dump = dumpRestored(database, table === undefined ? [] : [table]);
+    await pipeNodes(context, cluster, [server, dump], [web, receiveDump(site.name, name)], copyMs);
+    return { sentence: `Restored ${table ?? pluralize(tables.length, "table")}.`, value: true, changed: 1 };
+  });
+}
 
 function noTableError(table: string, tables: readonly string[]): OpsError {
   const near = findNearest(table, tables);

@@ -1,16 +1,16 @@
 import { z } from "zod";
-import { nodesWith, type Cluster, type Node, type PairRole } from "../../../src/core/cluster.ts";
+import { connectNode, readFact } from "../../../src/checks/collect/query-node.ts";
+import type { Cluster, Node, PairRole } from "../../../src/core/cluster.ts";
 import type { RestoringCluster } from "../../../src/core/backup.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import { desiredItem, type DesiredItem } from "../../../src/core/operation.ts";
-import { nodeStep, type PlanContext, type Run } from "../../../src/core/playbook.ts";
-import { observeCluster } from "../../../src/checks/collect/observe-cluster.ts";
+import { nodeStep, type Run } from "../../../src/core/playbook.ts";
 import { loadRestored, restoredDatabases, restoredPoint, RestoredPoint } from "../../../src/ops/restored-databases.ts";
 import { restoredStorage } from "../../../src/ops/restored-files.ts";
+import { findActiveNode } from "../pairs/active-nodes.ts";
 import { nothing } from "./switch-on-backups.ts";
 import { convergeStep } from "../converge-step.ts";
 import { findNode } from "../load-cluster.ts";
-import { activeNodes } from "../maintenance/plan-upgrade.ts";
 
 /** `2026-12-22 10:32:05 UTC`, from seconds since 1970. */
 export const formatSeconds = (at: number): string =>
@@ -29,33 +29,21 @@ export async function restoreData(
   { id, moment }: Pick<RestoringCluster, "id" | "moment">,
 ): Promise<RestoredPoint> {
   const restore = (node: Node, name: string, title: string, item: DesiredItem) =>
-    convergeStep(run, cluster, node, {
-      ...{ ...nodeStep(node, name, title), deadlineMs: partMs },
-      stages: [{ name, items: [item] }],
-    });
-  const [point] = await run.parallel(
-    [
-      async () => {
-        const db = await findActive(run, cluster, "db");
-        const server = (running: boolean) => desiredItem(restoredDatabases, { moment, id, running });
-        await restore(db, "restore databases", "Start the databases from the backups beside those", server(true));
-        const found = await loadDatabases(run, cluster, db);
-        await restore(db, "end second server", "Delete the second server", server(false));
-        return found;
-      },
-      async () => {
-        const nfs = await findActive(run, cluster, "nfs");
-        await restore(
-          nfs,
-          "restore files",
-          "Bring the files from the backups",
-          desiredItem(restoredStorage, { moment, restored: true }),
-        );
-        return null;
-      },
-    ] as const,
-    (part) => part(),
-  );
+    convergeStep(run, cluster, node, { ...nodeStep(node, name, title), deadlineMs: partMs }, item);
+  const restoreDatabases = async () => {
+    const db = await findActive(run, cluster, "db");
+    const server = (running: boolean) => desiredItem(restoredDatabases, { moment, id, running });
+    await restore(db, "restore databases", "Start a temporary server from the backups", server(true));
+    const found = await loadDatabases(run, cluster, db);
+    await restore(db, "end second server", "Delete the temporary server", server(false));
+    return found;
+  };
+  const restoreFiles = async () => {
+    const nfs = await findActive(run, cluster, "nfs");
+    await restore(nfs, "restore files", "Restore the files", desiredItem(restoredStorage, { moment, restored: true }));
+    return null;
+  };
+  const [point] = await run.parallel([restoreDatabases, restoreFiles], (part): Promise<RestoredPoint | null> => part());
   if (point == null) throw new TypeError("the databases did not come back");
   return point;
 }
@@ -64,8 +52,7 @@ export async function restoreData(
 async function findActive(run: Run, cluster: Cluster, role: Extract<PairRole, "db" | "nfs">): Promise<Node> {
   const title = `Find the active node of ${role}`;
   const name = await run.step({ name: `active ${role}`, title, value: z.string() }, async (context) => {
-    const active = activeNodes(await observeCluster(context, cluster));
-    const found = nodesWith(cluster, role).find((node) => active.has(node.name));
+    const found = await findActiveNode(context, cluster, role);
     if (found !== undefined) return { sentence: `${found.name}.`, value: found.name };
     throw new OpsError({
       code: "no_active_node",
@@ -80,10 +67,8 @@ async function findActive(run: Run, cluster: Cluster, role: Extract<PairRole, "d
 /** Replaces what the active database has of the sites; a repetition does so again. The other one replicates it. */
 function loadDatabases(run: Run, cluster: Cluster, db: Node): Promise<RestoredPoint> {
   const step = { ...nodeStep(db, "load databases", "Load the databases of all sites"), value: RestoredPoint };
-  return run.step(step, async ({ signal }: PlanContext) => {
-    const target = run.services.connect(cluster.blueprint.name, db);
-    const options = { signal, deadlineMs: partMs };
-    const [point] = await target.read([restoredPoint], options);
+  return run.step(step, async (context) => {
+    const point = await readFact(context, cluster, db, restoredPoint, partMs);
     if (point === null) {
       throw new OpsError({
         code: "no_second_server",
@@ -93,7 +78,8 @@ function loadDatabases(run: Run, cluster: Cluster, db: Node): Promise<RestoredPo
         hint: "Give the same command again; it starts that server again.",
       });
     }
-    await target.pipe(loadRestored(`${cluster.blueprint.network.vlan}.%`), nothing, options);
+    const load = loadRestored(`${cluster.blueprint.network.vlan}.%`);
+    await connectNode(context, cluster, db).pipe(load, nothing, { signal: context.signal, deadlineMs: partMs });
     return { sentence: `They are as they were at ${formatSeconds(point.until)}.`, value: point, changed: 1 };
   });
 }

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { BackupAccess, BackupTest } from "../../../src/core/backup.ts";
 import type { Cluster, Node } from "../../../src/core/cluster.ts";
-import { converge, type Stage } from "../../../src/core/converge.ts";
+import type { Stage } from "../../../src/core/converge.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import { joinWithAnd, pluralize } from "../../../src/core/format.ts";
 import { siteDatabase, type HostedSite } from "../../../src/core/hosted-site.ts";
@@ -9,16 +9,23 @@ import { desiredItem } from "../../../src/core/operation.ts";
 import { formatMoment, ownZone } from "../../../src/core/moment.ts";
 import type { PlanContext, Run } from "../../../src/core/playbook.ts";
 import { singleSiteName } from "../../../src/core/site-certificates.ts";
-import { observeValue } from "../../../src/checks/collect/query-node.ts";
+import {
+  convergeNode,
+  interruptible,
+  observeValue,
+  readFact,
+  type WantedState,
+} from "../../../src/checks/collect/query-node.ts";
 import { trialCluster, trialStages } from "../../../src/desired/trial-machine.ts";
 import { servedContentStages } from "../../../src/desired/web.ts";
 import { newestBackups, type NewestBackups } from "../../../src/ops/facts/newest-backups.ts";
-import { siteAnswer, type SiteAnswer } from "../../../src/ops/facts/site-answer.ts";
+import type { SiteAnswer } from "../../../src/ops/facts/site-answer.ts";
 import { loadedDatabases } from "../../../src/ops/loaded-databases.ts";
 import { restoredDatabases, restoredPoint, type RestoredPoint } from "../../../src/ops/restored-databases.ts";
 import { restoredStorage } from "../../../src/ops/restored-files.ts";
-import { copyKeeper } from "../pairs/keep-copy.ts";
-import { askPatiently, describeAnswer, isWell } from "../sites/visit-site.ts";
+import { joinSentences } from "../join-text.ts";
+import { adminOf } from "../load-cluster.ts";
+import { describeAnswer, fromOutside, isWell, requestPage } from "../sites/visit-site.ts";
 
 /** A terabyte takes hours to fetch, and more to load. */
 const restoreMs = 18 * 3_600_000;
@@ -48,39 +55,29 @@ export async function restoreEverything(
 ): Promise<Restored> {
   const { services } = run;
   const cluster = trialCluster(living.blueprint, machine);
-  const { closed, servers } = trialStages(
-    cluster,
-    machine,
-    await services.vault.secrets(cluster.blueprint.name),
-    backup,
-  );
-  const step = (name: string, title: string, stages: readonly Stage[], deadlineMs = restoreMs) =>
-    run.step({ name, title }, async ({ signal }) => {
-      const target = services.connect(cluster.blueprint.name, machine);
+  const secrets = await services.vault.secrets(cluster.blueprint.name);
+  const { closed, servers } = trialStages(cluster, machine, secrets, backup);
+  const step = (name: string, title: string, wanted: WantedState, deadlineMs = restoreMs) =>
+    run.step({ name, title }, async (context) => {
       // The machine goes in any case, so nothing that has begun there must be finished. No change of it is one of the cluster.
-      const { changed } = await converge(target, stages, { signal, shutdownSignal: signal, deadlineMs });
-      return { sentence: changed.length === 0 ? "That was done before." : "Done." };
+      const { changed } = await convergeNode(interruptible(context), cluster, machine, wanted, deadlineMs);
+      return { sentence: `Made ${pluralize(changed.length, "change")} on the test machine.` };
     });
   const second = (moment: "counted" | "latest", running = true): Stage => ({
     name: running ? moment : "end of the second server",
     items: [desiredItem(restoredDatabases, { moment, id: `${run.id}-${moment}`, running })],
   });
-  const readPoint = async ({ signal }: PlanContext): Promise<RestoredPoint> => {
-    const target = services.connect(cluster.blueprint.name, machine);
-    const [point] = await target.read([restoredPoint], { signal, deadlineMs: 60_000 });
+  const readPoint = async (context: PlanContext): Promise<RestoredPoint> => {
+    const point = await readFact(context, cluster, machine, restoredPoint, 60_000);
     if (point !== null) return point;
     throw new OpsError({ code: "nothing_restored", message: "The server with the restored databases has ended." });
   };
   await step("close", "Close the machine to all but Nonet", closed, 900_000);
   await step("servers", "Set up database and web server", servers, 1_800_000);
-  await run.step(
-    { name: "age", title: "Open the backups with the password of the recovery sheet" },
-    async (context) => {
-      const target = services.connect(cluster.blueprint.name, machine);
-      const [newest] = await target.read([newestBackups], { signal: context.signal, deadlineMs: 600_000 });
-      return { sentence: describeAge(newest, services.clock.now() / 1000) };
-    },
-  );
+  await run.step({ name: "age", title: "Open the backups with the recovery sheet password" }, async (context) => {
+    const newest = await readFact(context, cluster, machine, newestBackups, 600_000);
+    return { sentence: describeAge(newest, services.clock.now() / 1000) };
+  });
   await step("counted", "Restore the databases as they were when their rows were counted", [second("counted")]);
   const compared = await run.step({ name: "rows", title: "Compare the rows", value: Restored }, async (context) => {
     const value = compareRows(await readPoint(context));
@@ -96,8 +93,7 @@ export async function restoreEverything(
   const accounts = `${cluster.blueprint.network.vlan}.%`;
   const load = { name: "load", items: [desiredItem(loadedDatabases, { id: run.id, accounts, loaded: true })] };
   await step("load", "Load the databases", [load, second("latest", false)]);
-  const files = desiredItem(restoredStorage, { moment: "latest", restored: true });
-  await step("files", "Restore the files", [{ name: "files", items: [files] }]);
+  await step("files", "Restore the files", desiredItem(restoredStorage, { moment: "latest", restored: true }));
   await step("content", "Serve the sites", servedContentStages(cluster, machine));
   return { ...compared, until };
 }
@@ -111,13 +107,11 @@ function describeAge(newest: NewestBackups, now: number): string {
   const old = all.find(({ at }) => at === null || now - at > oldestCopy);
   if (old === undefined)
     return all.map(({ at, what }) => `The newest ${what} is of ${formatSecond(at ?? 0)}.`).join(" ");
-  throw new OpsError({
-    code: "backups_too_old",
-    message:
-      old.at === null
-        ? `There is no complete ${old.what}.`
-        : `The newest complete ${old.what} is of ${formatSecond(old.at)}.`,
-  });
+  const message =
+    old.at === null
+      ? `There is no complete ${old.what}.`
+      : `The newest complete ${old.what} is of ${formatSecond(old.at)}.`;
+  throw new OpsError({ code: "backups_too_old", message });
 }
 
 function compareRows({ until, rows, differences }: RestoredPoint): Restored {
@@ -164,15 +158,19 @@ export function visitRestored(
     const others = new Map(Object.entries(differences));
     for (const site of listTriedSites(living)) {
       context.report(`asking ${site.name}`);
+      const onMachine = {
+        ...fromOutside(cluster, site),
+        at: { address: cluster.floating.lb.address, isWebServer: true },
+      } as const;
       const [there, here] = await Promise.all([
-        observeValue(context, () => ask(context, living, copyKeeper(living), site)),
-        ask(context, cluster, machine, site, true),
+        observeValue(context, () => requestPage(context, living, adminOf(living), fromOutside(living, site))),
+        requestPage(context, cluster, machine, onMachine),
       ]);
       const own = [...others.keys()].filter((name) => name === site.database || name.startsWith(`${site.database}_`));
       const rows = own.map((name) => others.get(name) ?? "");
       for (const name of own) others.delete(name);
       const answer = describeDifference(here, there.known ? there.value : null);
-      const problem = [...(answer === null ? [] : [answer]), ...rows].join(" ");
+      const problem = joinSentences(answer, ...rows);
       value.push({ name: site.name, answer: String(here.status), problem: problem === "" ? null : problem });
     }
     // Such as that of the status page, which people use as well.
@@ -184,20 +182,6 @@ export function visitRestored(
         : bad.map(({ name, problem }) => `${name}: ${problem}`).join(" ");
     return { sentence, value };
   });
-}
-
-async function ask(
-  context: PlanContext,
-  cluster: Cluster,
-  from: Node,
-  { domains: [domain = ""], check: path }: TriedSite,
-  isWebServer?: true,
-): Promise<SiteAnswer> {
-  const at = { address: cluster.floating.lb.address, ...(isWebServer && { isWebServer }) };
-  const question = siteAnswer({ domain, path, at });
-  const target = context.services.connect(cluster.blueprint.name, from);
-  const options = { signal: context.signal, deadlineMs: 60_000 };
-  return askPatiently(context.services, context, async () => (await target.read([question], options))[0]);
 }
 
 /** What differs from the living site, in a sentence. One that is broken there, too, is no fault of the backup. */

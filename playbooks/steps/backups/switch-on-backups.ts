@@ -1,10 +1,12 @@
 import { z } from "zod";
+import { connectNode } from "../../../src/checks/collect/query-node.ts";
 import { backupSettingsOf, type BackupLock } from "../../../src/core/backup-settings.ts";
 import { nodesWith, plannedNodes, type Blueprint, type Cluster, type Node } from "../../../src/core/cluster.ts";
 import type { Plan, PlannedChange } from "../../../src/core/plan.ts";
 import { nodeStep, runInSequence, type PlanContext, type Run } from "../../../src/core/playbook.ts";
 import { sh } from "../../../src/core/shell.ts";
 import { backupStages } from "../../../src/desired/backup.ts";
+import { joinLines } from "../join-text.ts";
 import { makeBuckets } from "./backup-buckets.ts";
 import { findBackupPlace, type BackupPlace } from "./backup-place.ts";
 import { convergeStep } from "../converge-step.ts";
@@ -19,9 +21,8 @@ export interface BackupChoice {
 /** Akamai TechDocs, "Object Storage pricing". */
 const price = "Linode's object storage costs $5 a month for the whole account with 250 GB, and $0.02 for each GB more";
 
-/** The nodes that bring something to the backups, and what begins at once; logs of databases follow a copy. */
-const storing = (cluster: Cluster): Node[] => [...nodesWith(cluster, "db"), ...nodesWith(cluster, "nfs")];
-const firstJobs = { db: "copies", nfs: "files" } as const;
+/** The nodes that store something in the backups. */
+export const backupNodes = (cluster: Cluster): Node[] => [...nodesWith(cluster, "db"), ...nodesWith(cluster, "nfs")];
 
 /** What switching backups on means, for a plan. */
 export const describeBackups = (
@@ -55,7 +56,7 @@ export async function planConfiguredBackups(
   if (!(await areWanted(context, blueprint))) return { summary: "", changes: [] };
   const place = await findBackupPlace(context, blueprint);
   return {
-    summary: ` Switches backups on: ${describeBackups(place, lockOf(blueprint, {}))}`,
+    summary: `Switches backups on: ${describeBackups(place, lockOf(blueprint, {}))}`,
     changes: backupChanges(plannedNodes(blueprint), ["nowhere", `in ${place.region ?? place.endpoint}`]),
   };
 }
@@ -97,33 +98,28 @@ export async function switchOnBackups(run: Run, cluster: Cluster, choice: Backup
     return { sentence: value ? "The storage refuses it." : "It can.", value };
   });
   await beginBackups(run, cluster);
-  return [
-    `The first backups have begun: a few GB are there in minutes, 100 GB take hours. /backup status ${name} says when.`,
-    `Print what must be kept elsewhere, now: nonet recovery-sheet ${name}. Without that sheet and without Nonet nobody can read the backups.`,
-    ...(isLocked ? [] : [unlockedWarning]),
-  ].join("\n");
+  return joinLines(
+    `The first backups have started: a few GB take minutes, 100 GB take hours. /backup status ${name} shows the progress.`,
+    `Print the recovery sheet now and keep it elsewhere: nonet recovery-sheet ${name}. If Nonet is lost, nobody can read the backups without it.`,
+    !isLocked && unlockedWarning,
+  );
 }
 
 /** Has the nodes bring what they have, and begin with it at once. */
 export async function beginBackups(run: Run, cluster: Cluster): Promise<void> {
-  // The first node of a pair makes the repository.
-  await run.parallel(["db", "nfs"] as const, (role) =>
-    runInSequence(nodesWith(cluster, role), (node) => updateBackups(run, cluster, node, "backups", "Set up backups")),
-  );
-  await run.parallel(storing(cluster), (node) => startFirst(run, cluster, node));
+  await updateBackups(run, cluster, "backups", "Set up backups");
+  await run.parallel(backupNodes(cluster), (node) => startFirst(run, cluster, node));
 }
 
-/** Brings what a node knows of the backups up to date. */
-export async function updateBackups(
-  run: Run,
-  cluster: Cluster,
-  node: Node,
-  name: string,
-  title: string,
-): Promise<void> {
-  const backup = await run.services.vault.backups.read(cluster.blueprint.name);
-  const stages = backup === null ? [] : backupStages(cluster, node, { backup });
-  await convergeStep(run, cluster, node, { ...nodeStep(node, name, title), stages });
+/** Updates the backup settings of databases and storage. Within a pair one after the other: the first creates the repository. */
+export async function updateBackups(run: Run, cluster: Cluster, name: string, title: string): Promise<void> {
+  await run.parallel(["db", "nfs"] as const, (role) =>
+    runInSequence(nodesWith(cluster, role), async (node) => {
+      const backup = await run.services.vault.backups.read(cluster.blueprint.name);
+      const stages = backup === null ? [] : backupStages(cluster, node, { backup });
+      await convergeStep(run, cluster, node, nodeStep(node, name, title), stages);
+    }),
+  );
 }
 
 /** What a command gets that reads nothing. */
@@ -134,9 +130,9 @@ export const nothing: AsyncIterable<Uint8Array> = {
 /** Of a pair, the node does it whose turn it is. */
 const startFirst = (run: Run, cluster: Cluster, node: Node): Promise<void> =>
   run.step(nodeStep(node, "first backup", "Begin the first backup"), async ({ signal }) => {
-    const job = node.role === "db" ? firstJobs.db : firstJobs.nfs;
-    const target = run.services.connect(cluster.blueprint.name, node);
+    // The logs of databases follow their first copy.
+    const job = node.role === "db" ? "copies" : "files";
     const start = sh`systemctl start --no-block ${`nonet-backup-${job}.service`}`;
-    await target.pipe(start, nothing, { signal, deadlineMs: 60_000 });
+    await connectNode(run, cluster, node).pipe(start, nothing, { signal, deadlineMs: 60_000 });
     return { sentence: "It goes on by itself.", changed: 1 };
   });

@@ -1,17 +1,19 @@
 import { z } from "zod";
 import { trialTag, type BackupAccess } from "../../../src/core/backup.ts";
-import { smallestRootMb, swapMb, type NodePrice } from "../../../src/core/cloud.ts";
-import { defaultSystem, Node, nodeLabel, nodePlan, nodesWith, type Cluster } from "../../../src/core/cluster.ts";
+import { smallestRootMb, swapMb, type NodePrice, type NodeSpec } from "../../../src/core/cloud.ts";
+import { Node, nodeLabel, nodePlan, nodesWith, type Cluster, type Role } from "../../../src/core/cluster.ts";
 import { OpsError } from "../../../src/core/errors.ts";
+import { valueIfKnown, type Fact } from "../../../src/core/fact.ts";
 import { formatSize, joinWithAnd } from "../../../src/core/format.ts";
 import type { PlanContext, Run } from "../../../src/core/playbook.ts";
-import { observeValue } from "../../../src/checks/collect/query-node.ts";
+import { observeValue, readFact } from "../../../src/checks/collect/query-node.ts";
 import { cloudConfig } from "../../../src/desired/base.ts";
 import { systems } from "../../../src/desired/debian.ts";
 import { mountPoint } from "../../../src/desired/nfs.ts";
 import { trialName, trialNode } from "../../../src/desired/trial-machine.ts";
 import { databaseSize } from "../../../src/ops/facts/database-size.ts";
 import { fileSystems } from "../../../src/ops/facts/file-systems.ts";
+import { firstOf } from "../load-cluster.ts";
 import { checkAccount } from "../machines/check-creation.ts";
 import { removeFirewalls } from "../machines/remove-firewalls.ts";
 import { waitForNewMachine } from "../machines/wait-for-ssh.ts";
@@ -26,26 +28,21 @@ type TrialSize = Readonly<z.infer<typeof TrialSize>>;
 /** MB that a trial needs. The databases are there twice for a while, and code lies beside the archives that it comes from. */
 async function measureNeeds(context: PlanContext, cluster: Cluster) {
   const { blueprint } = cluster;
-  const read = (node: Node) => context.services.connect(blueprint.name, node);
-  const options = { signal: context.signal, deadlineMs: 120_000 };
-  const databases = await Promise.all(
-    nodesWith(cluster, "db").map((node) =>
-      observeValue(context, async () => (await read(node).read([databaseSize], options))[0].usedKib / 1024),
-    ),
-  );
-  const disks = await Promise.all(
-    nodesWith(cluster, "nfs").map((node) =>
-      observeValue(context, async () => {
-        const found = (await read(node).read([fileSystems], options))[0].find(({ path }) => path === mountPoint);
-        return found === undefined ? 0 : (found.bytes.total - found.bytes.free) / 1024 ** 2;
-      }),
-    ),
-  );
-  const largest = (found: typeof disks) => Math.max(0, ...found.map((one) => (one.known ? one.value : 0)));
+  const measure = <T>(role: Role, fact: Fact<T>) =>
+    Promise.all(
+      nodesWith(cluster, role).map((node) =>
+        observeValue(context, () => readFact(context, cluster, node, fact, 120_000)),
+      ),
+    );
+  const databases = (await measure("db", databaseSize)).map((size) => (valueIfKnown(size)?.usedKib ?? 0) / 1024);
+  const disks = (await measure("nfs", fileSystems)).map((all) => {
+    const found = valueIfKnown(all)?.find(({ path }) => path === mountPoint);
+    return found === undefined ? 0 : (found.bytes.total - found.bytes.free) / 1024 ** 2;
+  });
   // Where nobody says how much it is, it is no more than the whole disk.
-  const files = largest(disks) || blueprint.storageMb;
+  const files = Math.max(...disks) || blueprint.storageMb;
   return {
-    diskMb: Math.ceil(smallestRootMb + swapMb + 2.5 * largest(databases) + 1.5 * files),
+    diskMb: Math.ceil(smallestRootMb + swapMb + 2.5 * Math.max(...databases) + 1.5 * files),
     // Two database servers, and PHP of each site.
     memoryMb: 1200 + 60 * blueprint.sites.length,
   };
@@ -103,31 +100,27 @@ export async function createTrialMachine(run: Run, cluster: Cluster, access: Bac
     return { sentence: `${value.type} in ${value.region}, ${describeHourlyPrice(value)}.`, value };
   });
   const { privateIp } = nodePlan(blueprint, "web", 1);
-  return run.step(
-    { name: "create trial", title: "Create the machine", node: trialName, value: Node },
-    async (context) => {
-      const [hostKey, botKey] = [await services.vault.hostKey(name, trialName), await services.vault.botKey(name)];
-      const os = nodesWith(cluster, "db")[0]?.os ?? defaultSystem;
-      await checkAccount(services.cloud, systems[os].image, context);
-      const machine = await services.cloud.ensureNode(
-        {
-          ...{ label: nodeLabel(name, trialName), region: size.region, type: size.type, image: systems[os].image },
-          ...{ tags: [trialTag(name)], authorizedKeys: [botKey.publicKey], dataDiskMb: null, placementGroup: null },
-          userData: cloudConfig(trialName, hostKey, botKey.publicKey),
-          vlan: { label: nodeLabel(name, trialName), ipamAddress: `${privateIp}/24` },
-        },
-        context,
-      );
-      const opened = await removeFirewalls(services, machine.id, context);
-      const { ipv4, ipv6 } = await services.cloud.addresses(machine.id, context);
-      const value = trialNode(blueprint, {
-        ...{ linodeId: machine.id, label: machine.label, region: machine.region, type: machine.type },
-        ...{ ipv4, ipv6, os, hostKey: hostKey.publicKey, sshPort: 22 },
-      });
-      await waitForNewMachine(services, cluster, value, context);
-      return { sentence: `${machine.label} answers (Linode ${machine.id}).${opened}`, value };
-    },
-  );
+  const step = { name: "create trial", title: "Create the machine", node: trialName, value: Node };
+  return run.step(step, async (context) => {
+    const [hostKey, botKey] = [await services.vault.hostKey(name, trialName), await services.vault.botKey(name)];
+    const { os } = firstOf(cluster, "db");
+    await checkAccount(services.cloud, systems[os].image, context);
+    const spec: NodeSpec = {
+      ...{ label: nodeLabel(name, trialName), region: size.region, type: size.type, image: systems[os].image },
+      ...{ tags: [trialTag(name)], authorizedKeys: [botKey.publicKey], dataDiskMb: null, placementGroup: null },
+      userData: cloudConfig(trialName, hostKey, botKey.publicKey),
+      vlan: { label: nodeLabel(name, trialName), ipamAddress: `${privateIp}/24` },
+    };
+    const machine = await services.cloud.ensureNode(spec, context);
+    const opened = await removeFirewalls(services, machine.id, context);
+    const { ipv4, ipv6 } = await services.cloud.addresses(machine.id, context);
+    const value = trialNode(blueprint, {
+      ...{ linodeId: machine.id, label: machine.label, region: machine.region, type: machine.type },
+      ...{ ipv4, ipv6, os, hostKey: hostKey.publicKey, sshPort: 22 },
+    });
+    await waitForNewMachine(context, cluster, value);
+    return { sentence: `${machine.label} answers (Linode ${machine.id}).${opened}`, value };
+  });
 }
 
 /** Machines of trials that exist and cost money, a sentence each: that of one under way, or what an ended one has left. */
@@ -142,18 +135,13 @@ export async function describeTrialMachines(context: PlanContext, cluster: strin
 }
 
 /** Deletes all machines of trials of a cluster, also those that earlier runs have left, as one step. */
-export const deleteTrialMachines = (run: Run, cluster: string, when: "before" | "after"): Promise<void> =>
-  run.step(
-    {
-      name: `delete ${when}`,
-      title: when === "before" ? "Look for leftovers" : "Delete the machine",
-      isCleanup: when === "after",
-    },
-    async (context) => {
-      const { cloud } = run.services;
-      const found = await cloud.listNodes(trialTag(cluster), context);
-      for (const { id } of found) await cloud.deleteNode(id, trialTag(cluster), context);
-      const labels = joinWithAnd(found.map(({ label, id }) => `${label} (Linode ${id})`));
-      return { sentence: found.length === 0 ? "There is none." : `${labels} is deleted.` };
-    },
-  );
+export function deleteTrialMachines(run: Run, cluster: string, when: "before" | "after"): Promise<void> {
+  const { cloud } = run.services;
+  const title = when === "before" ? "Delete leftover test machines" : "Delete the machine";
+  return run.step({ name: `delete ${when}`, title, isCleanup: when === "after" }, async (context) => {
+    const found = await cloud.listNodes(trialTag(cluster), context);
+    for (const { id } of found) await cloud.deleteNode(id, trialTag(cluster), context);
+    const labels = joinWithAnd(found.map(({ label, id }) => `${label} (Linode ${id})`));
+    return { sentence: found.length === 0 ? "No test machine exists." : `Deleted ${labels}.` };
+  });
+}

@@ -18,7 +18,7 @@ const atOnce = 8;
  */
 export async function findFirstDeletion(context: PlanContext, cluster: string): Promise<number | null> {
   const { services } = context;
-  const care = await readBackupCare(context, cluster);
+  const care = await readBackupCare(services, cluster);
   const access = await services.vault.backups.read(cluster);
   if (access === null) return null;
   if (care?.deletedSince) return care.deletedSince * 1000;
@@ -71,16 +71,14 @@ export async function undeleteObjects(
       : withUnlimitedKey({ cloud }, { label, region, endpoint }, context, (storage) =>
           undeleteAll(() => Promise.resolve(storage)),
         );
-  return done.catch((error: unknown) => {
-    throw explainLock(error);
-  });
+  return done.catch(rethrowAsLocked);
 }
 
 /** With `compliance`, also what a thief has stored is locked. */
-function explainLock(error: unknown): unknown {
+function rethrowAsLocked(error: unknown): never {
   const { code, message } = toFailure(error);
-  if (code !== "storage_forbidden") return error;
-  return new OpsError({
+  if (code !== "storage_forbidden") throw error;
+  throw new OpsError({
     ...{ code, message, cause: error },
     state: "What was hidden is back, as far as this came. Nothing of the backups is lost.",
     hint: "What took the place of objects is locked for 35 days. Copy the bucket as it was into a new one: rclone copy --s3-version-at TIME, with the time in /backup status.",

@@ -12,8 +12,8 @@ const listSenders = (rules: string): string[] =>
 /** Whether rules let everybody reach SSH. */
 const isOpen = (rules: string): boolean => /^-A INPUT -i eth0 .*--dport 322 .*-j ACCEPT$/m.test(rules);
 
-/** A note about those for whom new firewall rules close SSH: whoever comes from there needs another way. */
-export function describeClosedSsh({ nodes }: Cluster, changes: readonly PlannedChange[]): string {
+/** Notes about those for whom new firewall rules close SSH: whoever comes from there needs another way. */
+export function describeClosedSsh({ nodes }: Cluster, changes: readonly PlannedChange[]): string[] {
   const nodesBySender = new Map<string, Set<string>>();
   for (const { operation, node, changes: fields } of changes) {
     if (operation !== firewall.name) continue;
@@ -26,7 +26,5 @@ export function describeClosedSsh({ nodes }: Cluster, changes: readonly PlannedC
       }
     }
   }
-  return [...nodesBySender]
-    .map(([sender, closed]) => ` Closes SSH from ${sender} to ${joinWithAnd([...closed])}.`)
-    .join("");
+  return [...nodesBySender].map(([sender, closed]) => `Closes SSH from ${sender} to ${joinWithAnd([...closed])}.`);
 }

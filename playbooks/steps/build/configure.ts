@@ -1,13 +1,14 @@
 import { z } from "zod";
+import { connectNode, observeValue } from "../../../src/checks/collect/query-node.ts";
 import { nodesWith, type Cluster, type Node, type PairRole } from "../../../src/core/cluster.ts";
-import type { Run, PlanContext } from "../../../src/core/playbook.ts";
+import { nodeStep, type Run, type PlanContext } from "../../../src/core/playbook.ts";
 import { desiredState, type Phase } from "../../../src/desired/desired-state.ts";
 import { convergeStep } from "../converge-step.ts";
+import { updateNode } from "../machines/create.ts";
 import { postponeFencing, requireNewFencing } from "../pairs/exchange-fencing.ts";
-import { saveSshPort, waitForNewMachine, waitForSsh } from "../machines/wait-for-ssh.ts";
+import { waitForNewMachine, waitForSsh } from "../machines/wait-for-ssh.ts";
 import { waitForPair, waitForPairService } from "../pairs/wait-for-pair.ts";
 import { findDifferences } from "../../../src/core/converge.ts";
-import type { Services } from "../../../src/core/services.ts";
 import { pluralize } from "../../../src/core/format.ts";
 
 interface Totals {
@@ -22,11 +23,7 @@ interface Totals {
  * servers waits for database and storage. A node without differences is read once and nothing else.
  * @param fill brings data to databases and storage, once they serve and before web servers do
  */
-export async function configure(
-  run: Run,
-  cluster: Cluster,
-  fill: () => Promise<void> = () => Promise.resolve(),
-): Promise<Totals> {
+export async function configure(run: Run, cluster: Cluster, fill?: () => Promise<void>): Promise<Totals> {
   const totals = countFromZero();
   const work: Work = { run, cluster, totals };
   const admins = nodesWith(cluster, "admin").map((node) => buildNode(work, node));
@@ -37,10 +34,13 @@ export async function configure(
   };
   const [lb, ...backends] = [buildPair(work, "lb", asked), buildPair(work, "db", asked), buildPair(work, "nfs", asked)];
   const haveBackends = haveSucceeded(backends).then(async (haveAll) => {
-    if (haveAll) await fill();
+    if (haveAll) await fill?.();
     return haveAll;
   });
-  const webs = servers.map(({ node, isConverged }) => buildWeb(work, node, isConverged, haveBackends));
+  const webs = servers.map(async ({ node, isConverged }) => {
+    // Without database and storage there is no content.
+    if (!(await isConverged) && (await haveBackends)) await applyPhase(work, node, "content");
+  });
   const pairs = Promise.allSettled([lb, ...backends]).then(() => requireNewFencing(cluster, totals.waiting));
   const lanes = [lb, ...backends, haveBackends, ...webs, ...admins, pairs];
   await run.parallel<Promise<unknown>, unknown>(lanes, (lane) => lane);
@@ -123,35 +123,21 @@ export async function mountContent(run: Run, cluster: Cluster, webs: readonly No
   await run.parallel(webs, (node) => applyPhase({ run, cluster, totals: countFromZero() }, node, "content"));
 }
 
-async function buildWeb(
-  work: Work,
-  node: Node,
-  isConverged: Promise<boolean>,
-  haveBackends: Promise<boolean>,
-): Promise<void> {
-  if (await isConverged) return;
-  // Without database and storage there is no content.
-  if (await haveBackends) await applyPhase(work, node, "content");
-}
-
 /** Returns the name of a stage that has to wait for a later build. */
-async function applyPhase(
-  { run, cluster, totals, empty }: Work,
-  node: Node,
-  name: Phase["name"],
-): Promise<string | undefined> {
+async function applyPhase(work: Work, node: Node, name: Phase["name"]): Promise<string | undefined> {
+  const { run, cluster, totals, empty } = work;
   const secrets = await run.services.vault.secrets(cluster.blueprint.name);
   const phase = desiredState(cluster, node, secrets).find((candidate) => candidate.name === name);
   if (phase === undefined || phase.stages.length === 0) return undefined;
-  const title = `${phase.title} on ${node.name}`;
-  const done = await convergeStep(run, cluster, node, {
-    ...{ name: `${name} ${node.name}`, title },
-    stages: empty === true ? phase.stages.filter((stage) => stage.name !== "replication") : phase.stages,
-    postpone: (context) =>
-      name === "role" ? postponeFencing(run, cluster, node, phase.stages, context) : Promise.resolve(null),
+  const step = {
+    ...nodeStep(node, name, phase.title),
+    postpone: async (context: PlanContext) =>
+      name === "role" ? postponeFencing(context, cluster, node, phase.stages) : null,
     // From the end of this phase, SSH listens on port 322 only.
-    atEnd: () => (name === "base" ? saveSshPort(run.services, cluster, node, 322) : Promise.resolve()),
-  });
+    atEnd: async () => (name === "base" ? updateNode(run.services, cluster, node, { sshPort: 322 }) : undefined),
+  };
+  const stages = empty === true ? phase.stages.filter((stage) => stage.name !== "replication") : phase.stages;
+  const done = await convergeStep(run, cluster, node, step, stages);
   totals.checked += done.checked;
   totals.changed += done.changed;
   return done.postponed;
@@ -170,35 +156,26 @@ const readMs = 90_000;
  */
 function reachNode(run: Run, cluster: Cluster, node: Node): Promise<ReachedNode> {
   const isSetUp = node.sshPort === 322;
-  return run.step(
-    {
-      ...{ name: `reach ${node.name}`, title: `Connect to ${node.name}`, node: node.name },
-      // Earlier versions stored the number only.
-      value: z.union([ReachedNode, z.int().transform((checked) => ({ checked, isOld: isSetUp }))]),
-    },
-    async (context) => {
-      const { services } = run;
-      const checked = isSetUp ? await countConverged(services, cluster, node, context) : null;
-      const wait = isSetUp ? waitForSsh : waitForNewMachine;
-      if (checked === null) await wait(services, cluster, node, context);
-      const result = checked ? `; no changes (${pluralize(checked, "check")})` : "";
-      const value = { checked: checked ?? 0, isOld: isSetUp };
-      return { sentence: `${node.name} answers at ${node.ipv4.address}${result}.`, value };
-    },
-  );
+  // Earlier versions stored the number only.
+  const stored = z.union([ReachedNode, z.int().transform((checked) => ({ checked, isOld: isSetUp }))]);
+  const step = { name: `reach ${node.name}`, title: `Connect to ${node.name}`, node: node.name, value: stored };
+  return run.step(step, async (context) => {
+    const checked = isSetUp ? await countConverged(context, cluster, node) : null;
+    const wait = isSetUp ? waitForSsh : waitForNewMachine;
+    if (checked === null) await wait(context, cluster, node);
+    const result = checked ? `; no changes (${pluralize(checked, "check")})` : "";
+    const value = { checked: checked ?? 0, isOld: isSetUp };
+    return { sentence: `${node.name} answers at ${node.ipv4.address}${result}.`, value };
+  });
 }
 
 /** The number of checks when no item differs, 0 when one does, `null` when the node could not be read. */
-async function countConverged(services: Services, cluster: Cluster, node: Node, { signal }: PlanContext) {
-  const phases = desiredState(cluster, node, await services.vault.secrets(cluster.blueprint.name));
+async function countConverged(context: PlanContext, cluster: Cluster, node: Node): Promise<number | null> {
+  const phases = desiredState(cluster, node, await context.services.vault.secrets(cluster.blueprint.name));
   const items = phases.flatMap(({ stages }) => stages).flatMap((stage) => stage.items);
-  try {
-    const target = services.connect(cluster.blueprint.name, node);
-    const found = await findDifferences(target, items, { signal, deadlineMs: readMs, atOnce: true });
-    return found.length === 0 ? items.length : 0;
-  } catch {
-    // The caller waits for the node, or a later phase reports what cannot be read.
-    signal.throwIfAborted();
-    return null;
-  }
+  const options = { signal: context.signal, deadlineMs: readMs, atOnce: true };
+  const found = await observeValue(context, () => findDifferences(connectNode(context, cluster, node), items, options));
+  // The caller waits for the node, or a later phase reports what cannot be read.
+  if (!found.known) return null;
+  return found.value.length === 0 ? items.length : 0;
 }

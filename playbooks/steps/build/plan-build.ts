@@ -1,12 +1,14 @@
 import { sha256 } from "../../../src/core/hash.ts";
 import { plannedNodes, type Blueprint, type Inventory } from "../../../src/core/cluster.ts";
 import { OpsError } from "../../../src/core/errors.ts";
-import { canonicalJson, type Json } from "../../../src/core/json.ts";
-import type { Plan, PlannedChange } from "../../../src/core/plan.ts";
+import { canonicalJson } from "../../../src/core/json.ts";
+import type { Plan, PlannedChange, PlanDetails } from "../../../src/core/plan.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
+import type { Services } from "../../../src/core/services.ts";
 import { systems } from "../../../src/desired/debian.ts";
 import { desiredState } from "../../../src/desired/desired-state.ts";
 import { findHugeNetworks } from "../../../src/desired/flows.ts";
+import { joinSentences } from "../join-text.ts";
 import { checkAvailability, monthlyTotal } from "../machines/availability.ts";
 import { describeClosedSsh } from "./closed-ssh.ts";
 import { checkCreation } from "../machines/check-creation.ts";
@@ -28,7 +30,7 @@ import { joinWithAnd, pluralize } from "../../../src/core/format.ts";
 const usualSeconds = 360;
 
 /** The plan of `/cluster build`: machines to create, and differences on existing ones (one round trip each). */
-export async function planBuild(context: PlanContext, name: string, playbook: { name: string; version: number }) {
+export async function planBuild(context: PlanContext, name: string): Promise<PlanDetails> {
   const { services } = context;
   const stored = await loadBlueprint(context, name);
   await refuseDuringRestore(services, name);
@@ -39,7 +41,7 @@ export async function planBuild(context: PlanContext, name: string, playbook: { 
   const prices = blueprint === stored ? storedPrices : await checkAvailability(context, blueprint);
   const labels = new Set(existing.map(({ label }) => label));
   const creates = missingMachines(blueprint, labels, prices);
-  const note = await checkCreation(context, blueprint, creates, prices);
+  const warnings = await checkCreation(context, blueprint, creates, prices);
   const planned = planCluster(blueprint, inventory, existing);
   const adopted = adoptedPlans(stored, blueprint);
   const resizes = findResizes(planned.cluster, existing);
@@ -50,35 +52,30 @@ export async function planBuild(context: PlanContext, name: string, playbook: { 
   const changes = [...onNodes, ...adopted, ...backups.changes];
   const notes = [
     formatSummary(creates.length, onNodes),
-    ...(summary === "" ? [] : [` ${summary}`]),
-    ...[describeTicket(creates), note, describeSurplus(blueprint, inventory), describeAdopted(adopted)],
-    describeClosedSsh(planned.cluster, onNodes),
-    ...findHugeNetworks(blueprint).map(({ message }) => ` Careful: ${message}.`),
+    summary,
+    describeTicket(creates),
+    ...warnings,
+    describeSurplus(blueprint, inventory),
+    ...describeAdopted(adopted),
+    ...describeClosedSsh(planned.cluster, onNodes),
+    ...findHugeNetworks(blueprint).map(({ message }) => `Careful: ${message}.`),
     describeOtherSystems(blueprint, inventory),
     describeScaled(blueprint, await services.clusters.configured(name)),
     backups.summary,
   ];
-  const facts = canonicalJson({ blueprint, labels: [...labels].toSorted(), changes });
-  const monthlyUsd = monthlyTotal(blueprint, prices, services.cloud.extraIpv4MonthlyUsd);
-  const plan: Plan = {
-    playbook: playbook.name,
-    version: playbook.version,
-    cluster: name,
-    input: { cluster: name } satisfies Json,
+  return {
     risk: newPlans.length > 0 ? "outage" : "reversible",
-    summary: notes.join(""),
+    summary: joinSentences(...notes),
     creates,
     changes,
-    deletes: [],
-    monthlyUsd,
+    monthlyUsd: monthlyTotal(blueprint, prices, services.cloud.extraIpv4MonthlyUsd),
     usualSeconds: creates.length === 0 ? 60 : usualSeconds,
-    fingerprint: sha256(facts),
+    fingerprint: sha256(canonicalJson({ blueprint, labels: [...labels].toSorted(), changes })),
   };
-  return plan;
 }
 
 /** A build would serve empty sites. @throws OpsError `restore_unfinished` */
-async function refuseDuringRestore({ vault }: PlanContext["services"], name: string): Promise<void> {
+async function refuseDuringRestore({ vault }: Services, name: string): Promise<void> {
   if ((await vault.backups.read(name))?.restoring?.until !== null) return;
   throw new OpsError({
     code: "restore_unfinished",
@@ -101,7 +98,7 @@ async function planChanges(
   const found = await Promise.all(
     existing.map(async (node) =>
       secrets !== null && planned.known.has(node.name)
-        ? plannedChangesOn(context, planned, { node, stages: allStages(planned.cluster, node, secrets) })
+        ? plannedChangesOn(context, planned, node, allStages(planned.cluster, node, secrets))
         : [unknownNodeChange(node, "exists, not configured yet")],
     ),
   );
@@ -111,10 +108,9 @@ async function planChanges(
 const allStages = (...parts: Parameters<typeof desiredState>) => desiredState(...parts).flatMap(({ stages }) => stages);
 
 /** A note about what Linode may refuse: the public floating address is the second one of the first load balancer. */
-const describeTicket = (creates: Plan["creates"]): string =>
-  creates.some(({ node }) => node === "lb1")
-    ? " Linode may want a support ticket before it gives lb1 a second IPv4 address; the build asks for it first, and then says what to write."
-    : "";
+const describeTicket = (creates: Plan["creates"]): string | false =>
+  creates.some(({ node }) => node === "lb1") &&
+  "Linode may want a support ticket before it gives lb1 a second IPv4 address; the build asks for it first, and then says what to write.";
 
 /** A note about machines that the blueprint no longer wants: only scaling drains them before it deletes them. */
 function describeSurplus(blueprint: Blueprint, inventory: Inventory | undefined): string {
@@ -122,7 +118,7 @@ function describeSurplus(blueprint: Blueprint, inventory: Inventory | undefined)
   const surplus = Object.keys(inventory?.nodes ?? {}).filter((name) => !wanted.has(name));
   if (surplus.length === 0) return "";
   const command = `/cluster scale ${blueprint.name} web ${blueprint.nodes.web.count}`;
-  return ` Not changed, because the blueprint no longer has them: ${joinWithAnd(surplus)}. To delete them, run ${command}.`;
+  return `Not changed, because the blueprint no longer has them: ${joinWithAnd(surplus)}. To delete them, run ${command}.`;
 }
 
 /** A note about machines that run another operating system than the blueprint names. */
@@ -131,22 +127,23 @@ function describeOtherSystems({ name, os }: Blueprint, inventory: Inventory | un
   const others = Map.groupBy(Object.entries(inventory?.nodes ?? {}), ([, node]) => node.os);
   others.delete(os);
   if (others.size === 0) return "";
-  const found = [...others].map(([other, nodes]) => {
-    return `${joinWithAnd(nodes.map(([node]) => node))} with ${systems[other].name}`;
-  });
+  const found = [...others].map(
+    ([other, nodes]) => `${joinWithAnd(nodes.map(([node]) => node))} with ${systems[other].name}`,
+  );
   const way = [...others.keys()].some((other) => isOlder(other, os)) ? `, but /cluster upgrade ${name} ${os} does` : "";
-  return ` Not changed, although the blueprint says ${systems[os].name}: ${found.join("; ")}. A build reinstalls no machine${way}; to keep what runs, remove os from nonet.yaml.`;
+  return `Not changed, although the blueprint says ${systems[os].name}: ${found.join("; ")}. A build reinstalls no machine${way}; to keep what runs, remove os from nonet.yaml.`;
 }
 
-/** A note about machines that somebody resized at Linode, and about storage that would have to become smaller. */
-function describeAdopted(adopted: readonly PlannedChange[]): string {
+/** Notes about machines that somebody resized at Linode, and about storage that would have to become smaller. */
+function describeAdopted(adopted: readonly PlannedChange[]): (string | false | undefined)[] {
   const all = adopted.flatMap(({ node, changes }) => changes.map((change) => ({ node, ...change })));
-  const words = all.flatMap(({ node, field, want }) => (field === "plan" ? [`${want} for ${node}`] : []));
-  const plans =
-    words.length === 0 ? "" : ` Somebody changed machines at Linode; wanted from now on: ${joinWithAnd(words)}.`;
+  const plans = all.flatMap(({ node, field, want }) => (field === "plan" ? [`${want} for ${node}`] : []));
   const storage = all.find(({ field }) => field === "storage");
-  if (storage === undefined) return plans;
-  return `${plans} The storage keeps its ${storage.want}, although ${storage.have} are wanted: a disk with files on it cannot become smaller. For less, build another cluster and copy the files there.`;
+  return [
+    plans.length > 0 && `Somebody changed machines at Linode; wanted from now on: ${joinWithAnd(plans)}.`,
+    storage &&
+      `The storage keeps its ${storage.want}, although ${storage.have} are wanted: a disk with files on it cannot become smaller. For less, build another cluster and copy the files there.`,
+  ];
 }
 
 /** A note about what chat or Linode changed since: it stays until the same value changes in `nonet.yaml`. */
@@ -161,7 +158,7 @@ function describeScaled(wanted: Blueprint, configured: Blueprint | undefined): s
       ),
     ),
   ];
-  return words.length === 0 ? "" : ` Other than in nonet.yaml: ${joinWithAnd(words)}.`;
+  return words.length === 0 ? "" : `Other than in nonet.yaml: ${joinWithAnd(words)}.`;
 }
 
 function formatSummary(creates: number, changes: readonly PlannedChange[]): string {

@@ -1,3 +1,4 @@
+import { connectNode } from "../../../src/checks/collect/query-node.ts";
 import {
   nodeLabel,
   plannedNodes,
@@ -31,10 +32,11 @@ export function missingMachines(blueprint: Blueprint, labels: ReadonlySet<string
 export async function plannedChangesOn(
   context: PlanContext,
   { cluster, report }: PlannedCluster,
-  { node, stages }: { readonly node: Node; readonly stages: readonly Stage[] },
+  node: Node,
+  stages: readonly Stage[],
 ): Promise<PlannedChange[]> {
   const items = stages.flatMap((stage) => stage.items);
-  const target = context.services.connect(cluster.blueprint.name, node);
+  const target = connectNode(context, cluster, node);
   try {
     // Gives up soon on a node that is off, and waits for one that is slow.
     const options = { signal: context.signal, deadlineMs: 90_000, silenceMs: unresponsiveMs };

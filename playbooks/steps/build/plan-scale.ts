@@ -7,6 +7,7 @@ import type { Plan, PlannedChange, PlanDetails } from "../../../src/core/plan.ts
 import type { PlanContext } from "../../../src/core/playbook.ts";
 import { joinWithAnd, pluralize } from "../../../src/core/format.ts";
 import { webScalingStages } from "../../../src/desired/web-scaling.ts";
+import { joinSentences } from "../join-text.ts";
 import { checkAvailability, monthlyTotal, priceKey, type Prices } from "../machines/availability.ts";
 import { checkCreation } from "../machines/check-creation.ts";
 import { planCluster, splitIntoLines, plannedChangesOn, missingMachines, unknownNodeChange } from "./plan-changes.ts";
@@ -24,13 +25,14 @@ export async function planScale(context: PlanContext, name: string, count: numbe
   const creates = missingMachines(set.target, new Set(existing.map(({ label }) => label)), prices).filter(({ node }) =>
     set.fresh.includes(node),
   );
-  const note = await checkCreation(context, set.target, creates, prices);
+  const notes = await checkCreation(context, set.target, creates, prices);
   const deletes = planDeletes(scaling, prices);
   const changes = await planChanges(context, scaling);
-  if (creates.length + deletes.length + changes.length === 0) throw sameSizeError(name, count);
+  if (creates.length + deletes.length + changes.length === 0)
+    throw sameSizeError(name, `${name} has ${pluralize(count, "web server")}`);
   const facts = { target: set.target, existing: existing.map(({ id }) => id).toSorted((a, b) => a - b), changes };
   return {
-    summary: `${formatSummary(set.target, { creates, deletes, changes })}${note}`,
+    summary: joinSentences(formatSummary(set.target, { creates, deletes, changes }), ...notes),
     risk: deletes.length > 0 ? "outage" : "reversible",
     creates,
     changes,
@@ -68,8 +70,7 @@ async function planChanges(
             ? [unknownNodeChange(node, "exists, not used by both load balancers")]
             : [];
         }
-        const stages = webScalingStages(planned.cluster, node, secrets);
-        return plannedChangesOn(context, planned, { node, stages });
+        return plannedChangesOn(context, planned, node, webScalingStages(planned.cluster, node, secrets));
       }),
   );
   const changes = found.flat().map((change) => ({ ...change, changes: change.changes.flatMap(splitChange) }));
@@ -91,14 +92,13 @@ function splitChange(change: Change): Change[] {
   ];
 }
 
-function sameSizeError(name: string, count: number): OpsError {
-  return new OpsError({
+/** @param size what the cluster has, as a sentence without its end: `prod has 3 web servers` */
+export const sameSizeError = (name: string, size: string): OpsError =>
+  new OpsError({
     code: "same_size",
-    message: `${name} has ${pluralize(count, "web server")} already.`,
-    state: "Nothing was changed.",
+    message: `${size} already.`,
     hint: `To see their state: /cluster status ${name}.`,
   });
-}
 
 function formatSummary(
   target: Blueprint,
@@ -114,13 +114,10 @@ function formatSummary(
 }
 
 function formatPriceChange(creates: Plan["creates"], deletes: Plan["deletes"]): string {
+  if ([...creates, ...deletes].some(({ monthlyUsd }) => monthlyUsd === null)) return " The change in cost is unknown.";
   const sum = (list: readonly { readonly monthlyUsd: number | null }[]) =>
-    list.reduce<number | null>(
-      (total, { monthlyUsd }) => (total === null || monthlyUsd === null ? null : total + monthlyUsd),
-      0,
-    );
+    list.reduce((total, { monthlyUsd }) => total + (monthlyUsd ?? 0), 0);
   const [more, less] = [sum(creates), sum(deletes)];
-  if (more === null || less === null) return " The change in cost is unknown.";
   if (more === less) return "";
   return ` Costs $${Math.abs(more - less).toFixed(2)} ${more > less ? "more" : "less"} a month.`;
 }

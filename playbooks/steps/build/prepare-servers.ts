@@ -1,8 +1,8 @@
 import { nodesWith, type Cluster } from "../../../src/core/cluster.ts";
-import { converge, type Stage } from "../../../src/core/converge.ts";
+import type { Stage } from "../../../src/core/converge.ts";
 import { joinWithAnd } from "../../../src/core/format.ts";
 import { runInParallel, type Run } from "../../../src/core/playbook.ts";
-import { observeValue } from "../../../src/checks/collect/query-node.ts";
+import { convergeNode, observeValue } from "../../../src/checks/collect/query-node.ts";
 import { firewallStage } from "../../../src/desired/base.ts";
 import { fencingServiceStages } from "../../../src/desired/fencing-service.ts";
 import { webStages } from "../../../src/desired/web.ts";
@@ -13,10 +13,7 @@ const deadlineMs = 120_000;
 /** Who asks these servers, as part of a title, and how they are set up. */
 const servers = {
   web: { askers: "load balancers", stages: webStages },
-  admin: {
-    askers: "pairs",
-    stages: (cluster, _node, secrets) => fencingServiceStages(cluster, secrets),
-  },
+  admin: { askers: "pairs", stages: (cluster, _node, secrets) => fencingServiceStages(cluster, secrets) },
 } as const satisfies Record<string, { askers: string; stages: (...of: Parameters<typeof webStages>) => Stage[] }>;
 
 /**
@@ -33,22 +30,18 @@ export function prepareServers(
   const { askers, stages } = servers[role];
   const nodes = nodesWith(cluster, role);
   const names = joinWithAnd(nodes.map(({ name }) => name));
-  return run.step(
-    { name: `prepare ${role} before ${before}`, title: `Prepare ${names} for the ${askers}` },
-    async (context) => {
-      const { signal, shutdownSignal } = context;
-      const secrets = await run.services.vault.secrets(cluster.blueprint.name);
-      const results = await runInParallel(nodes, async (node) => {
-        const target = run.services.connect(cluster.blueprint.name, node);
-        const wanted = [firewallStage(cluster, node), ...stages(cluster, node, secrets)];
-        return observeValue(context, () => converge(target, wanted, { signal, shutdownSignal, deadlineMs }));
-      });
-      const changed = results.reduce((sum, done) => sum + (done.known ? done.value.changed.length : 0), 0);
-      const problems = results.flatMap((done, at) =>
-        done.known ? [] : [`${nodes[at]?.name} is not prepared: ${done.why}`],
-      );
-      const sentence = changed === 0 ? "No changes." : "They answer as they are asked from now on.";
-      return { sentence: problems.length === 0 ? sentence : problems.join(" "), changed };
-    },
-  );
+  const step = { name: `prepare ${role} before ${before}`, title: `Prepare ${names} for the ${askers}` };
+  return run.step(step, async (context) => {
+    const secrets = await run.services.vault.secrets(cluster.blueprint.name);
+    const results = await runInParallel(nodes, async (node) => {
+      const wanted = [firewallStage(cluster, node), ...stages(cluster, node, secrets)];
+      return observeValue(context, () => convergeNode(context, cluster, node, wanted, deadlineMs));
+    });
+    const changed = results.reduce((sum, done) => sum + (done.known ? done.value.changed.length : 0), 0);
+    const problems = results.flatMap((done, at) =>
+      done.known ? [] : [`${nodes[at]?.name} is not prepared: ${done.why}`],
+    );
+    const sentence = changed === 0 ? "No changes." : "They answer as they are asked from now on.";
+    return { sentence: problems.length === 0 ? sentence : problems.join(" "), changed };
+  });
 }

@@ -17,7 +17,7 @@ import { updateBalancers } from "./update-balancers.ts";
 import { convergeStep } from "../converge-step.ts";
 import { mountContent, setUpNodes } from "./configure.ts";
 import { createMachine, updateInventory } from "../machines/create.ts";
-import { drain } from "../maintenance/drain.ts";
+import { drain, type Undrained } from "../maintenance/drain.ts";
 import { formatVerified, verifyCluster } from "./verify.ts";
 import { waitUntilServing } from "../wait-until-serving.ts";
 import { clusterWithAllWebs, findWebScaling, WebScaling } from "./web-scaling.ts";
@@ -41,7 +41,8 @@ export async function scaleWebs(run: Run, cluster: string, count: number): Promi
   const undrained = await drain(run, wide, named(set.alive));
   if (undrained.length > 0) return reportUndrained(set, undrained);
   await updateOthers(run, target, set);
-  await remove(run, set, named(set.gone));
+  const gone = named(set.gone).map(({ name }) => name);
+  await remove(run, set, gone);
   const verification = await verifyCluster(run, target, named(set.fresh));
   const after = await inspectAfter(run, target, before);
   return {
@@ -74,14 +75,11 @@ async function create(run: Run, { target, fresh, missing }: WebScaling): Promise
   }
 }
 
-/** The cluster with all existing web servers, and with the wanted ones only. */
-interface Clusters {
-  readonly wide: Cluster;
-  readonly target: Cluster;
-}
-
-/** When scaling up, stores the new number as the wanted one. */
-async function registerWebs(run: Run, { blueprint, target }: WebScaling): Promise<Clusters> {
+/**
+ * Returns the cluster with all existing web servers (`wide`), and with the wanted ones only (`target`). When scaling up, stores
+ * the new number as the wanted one.
+ */
+async function registerWebs(run: Run, { blueprint, target }: WebScaling): Promise<Record<"wide" | "target", Cluster>> {
   const { clusters } = run.services;
   // The nodes are part of the step's value, because the inventory loses some of them later.
   const wide = await run.step({ name: "take up", title: "Register the web servers", value: Cluster }, async () => {
@@ -102,10 +100,8 @@ async function registerWebs(run: Run, { blueprint, target }: WebScaling): Promis
 /** Sets up new web servers while database and storage open their firewalls for them. */
 async function setUpWebs(run: Run, wide: Cluster, fresh: readonly Node[]): Promise<void> {
   if (fresh.length === 0) return;
-  await run.parallel(
-    [setUpNodes(run, wide, fresh), updateAccess(run, wide, "open", "Allow new web servers")],
-    (lane) => lane,
-  );
+  const lanes = [setUpNodes(run, wide, fresh), updateAccess(run, wide, "open", "Allow new web servers")];
+  await run.parallel(lanes, (lane) => lane);
   await mountContent(run, wide, fresh);
   await run.parallel(fresh, (node) => waitUntilServing(run, wide, node));
 }
@@ -114,7 +110,7 @@ async function setUpWebs(run: Run, wide: Cluster, fresh: readonly Node[]): Promi
 async function updateAccess(run: Run, cluster: Cluster, name: string, title: string): Promise<void> {
   const nodes = (["db", "nfs", "lb"] as const).flatMap((role) => nodesWith(cluster, role));
   await runInSequence(nodes, (node) =>
-    convergeStep(run, cluster, node, { ...nodeStep(node, name, title), stages: webAccessStages(cluster, node) }),
+    convergeStep(run, cluster, node, nodeStep(node, name, title), webAccessStages(cluster, node)),
   );
 }
 
@@ -124,16 +120,13 @@ async function updateOthers(run: Run, target: Cluster, { fresh, gone }: WebScali
   const others = (["web", "admin"] as const).flatMap((role) => nodesWith(target, role));
   await run.parallel(others, (node) => {
     const title = node.role === "admin" ? "Update Nagios" : "Update host names";
-    return convergeStep(run, target, node, {
-      ...nodeStep(node, "tell", title),
-      stages: webScalingStages(target, node, secrets),
-    });
+    return convergeStep(run, target, node, nodeStep(node, "tell", title), webScalingStages(target, node, secrets));
   });
   if (gone.length > 0 || fresh.length === 0) await updateAccess(run, target, "close", "Close unused access");
 }
 
 /** Stores a smaller number as the wanted one, then deletes the drained machines. */
-async function remove(run: Run, { blueprint, target }: WebScaling, gone: readonly Node[]): Promise<void> {
+async function remove(run: Run, { blueprint, target }: WebScaling, gone: readonly string[]): Promise<void> {
   const { clusters } = run.services;
   const { name, nodes } = target;
   if (nodes.web.count < blueprint.nodes.web.count) {
@@ -142,11 +135,7 @@ async function remove(run: Run, { blueprint, target }: WebScaling, gone: readonl
       return { sentence: `Wanted from now on: ${nodes.web.count}.`, changed: 1 };
     });
   }
-  await deleteMachines(
-    run,
-    name,
-    gone.map((node) => node.name),
-  );
+  await deleteMachines(run, name, gone);
 }
 
 /** Deletes unused machines; skips those that are no longer in the inventory. */
@@ -183,10 +172,8 @@ function formatVerdict({ target, fresh, gone }: WebScaling): string {
   return `${target.name} now has ${pluralize(target.nodes.web.count, "web server")}${what}`;
 }
 
-function reportUndrained(
-  { blueprint: { name, nodes }, target }: WebScaling,
-  undrained: readonly { readonly node: string; readonly why: string }[],
-): HelpfulResult {
+function reportUndrained({ blueprint, target }: WebScaling, undrained: readonly Undrained[]): HelpfulResult {
+  const { name, nodes } = blueprint;
   const reasons = undrained.map(({ node, why }) => `${node}: ${why}`).join(" ");
   const again = `/cluster scale ${name} web ${target.nodes.web.count}`;
   const back = `/cluster scale ${name} web ${nodes.web.count}`;

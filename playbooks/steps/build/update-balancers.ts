@@ -7,9 +7,10 @@ import { pairStatus } from "../../../src/ops/facts/pacemaker-status.ts";
 import { balancerStages } from "../../../src/desired/lb.ts";
 import { currentHolder } from "../../../src/checks/readiness.ts";
 import { convergeStep } from "../converge-step.ts";
+import { findNode } from "../load-cluster.ts";
 import { checkPages } from "../status-page.ts";
 import { waitForCheck } from "../wait-until-true.ts";
-import { readNode } from "../../../src/checks/collect/query-node.ts";
+import { readFact } from "../../../src/checks/collect/query-node.ts";
 
 /** A reload takes a second, and nginx retries a failed web server after five. */
 const timeoutMs = 60_000;
@@ -22,30 +23,27 @@ const timeoutMs = 60_000;
 export async function updateBalancers(run: Run, cluster: Cluster, suffix = ""): Promise<void> {
   const order = await orderStandbyFirst(run, cluster, suffix);
   const secrets = await run.services.vault.secrets(cluster.blueprint.name);
-  const lbs = order.flatMap((name) => cluster.nodes.find((node) => node.name === name) ?? []);
+  const lbs = order.map((name) => findNode(cluster, name));
   const webs = joinWithAnd(nodesWith(cluster, "web").map(({ name }) => name));
   await runInSequence(lbs, async (lb) => {
     const stages = balancerStages(cluster, secrets);
-    await convergeStep(run, cluster, lb, { ...nodeStep(lb, `use${suffix}`, `Use ${webs}`), stages });
+    await convergeStep(run, cluster, lb, nodeStep(lb, `use${suffix}`, `Use ${webs}`), stages);
     await verifyPages(run, cluster, lb, suffix);
   });
 }
 
 /** Names of the load balancers, the active one last. */
 function orderStandbyFirst(run: Run, cluster: Cluster, suffix: string): Promise<readonly string[]> {
-  return run.step(
-    { name: `order${suffix}`, title: "Find the active load balancer", value: z.array(z.string()) },
-    async ({ signal }) => {
-      const [lb, other] = nodesWith(cluster, "lb");
-      if (lb === undefined || other === undefined) throw new TypeError("a cluster has two load balancers");
-      const [status] = await run.services.connect(cluster.blueprint.name, lb).read([pairStatus], { signal });
-      const active = currentHolder(status);
-      const value = active === lb.name ? [other.name, lb.name] : [lb.name, other.name];
-      const sentence =
-        active === undefined ? "Neither has the public address." : `${active} is active and is updated last.`;
-      return { sentence, value };
-    },
-  );
+  const step = { name: `order${suffix}`, title: "Find the active load balancer", value: z.array(z.string()) };
+  return run.step(step, async (context) => {
+    const [lb, other] = nodesWith(cluster, "lb");
+    if (lb === undefined || other === undefined) throw new TypeError("a cluster has two load balancers");
+    const active = currentHolder(await readFact(context, cluster, lb, pairStatus, 60_000));
+    const value = active === lb.name ? [other.name, lb.name] : [lb.name, other.name];
+    const sentence =
+      active === undefined ? "Neither has the public address." : `${active} is active and is updated last.`;
+    return { sentence, value };
+  });
 }
 
 async function verifyPages(run: Run, cluster: Cluster, lb: Node, suffix: string): Promise<void> {
@@ -53,10 +51,7 @@ async function verifyPages(run: Run, cluster: Cluster, lb: Node, suffix: string)
   await waitForCheck(
     run,
     nodeStep(lb, `balanced${suffix}`, "Verify the page"),
-    async (context) => {
-      const [replies] = await readNode(context, cluster, lb, [pages], 120_000);
-      return checkPages(context, cluster, replies);
-    },
+    async (context) => checkPages(context, cluster, await readFact(context, cluster, lb, pages, 120_000)),
     (sentence) => ({
       code: "does_not_balance",
       node: lb.name,

@@ -1,17 +1,18 @@
 import type { SuggestedCommand } from "../../../src/core/action.ts";
+import type { Fact } from "../../../src/core/fact.ts";
 import { pluralize } from "../../../src/core/format.ts";
-import { type Cluster, type Node, nodesWith } from "../../../src/core/cluster.ts";
+import type { Cluster, Node } from "../../../src/core/cluster.ts";
 import { type Run, type PlanContext, runInParallel } from "../../../src/core/playbook.ts";
-import type { Services } from "../../../src/core/services.ts";
 import { isFine, summarizeFindings } from "../../../src/checks/finding.ts";
 import { findProblems } from "../../../src/checks/collect/observe-cluster.ts";
-import { verifyPage } from "../status-page.ts";
+import { adminOf } from "../load-cluster.ts";
+import { fetchPages } from "../status-page.ts";
 import { waitUntilTrue, Condition } from "../wait-until-true.ts";
-import { checkName, nagiosState, type NagiosCheck } from "../../../src/ops/facts/nagios.ts";
+import { checkName, nagiosState } from "../../../src/ops/facts/nagios.ts";
 import { listeningPorts } from "../../../src/ops/facts/listening-ports.ts";
 import { scan } from "../../../src/ops/facts/scan.ts";
 import { reachabilityMismatches, expectedPorts, portsToScan, type Origin } from "../../../src/checks/reachability.ts";
-import { readNode } from "../../../src/checks/collect/query-node.ts";
+import { readFact } from "../../../src/checks/collect/query-node.ts";
 
 export interface VerificationResult {
   readonly ok: boolean;
@@ -23,20 +24,20 @@ export interface VerificationResult {
 
 /** Checks in their order: later ones can only pass after earlier ones. Those in one group run in parallel. */
 const groups: readonly (readonly { name: string; title: string; verify: Verify; help: string }[])[] = [
-  [{ name: "truth", title: "addresses and replication", verify: verifyConsistency, help: "/cluster status" }],
-  [{ name: "page", title: "the page", verify: verifyPage, help: "/cluster status" }],
+  [{ name: "truth", title: "addresses and replication", verify: patiently(checkConsistency), help: "/cluster status" }],
+  [{ name: "page", title: "the page", verify: patiently(fetchPages), help: "/cluster status" }],
   [
-    { name: "nagios", title: "Nagios", verify: verifyNagios, help: "/inspect nagios" },
+    { name: "nagios", title: "Nagios", verify: patiently(checkNagiosState), help: "/inspect nagios" },
     { name: "flows", title: "the firewalls", verify: verifyFlows, help: "/inspect iptables" },
   ],
 ];
 
-type Verify = (
-  services: Services,
-  cluster: Cluster,
-  context: PlanContext,
-  fresh: readonly Node[],
-) => Promise<Condition>;
+type Verify = (context: PlanContext, cluster: Cluster, fresh: readonly Node[]) => Promise<Condition>;
+
+/** Repeats a check until it passes or its time is up. */
+function patiently(check: Verify): Verify {
+  return (context, cluster, fresh) => waitUntilTrue(context.services, context, () => check(context, cluster, fresh));
+}
 
 /** What a run has done, with the result of the verification. */
 export const formatVerified = (done: string, { ok, failed }: VerificationResult): string =>
@@ -51,54 +52,32 @@ export async function verifyCluster(run: Run, cluster: Cluster, fresh = cluster.
   const found: (Condition & { readonly name: string; readonly help: string })[] = [];
   for (const group of groups) {
     const results = await run.parallel(group, async ({ name, title, verify, help }) => {
-      const condition = await run.step(
-        { name: `prove ${name}`, title: `Verify ${title}`, value: Condition },
-        async (context) => {
-          const value = await verify(run.services, cluster, context, fresh);
-          return { sentence: value.sentence, value };
-        },
-      );
+      const step = { name: `prove ${name}`, title: `Verify ${title}`, value: Condition };
+      const condition = await run.step(step, async (context) => {
+        const value = await verify(context, cluster, fresh);
+        return { sentence: value.sentence, value };
+      });
       return { name, help, ...condition };
     });
     found.push(...results);
   }
   const failures = found.filter(({ ok }) => !ok);
   const failed = failures.map(({ sentence }) => sentence);
-  const next = [...new Set(failures.map(({ help }) => `${help} ${cluster.blueprint.name}`))].map((command) => ({
-    command,
-    label: "Show details",
-  }));
-  return {
-    ok: failed.length === 0,
-    failed,
-    next,
-    results: Object.fromEntries(found.map(({ name, ok }) => [name, ok])),
-  };
+  const commands = new Set(failures.map(({ help }) => `${help} ${cluster.blueprint.name}`));
+  const next = [...commands].map((command) => ({ command, label: "Show details" }));
+  const results = Object.fromEntries(found.map(({ name, ok }) => [name, ok]));
+  return { ok: failed.length === 0, failed, next, results };
 }
 
-function verifyConsistency(services: Services, cluster: Cluster, context: PlanContext): Promise<Condition> {
-  return waitUntilTrue(services, context, async () => {
-    const findings = await findProblems(context, cluster);
-    const ok = isFine(findings);
-    const sentence = ok
-      ? "Floating addresses, database replication and disks are consistent."
-      : summarizeFindings(findings);
-    return { ok, sentence };
-  });
-}
-
-/** Waits until Nagios has checked every host and service of the cluster, and all are OK. */
-function verifyNagios(services: Services, cluster: Cluster, context: PlanContext): Promise<Condition> {
-  return waitUntilTrue(services, context, async () => {
-    const [admin] = nodesWith(cluster, "admin");
-    if (admin === undefined) return { ok: false, sentence: "There is no admin node." };
-    const [{ checks }] = await readNode(context, cluster, admin, [nagiosState], 15_000);
-    return checkNagiosState(cluster, checks);
-  });
+async function checkConsistency(context: PlanContext, cluster: Cluster): Promise<Condition> {
+  const findings = await findProblems(context, cluster);
+  if (!isFine(findings)) return { ok: false, sentence: summarizeFindings(findings) };
+  return { ok: true, sentence: "Floating addresses, database replication and disks are consistent." };
 }
 
 /** Nagios must know every node as a host, and all of its checks must have run and be OK. */
-function checkNagiosState(cluster: Cluster, checks: readonly NagiosCheck[]): Condition {
+async function checkNagiosState(context: PlanContext, cluster: Cluster): Promise<Condition> {
+  const { checks } = await readFact(context, cluster, adminOf(cluster), nagiosState, 15_000);
   const missing = cluster.nodes.filter(
     ({ name }) => !checks.some(({ host, service }) => host === name && service === null),
   );
@@ -109,42 +88,30 @@ function checkNagiosState(cluster: Cluster, checks: readonly NagiosCheck[]): Con
   if (pending.length > 0) return { ok: false, sentence: `Nagios has ${pluralize(pending.length, "check")} pending.` };
   const failing = checks.filter(({ state }) => state !== "ok");
   const [first] = failing;
-  return first === undefined
-    ? { ok: true, sentence: `All ${checks.length} hosts and services are OK.` }
-    : {
-        ok: false,
-        sentence: `${failing.length} of ${checks.length} checks fail; ${checkName(first)}: ${first.message}`,
-      };
+  if (first === undefined) return { ok: true, sentence: `All ${checks.length} hosts and services are OK.` };
+  const sentence = `${failing.length} of ${checks.length} checks fail; ${checkName(first)}: ${first.message}`;
+  return { ok: false, sentence };
 }
 
 /**
  * Probes all ports of the flow matrix, and all that any node listens on, between all nodes and from the internet. Without
  * `fresh` nodes at either end, connections are skipped.
  */
-async function verifyFlows(
-  services: Services,
-  cluster: Cluster,
-  context: PlanContext,
-  fresh: readonly Node[],
-): Promise<Condition> {
+async function verifyFlows(context: PlanContext, cluster: Cluster, fresh: readonly Node[]): Promise<Condition> {
   if (fresh.length === 0) return { ok: true, sentence: "Skipped: no node is new." };
   // Two attempts at a thousand ports take 10 s, and many times as long on a small machine under load.
-  const options = { signal: context.signal, deadlineMs: 180_000 };
-  const target = (node: Node) => services.connect(cluster.blueprint.name, node);
-  const open = await runInParallel(
-    cluster.nodes,
-    async (node) => (await target(node).read([listeningPorts], options))[0],
-  );
+  const read = <T>(node: Node, fact: Fact<T>) => readFact(context, cluster, node, fact, 180_000);
+  const open = await runInParallel(cluster.nodes, (node) => read(node, listeningPorts));
   const ports = [...new Set([...portsToScan(), ...open.flat()])].toSorted((a, b) => a - b);
   const scanFromNodes = runInParallel(cluster.nodes, async (node) => {
     const wanted = expectedAtFresh(cluster, node, fresh);
     const targets = wanted.map(({ address, open: awaited }) => ({ address, ports, awaited }));
-    const [found] = await target(node).read([scan(targets)], options);
+    const found = await read(node, scan(targets));
     return { probes: wanted.length * ports.length, wrong: reachabilityMismatches(node.name, wanted, found) };
   });
   const wanted = expectedAtFresh(cluster, "internet", fresh).filter(({ address }) => !address.includes(":"));
   const targets = wanted.map(({ address }) => ({ address, ports }));
-  const scanFromOutside = services.portScanner.scan(targets, context.signal);
+  const scanFromOutside = context.services.portScanner.scan(targets, context.signal);
   const [fromNodes, found] = await Promise.all([scanFromNodes, scanFromOutside]);
   const fromOutside =
     found === null
@@ -154,13 +121,11 @@ async function verifyFlows(
   const wrong = all.flatMap((one) => one.wrong);
   const probes = all.reduce((sum, one) => sum + one.probes, 0);
   const skipped = found === null ? " Not probed from the internet: no address to scan from is configured." : "";
-  const [first] = wrong;
-  return first === undefined
-    ? {
-        ok: true,
-        sentence: `${probes} port probes between ${cluster.nodes.length} nodes and from outside match the flow matrix.${skipped}`,
-      }
-    : { ok: false, sentence: `${wrong.length} of ${probes} port probes differ from the flow matrix: ${first}` };
+  if (wrong.length > 0) {
+    return { ok: false, sentence: `${wrong.length} of ${probes} port probes differ from the flow matrix: ${wrong[0]}` };
+  }
+  const sentence = `${probes} port probes between ${cluster.nodes.length} nodes and from outside match the flow matrix.${skipped}`;
+  return { ok: true, sentence };
 }
 
 /** Expected ports of connections that begin or end at a fresh node. */

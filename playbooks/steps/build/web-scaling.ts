@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { readFact } from "../../../src/checks/collect/query-node.ts";
 import {
   createCluster,
   clusterTag,
@@ -47,7 +48,7 @@ export interface CurrentWebScaling {
  * @throws OpsError `unknown_cluster`, `not_built`, or why a load balancer could not be read
  */
 export async function findWebScaling(context: PlanContext, name: string, count: number): Promise<CurrentWebScaling> {
-  const { services, signal } = context;
+  const { services } = context;
   const blueprint = await loadBlueprint(context, name);
   const inventory = await services.clusters.inventory(name);
   const target = withWebCount(blueprint, count);
@@ -55,10 +56,7 @@ export async function findWebScaling(context: PlanContext, name: string, count: 
   if (inventory === undefined || cluster === undefined) throw notBuiltError(name);
   const existing = await services.cloud.listNodes(clusterTag(name), context);
   const labels = new Set(existing.map(({ label }) => label));
-  const used = await runInParallel(nodesWith(cluster, "lb"), async (lb) => {
-    const [servers] = await services.connect(name, lb).read([activeUpstreams], { signal, deadlineMs: 30_000 });
-    return servers;
-  });
+  const used = await runInParallel(nodesWith(cluster, "lb"), (lb) => readFact(context, cluster, lb, activeUpstreams));
   const wanted = plannedNodes(target).filter(({ role }) => role === "web");
   const missing = wanted.filter((web) => !labels.has(nodeLabel(name, web.name)));
   const fresh = wanted.filter(
@@ -97,11 +95,10 @@ export function clusterWithAllWebs(blueprint: Blueprint, inventory: Inventory): 
   return createCluster(blueprint, nodes, inventory.publicAddress);
 }
 
-function notBuiltError(name: string): OpsError {
-  return new OpsError({
+const notBuiltError = (name: string): OpsError =>
+  new OpsError({
     code: "not_built",
     message: `The cluster ${name} is not completely built, so it cannot be scaled.`,
     state: "Nothing was changed.",
     hint: `Run /cluster build ${name} first; it continues where it stopped.`,
   });
-}

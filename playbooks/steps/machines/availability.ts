@@ -46,16 +46,9 @@ export const usableRegions = (regions: readonly CloudRegion[]): string[] =>
 export function checkRegions(regions: readonly CloudRegion[], blueprint: Blueprint): void {
   for (const [key, id] of Object.entries(blueprint.regions)) {
     const region = regions.find((candidate) => candidate.id === id);
-    const problem =
-      region === undefined
-        ? `Linode has no region ${id}.`
-        : key === "cluster" && !hasVlans(region)
-          ? `The region ${id} has no VLANs.`
-          : undefined;
-    if (problem !== undefined) {
-      const hint = `Choose one of: ${usableRegions(regions).join(", ")}.`;
-      throw new OpsError({ code: "bad_region", message: problem, hint });
-    }
+    if (region !== undefined && (key !== "cluster" || hasVlans(region))) continue;
+    const message = region === undefined ? `Linode has no region ${id}.` : `The region ${id} has no VLANs.`;
+    throw new OpsError({ code: "bad_region", message, hint: `Choose one of: ${usableRegions(regions).join(", ")}.` });
   }
   routeServers(blueprint);
   if (blueprint.regions.cluster === blueprint.regions.admin) {

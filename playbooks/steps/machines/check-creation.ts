@@ -7,7 +7,7 @@ import { systems } from "../../../src/desired/debian.ts";
 import { checkStock, type Prices } from "./availability.ts";
 
 /**
- * Checks that Linode will create these machines, as far as it says so before. Returns a note for the plan, mostly empty.
+ * Checks that Linode will create these machines, as far as it says so before. Returns notes for the plan, mostly empty.
  * @throws OpsError `cloud_out_of_stock`, or one of `checkAccount`
  */
 export async function checkCreation(
@@ -15,14 +15,13 @@ export async function checkCreation(
   blueprint: Blueprint,
   creates: Plan["creates"],
   prices: Prices,
-): Promise<string> {
+): Promise<string[]> {
   checkStock(creates, prices);
   const { cloud, clusters } = context.services;
   const inventory = await clusters.inventory(blueprint.name);
   const created = plannedNodes(blueprint).filter(({ name }) => creates.some(({ node }) => node === name));
   const used = new Set(created.map((plan) => systemFor(blueprint, inventory, plan)));
-  const notes = await Promise.all([...used].map((os) => checkAccount(cloud, systems[os].image, context)));
-  return notes.map((note) => (note === "" ? "" : ` ${note}`)).join("");
+  return Promise.all([...used].map((os) => checkAccount(cloud, systems[os].image, context)));
 }
 
 /**

@@ -3,7 +3,6 @@ import type { Cluster, Node } from "../../../src/core/cluster.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import { joinWithAnd } from "../../../src/core/format.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
-import type { Services } from "../../../src/core/services.ts";
 import { observeValue } from "../../../src/checks/collect/query-node.ts";
 import { machineSpec } from "./create.ts";
 import { listCopies } from "../pairs/keep-copy.ts";
@@ -21,11 +20,10 @@ export async function checkRebuild(context: PlanContext, cluster: Cluster, node:
       code: "locked",
       node: node.name,
       message: `Its machine is locked at Linode (${lock}) and cannot be rebuilt.`,
-      state: "Nothing was changed.",
       hint: "Remove the lock in Linode's Cloud Manager if it is no longer needed, then run the command again.",
     });
   }
-  if (node.role === "admin") await requireNoCopies(services, cluster, node, context);
+  if (node.role === "admin") await requireNoCopies(context, cluster, node);
   const { missing } = await services.cloud.whoAmI(context);
   if (missing.length > 0) throw missingScopeError(missing);
   const { image } = await machineSpec(services, cluster.blueprint, node);
@@ -34,20 +32,18 @@ export async function checkRebuild(context: PlanContext, cluster: Cluster, node:
     code: "cloud_unknown_image",
     node: node.name,
     message: `Its machine cannot be rebuilt: Linode no longer has the image ${image}.`,
-    state: "Nothing was changed.",
     hint: "Update Nonet, then try again.",
   });
 }
 
 /** Copies of databases are deleted by people only. A node that does not answer may have to be replaced all the same. */
-async function requireNoCopies(services: Services, cluster: Cluster, node: Node, context: PlanContext): Promise<void> {
-  const copies = await observeValue(context, () => listCopies(services, cluster, context));
+async function requireNoCopies(context: PlanContext, cluster: Cluster, node: Node): Promise<void> {
+  const copies = await observeValue(context, () => listCopies(context, cluster));
   if (!copies.known || copies.value.length === 0) return;
   throw new OpsError({
     code: "keeps_copies",
     node: node.name,
     message: `It keeps copies of the databases, which a rebuild would delete: ${joinWithAnd(copies.value)}.`,
-    state: "Nothing was changed.",
     hint: `If nobody needs them any more: /cluster delete-copies ${cluster.blueprint.name}.`,
   });
 }

@@ -12,6 +12,7 @@ import {
   type InventoryNode,
   type Node,
   type NodePlan,
+  type Cluster,
 } from "../../../src/core/cluster.ts";
 import { OpsError, toFailure, type Failure } from "../../../src/core/errors.ts";
 import { joinWithAnd } from "../../../src/core/format.ts";
@@ -19,10 +20,10 @@ import { runInParallel, type Run, type PlanContext } from "../../../src/core/pla
 import type { Services } from "../../../src/core/services.ts";
 import { cloudConfig } from "../../../src/desired/base.ts";
 import { systems } from "../../../src/desired/debian.ts";
+import { isPairRole } from "../load-cluster.ts";
 import { isInService, removeFirewalls } from "./remove-firewalls.ts";
 
 const groupLabel = (blueprint: Blueprint, role: string): string => `${blueprint.name}-${role}`;
-const hasGroup = (role: string): boolean => (pairRoles as readonly string[]).includes(role);
 
 /**
  * Creates the missing machines and addresses of a cluster, and adopts those of an earlier attempt. Returns how many
@@ -41,11 +42,11 @@ export async function createMachines(run: Run, blueprint: Blueprint): Promise<nu
   const first = await createMachine(run, blueprint, holder);
   // Linode may want a support ticket first, so it is asked before the other machines cost money.
   await run.step({ name: "public address", title: "Public floating address" }, (context) =>
-    allocateAddress(run.services, blueprint, holder, context),
+    allocateAddress(context, blueprint, holder),
   );
   const started = await run.parallel(others, (plan) => createMachine(run, blueprint, plan));
   await run.step({ name: "share address", title: "Share the public address" }, (context) =>
-    shareAddress(run.services, blueprint, holder, context),
+    shareAddress(context, blueprint, holder),
   );
   return [first, ...started].filter(Boolean).length;
 }
@@ -53,7 +54,7 @@ export async function createMachines(run: Run, blueprint: Blueprint): Promise<nu
 /** Creates a machine as one step, or prepares the existing one. Returns whether it changed anything. */
 export function createMachine(run: Run, blueprint: Blueprint, plan: NodePlan): Promise<boolean> {
   const step = { name: `create ${plan.name}`, title: `Create ${plan.name}`, node: plan.name, value: z.boolean() };
-  return run.step(step, (context) => createNode(run.services, blueprint, plan, context));
+  return run.step(step, (context) => createNode(context, blueprint, plan));
 }
 
 /** A node to create, and what its machine will run. */
@@ -73,56 +74,47 @@ export async function machineSpec({ vault }: Services, blueprint: Blueprint, pla
     userData: cloudConfig(plan.name, hostKey, botKey.publicKey),
     vlan: plan.privateIp === null ? null : { label: `${blueprint.name}-ha`, ipamAddress: `${plan.privateIp}/24` },
     dataDiskMb: plan.role === "nfs" ? blueprint.storageMb : null,
-    placementGroup: hasGroup(plan.role) ? groupLabel(blueprint, plan.role) : null,
+    placementGroup: isPairRole(plan.role) ? groupLabel(blueprint, plan.role) : null,
   };
 }
 
-async function createNode(services: Services, blueprint: Blueprint, wanted: NodePlan, context: PlanContext) {
+async function createNode(context: PlanContext, blueprint: Blueprint, wanted: NodePlan) {
+  const { services } = context;
   const os = systemFor(blueprint, await services.clusters.inventory(blueprint.name), wanted);
   const plan = { ...wanted, os };
   const node = await services.cloud.ensureNode(await machineSpec(services, blueprint, plan), context);
-  const isDone = node.created || (await isInService(services, blueprint, plan, node, context));
+  const isDone = node.created || (await isInService(context, blueprint, plan, node));
   const opened = isDone ? "" : await removeFirewalls(services, node.id, context);
-  const { publicKey } = await services.vault.hostKey(blueprint.name, plan.name);
-  await saveNode(services, blueprint, plan, node, publicKey, context);
+  await saveNode(context, blueprint, plan, node);
   const verb = node.created ? "was created" : node.booted ? "was off and has been booted" : "exists";
   const changed = node.created || node.booted || opened !== "";
   const sentence = `${node.label} ${verb} (Linode ${node.id}, ${node.region}).${opened}`;
   return { sentence, value: changed, changed: changed ? 1 : 0 };
 }
 
-async function saveNode(
-  services: Services,
-  blueprint: Blueprint,
-  plan: NodeToCreate,
-  node: CloudNode,
-  hostKey: string,
-  context: PlanContext,
-): Promise<void> {
+async function saveNode(context: PlanContext, blueprint: Blueprint, plan: NodeToCreate, node: CloudNode) {
+  const { services } = context;
+  const { publicKey: hostKey } = await services.vault.hostKey(blueprint.name, plan.name);
   const { ipv4, ipv6 } = await services.cloud.addresses(node.id, context);
   await updateInventory(services, blueprint.name, (inventory) => {
     // SSH of a new machine under the same name listens on port 22 again.
     const known = inventory.nodes[plan.name];
     const sshPort = known?.linodeId === node.id ? known.sshPort : 22;
-    const entry: InventoryNode = {
-      ...{ linodeId: node.id, label: node.label, machineType: node.type },
-      ...{ ipv4, ipv6, hostKey, os: plan.os, sshPort },
-    };
+    const { id: linodeId, label, type: machineType } = node;
+    const entry: InventoryNode = { linodeId, label, machineType, ipv4, ipv6, hostKey, os: plan.os, sshPort };
     return { ...inventory, nodes: { ...inventory.nodes, [plan.name]: entry } };
   });
 }
 
 /** Gives a load balancer the public floating address. @throws OpsError `cloud_quota` with the text of a support ticket */
-async function allocateAddress(services: Services, { name }: Blueprint, holder: NodePlan, context: PlanContext) {
+async function allocateAddress(context: PlanContext, { name }: Blueprint, holder: NodePlan) {
+  const { services } = context;
   const node = (await services.clusters.inventory(name))?.nodes[holder.name];
   if (node === undefined) throw new Error(`${holder.name} is not in the inventory`);
-  let address: string;
-  try {
-    address = await services.cloud.ensureExtraIpv4(node.linodeId, context);
-  } catch (error) {
+  const address = await services.cloud.ensureExtraIpv4(node.linodeId, context).catch((error: unknown) => {
     const failure = toFailure(error);
     throw failure.code === "cloud_quota" ? ticketError(failure, name, node) : error;
-  }
+  });
   const publicAddress = { address, prefix: node.ipv4.prefix };
   await updateInventory(services, name, (inventory) => ({ ...inventory, publicAddress }));
   return { sentence: `The public address is ${address}.` };
@@ -138,15 +130,15 @@ function ticketError(failure: Failure, cluster: string, { label, linodeId }: Inv
 }
 
 /** Lets the other load balancers take over the public address. */
-async function shareAddress(services: Services, blueprint: Blueprint, holder: NodePlan, context: PlanContext) {
-  const inventory = await services.clusters.inventory(blueprint.name);
+async function shareAddress(context: PlanContext, blueprint: Blueprint, holder: NodePlan) {
+  const inventory = await context.services.clusters.inventory(blueprint.name);
   const address = inventory?.publicAddress?.address;
   if (address === undefined) throw new Error("the public address is not in the inventory");
   const others = plannedNodes(blueprint).filter(({ role, name }) => role === "lb" && name !== holder.name);
   for (const { name } of others) {
     const id = inventory?.nodes[name]?.linodeId;
     if (id === undefined) throw new Error(`${name} is not in the inventory`);
-    await services.cloud.shareIpv4(id, [address], context);
+    await context.services.cloud.shareIpv4(id, [address], context);
   }
   return { sentence: `${joinWithAnd(others.map(({ name }) => name))} can take over ${address}.` };
 }
@@ -164,9 +156,15 @@ export async function updateInventory(
     await services.clusters.saveInventory(change(now));
   });
   // A failed change must not block the next one; its own caller gets the error.
-  queues.set(
-    cluster,
-    update.catch(() => undefined),
-  );
+  const settled = update.catch(() => undefined);
+  queues.set(cluster, settled);
   await update;
 }
+
+/** Changes what the inventory says of a node, if it has that node. */
+export const updateNode = (services: Services, cluster: Cluster, { name }: Node, change: Partial<InventoryNode>) =>
+  updateInventory(services, cluster.blueprint.name, (inventory) => {
+    const known = inventory.nodes[name];
+    if (known === undefined) return inventory;
+    return { ...inventory, nodes: { ...inventory.nodes, [name]: { ...known, ...change } } };
+  });

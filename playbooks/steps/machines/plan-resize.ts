@@ -13,13 +13,14 @@ import {
 } from "../../../src/core/cluster.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import { formatSize, joinWithAnd, pluralize } from "../../../src/core/format.ts";
-import type { PlannedChange } from "../../../src/core/plan.ts";
+import type { PlannedChange, Plan } from "../../../src/core/plan.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
 import { formatStorage } from "../../../src/core/wanted-size.ts";
 import { unresponsiveMs } from "../../../src/core/target.ts";
 import { observePatiently } from "../../../src/checks/collect/observe-cluster.ts";
-import { observeValue } from "../../../src/checks/collect/query-node.ts";
+import { connectNode, observeValue } from "../../../src/checks/collect/query-node.ts";
 import { fileSystems } from "../../../src/ops/facts/file-systems.ts";
+import { joinSentences } from "../join-text.ts";
 import { checkStock, priceKey, rootDiskMb, type Prices } from "./availability.ts";
 import { planLeave } from "../maintenance/check-leave.ts";
 import { failoverImpact } from "../pairs/failover.ts";
@@ -77,31 +78,23 @@ export const adoptedPlans = (before: Blueprint, after: Blueprint): PlannedChange
     return changes.length === 0 ? [] : [{ node: role, operation: "blueprint", key: role, changes }];
   });
 
-/** New plans of machines, as part of a plan. */
-export interface PlannedResizes {
-  readonly changes: readonly PlannedChange[];
-  /** What happens, and what users notice; empty without changes. */
-  readonly summary: string;
-}
-
 /**
- * Checks that Linode has the new plans of machines and that their files fit, and describes the changes.
+ * Checks that Linode has the new plans of machines and that their files fit, and describes the changes and what users notice.
  * @throws OpsError `cloud_out_of_stock` or `disk_too_full`
  */
 export async function planResizes(
   context: PlanContext,
-  { blueprint }: Cluster,
+  cluster: Cluster,
   resizes: readonly Resize[],
   prices: Prices,
-): Promise<PlannedResizes> {
+): Promise<Pick<Plan, "changes" | "summary">> {
+  const { blueprint } = cluster;
   if (resizes.length === 0) return { changes: [], summary: "" };
-  checkStock(
-    resizes.flatMap(({ node: { name, type, region }, have }) => (have === type ? [] : [{ node: name, type, region }])),
-    prices,
-  );
+  const newMachines = resizes.flatMap(({ node, have }) => (have === node.type ? [] : [{ ...node, node: node.name }]));
+  checkStock(newMachines, prices);
   const changes = await Promise.all(
     resizes.map(async ({ node, have, storageMb }) => {
-      await checkRoom(context, blueprint, node, prices);
+      await checkRoom(context, cluster, node, prices);
       const storage =
         storageMb === null
           ? []
@@ -136,11 +129,8 @@ export async function sortResizes(
     }
     await requireHealthyPair(context, observation, node);
   }
-  const order = sortForUpgrade(
-    observation,
-    resizes.map(({ node }) => node),
-  );
-  return order.flatMap((node) => resizes.find((resize) => resize.node === node) ?? []);
+  const nodes = resizes.map(({ node }) => node);
+  return sortForUpgrade(observation, nodes).flatMap((node) => resizes.find((resize) => resize.node === node) ?? []);
 }
 
 const withPrice = (type: string, usd: number | undefined): string =>
@@ -149,38 +139,35 @@ const withPrice = (type: string, usd: number | undefined): string =>
 function describe(order: readonly Resize[], { storageMb }: Blueprint): string {
   const planned = order.filter(({ node, have }) => node.type !== have).map(({ node }) => node.name);
   const grown = order.filter((one) => one.storageMb !== null).map(({ node }) => node.name);
-  const what = [
-    ...(planned.length === 0 ? [] : [`Changes the Linode plan of ${joinWithAnd(planned)}.`]),
-    ...(grown.length === 0
-      ? []
-      : [`Enlarges the storage disk of ${joinWithAnd(grown)} to ${formatStorage(storageMb)}.`]),
-  ];
   const moves = pairRoles.filter((role) => order.some(({ node }) => node.role === role));
-  const turns = order.length === 1 ? "It is" : "One after the other, each is";
-  const impacts = moves.map(
-    (role) => ` When the active ${role} node is changed, the other one takes over: ${failoverImpact[role]}`,
-  );
-  const admin = order.some(({ node }) => node.role === "admin") ? " Nagios pauses while admin1 is off." : "";
   const newMb = Math.max(0, ...order.map((one) => storageMb - (one.storageMb ?? storageMb)));
-  const sync = newMb === 0 ? "" : describeSync(newMb);
-  return `${what.join(" ")} ${turns} off for some minutes while the others serve.${impacts.join("")}${sync}${admin}`;
+  return joinSentences(
+    planned.length > 0 && `Changes the Linode plan of ${joinWithAnd(planned)}.`,
+    grown.length > 0 && `Enlarges the storage disk of ${joinWithAnd(grown)} to ${formatStorage(storageMb)}.`,
+    `${order.length === 1 ? "It is" : "One after the other, each is"} off for some minutes while the others serve.`,
+    ...moves.map(
+      (role) => `When the active ${role} node is changed, the other one takes over: ${failoverImpact[role]}`,
+    ),
+    newMb > 0 && describeSync(newMb),
+    order.some(({ node }) => node.role === "admin") && "Nagios pauses while admin1 is off.",
+  );
 }
 
 /** DRBD synchronizes at most 100 MB/s (`resync-rate` in `desired/replicated-disk.ts`). */
 const describeSync = (megabytes: number): string =>
-  ` The new space is synchronized at the end, for at least ${pluralize(Math.ceil(megabytes / 6000), "minute")}; until then, no node can take over the storage.`;
+  `The new space is synchronized at the end, for at least ${pluralize(Math.ceil(megabytes / 6000), "minute")}; until then, no node can take over the storage.`;
 
 /** Checks that the files of a node fit on the disk of a smaller plan, with a tenth to spare. */
-async function checkRoom(context: PlanContext, blueprint: Blueprint, node: Node, prices: Prices): Promise<void> {
+async function checkRoom(context: PlanContext, cluster: Cluster, node: Node, prices: Prices): Promise<void> {
   const price = prices.get(priceKey(node.type, node.region));
   if (price === undefined) return;
-  const target = context.services.connect(blueprint.name, node);
+  const target = connectNode(context, cluster, node);
   const options = { signal: context.signal, deadlineMs: 30_000, silenceMs: unresponsiveMs };
   // A node that does not answer has to be repaired first, which is checked elsewhere.
   const found = await observeValue(context, async () => (await target.read([fileSystems], options))[0]);
   const root = found.known ? found.value.find(({ path }) => path === "/") : undefined;
   const used = root === undefined ? 0 : root.bytes.total - root.bytes.free;
-  const room = rootDiskMb(blueprint, node.role, price) * 1024 * 1024;
+  const room = rootDiskMb(cluster.blueprint, node.role, price) * 1024 * 1024;
   if (used * 1.1 <= room) return;
   throw new OpsError({
     code: "disk_too_full",

@@ -1,25 +1,17 @@
-import { z } from "zod";
 import { currentHolder } from "../../../src/checks/readiness.ts";
-import { queryNode } from "../../../src/checks/collect/query-node.ts";
+import { queryFact } from "../../../src/checks/collect/query-node.ts";
 import { findWayOut } from "../../../src/checks/ways-out.ts";
 import { type Cluster, type Node, peerOf } from "../../../src/core/cluster.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import type { PlanDetails } from "../../../src/core/plan.ts";
 import { nodeStep, type PlanContext, type HelpfulResult, type Run } from "../../../src/core/playbook.ts";
 import { pairStatus } from "../../../src/ops/facts/pacemaker-status.ts";
+import { joinSentences } from "../join-text.ts";
 import { bootNode, returnToService } from "../maintenance/return-to-service.ts";
 import { findProviderMachine } from "../load-cluster.ts";
 import { withOutageMeasurement } from "../maintenance/measure-outage.ts";
-import { Condition, waitUntilTrue } from "../wait-until-true.ts";
+import { Condition, waitForCondition } from "../wait-until-true.ts";
 import { withNagiosDowntime } from "../maintenance/with-nagios-downtime.ts";
-
-/** What the peer says of the pair: who is active. `null` when it does not answer either. */
-async function askPeer(context: PlanContext, cluster: Cluster, peer: Node): Promise<{ holder?: string } | null> {
-  const [status] = (await queryNode(context, cluster, peer, [pairStatus])).observed;
-  if (!status.known) return null;
-  const holder = currentHolder(status.value);
-  return holder === undefined ? {} : { holder };
-}
 
 /** What is lost with the memory of a machine, and what is not. */
 const losses: Record<Node["role"], string> = {
@@ -47,30 +39,29 @@ export async function planPowerRestart(
       code: "is_off",
       node: node.name,
       message: `It does not answer, and Linode reports its machine as ${status}.`,
-      state: "Nothing was changed.",
       hint: `Boot it and return it to service: ${findWayOut("off", name, node.name).command}.`,
     });
   }
-  const peer = peerOf(cluster, node);
-  const seen = peer === undefined ? undefined : await askPeer(context, cluster, peer);
+  const change = { field: "power", have: "on, without an answer", want: "off, then on" };
   return {
-    summary: `${node.name} does not answer (${silence}). Cuts its power through Linode, boots it again and returns it to service. ${describePeer(node, peer, seen)}${losses[node.role]}`,
-    changes: [
-      {
-        ...{ node: node.name, operation: "machine", key: node.name },
-        changes: [{ field: "power", have: "on, without an answer", want: "off, then on" }],
-      },
-    ],
+    summary: joinSentences(
+      `${node.name} does not answer (${silence}). Cuts its power through Linode, boots it again and returns it to service.`,
+      await describePeer(context, cluster, node),
+      losses[node.role],
+    ),
+    changes: [{ node: node.name, operation: "machine", key: node.name, changes: [change] }],
   };
 }
 
-function describePeer(node: Node, peer: Node | undefined, seen: { holder?: string } | null | undefined): string {
+async function describePeer(context: PlanContext, cluster: Cluster, node: Node): Promise<string> {
+  const peer = peerOf(cluster, node);
   if (peer === undefined) return "";
-  if (seen === null || seen === undefined) {
-    return `${peer.name} does not answer either, so what both serve is away until ${node.name} is back. `;
-  }
-  if (seen.holder === undefined) return `Neither it nor ${peer.name} is active now. `;
-  return seen.holder === node.name ? `${peer.name} takes over meanwhile. ` : `${peer.name} stays active. `;
+  const status = await queryFact(context, cluster, peer, pairStatus);
+  if (!status.known)
+    return `${peer.name} does not answer either, so what both serve is away until ${node.name} is back.`;
+  const holder = currentHolder(status.value);
+  if (holder === undefined) return `Neither it nor ${peer.name} is active now.`;
+  return holder === node.name ? `${peer.name} takes over meanwhile.` : `${peer.name} stays active.`;
 }
 
 /** Longest time for a machine to be off, and for its peer to take over, in milliseconds. */
@@ -86,24 +77,8 @@ export function restartByPower(run: Run, cluster: Cluster, node: Node): Promise<
       return { sentence: `${node.name} is off.`, changed: 1 };
     });
     if (peer === undefined) return returnToService(run, cluster, node);
-    const takeover = await run.step(
-      { name: "take over", title: `Wait until ${peer.name} is active`, node: peer.name, value: Condition },
-      async (context) => {
-        const value = await waitUntilTrue(
-          services,
-          context,
-          async () => {
-            const seen = await askPeer(context, cluster, peer);
-            const sentence = seen === null ? `${peer.name} does not answer.` : `${peer.name} is not active yet.`;
-            return seen?.holder === peer.name
-              ? { ok: true, sentence: `${peer.name} is active.` }
-              : { ok: false, sentence };
-          },
-          takeoverMs,
-        );
-        return { sentence: value.sentence, value };
-      },
-    );
+    const step = { name: "take over", title: `Wait until ${peer.name} is active`, node: peer.name };
+    const takeover = await waitForCondition(run, step, (context) => checkActive(context, cluster, peer), takeoverMs);
     if (takeover.ok) return returnToService(run, cluster, node);
     await bootNode(run, cluster, node);
     const next = findWayOut("silent", cluster.blueprint.name, peer.name);
@@ -112,5 +87,9 @@ export function restartByPower(run: Run, cluster: Cluster, node: Node): Promise<
   return withNagiosDowntime(run, cluster, node, () => withOutageMeasurement(run, cluster, work, node));
 }
 
-/** The stored answer of `findSilence`, which decides how a run goes on. */
-export const Silence = z.string().nullable();
+async function checkActive(context: PlanContext, cluster: Cluster, node: Node): Promise<Condition> {
+  const status = await queryFact(context, cluster, node, pairStatus);
+  if (!status.known) return { ok: false, sentence: `${node.name} does not answer.` };
+  const ok = currentHolder(status.value) === node.name;
+  return { ok, sentence: `${node.name} is ${ok ? "active" : "not active yet"}.` };
+}

@@ -1,3 +1,4 @@
+import { observeValue } from "../../../src/checks/collect/query-node.ts";
 import type { Blueprint, NodePlan } from "../../../src/core/cluster.ts";
 import type { CloudNode } from "../../../src/core/cloud.ts";
 import { joinWithAnd } from "../../../src/core/format.ts";
@@ -19,21 +20,17 @@ const answerMs = 15_000;
 
 /** Whether a machine was set up before and can be reached. A Cloud Firewall in front of such a node is meant to be there. */
 export async function isInService(
-  services: Services,
+  context: PlanContext,
   blueprint: Blueprint,
   plan: NodePlan,
   machine: CloudNode & { readonly booted: boolean },
-  { signal }: PlanContext,
 ): Promise<boolean> {
+  const { services, signal } = context;
   const known = (await services.clusters.inventory(blueprint.name))?.nodes[plan.name];
   if (known?.linodeId !== machine.id || known.sshPort === 22) return false;
   // It was off, so that it cannot answer yet.
   if (machine.booted) return true;
-  try {
-    await services.connect(blueprint.name, { name: plan.name, ...known }).ping({ signal, deadlineMs: answerMs });
-    return true;
-  } catch {
-    signal.throwIfAborted();
-    return false;
-  }
+  const ping = () =>
+    services.connect(blueprint.name, { name: plan.name, ...known }).ping({ signal, deadlineMs: answerMs });
+  return (await observeValue(context, ping)).known;
 }

@@ -4,16 +4,16 @@ import { peerOf, type Cluster, type Node } from "../../../src/core/cluster.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import { desiredItem } from "../../../src/core/operation.ts";
 import { nodeStep, type Run, type PlanContext } from "../../../src/core/playbook.ts";
-import { queryNode } from "../../../src/checks/collect/query-node.ts";
+import { queryFact } from "../../../src/checks/collect/query-node.ts";
 import { ban } from "../../../src/ops/ban.ts";
 import { pairStatus } from "../../../src/ops/facts/pacemaker-status.ts";
 import { convergeStep } from "../converge-step.ts";
 import { mountContent, setUpNodes } from "../build/configure.ts";
-import { machineSpec, updateInventory } from "./create.ts";
+import { isPairRole } from "../load-cluster.ts";
+import { machineSpec, updateNode } from "./create.ts";
 import { prepareServers } from "../build/prepare-servers.ts";
 import { removeFirewalls } from "./remove-firewalls.ts";
-import { saveSshPort } from "./wait-for-ssh.ts";
-import type { RejoinOutcome } from "../pairs/compare-tables.ts";
+import type { ReturningNode } from "../pairs/compare-tables.ts";
 import { seedDatabase } from "../pairs/rejoin-db.ts";
 import { rejoinStorage } from "../pairs/rejoin-nfs.ts";
 import { allowDatabase } from "../pairs/reseed.ts";
@@ -29,29 +29,21 @@ const storageService = "nfs";
  */
 export async function replaceMachine(run: Run, cluster: Cluster, node: Node): Promise<void> {
   const { services } = run;
-  const oldDisks = await run.step(
-    { ...nodeStep(node, "disks", "List disks"), value: z.array(z.int()) },
-    async (context) => {
-      const value = await services.cloud.diskIds(node.linodeId, context);
-      return { sentence: `${value.join(" and ")}.`, value };
-    },
-  );
+  const listing = { ...nodeStep(node, "disks", "List disks"), value: z.array(z.int()) };
+  const oldDisks = await run.step(listing, async (context) => {
+    const value = await services.cloud.diskIds(node.linodeId, context);
+    return { sentence: `${value.join(" and ")}.`, value };
+  });
   const peer = peerOf(cluster, node);
-  if (peer !== undefined) await allowService(run, { cluster, node, peer }, false);
+  if (peer !== undefined) await allowService(run, { cluster, node, from: peer }, false);
   await shutDown(run, cluster, node);
   const title = `Rebuild ${node.name}`;
   await run.step({ name: `rebuild ${node.name}`, title, node: node.name }, async (context) => {
-    const spec = await rebuildSpec(run, cluster, node, context);
+    const spec = await rebuildSpec(context, cluster, node);
     // Before it is done, so that whoever repeats it after a failure installs the same.
-    await updateInventory(services, cluster.blueprint.name, ({ nodes, ...inventory }) => {
-      const known = nodes[node.name];
-      return {
-        ...inventory,
-        nodes: known === undefined ? nodes : { ...nodes, [node.name]: { ...known, os: node.os } },
-      };
-    });
+    await updateNode(services, cluster, node, { os: node.os });
     const changed = await services.cloud.rebuildNode(node.linodeId, spec, oldDisks, context);
-    await saveSshPort(services, cluster, node, 22);
+    await updateNode(services, cluster, node, { sshPort: 22 });
     const opened = await removeFirewalls(services, node.linodeId, context);
     const sentence = `New disks; ID, addresses and host key are unchanged.${opened}`;
     return { sentence, changed: changed ? 1 : 0 };
@@ -60,18 +52,12 @@ export async function replaceMachine(run: Run, cluster: Cluster, node: Node): Pr
   if (peer !== undefined) await prepareServers(run, cluster, "admin", node.name);
   await setUpNodes(run, cluster, [node]);
   if (node.role === "web") await mountContent(run, cluster, [node]);
-  if (peer !== undefined) await copyData(run, { cluster, node, peer });
-}
-
-/** A node that is rebuilt, and its active peer. */
-interface Pair {
-  readonly cluster: Cluster;
-  readonly node: Node;
-  readonly peer: Node;
+  if (peer !== undefined) await copyData(run, { cluster, node, from: peer });
 }
 
 /** DRBD takes no disk that is smaller than that of the peer, whatever the configuration says meanwhile. */
-async function rebuildSpec({ services }: Run, cluster: Cluster, node: Node, context: PlanContext): Promise<NodeSpec> {
+async function rebuildSpec(context: PlanContext, cluster: Cluster, node: Node): Promise<NodeSpec> {
+  const { services } = context;
   const spec = await machineSpec(services, cluster.blueprint, node);
   const peer = peerOf(cluster, node);
   if (spec.dataDiskMb === null || peer === undefined) return spec;
@@ -80,16 +66,13 @@ async function rebuildSpec({ services }: Run, cluster: Cluster, node: Node, cont
 }
 
 /** Allows or bans the services that need a node's data; configured on its active peer. */
-async function allowService(run: Run, { cluster, node, peer }: Pair, allowed: boolean): Promise<void> {
-  if (node.role === "db") return allowDatabase(run, { cluster, node, from: peer }, allowed, "while it has no data");
+async function allowService(run: Run, pair: ReturningNode, allowed: boolean): Promise<void> {
+  const { cluster, node, from: peer } = pair;
+  if (node.role === "db") return allowDatabase(run, pair, allowed, "while it has no data");
   if (node.role !== "nfs") return undefined;
   const title = allowed ? `Allow storage on ${node.name}` : `Ban storage from ${node.name}`;
-  await convergeStep(run, cluster, peer, {
-    ...{ name: `${allowed ? "allow" : "keep off"} ${node.name}`, title },
-    stages: [
-      { name: "ban", items: [desiredItem(ban, { resource: storageService, node: node.name, banned: !allowed })] },
-    ],
-  });
+  const item = desiredItem(ban, { resource: storageService, node: node.name, banned: !allowed });
+  await convergeStep(run, cluster, peer, { name: `${allowed ? "allow" : "keep off"} ${node.name}`, title }, item);
 }
 
 /** Shuts a machine down and waits until its pair has seen it leave, because a missing node is fenced. */
@@ -111,7 +94,7 @@ export async function shutDown(run: Run, cluster: Cluster, node: Node): Promise<
 async function hasLeft(context: PlanContext, cluster: Cluster, node: Node): Promise<Condition> {
   const peer = peerOf(cluster, node);
   if (peer === undefined) return { ok: true, sentence: `${node.name} is off.` };
-  const [status] = (await queryNode(context, cluster, peer, [pairStatus])).observed;
+  const status = await queryFact(context, cluster, peer, pairStatus);
   if (!status.known)
     return { ok: false, sentence: `${peer.name} does not report the state of the pair: ${status.why}` };
   const { online, fenced } = status.value;
@@ -122,13 +105,12 @@ async function hasLeft(context: PlanContext, cluster: Cluster, node: Node): Prom
 }
 
 /** Copies the data of the active peer. @throws OpsError `not_filled` when both are not in sync afterwards */
-async function copyData(run: Run, pair: Pair): Promise<void> {
-  const { cluster, node, peer } = pair;
-  if (peer.role === "web" || peer.role === "admin") throw new TypeError(`${peer.name} is not in a pair`);
+async function copyData(run: Run, pair: ReturningNode): Promise<void> {
+  const { cluster, node, from: peer } = pair;
+  if (!isPairRole(peer.role)) throw new TypeError(`${peer.name} is not in a pair`);
   await waitForMembership(run, cluster, peer.role);
   if (node.role === "lb") return;
-  const { ok, said }: RejoinOutcome =
-    node.role === "db" ? await seedDatabase(run, cluster, node, peer) : await rejoinStorage(run, cluster, node, peer);
+  const { ok, said } = await (node.role === "db" ? seedDatabase(run, pair) : rejoinStorage(run, pair));
   if (!ok) {
     throw new OpsError({
       code: "not_filled",

@@ -1,9 +1,10 @@
+import { uninterruptible } from "../../../src/checks/collect/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster.ts";
 import { nodeStep, type Run } from "../../../src/core/playbook.ts";
 import { desiredState } from "../../../src/desired/desired-state.ts";
 import { formatStorage } from "../../../src/core/wanted-size.ts";
 import { convergeStep } from "../converge-step.ts";
-import { machineSpec, updateInventory } from "./create.ts";
+import { machineSpec, updateNode } from "./create.ts";
 import { shutDown } from "./replace-machine.ts";
 import { waitForSsh } from "./wait-for-ssh.ts";
 
@@ -18,13 +19,9 @@ export async function resizeMachine(run: Run, cluster: Cluster, node: Node): Pro
   await run.step({ name: `resize ${node.name}`, title, node: node.name }, async (context) => {
     const spec = await machineSpec(services, cluster.blueprint, node);
     // A cancelled run finishes it: a machine must not stay off.
-    await services.cloud.resizeNode(node.linodeId, spec, { ...context, signal: context.shutdownSignal });
-    await updateInventory(services, cluster.blueprint.name, ({ nodes, ...inventory }) => {
-      const known = nodes[node.name];
-      const changed = known === undefined ? {} : { [node.name]: { ...known, machineType: node.type } };
-      return { ...inventory, nodes: { ...nodes, ...changed } };
-    });
-    await waitForSsh(services, cluster, node, context);
+    await services.cloud.resizeNode(node.linodeId, spec, uninterruptible(context));
+    await updateNode(services, cluster, node, { machineType: node.type });
+    await waitForSsh(context, cluster, node);
     const disk = spec.dataDiskMb === null ? "" : ` with ${formatStorage(spec.dataDiskMb)} of storage`;
     return { sentence: `It is a ${node.type}${disk} now and answers.`, changed: 1 };
   });
@@ -32,8 +29,6 @@ export async function resizeMachine(run: Run, cluster: Cluster, node: Node): Pro
   // MariaDB is still stopped, and will start with the memory of the new machine.
   const secrets = await services.vault.secrets(cluster.blueprint.name);
   const stages = desiredState(cluster, node, secrets).flatMap((phase) => phase.stages);
-  await convergeStep(run, cluster, node, {
-    ...nodeStep(node, "memory", "Adapt MariaDB to the memory"),
-    stages: stages.filter(({ name }) => name === "database configuration"),
-  });
+  const configuration = stages.filter(({ name }) => name === "database configuration");
+  await convergeStep(run, cluster, node, nodeStep(node, "memory", "Adapt MariaDB to the memory"), configuration);
 }

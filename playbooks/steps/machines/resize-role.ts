@@ -9,16 +9,15 @@ import {
   type Cluster,
   type Role,
 } from "../../../src/core/cluster.ts";
-import { OpsError } from "../../../src/core/errors.ts";
 import { joinWithAnd } from "../../../src/core/format.ts";
 import { sha256 } from "../../../src/core/hash.ts";
 import { canonicalJson } from "../../../src/core/json.ts";
 import type { PlanDetails } from "../../../src/core/plan.ts";
 import type { PlanContext, HelpfulResult, Run } from "../../../src/core/playbook.ts";
-import type { Services } from "../../../src/core/services.ts";
 import { formatStorage, storageMbOf } from "../../../src/core/wanted-size.ts";
+import { sameSizeError } from "../build/plan-scale.ts";
 import { checkAvailability, monthlyTotal } from "./availability.ts";
-import { changeNodes } from "../maintenance/change-nodes.ts";
+import { changeNodes, type NodeTurn } from "../maintenance/change-nodes.ts";
 import { changeCluster } from "../maintenance/change-cluster.ts";
 import { loadBlueprint, loadCluster } from "../load-cluster.ts";
 import type { Measure } from "../maintenance/measure-outage.ts";
@@ -61,15 +60,12 @@ export async function planResize(context: PlanContext, wanted: RoleResize): Prom
   const prices = await checkAvailability(context, target.blueprint);
   const resizes = findResizes(target, machines).filter(({ node }) => node.role === role);
   const adopted = adoptedPlans(current.blueprint, target.blueprint);
-  if (resizes.length === 0 && adopted.length === 0) throw sameSizeError(wanted);
+  if (resizes.length === 0 && adopted.length === 0) throw sameSizeError(name, describeSize(wanted));
   const order = await sortResizes(context, target, resizes);
   const { changes, summary } = await planResizes(context, target, order, prices);
   const monthlyUsd = monthlyTotal(target.blueprint, prices, cloud.extraIpv4MonthlyUsd);
-  const before = monthlyTotal(
-    current.blueprint,
-    await checkAvailability(context, current.blueprint),
-    cloud.extraIpv4MonthlyUsd,
-  );
+  const oldPrices = await checkAvailability(context, current.blueprint);
+  const before = monthlyTotal(current.blueprint, oldPrices, cloud.extraIpv4MonthlyUsd);
   return {
     summary: `${summary === "" ? `${describeSize(wanted)} already; this becomes the wanted size.` : summary}${describePrice(before, monthlyUsd)}`,
     changes: [...changes, ...adopted],
@@ -91,15 +87,6 @@ function describePrice(before: number | null, after: number | null): string {
   if (before === after) return " The price stays the same.";
   const difference = Math.abs(after - before).toFixed(2);
   return ` The cluster costs $${difference} ${after > before ? "more" : "less"} a month.`;
-}
-
-function sameSizeError(wanted: RoleResize): OpsError {
-  return new OpsError({
-    code: "same_size",
-    message: `${describeSize(wanted)} already.`,
-    state: "Nothing was changed.",
-    hint: `To see their state: /cluster status ${wanted.name}.`,
-  });
 }
 
 /** Stores the wanted size of a role, and gives it to its machines one after the other. */
@@ -131,36 +118,27 @@ export async function resizeNodes(
   cluster: Cluster,
   measure: Measure,
 ): Promise<{ /** Names of nodes. */ readonly changed: readonly string[]; readonly changes: number }> {
-  const { services } = run;
-  const due = await run.step(
-    { name: "plans", title: "Compare the plans of the machines", value: z.array(z.string()) },
-    async (context) => {
-      const machines = await listMachines(services.cloud, cluster.blueprint.name, context);
-      const resizes = findResizes(cluster, machines);
-      const found = resizes.map(({ node, have, storageMb }) => {
-        const disk = storageMb === null ? "" : ` with ${formatStorage(storageMb)} of storage`;
-        return `${node.name} is a ${have}${disk}`;
-      });
-      return { sentence: `${found.join(", ") || "All are as wanted"}.`, value: resizes.map(({ node }) => node.name) };
-    },
-  );
+  const step = { name: "plans", title: "Compare the plans of the machines", value: z.array(z.string()) };
+  const due = await run.step(step, async (context) => {
+    const resizes = findResizes(cluster, await listMachines(run.services.cloud, cluster.blueprint.name, context));
+    const found = resizes.map(({ node, have, storageMb }) => {
+      const disk = storageMb === null ? "" : ` with ${formatStorage(storageMb)} of storage`;
+      return `${node.name} is a ${have}${disk}`;
+    });
+    return { sentence: `${found.join(", ") || "All are as wanted"}.`, value: resizes.map(({ node }) => node.name) };
+  });
   const nodes = cluster.nodes.filter(({ name }) => due.includes(name));
-  const changed =
-    nodes.length === 0
-      ? []
-      : await changeNodes(run, cluster, nodes, {
-          measure,
-          change: (turn) => resizeMachine(turn.run, turn.cluster, turn.node),
-        });
+  const change = (turn: NodeTurn) => resizeMachine(turn.run, turn.cluster, turn.node);
+  const changed = nodes.length === 0 ? [] : await changeNodes(run, cluster, nodes, { measure, change });
   // Also where an earlier run ended before it came to this.
   const filled = await fillStorage(run, cluster);
   return { changed, changes: changed.length + filled };
 }
 
 /** Makes the sizes that somebody has given to machines at Linode the wanted ones. Returns the blueprint. */
-export async function takeOverPlans(services: Services, name: string, context: PlanContext): Promise<Blueprint> {
-  const { clusters, cloud } = services;
-  const known = await loadBlueprint({ services }, name);
+export async function takeOverPlans(context: PlanContext, name: string): Promise<Blueprint> {
+  const { clusters, cloud } = context.services;
+  const known = await loadBlueprint(context, name);
   const adopted = adoptPlans(known, await clusters.inventory(name), await listMachines(cloud, name, context));
   for (const role of roles) {
     const { type } = adopted.nodes[role];

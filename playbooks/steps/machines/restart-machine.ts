@@ -3,10 +3,9 @@ import type { Cluster, Node } from "../../../src/core/cluster.ts";
 import { findDifferences } from "../../../src/core/converge.ts";
 import { isUnreachable, OpsError, toFailure } from "../../../src/core/errors.ts";
 import { nodeStep, type Run, type PlanContext } from "../../../src/core/playbook.ts";
-import type { Services } from "../../../src/core/services.ts";
 import type { Target } from "../../../src/core/target.ts";
 import { pluralize } from "../../../src/core/format.ts";
-import { observeValue } from "../../../src/checks/collect/query-node.ts";
+import { connectNode, observeValue, readFact } from "../../../src/checks/collect/query-node.ts";
 import { bootId, rebooted } from "../../../src/ops/reboot.ts";
 import { bootFinished } from "./wait-for-ssh.ts";
 
@@ -21,37 +20,25 @@ const pauseMs = 1000;
  * @throws OpsError `did_not_return` when it does not answer within ten minutes
  */
 export async function restartMachine(run: Run, cluster: Cluster, node: Node): Promise<void> {
-  const { services } = run;
   const before = await run.step(
     { ...nodeStep(node, "boot", "Read the boot ID"), value: z.string() },
-    async ({ signal }) => {
-      const [value] = await services
-        .connect(cluster.blueprint.name, node)
-        .read([bootId], { signal, deadlineMs: 30_000 });
+    async (context) => {
+      const value = await readFact(context, cluster, node, bootId);
       return { sentence: `Boot ${shortenBootId(value)}.`, value };
     },
   );
   await run.step({ name: `restart ${node.name}`, title: `Restart ${node.name}`, node: node.name }, async (context) => {
-    const after = await waitForNewBoot(services, cluster, { node, before }, context);
+    const after = await waitForNewBoot(context, cluster, node, before);
     return { sentence: `${node.name} has restarted; its boot ID is now ${shortenBootId(after)}.`, changed: 1 };
   });
 }
 
 const shortenBootId = (id: string): string => id.slice(0, 8);
 
-interface Restarting {
-  readonly node: Node;
-  /** Boot id before the restart. */
-  readonly before: string;
-}
-
-async function waitForNewBoot(
-  services: Services,
-  cluster: Cluster,
-  { node, before }: Restarting,
-  context: PlanContext,
-) {
-  const target = services.connect(cluster.blueprint.name, node);
+/** @param before boot id before the restart */
+async function waitForNewBoot(context: PlanContext, cluster: Cluster, node: Node, before: string): Promise<string> {
+  const { services } = context;
+  const target = connectNode(context, cluster, node);
   const began = services.clock.now();
   let lastReplyAt = began;
   let lastError = "it still runs the same boot";

@@ -1,15 +1,14 @@
 import { z } from "zod";
+import { convergeNode } from "../../../src/checks/collect/query-node.ts";
 import type { Cloud, CloudContext, CloudNode } from "../../../src/core/cloud.ts";
 import { clusterTag, type Blueprint, type Cluster } from "../../../src/core/cluster.ts";
-import { converge } from "../../../src/core/converge.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import { desiredItem } from "../../../src/core/operation.ts";
 import type { Run } from "../../../src/core/playbook.ts";
 import { formatStorage } from "../../../src/core/wanted-size.ts";
-import { observeCluster } from "../../../src/checks/collect/observe-cluster.ts";
 import { storage } from "../../../src/desired/replicated-disk.ts";
 import { storageSize } from "../../../src/ops/drbd.ts";
-import { activeNodes } from "../maintenance/plan-upgrade.ts";
+import { findActiveNode } from "../pairs/active-nodes.ts";
 
 /** A machine at Linode, with the MB of its storage disk; `null` if it has none. */
 export interface Machine extends CloudNode {
@@ -38,7 +37,6 @@ export function requireGrowth({ name, storageMb: known }: Blueprint, machines: r
   throw new OpsError({
     code: "storage_shrinks",
     message: `The storage of ${name} has ${formatStorage(have)}, and a disk with files on it cannot become smaller.`,
-    state: "Nothing was changed.",
     hint: `To pay for less, define another cluster with ${formatStorage(storageMb)} in nonet.yaml, build it, copy the files there, and then run /cluster destroy ${name}.`,
   });
 }
@@ -48,12 +46,9 @@ export function requireGrowth({ name, storageMb: known }: Blueprint, machines: r
  * Returns the number of changes.
  */
 export async function fillStorage(run: Run, cluster: Cluster): Promise<number> {
-  const { services } = run;
   const { name, storageMb } = cluster.blueprint;
   return run.step({ name: "storage size", title: "Use the whole storage disk", value: z.int() }, async (context) => {
-    const { signal, shutdownSignal } = context;
-    const active = activeNodes(await observeCluster(context, cluster));
-    const node = cluster.nodes.find((one) => one.role === "nfs" && active.has(one.name));
+    const node = await findActiveNode(context, cluster, "nfs");
     if (node === undefined) {
       throw new OpsError({
         code: "no_holder",
@@ -62,9 +57,7 @@ export async function fillStorage(run: Run, cluster: Cluster): Promise<number> {
         hint: `See /inspect pacemaker ${name}, then run the command again; it continues here.`,
       });
     }
-    const items = [desiredItem(storageSize, { ...storage, storageMb })];
-    const target = services.connect(name, node);
-    const { changed } = await converge(target, [{ name: "size", items }], { signal, shutdownSignal });
+    const { changed } = await convergeNode(context, cluster, node, desiredItem(storageSize, { ...storage, storageMb }));
     const value = changed.length;
     return { sentence: `The storage has ${formatStorage(storageMb)}.`, changed: value, value };
   });

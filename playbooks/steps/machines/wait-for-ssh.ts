@@ -1,3 +1,4 @@
+import { readFact } from "../../../src/checks/collect/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster.ts";
 import { OpsError, toFailure } from "../../../src/core/errors.ts";
 import type { Fact } from "../../../src/core/fact.ts";
@@ -5,7 +6,6 @@ import type { Run, PlanContext } from "../../../src/core/playbook.ts";
 import type { Services } from "../../../src/core/services.ts";
 import { sh } from "../../../src/core/shell.ts";
 import { pluralize } from "../../../src/core/format.ts";
-import { updateInventory } from "./create.ts";
 
 /**
  * Milliseconds without progress after which a boot has failed. A new machine answers after 65 s at Linode, and after 10 to
@@ -26,32 +26,18 @@ export const bootFinished: Fact<boolean> = {
 /** Waits until a node answers over SSH, as one step. */
 export async function waitForNode(run: Run, cluster: Cluster, node: Node): Promise<void> {
   await run.step({ name: `reach ${node.name}`, title: `Connect to ${node.name}`, node: node.name }, async (context) => {
-    await waitForSsh(run.services, cluster, node, context);
+    await waitForSsh(context, cluster, node);
     return { sentence: `${node.name} answers at ${node.ipv4.address}.` };
   });
 }
 
-/** Stores the SSH port of a node in the inventory. */
-export async function saveSshPort(services: Services, cluster: Cluster, node: Node, port: 22 | 322): Promise<void> {
-  await updateInventory(services, cluster.blueprint.name, (inventory) => {
-    const known = inventory.nodes[node.name];
-    if (known === undefined) return inventory;
-    return { ...inventory, nodes: { ...inventory.nodes, [node.name]: { ...known, sshPort: port } } };
-  });
-}
-
 /** Waits until a node answers over SSH, for as long as its boot makes progress. @throws OpsError `unreachable`, `host_key_changed` */
-export async function waitForSsh(
-  services: Services,
-  cluster: Cluster,
-  node: Node,
-  context: PlanContext,
-): Promise<void> {
+export async function waitForSsh(context: PlanContext, cluster: Cluster, node: Node): Promise<void> {
+  const { services } = context;
   const boot = followBoot(services, node.linodeId);
   for (;;) {
     try {
-      const target = services.connect(cluster.blueprint.name, node);
-      await target.read([bootFinished], { signal: context.signal, deadlineMs: tryMs });
+      await readFact(context, cluster, node, bootFinished, tryMs);
       return;
     } catch (error) {
       context.signal.throwIfAborted();
@@ -70,21 +56,16 @@ export async function waitForSsh(
  * The same for a machine that holds nothing yet: one whose first boot stands still is restarted once by its power, as a person
  * would do it. @throws OpsError `unreachable`, `host_key_changed`
  */
-export async function waitForNewMachine(
-  services: Services,
-  cluster: Cluster,
-  node: Node,
-  context: PlanContext,
-): Promise<void> {
+export async function waitForNewMachine(context: PlanContext, cluster: Cluster, node: Node): Promise<void> {
   try {
-    await waitForSsh(services, cluster, node, context);
+    await waitForSsh(context, cluster, node);
   } catch (error) {
     context.signal.throwIfAborted();
     if (toFailure(error).code !== "unreachable") throw error;
     context.report("restarting the machine, because its first boot stands still");
-    await services.cloud.shutdown(node.linodeId, context);
-    await services.cloud.boot(node.linodeId, context);
-    await waitForSsh(services, cluster, node, context);
+    await context.services.cloud.shutdown(node.linodeId, context);
+    await context.services.cloud.boot(node.linodeId, context);
+    await waitForSsh(context, cluster, node);
   }
 }
 

@@ -8,7 +8,7 @@ import { stepsOfNode } from "./steps-of-node.ts";
 import { withNodeInMaintenance } from "./with-node-in-maintenance.ts";
 
 /** The node whose turn it is. */
-interface NodeTurn {
+export interface NodeTurn {
   /** The run, for the steps of this node. */
   readonly run: Run;
   /** With the nodes that were changed so far, and this one, as they are wanted. */
@@ -44,10 +44,8 @@ export async function changeNodes(
   const inOrder = order.flatMap((name) => nodes.find((node) => node.name === name) ?? []);
   await runInSequence(inOrder, async (node) => {
     const changed = inOrder.slice(0, inOrder.indexOf(node) + 1);
-    const then = {
-      ...cluster,
-      nodes: cluster.nodes.map((one) => changed.find(({ name }) => name === one.name) ?? one),
-    };
+    const soFar = cluster.nodes.map((one) => changed.find(({ name }) => name === one.name) ?? one);
+    const then = { ...cluster, nodes: soFar };
     const turn = { run: stepsOfNode(run, node), cluster: then, node };
     await prepare?.(turn);
     const work = () => change(turn);

@@ -1,8 +1,9 @@
 import { nodesWith, pairRoles, peerOf, type Cluster, type Node } from "../../../src/core/cluster.ts";
 import { OpsError } from "../../../src/core/errors.ts";
+import type { Fact } from "../../../src/core/fact.ts";
 import type { PlannedChange } from "../../../src/core/plan.ts";
 import type { PlanContext, Run } from "../../../src/core/playbook.ts";
-import { queryNode, slowQueryTimeouts } from "../../../src/checks/collect/query-node.ts";
+import { queryByName, queryFact, slowQueryTimeouts } from "../../../src/checks/collect/query-node.ts";
 import { drbdState } from "../../../src/ops/facts/drbd.ts";
 import { activeUpstreams } from "../../../src/ops/facts/nginx-upstreams.ts";
 import { httpGet } from "../../../src/ops/facts/http.ts";
@@ -15,8 +16,8 @@ import {
   LeaveAssessment,
 } from "../../../src/checks/leave-preconditions.ts";
 import { planMove, moveToNode } from "../pairs/check-move.ts";
-import { findWayBack } from "../load-cluster.ts";
-import { parseStatusPage } from "../status-page.ts";
+import { findWayBack, isPairRole } from "../load-cluster.ts";
+import { findMissing } from "../status-page.ts";
 import { roleMoves } from "../pairs/switch-over.ts";
 
 /**
@@ -26,7 +27,7 @@ import { roleMoves } from "../pairs/switch-over.ts";
 export async function planLeave(context: PlanContext, cluster: Cluster, node: Node): Promise<LeaveAssessment> {
   const leave = await assess(context, cluster, node);
   const peer = peerOf(cluster, node);
-  if (leave.active === true && peer !== undefined && peer.role !== "web" && peer.role !== "admin") {
+  if (leave.active === true && peer !== undefined && isPairRole(peer.role)) {
     const move = moveToNode(cluster, peer.role, peer.name);
     await planMove(context, cluster, move, roleMoves[peer.role].checks);
   }
@@ -57,37 +58,29 @@ async function assess(context: PlanContext, cluster: Cluster, node: Node): Promi
 }
 
 async function checkRole(context: PlanContext, cluster: Cluster, node: Node): Promise<LeaveAssessment> {
-  const query = <const F extends Parameters<typeof queryNode>[3]>(of: Node, facts: F) =>
-    queryNode(context, cluster, of, facts, slowQueryTimeouts);
+  const query = <T>(of: Node, fact: Fact<T>) => queryFact(context, cluster, of, fact, slowQueryTimeouts);
   if (node.role === "admin") {
     const pairs = pairRoles.flatMap((role) => nodesWith(cluster, role));
-    const votes = await Promise.all(
-      pairs.map(async (one) => [one.name, (await query(one, [quorumState])).observed[0]] as const),
-    );
+    const votes = await Promise.all(pairs.map(async (one) => [one.name, await query(one, quorumState)] as const));
     return checkAdminLeave(cluster, node, Object.fromEntries(votes));
   }
   if (node.role === "web") {
     const others = nodesWith(cluster, "web").filter(({ name }) => name !== node.name);
-    const balancers = await Promise.all(nodesWith(cluster, "lb").map((lb) => query(lb, [activeUpstreams])));
+    const balancers = await Promise.all(nodesWith(cluster, "lb").map((lb) => query(lb, activeUpstreams)));
     const pages = await Promise.all(
       others.map(async (web) => {
-        const { observed } = await query(web, [httpGet(`http://${web.privateIp}/?json`, 1, 5)]);
-        const [replies] = observed;
-        const missing = replies.known
-          ? replies.value.map(parseStatusPage).flatMap(({ missing }) => missing ?? [])[0]
-          : replies.why;
-        const isUsed = balancers.some(
-          ({ observed: [used] }) => !used.known || used.value.includes(web.privateIp ?? ""),
-        );
-        return { name: web.name, missing: missing ?? null, isUsed };
+        const replies = await query(web, httpGet(`http://${web.privateIp}/?json`, 1, 5));
+        const [missing = null] = replies.known ? findMissing(replies.value) : [replies.why];
+        const isUsed = balancers.some((used) => !used.known || used.value.includes(web.privateIp ?? ""));
+        return { name: web.name, missing, isUsed };
       }),
     );
     return checkWebLeave(cluster, node, pages);
   }
   const peer = peerOf(cluster, node);
   if (peer === undefined) throw new TypeError(`${node.name} has no other node`);
-  const { observed, failure } = await query(peer, [pairStatus, quorumState, drbdState]);
-  const [status, quorum, disk] = observed;
+  const facts = { status: pairStatus, quorum: quorumState, disk: drbdState };
+  const { status, quorum, disk, failure } = await queryByName(context, cluster, peer, facts, slowQueryTimeouts);
   const back = failure === null ? undefined : (await findWayBack(context, cluster, peer)).command;
   return checkPairLeave(cluster, node, peer, {
     ...{ status, quorum },

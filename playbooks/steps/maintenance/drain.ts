@@ -1,11 +1,10 @@
 import { z } from "zod";
 import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts";
 import { nodeStep, type Run, type PlanContext } from "../../../src/core/playbook.ts";
-import type { Services } from "../../../src/core/services.ts";
 import { joinWithAnd, pluralize } from "../../../src/core/format.ts";
 import { webPorts } from "../../../src/desired/flows.ts";
 import { connectedClients } from "../../../src/ops/facts/connections.ts";
-import { queryNode, observeValue } from "../../../src/checks/collect/query-node.ts";
+import { observeValue, queryFact } from "../../../src/checks/collect/query-node.ts";
 import { findProviderMachine } from "../load-cluster.ts";
 import { waitUntilTrue, type Condition } from "../wait-until-true.ts";
 
@@ -14,7 +13,8 @@ const timeoutMs = 120_000;
 /** Consecutive checks that must find no connection: an nginx worker that is shutting down may still begin a request. */
 const idleChecks = 3;
 
-interface Undrained {
+/** A web server to which connections stay open. */
+export interface Undrained {
   readonly node: string;
   readonly why: string;
 }
@@ -45,7 +45,7 @@ export async function drain(
 ): Promise<readonly Undrained[]> {
   const waited = await run.parallel(webs, (node) =>
     run.step({ ...nodeStep(node, "drain", "Drain connections"), value: Drained }, async (context) => {
-      const { ok, sentence } = await waitUntilIdle(run.services, cluster, node, context);
+      const { ok, sentence } = await waitUntilIdle(context, cluster, node);
       return { sentence, value: { node: node.name, why: ok ? null : sentence } };
     }),
   );
@@ -63,28 +63,23 @@ export async function drain(
   return outcome === "approved" ? [] : undrained;
 }
 
-function waitUntilIdle(services: Services, cluster: Cluster, node: Node, context: PlanContext): Promise<Condition> {
+function waitUntilIdle(context: PlanContext, cluster: Cluster, node: Node): Promise<Condition> {
   const balancers = new Map(nodesWith(cluster, "lb").map(({ name, privateIp }) => [privateIp ?? "", name]));
   let idle = 0;
-  return waitUntilTrue(
-    services,
-    context,
-    async () => {
-      const [connected] = (await queryNode(context, cluster, node, [connectedClients(webPorts)])).observed;
-      if (!connected.known) {
-        const off = await isOff(context, cluster, node);
-        const sentence = off ? `${node.name} is off.` : `Its connections are unknown: ${connected.why}`;
-        return { ok: off, sentence };
-      }
-      const from = connected.value.flatMap((address) => balancers.get(address) ?? []);
-      idle = from.length === 0 ? idle + 1 : 0;
-      const ok = idle >= idleChecks;
-      if (from.length === 0)
-        return { ok, sentence: ok ? "No open connections." : "No open connections at the moment." };
-      return { ok, sentence: `${pluralize(from.length, "connection")} from ${joinWithAnd([...new Set(from)])}.` };
-    },
-    timeoutMs,
-  );
+  const check = async () => {
+    const connected = await queryFact(context, cluster, node, connectedClients(webPorts));
+    if (!connected.known) {
+      const off = await isOff(context, cluster, node);
+      const sentence = off ? `${node.name} is off.` : `Its connections are unknown: ${connected.why}`;
+      return { ok: off, sentence };
+    }
+    const from = connected.value.flatMap((address) => balancers.get(address) ?? []);
+    idle = from.length === 0 ? idle + 1 : 0;
+    const ok = idle >= idleChecks;
+    if (from.length === 0) return { ok, sentence: ok ? "No open connections." : "No open connections at the moment." };
+    return { ok, sentence: `${pluralize(from.length, "connection")} from ${joinWithAnd([...new Set(from)])}.` };
+  };
+  return waitUntilTrue(context.services, context, check, timeoutMs);
 }
 
 /** Whether Linode reports the machine as off; `false` when it does not answer. */

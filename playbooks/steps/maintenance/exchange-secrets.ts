@@ -1,5 +1,7 @@
 import { z } from "zod";
 import { nodesWith, pairRoles, type Cluster, type Node, type Role } from "../../../src/core/cluster.ts";
+import type { Stage } from "../../../src/core/converge.ts";
+import type { PlannedChange } from "../../../src/core/plan.ts";
 import { nodeStep, runInSequence, type Run } from "../../../src/core/playbook.ts";
 import { exchangePhases } from "../../../src/core/services.ts";
 import type { Certificate } from "../../../src/core/certificate.ts";
@@ -21,13 +23,13 @@ import { waitForCheck } from "../wait-until-true.ts";
 export async function exchangeSecrets(run: Run, cluster: Cluster): Promise<void> {
   const { exchange } = run.services.vault;
   const { name } = cluster.blueprint;
-  const phase = await run.step(
-    { name: "last exchange", title: "Look for an unfinished exchange", value: z.enum(exchangePhases) },
-    async () => {
-      const value = await exchange.phase(name);
-      return { sentence: value === "replaced" ? "The last one is finished first." : "None.", value };
-    },
-  );
+  const step = { name: "last exchange", title: "Check for an unfinished rotation", value: z.enum(exchangePhases) };
+  const phase = await run.step(step, async () => {
+    const value = await exchange.phase(name);
+    const sentence =
+      value === "replaced" ? "The last rotation is unfinished; finishing it first." : "No rotation is unfinished.";
+    return { sentence, value };
+  });
   if (phase === "replaced") await finishExchange(run, cluster, "last ");
   await run.step({ name: "prepare secrets", title: "Generate new secrets" }, async () => {
     await exchange.prepare(name);
@@ -101,29 +103,20 @@ async function useSecrets(run: Run, cluster: Cluster, which: string): Promise<vo
 /** Both sides at once: a connection that breaks while their secrets differ is given up by one of them, and then made again. */
 async function exchangeDiskSecret(run: Run, cluster: Cluster, which: string): Promise<void> {
   const secrets = await run.services.vault.secrets(cluster.blueprint.name);
-  const steps = [
-    {
-      name: `${which}disk`,
-      title: "Exchange the secret of the replicated disk",
-      stages: replicationStages(cluster, secrets),
-    },
-    { name: `${which}connection`, title: "Look whether the disks are connected", stages: [connectionStage] },
-  ];
-  for (const { name, title, stages } of steps) {
-    await run.parallel(nodesWith(cluster, "nfs"), (node) =>
-      convergeStep(run, cluster, node, { ...nodeStep(node, name, title), stages }),
+  const onBoth = (name: string, title: string, stages: readonly Stage[]) =>
+    run.parallel(nodesWith(cluster, "nfs"), (node) =>
+      convergeStep(run, cluster, node, nodeStep(node, `${which}${name}`, title), stages),
     );
-  }
+  await onBoth("disk", "Rotate the DRBD secret", replicationStages(cluster, secrets));
+  await onBoth("connection", "Check the DRBD connection", [connectionStage]);
 }
 
 async function changeLogin(run: Run, cluster: Cluster, node: Node, which: string): Promise<void> {
   const { vault } = run.services;
   const { name } = cluster.blueprint;
   const [host, bot] = await Promise.all([vault.hostKey(name, node.name), vault.botKey(name)]);
-  await convergeStep(run, cluster, node, {
-    ...nodeStep(node, `${which}ssh`, "Exchange the keys of SSH"),
-    stages: loginStages(cluster, node, host, bot.publicKey),
-  });
+  const step = nodeStep(node, `${which}ssh`, "Rotate the SSH keys");
+  await convergeStep(run, cluster, node, step, loginStages(cluster, node, host, bot.publicKey));
 }
 
 /** What to bring to a node: the part of a phase that differs between the secrets of now and others. */
@@ -141,11 +134,10 @@ const otherThan = (authority: Certificate): Certificate => ({
 });
 
 /** One node after the other, so that all others serve. */
-const applyInTurns = (run: Run, cluster: Cluster, roles: readonly Role[], part: Part): Promise<unknown> =>
-  runInSequence(
-    roles.flatMap((role) => nodesWith(cluster, role)),
-    (node) => applySecrets(run, cluster, node, part),
-  );
+async function applyInTurns(run: Run, cluster: Cluster, roles: readonly Role[], part: Part): Promise<void> {
+  const nodes = roles.flatMap((role) => nodesWith(cluster, role));
+  await runInSequence(nodes, (node) => applySecrets(run, cluster, node, part));
+}
 
 async function applySecrets(run: Run, cluster: Cluster, node: Node, part: Part): Promise<void> {
   const now = await run.services.vault.secrets(cluster.blueprint.name);
@@ -153,6 +145,25 @@ async function applySecrets(run: Run, cluster: Cluster, node: Node, part: Part):
   const different = phases.find(({ name }) => name === part.phase)?.stages ?? [];
   // An earlier version may have set up admin1 without this service, whose certificate is new, too.
   const service = node.role === "admin" ? fencingServiceStages(cluster, now) : [];
-  const stages = [...service, ...different];
-  await convergeStep(run, cluster, node, { ...nodeStep(node, part.name, part.title), stages });
+  await convergeStep(run, cluster, node, nodeStep(node, part.name, part.title), [...service, ...different]);
 }
+
+/** What is made anew on a node, beside its keys of SSH: few words, so that a card shows all nodes. */
+const secretsOf: Readonly<Record<Role, string>> = {
+  lb: ", Corosync, Pacemaker, certificates",
+  web: ", database password",
+  db: ", database passwords, Corosync, Pacemaker, certificate",
+  nfs: ", DRBD, Corosync, Pacemaker, certificate",
+  admin: ", certificate",
+};
+
+/** The secrets of each node, as part of a plan. */
+export const plannedSecrets = ({ nodes }: Cluster): PlannedChange[] =>
+  nodes.map(({ name: node, role }) => {
+    const field = `SSH keys${secretsOf[role]}`;
+    return { node, operation: "exchange", key: "secrets", changes: [{ field, have: "old", want: "new" }] };
+  });
+
+/** Who can get in after an exchange of secrets, and what it leaves as it is. */
+export const describeRekey = ({ blueprint }: Cluster): string =>
+  `Only Nonet's new key${(blueprint.rootKeys ?? []).length === 0 ? "" : " and those in `rootKeys`"} can log in as root afterwards. Not made anew: tokens for Linode and chats, settings of sites, and people's one-time codes (see docs/security.md).`;

@@ -1,13 +1,13 @@
 import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts";
-import { converge, type Stage } from "../../../src/core/converge.ts";
 import { OpsError, toFailure } from "../../../src/core/errors.ts";
 import { shortId } from "../../../src/core/cards/run-summary.ts";
 import { describeDisruption, formatOutage, Outage, outageToJson } from "../../../src/core/outage.ts";
 import type { HelpfulResult, Run, PlanContext, StepName } from "../../../src/core/playbook.ts";
-import { observeValue } from "../../../src/checks/collect/query-node.ts";
+import { convergeNode, observeValue, readFact } from "../../../src/checks/collect/query-node.ts";
 import { probeMeasurement, type ProbeMeasurement } from "../../../src/ops/outage-probe.ts";
 import { joinOutages, combineOutage, type PhaseOutage } from "../../../src/checks/outage.ts";
 import { probeStoppedStages, probeRunningStages, type ProbeNode } from "../../../src/desired/outage-probe.ts";
+import { joinSentences } from "../join-text.ts";
 
 /** Milliseconds for a node to start or stop its probes; at the end it counts its rows. */
 const deadlineMs = 60_000;
@@ -38,7 +38,9 @@ export async function startOutageProbes(run: Run, cluster: Cluster, maintained?:
         for (const prober of row) {
           const { name } = prober.node;
           const stages = probeRunningStages(cluster, prober);
-          const started = await observeValue(context, () => apply(run, cluster, prober.node, stages, context));
+          const started = await observeValue(context, () =>
+            convergeNode(context, cluster, prober.node, stages, deadlineMs),
+          );
           if (started.known) return [...failures, `${name} probes ${describeProbes(prober)} every 50 ms.`];
           failures.push(`${name} cannot run probes: ${started.why}`);
         }
@@ -55,34 +57,21 @@ const describeProbes = ({ node, alone }: ProbeNode): string =>
 /** Stops all probes and returns what they measured. Does not fail when a node is unreachable. */
 export async function readOutageProbes(run: Run, cluster: Cluster, maintained?: Node): Promise<Outage> {
   return run.step({ ...probeStep("read meter", "Read outage probes", maintained), value: Outage }, async (context) => {
+    const probers = proberCandidates(run, cluster, maintained).flat();
     const replies = await Promise.all(
-      proberCandidates(run, cluster, maintained)
-        .flat()
-        .map(async (prober) => ({
-          node: prober.node.name,
-          observed: await observeValue(context, () => stopProbes(run, cluster, prober, context)),
-        })),
+      probers.map(async (prober) => ({
+        node: prober.node.name,
+        observed: await observeValue(context, () => stopProbes(context, cluster, prober)),
+      })),
     );
     const value = combineOutage(replies, run.services.clock.now());
     return { sentence: formatOutage(value), value };
   });
 }
 
-async function stopProbes(
-  run: Run,
-  cluster: Cluster,
-  prober: ProbeNode,
-  context: PlanContext,
-): Promise<ProbeMeasurement | null> {
-  const target = await apply(run, cluster, prober.node, probeStoppedStages(cluster, prober), context);
-  const [found] = await target.read([probeMeasurement(prober.id)], { signal: context.signal, deadlineMs });
-  return found;
-}
-
-async function apply(run: Run, cluster: Cluster, node: Node, stages: readonly Stage[], context: PlanContext) {
-  const target = run.services.connect(cluster.blueprint.name, node);
-  await converge(target, stages, { signal: context.signal, shutdownSignal: context.shutdownSignal, deadlineMs });
-  return target;
+async function stopProbes(context: PlanContext, cluster: Cluster, prober: ProbeNode): Promise<ProbeMeasurement | null> {
+  await convergeNode(context, cluster, prober.node, probeStoppedStages(cluster, prober), deadlineMs);
+  return readFact(context, cluster, prober.node, probeMeasurement(prober.id), deadlineMs);
 }
 
 /** Measures a part of some work. The node under maintenance runs no probes. */
@@ -107,11 +96,10 @@ export async function withOutageMeasurementPerNode(
 ): Promise<HelpfulResult> {
   const parts: PhaseOutage[] = [];
   const measure: Measure = async (maintained, part) => {
-    const read = async () =>
-      void parts.push({
-        maintained: maintained?.name ?? null,
-        outage: await readOutageProbes(run, cluster, maintained),
-      });
+    const read = async () => {
+      const outage = await readOutageProbes(run, cluster, maintained);
+      parts.push({ maintained: maintained?.name ?? null, outage });
+    };
     await startOutageProbes(run, cluster, maintained);
     const done = await part().catch(async (error: unknown) => {
       // The first error matters more than one of the measurement.
@@ -127,8 +115,8 @@ export async function withOutageMeasurementPerNode(
   } catch (error) {
     if (!(error instanceof OpsError) || parts.length === 0) throw error;
     // All figures are in the details of the run.
-    const state = [error.state ?? "", describeDisruption(joinOutages(parts))].filter((part) => part !== "");
-    throw new OpsError({ ...toFailure(error), ...(state.length === 0 ? {} : { state: state.join(" ") }) });
+    const state = joinSentences(error.state, describeDisruption(joinOutages(parts)));
+    throw new OpsError({ ...toFailure(error), ...(state !== "" && { state }) });
   }
 }
 

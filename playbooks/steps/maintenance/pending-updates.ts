@@ -1,6 +1,7 @@
 import { z } from "zod";
 import type { Cluster, Node } from "../../../src/core/cluster.ts";
 import { OpsError } from "../../../src/core/errors.ts";
+import type { Observed } from "../../../src/core/fact.ts";
 import { runInParallel, type PlanContext } from "../../../src/core/playbook.ts";
 import { queryNode, type QueryTimeouts } from "../../../src/checks/collect/query-node.ts";
 import { restarts } from "../../../src/ops/facts/restarts.ts";
@@ -21,7 +22,7 @@ export const PendingUpdates = z.object({
 export type PendingUpdates = Readonly<z.infer<typeof PendingUpdates>>;
 
 /** apt computes for many seconds on a small machine. */
-const timeouts: QueryTimeouts = { factSeconds: 60, deadlineMs: 90_000 };
+export const aptTimeouts: QueryTimeouts = { factSeconds: 60, deadlineMs: 90_000 };
 
 /**
  * Pending updates and restarts of each node, by its package lists.
@@ -33,18 +34,18 @@ export function findPendingUpdates(
   nodes: readonly Node[],
 ): Promise<PendingUpdates[]> {
   return runInParallel(nodes, async (node) => {
-    const { observed } = await queryNode(context, cluster, node, [updates, heldPackages, restarts], timeouts);
-    for (const one of observed) if (!one.known) throw unknownUpdatesError(node, one.why);
-    const [pending, held, outdated] = observed;
-    if (!pending.known || !held.known || !outdated.known) throw new TypeError("unknown values were rejected above");
-    const isHeld = ({ name }: Update) => held.value.includes(name);
-    const all = pending.value.updates;
+    const { observed } = await queryNode(context, cluster, node, [updates, heldPackages, restarts], aptTimeouts);
+    const pending = requireKnown(node, observed[0]);
+    const held = requireKnown(node, observed[1]);
+    const isHeld = ({ name }: Update) => held.includes(name);
     return {
       node: node.name,
-      packages: all.filter((one) => !isHeld(one)).toSorted((a, b) => Number(b.security) - Number(a.security)),
-      held: all.filter(isHeld).map(({ name }) => name),
-      keptBack: pending.value.keptBack,
-      restarts: findDueRestarts(outdated.value),
+      packages: pending.updates
+        .filter((one) => !isHeld(one))
+        .toSorted((a, b) => Number(b.security) - Number(a.security)),
+      held: pending.updates.filter(isHeld).map(({ name }) => name),
+      keptBack: pending.keptBack,
+      restarts: findDueRestarts(requireKnown(node, observed[2])),
     };
   });
 }
@@ -53,11 +54,13 @@ export function findPendingUpdates(
 export const hasPendingUpdates = ({ packages, restarts: { machine, services } }: PendingUpdates): boolean =>
   packages.length + machine.length + services.length > 0;
 
-const unknownUpdatesError = (node: Node, why: string): OpsError =>
-  new OpsError({
+function requireKnown<T>(node: Node, observed: Observed<T>): T {
+  if (observed.known) return observed.value;
+  throw new OpsError({
     code: "not_known",
     node: node.name,
-    message: `Its pending updates are unknown: ${why}`,
+    message: `Its pending updates are unknown: ${observed.why}`,
     state: "Nothing was installed.",
     hint: "Repair this node first; an upgrade needs all nodes.",
   });
+}

@@ -5,11 +5,12 @@ import type { PlanContext } from "../../../src/core/playbook.ts";
 import { joinWithAnd, pluralize } from "../../../src/core/format.ts";
 import { observePatiently } from "../../../src/checks/collect/observe-cluster.ts";
 import { isFine, summarizeFindings } from "../../../src/checks/finding.ts";
-import { currentHolder } from "../../../src/checks/readiness.ts";
 import { nodeConsistency } from "../../../src/checks/consistency/rows.ts";
 import type { ClusterObservation } from "../../../src/checks/consistency/observation.ts";
 import { valueIfKnown } from "../../../src/core/fact.ts";
-import { loadCluster } from "../load-cluster.ts";
+import { joinSentences } from "../join-text.ts";
+import { findNode, loadCluster } from "../load-cluster.ts";
+import { activeNodes } from "../pairs/active-nodes.ts";
 import { findPendingUpdates, hasPendingUpdates, type PendingUpdates } from "./pending-updates.ts";
 import { planLeave } from "./check-leave.ts";
 
@@ -26,10 +27,7 @@ export async function planUpgrade(context: PlanContext, name: string): Promise<P
   const due = sortForUpgrade(observation, cluster.nodes).flatMap((node) =>
     found.filter((one) => one.node === node.name && hasPendingUpdates(one)),
   );
-  for (const { node } of due) {
-    const one = cluster.nodes.find((candidate) => candidate.name === node);
-    if (one !== undefined) await requireHealthyPair(context, observation, one);
-  }
+  for (const { node } of due) await requireHealthyPair(context, observation, findNode(cluster, node));
   const changes = due.flatMap(toPlannedChanges);
   const isSecurity = ({ operation }: PlannedChange) => operation === "security update";
   return {
@@ -37,15 +35,6 @@ export async function planUpgrade(context: PlanContext, name: string): Promise<P
     changes: [...changes.filter(isSecurity), ...changes.filter((one) => !isSecurity(one))],
   };
 }
-
-/** Names of the nodes that are active in their pairs. */
-export const activeNodes = ({ observations }: ClusterObservation): ReadonlySet<string> =>
-  new Set(
-    observations.flatMap(({ pair }) => {
-      const status = valueIfKnown(pair);
-      return status === undefined ? [] : (currentHolder(status) ?? []);
-    }),
-  );
 
 /**
  * Nodes in the order in which they are upgraded: nodes with data last, and the standby of a pair before the active node.
@@ -82,7 +71,6 @@ export async function requireHealthyPair(
     code: "not_whole",
     node: node.name,
     message: `Its pair has problems: ${summarizeFindings(findings)}.`,
-    state: "Nothing was changed.",
     hint: `See /inspect all ${cluster.blueprint.name}; run the command again once the pair is healthy.`,
   });
 }
@@ -106,16 +94,14 @@ function toPlannedChanges({ node, packages, restarts: { machine, services } }: P
 
 function formatSummary(cluster: Cluster, found: readonly PendingUpdates[], due: readonly PendingUpdates[]): string {
   const { name } = cluster.blueprint;
-  const newer = "The run updates the package lists first, and asks again if there are newer updates.";
-  const held = found.flatMap(({ node, held: names }) =>
-    names.length === 0 ? [] : [`${joinWithAnd(names)} on ${node}`],
-  );
+  const held = found.filter((one) => one.held.length > 0).map((one) => `${joinWithAnd(one.held)} on ${one.node}`);
   const keptBack = found.reduce((sum, one) => sum + one.keptBack, 0);
-  const kept = [
-    ...(held.length === 0 ? [] : [` Held packages stay as they are: ${held.join("; ")}.`]),
-    ...(keptBack === 0 ? [] : [` apt keeps back ${pluralize(keptBack, "package")}.`]),
-  ].join("");
-  if (due.length === 0) return `No pending updates for ${name} in the current package lists. ${newer}${kept}`;
+  const notes = joinSentences(
+    "The run updates the package lists first, and asks again if there are newer updates.",
+    held.length > 0 && `Held packages stay as they are: ${held.join("; ")}.`,
+    keptBack > 0 && `apt keeps back ${pluralize(keptBack, "package")}.`,
+  );
+  if (due.length === 0) return `No pending updates for ${name} in the current package lists. ${notes}`;
   const all = due.flatMap(({ packages }) => packages);
   const security = all.filter((one) => one.security).length;
   const order = due.map(({ node }) => node).join(", ");
@@ -123,5 +109,5 @@ function formatSummary(cluster: Cluster, found: readonly PendingUpdates[], due: 
     nodesWith(cluster, role).every((node) => due.some((one) => one.node === node.name)),
   );
   const roles = moves.length === 0 ? "" : ` One failover each: ${joinWithAnd(moves)}.`;
-  return `Installs ${pluralize(all.length, "update")} (${security} security) on ${pluralize(due.length, "node")}, one at a time: ${order}. Each node is out of service meanwhile.${roles} ${newer}${kept}`;
+  return `Installs ${pluralize(all.length, "update")} (${security} security) on ${pluralize(due.length, "node")}, one at a time: ${order}. Each node is out of service meanwhile.${roles} ${notes}`;
 }

@@ -1,12 +1,12 @@
 import { z } from "zod";
 import { activeRoleLabels } from "../../../src/checks/movable-resources.ts";
 import { SuggestedCommand } from "../../../src/core/action.ts";
-import { pairRoles, type Cluster, type Node, type PairRole, peerOf } from "../../../src/core/cluster.ts";
-import { converge } from "../../../src/core/converge.ts";
+import { type Cluster, type Node, peerOf } from "../../../src/core/cluster.ts";
+import { endSentence } from "../../../src/core/format.ts";
 import { nodeStep, type PlanContext, type HelpfulResult, type Run } from "../../../src/core/playbook.ts";
 import { diskSpaceRows, findHelp } from "../../../src/checks/alerts/consistency.ts";
 import { observeCluster } from "../../../src/checks/collect/observe-cluster.ts";
-import { queryNode, readNode } from "../../../src/checks/collect/query-node.ts";
+import { convergeNode, queryNode, readFact } from "../../../src/checks/collect/query-node.ts";
 import { nodeConsistency } from "../../../src/checks/consistency/rows.ts";
 import { isFine, summarizeFindings, type Finding } from "../../../src/checks/finding.ts";
 import { currentHolder } from "../../../src/checks/readiness.ts";
@@ -16,7 +16,7 @@ import { pairStatus } from "../../../src/ops/facts/pacemaker-status.ts";
 import { findObstacles, usableNode } from "../../../src/ops/pacemaker-obstacles.ts";
 import { bootId } from "../../../src/ops/reboot.ts";
 import type { RejoinOutcome } from "../pairs/compare-tables.ts";
-import { findProviderMachine, findWayBack } from "../load-cluster.ts";
+import { findProviderMachine, findWayBack, isPairRole } from "../load-cluster.ts";
 import { rejoinDatabase } from "../pairs/rejoin-db.ts";
 import { rejoinStorage } from "../pairs/rejoin-nfs.ts";
 import { waitForMembership, waitForPairService } from "../pairs/wait-for-pair.ts";
@@ -29,15 +29,13 @@ export async function returnToService(run: Run, cluster: Cluster, node: Node): P
   await bootNode(run, cluster, node);
   const { ok, said, next } = await rejoin(run, cluster, node);
   const again = findWayOut("unused", cluster.blueprint.name, node.name);
-  if (!ok) return { ok, verdict: endWithStop(said), next: next ?? [{ ...again, label: "Retry" }] };
+  if (!ok) return { ok, verdict: endSentence(said), next: next ?? [{ ...again, label: "Retry" }] };
   const health = await verifyNode(run, cluster, node);
-  if (health.ok) return { ok, verdict: endWithStop(`${node.name} is back in service: ${said}`) };
-  const verdict = endWithStop(`${said}, but problems remain: ${health.sentence}`);
+  if (health.ok) return { ok, verdict: endSentence(`${node.name} is back in service: ${said}`) };
+  const verdict = endSentence(`${said}, but problems remain: ${health.sentence}`);
   const others = health.next.filter(({ command }) => command !== again.command);
   return { ok: false, verdict, next: others.length > 0 ? others : [{ ...again, label: "Retry" }] };
 }
-
-const endWithStop = (text: string): string => (text.endsWith(".") ? text : `${text}.`);
 
 /** Boots the machine of a node, and waits until it answers. */
 export async function bootNode(run: Run, cluster: Cluster, node: Node): Promise<void> {
@@ -58,29 +56,27 @@ async function rejoin(run: Run, cluster: Cluster, node: Node): Promise<RejoinOut
     await waitUntilServing(run, cluster, node);
     return { ok: true, said: "it serves the page" };
   }
-  if (peer === undefined || !isPair(role)) return { ok: true, said: "it is online" };
+  if (peer === undefined || !isPairRole(role)) return { ok: true, said: "it is online" };
   const silent = await findSilentPeer(run, cluster, peer);
   if (silent !== null) return { ok: false, said: `${node.name} runs, but ${peer.name} does not answer`, next: silent };
   await waitForMembership(run, cluster, role);
   await removeObstacles(run, cluster, node);
   await waitForPairService(run, cluster, role);
   const active = await run.step({ name: "see", title: "Find the active node", value: z.string() }, async (context) => {
-    const [status] = await readNode(context, cluster, node, [pairStatus], 20_000);
-    const value = currentHolder(status) ?? peer.name;
+    const value = currentHolder(await readFact(context, cluster, node, pairStatus, 20_000)) ?? peer.name;
     return { sentence: `${value} is active.`, value };
   });
   if (active === node.name) return { ok: true, said: `it is the active ${activeRoleLabels[role]}` };
-  if (role === "db") return rejoinDatabase(run, cluster, node, peer);
-  return role === "nfs" ? rejoinStorage(run, cluster, node, peer) : { ok: true, said: "it is online" };
+  if (role === "lb") return { ok: true, said: "it is online" };
+  return (role === "db" ? rejoinDatabase : rejoinStorage)(run, { cluster, node, from: peer });
 }
 
 /** What helps a peer that does not answer, without which a pair that has just started does nothing; `null` when it answers. */
 function findSilentPeer(run: Run, cluster: Cluster, peer: Node): Promise<SuggestedCommand[] | null> {
   const title = `Look for ${peer.name}`;
   return run.step({ name: "peer", title, value: z.array(SuggestedCommand).nullable() }, async (context) => {
-    const there = context;
-    if ((await findSilence(there, cluster, peer)) === null) return { sentence: `${peer.name} answers.`, value: null };
-    const back = await findWayBack(there, cluster, peer);
+    if ((await findSilence(context, cluster, peer)) === null) return { sentence: `${peer.name} answers.`, value: null };
+    const back = await findWayBack(context, cluster, peer);
     const value = [back, findWayOut("lost", cluster.blueprint.name, peer.name)];
     return { sentence: `${peer.name} does not answer.`, value };
   });
@@ -94,17 +90,13 @@ export async function findSilence(context: PlanContext, cluster: Cluster, node: 
 /** Ends standby and maintenance of a node, and has Pacemaker forget what failed there. */
 async function removeObstacles(run: Run, cluster: Cluster, node: Node): Promise<void> {
   const title = `Have Pacemaker use ${node.name}`;
-  await run.step({ name: "usable", title, node: node.name }, async ({ signal, shutdownSignal }) => {
-    const target = run.services.connect(cluster.blueprint.name, node);
-    const [status] = await target.read([pairStatus], { signal, deadlineMs: 20_000 });
-    const obstacles = findObstacles(status, node.name);
+  await run.step({ name: "usable", title, node: node.name }, async (context) => {
+    const obstacles = findObstacles(await readFact(context, cluster, node, pairStatus, 20_000), node.name);
     if (obstacles.length === 0) return { sentence: "Nothing keeps it from that." };
-    await converge(target, [{ name: "obstacles", items: [usableNode(node.name)] }], { signal, shutdownSignal });
+    await convergeNode(context, cluster, node, usableNode(node.name));
     return { sentence: `Removed: ${obstacles.join(", ")}.`, changed: obstacles.length };
   });
 }
-
-const isPair = (role: Node["role"]): role is PairRole => (pairRoles as readonly string[]).includes(role);
 
 /** What is wrong with a node and its pair, and the commands that end it. */
 export async function findNodeProblems(
@@ -115,7 +107,7 @@ export async function findNodeProblems(
   const observation = await observeCluster(context, cluster, { disks: fileSystems });
   const rows = [
     ...nodeConsistency(observation, node).filter(({ key }) =>
-      isPair(node.role) ? !key.startsWith("node ") || key === `node ${node.name}` : key === `node ${node.name}`,
+      isPairRole(node.role) ? !key.startsWith("node ") || key === `node ${node.name}` : key === `node ${node.name}`,
     ),
     ...diskSpaceRows(observation).filter(({ key }) => key === `disk ${node.name}`),
   ];

@@ -13,13 +13,14 @@ import type { PlanDetails } from "../../../src/core/plan.ts";
 import type { PlanContext, HelpfulResult, Run } from "../../../src/core/playbook.ts";
 import { observePatiently } from "../../../src/checks/collect/observe-cluster.ts";
 import { systems } from "../../../src/desired/debian.ts";
+import { activeNodes } from "../pairs/active-nodes.ts";
 import { changeNodes } from "./change-nodes.ts";
 import { planLeave } from "./check-leave.ts";
 import { checkRebuild } from "../machines/check-rebuild.ts";
 import { changeCluster } from "./change-cluster.ts";
-import { checkCopyRoom, copyKeeper, keepCopy } from "../pairs/keep-copy.ts";
-import { loadCluster } from "../load-cluster.ts";
-import { activeNodes, requireHealthyPair, sortForUpgrade } from "./plan-upgrade.ts";
+import { checkCopyRoom, keepCopy } from "../pairs/keep-copy.ts";
+import { adminOf, findNode, loadCluster } from "../load-cluster.ts";
+import { requireHealthyPair, sortForUpgrade } from "./plan-upgrade.ts";
 import { replaceMachine } from "../machines/replace-machine.ts";
 
 /** Whether an operating system comes before another one. */
@@ -56,8 +57,7 @@ const movesData = (cluster: Cluster, due: readonly Node[]): boolean =>
  * @throws OpsError why a node cannot be replaced
  */
 export async function planSystem(context: PlanContext, name: string, os: OperatingSystem): Promise<PlanDetails> {
-  const { services } = context;
-  const cluster = await loadCluster(services, name);
+  const cluster = await loadCluster(context.services, name);
   const due = findDue(cluster, os);
   if (due.length === 0) return { summary: describeNothing(cluster, os) };
   const observation = await observePatiently(context, cluster);
@@ -67,16 +67,15 @@ export async function planSystem(context: PlanContext, name: string, os: Operati
     if (peerOf(cluster, node)?.os === os) await planLeave(context, cluster, node);
     else await requireHealthyPair(context, observation, node);
   }
-  if (movesData(cluster, due)) await checkCopyRoom(services, cluster, context);
+  if (movesData(cluster, due)) await checkCopyRoom(context, cluster);
   const order = sortForUpgrade(observation, due);
   const changes = order.map((node) => {
-    const have = cluster.nodes.find((one) => one.name === node.name)?.os ?? node.os;
-    const change = { field: "system", have: systems[have].name, want: systems[os].name };
+    const change = { field: "system", have: systems[findNode(cluster, node.name).os].name, want: systems[os].name };
     return { node: node.name, operation: "machine", key: node.name, changes: [change] };
   });
   const active = activeNodes(observation);
   const moves = order.filter((node) => active.has(node.name)).map(({ role }) => role);
-  return { summary: describe(cluster, { order, moves, os }), changes };
+  return { summary: describe(cluster, order, moves, os), changes };
 }
 
 function describeNothing({ blueprint, nodes }: Cluster, os: OperatingSystem): string {
@@ -85,18 +84,12 @@ function describeNothing({ blueprint, nodes }: Cluster, os: OperatingSystem): st
   return `No changes: the nodes of ${blueprint.name} run ${systems[os].name}${rest}.`;
 }
 
-interface SystemChange {
-  readonly order: readonly Node[];
-  /** Pairs whose active node is among them. */
-  readonly moves: readonly Role[];
-  readonly os: OperatingSystem;
-}
-
-function describe(cluster: Cluster, { order, moves, os }: SystemChange): string {
+/** @param moves pairs whose active node is among the nodes */
+function describe(cluster: Cluster, order: readonly Node[], moves: readonly Role[], os: OperatingSystem): string {
   const { name } = cluster.blueprint;
   const roles = moves.length === 0 ? "" : ` One failover each: ${joinWithAnd(moves)}.`;
   const copy = movesData(cluster, order)
-    ? ` Before the databases change, a whole copy of them is made on ${copyKeeper(cluster).name} and tried; it stays until /cluster delete-copies ${name}.`
+    ? ` Before the databases change, a whole copy of them is made on ${adminOf(cluster).name} and tried; it stays until /cluster delete-copies ${name}.`
     : "";
   return `Installs ${systems[os].name} on ${pluralize(order.length, "node")}, one at a time: ${order.map((node) => node.name).join(", ")}. Each is rebuilt with new disks while the others serve; its name, addresses and keys stay, its logs do not.${roles}${copy} To stop, cancel the run: it ends after the current node.${describeWayBack(cluster, order, os)}`;
 }
@@ -120,13 +113,11 @@ function describeWayBack(cluster: Cluster, order: readonly Node[], os: Operating
 export async function upgradeSystem(run: Run, name: string, os: OperatingSystem): Promise<HelpfulResult> {
   const cluster = await loadCluster(run.services, name);
   return changeCluster(run, cluster, async (measure) => {
-    const due = await run.step(
-      { name: "systems", title: "Compare the systems of the nodes", value: z.array(z.string()) },
-      () => {
-        const value = findDue(cluster, os).map((node) => node.name);
-        return Promise.resolve({ sentence: `${value.join(", ") || "None"} to change.`, value });
-      },
-    );
+    const step = { name: "systems", title: "Compare the systems of the nodes", value: z.array(z.string()) };
+    const due = await run.step(step, () => {
+      const value = findDue(cluster, os).map((node) => node.name);
+      return Promise.resolve({ sentence: `${value.join(", ") || "None"} to change.`, value });
+    });
     // A replay finds those that it has changed in the inventory with their new system.
     const nodes = cluster.nodes.filter((node) => due.includes(node.name)).map((node) => ({ ...node, os }));
     if (nodes.length === 0) return { unchanged: describeNothing(cluster, os) };

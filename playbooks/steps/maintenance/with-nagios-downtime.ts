@@ -1,9 +1,10 @@
-import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts";
-import { converge } from "../../../src/core/converge.ts";
+import { convergeNode } from "../../../src/checks/collect/query-node.ts";
+import type { Cluster, Node } from "../../../src/core/cluster.ts";
 import { toFailure } from "../../../src/core/errors.ts";
 import { desiredItem } from "../../../src/core/operation.ts";
 import type { Run } from "../../../src/core/playbook.ts";
 import { downtime } from "../../../src/ops/downtime.ts";
+import { adminOf } from "../load-cluster.ts";
 
 /** Limits the downtime in case the bot crashes before removing it. */
 const seconds = 3600;
@@ -18,47 +19,33 @@ export async function withNagiosDowntime<T>(
   node: Node,
   work: () => Promise<T>,
 ): Promise<T> {
-  const [admin] = nodesWith(cluster, "admin");
   // Nagios runs on admin, so it cannot have a downtime there.
-  if (admin === undefined || admin.name === node.name) return work();
-  await setDowntime({ run, cluster, admin, node }, true);
-  let done: T;
-  try {
-    done = await work();
-  } catch (error) {
+  if (node.role === "admin") return work();
+  await setDowntime(run, cluster, node, true);
+  const done = await work().catch(async (error: unknown) => {
     // The first error matters more than one of the downtime.
-    await setDowntime({ run, cluster, admin, node }, false).catch(() => undefined);
+    await setDowntime(run, cluster, node, false).catch(() => undefined);
     throw error;
-  }
-  await setDowntime({ run, cluster, admin, node }, false);
+  });
+  await setDowntime(run, cluster, node, false);
   return done;
 }
 
-interface DowntimeOptions {
-  readonly run: Run;
-  readonly cluster: Cluster;
-  readonly admin: Node;
-  readonly node: Node;
-}
-
-async function setDowntime({ run, cluster, admin, node }: DowntimeOptions, scheduled: boolean): Promise<void> {
+async function setDowntime(run: Run, cluster: Cluster, node: Node, scheduled: boolean): Promise<void> {
+  const admin = adminOf(cluster);
   const title = scheduled ? `Start Nagios downtime of ${node.name}` : `End Nagios downtime of ${node.name}`;
   await run.step({ name: `${scheduled ? "quiet" : "loud"} ${node.name}`, title, node: admin.name }, async (context) => {
-    const { signal, shutdownSignal } = context;
-    const target = run.services.connect(cluster.blueprint.name, admin);
     const want = { host: node.name, comment: `nonet run ${run.id}`, scheduled, seconds };
-    const stages = [{ name: "downtime", items: [desiredItem(downtime, want)] }];
     try {
-      const { changed } = await converge(target, stages, { signal, shutdownSignal, deadlineMs: 90_000 });
+      const { changed } = await convergeNode(context, cluster, admin, desiredItem(downtime, want), 90_000);
       const sentence = scheduled ? "Scheduled for one hour; removed as soon as the work ends." : "Removed.";
       return { sentence, changed: changed.length };
     } catch (error) {
-      signal.throwIfAborted();
+      context.signal.throwIfAborted();
       const { code, message } = toFailure(error);
       if (["superseded", "node_claimed"].includes(code)) throw error;
-      return {
-        sentence: `Nagios did not accept it (${message}); ${scheduled ? "expect alerts from Nagios" : "the downtime expires after an hour"}.`,
-      };
+      const consequence = scheduled ? "expect alerts from Nagios" : "the downtime expires after an hour";
+      return { sentence: `Nagios did not accept it (${message}); ${consequence}.` };
     }
   });
 }

@@ -1,10 +1,11 @@
-import { type Cluster, type Node, peerOf, type PairRole } from "../../../src/core/cluster.ts";
+import { type Cluster, type Node, peerOf } from "../../../src/core/cluster.ts";
 import { OpsError, toFailure } from "../../../src/core/errors.ts";
 import { type PlanContext, type Run, nodeStep } from "../../../src/core/playbook.ts";
 import { observeCluster } from "../../../src/checks/collect/observe-cluster.ts";
 import { databaseState } from "../../../src/ops/facts/database.ts";
 import { summarizeFindings, isFine } from "../../../src/checks/finding.ts";
 import { nodeConsistency } from "../../../src/checks/consistency/rows.ts";
+import { isPairRole } from "../load-cluster.ts";
 import { checkLeave } from "./check-leave.ts";
 import { withNagiosDowntime } from "./with-nagios-downtime.ts";
 import { waitForCheck, waitUntilTrue } from "../wait-until-true.ts";
@@ -12,7 +13,7 @@ import { prepareServers } from "../build/prepare-servers.ts";
 import { updateBalancers } from "../build/update-balancers.ts";
 import { drain } from "./drain.ts";
 import { waitUntilServing } from "../wait-until-serving.ts";
-import { queryNode, readNode } from "../../../src/checks/collect/query-node.ts";
+import { queryFact, readFact } from "../../../src/checks/collect/query-node.ts";
 import { pairStatus } from "../../../src/ops/facts/pacemaker-status.ts";
 import { standbyItem } from "../../../src/ops/standby.ts";
 import { replicationStage } from "../../../src/desired/db.ts";
@@ -85,7 +86,7 @@ async function verifyInService(run: Run, cluster: Cluster, node: Node): Promise<
 
 /** Replication lag of a database in words; `null` when it has caught up. */
 async function describeLag(context: PlanContext, cluster: Cluster, node: Node): Promise<string | null> {
-  const [state] = await readNode(context, cluster, node, [databaseState]);
+  const state = await readFact(context, cluster, node, databaseState);
   const lag = state?.source?.lag ?? null;
   if (lag === 0) return null;
   return `${node.name} has ${lag === null ? "an unknown replication lag" : `${lag} s of replication lag`}.`;
@@ -136,46 +137,30 @@ const stopMs = 420_000;
  * Puts a node of a pair in standby, after a failover if it is active. A service that does not stop is thus found here, not in
  * the middle of a shutdown. Does nothing for admin, which is not in a pair.
  */
-async function putInStandby(
-  run: Run,
-  cluster: Cluster,
-  node: Node,
-  { active, member }: LeaveAssessment,
-): Promise<void> {
+async function putInStandby(run: Run, cluster: Cluster, node: Node, leave: LeaveAssessment): Promise<void> {
   const peer = peerOf(cluster, node);
-  if (peer === undefined || member !== true) return;
-  if (active === true) await switchRole(run, cluster, roleOf(peer), peer);
-  await convergeStep(run, cluster, node, {
-    ...nodeStep(node, "standby", "Enter standby"),
-    stages: [{ name: "standby", items: [standbyItem(node.name, true)] }],
-  });
-  await waitUntilStopped(run, cluster, { node, peer });
+  if (peer === undefined || !isPairRole(peer.role) || leave.member !== true) return;
+  if (leave.active === true) await switchRole(run, cluster, peer.role, peer);
+  await convergeStep(run, cluster, node, nodeStep(node, "standby", "Enter standby"), standbyItem(node.name, true));
+  await waitUntilStopped(run, cluster, node, peer);
 }
 
 /** Waits until the peer reports that no resource runs on a node. */
-async function waitUntilStopped(
-  run: Run,
-  cluster: Cluster,
-  { node, peer }: { readonly node: Node; readonly peer: Node },
-) {
+async function waitUntilStopped(run: Run, cluster: Cluster, node: Node, peer: Node): Promise<void> {
   await run.step(nodeStep(node, "empty", "Wait for resources to stop"), async (context) => {
     let fenced = false;
-    const { ok, sentence } = await waitUntilTrue(
-      run.services,
-      context,
-      async () => {
-        const [status] = (await queryNode(context, cluster, peer, [pairStatus])).observed;
-        if (!status.known)
-          return { ok: false, sentence: `${peer.name} does not report the state of the pair: ${status.why}` };
-        fenced = status.value.online[node.name] !== true;
-        const left = Object.entries(status.value.running).flatMap(([id, places]) =>
-          places.some((place) => place.node === node.name) ? [id] : [],
-        );
-        if (left.length > 0) return { ok: fenced, sentence: `Still running: ${left.join(", ")}.` };
-        return { ok: true, sentence: "All resources have stopped." };
-      },
-      stopMs,
-    );
+    const check = async () => {
+      const status = await queryFact(context, cluster, peer, pairStatus);
+      if (!status.known)
+        return { ok: false, sentence: `${peer.name} does not report the state of the pair: ${status.why}` };
+      fenced = status.value.online[node.name] !== true;
+      const left = Object.entries(status.value.running).flatMap(([id, places]) =>
+        places.some((place) => place.node === node.name) ? [id] : [],
+      );
+      if (left.length > 0) return { ok: fenced, sentence: `Still running: ${left.join(", ")}.` };
+      return { ok: true, sentence: "All resources have stopped." };
+    };
+    const { ok, sentence } = await waitUntilTrue(run.services, context, check, stopMs);
     if (ok && !fenced) return { sentence };
     throw new OpsError({
       code: "not_stopped",
@@ -192,10 +177,7 @@ async function waitUntilStopped(
 /** Ends the standby of a node, and starts the replication of a database. */
 async function endStandby(run: Run, cluster: Cluster, node: Node): Promise<void> {
   if (peerOf(cluster, node) !== undefined) {
-    await convergeStep(run, cluster, node, {
-      ...nodeStep(node, "take back", "Leave standby"),
-      stages: [{ name: "standby", items: [standbyItem(node.name, false)] }],
-    });
+    await convergeStep(run, cluster, node, nodeStep(node, "take back", "Leave standby"), standbyItem(node.name, false));
   }
   await waitUntilRunning(run, cluster, node);
   if (node.role === "db") await startReplication(run, cluster, node);
@@ -205,29 +187,20 @@ async function endStandby(run: Run, cluster: Cluster, node: Node): Promise<void>
 async function startReplication(run: Run, cluster: Cluster, node: Node): Promise<void> {
   const secrets = await run.services.vault.secrets(cluster.blueprint.name);
   const stages = [replicationStage(cluster, node, secrets)];
-  await convergeStep(run, cluster, node, { ...nodeStep(node, "replicate again", "Start replication"), stages });
-}
-
-function roleOf(node: Node): PairRole {
-  if (node.role === "web" || node.role === "admin") throw new TypeError(`${node.name} is not in a pair`);
-  return node.role;
+  await convergeStep(run, cluster, node, nodeStep(node, "replicate again", "Start replication"), stages);
 }
 
 /** Waits until all required services of a node run. @throws OpsError `does_not_run` after three minutes */
 async function waitUntilRunning(run: Run, cluster: Cluster, node: Node): Promise<void> {
-  const facts = [unitStates(requiredUnits(node))] as const;
   await waitForCheck(
     run,
     nodeStep(node, "runs", "Wait for the services"),
     async (context) => {
-      const [units] = (await queryNode(context, cluster, node, facts)).observed;
+      const units = await queryFact(context, cluster, node, unitStates(requiredUnits(node)));
       if (!units.known) return { ok: false, sentence: `The services of ${node.name} are unknown: ${units.why}` };
-      const down = Object.entries(units.value).flatMap(([unit, state]) =>
-        state === "active" ? [] : [`${unit} is ${state}`],
-      );
-      return down.length === 0
-        ? { ok: true, sentence: "All services are running." }
-        : { ok: false, sentence: `${down.join(", ")}.` };
+      const down = Object.entries(units.value).filter(([, state]) => state !== "active");
+      if (down.length === 0) return { ok: true, sentence: "All services are running." };
+      return { ok: false, sentence: `${down.map(([unit, state]) => `${unit} is ${state}`).join(", ")}.` };
     },
     (sentence) => ({
       code: "does_not_run",

@@ -1,9 +1,15 @@
 import { z } from "zod";
 import { pluralize } from "../../../src/core/format.ts";
-import { clusterTag, nodesWith, type Cluster, type PairRole } from "../../../src/core/cluster.ts";
+import { clusterTag, nodesWith, peerOf, type Cluster, type PairRole, type Node } from "../../../src/core/cluster.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import type { PlanContext, Run } from "../../../src/core/playbook.ts";
-import { queryNode, slowQueryTimeouts, observeValue } from "../../../src/checks/collect/query-node.ts";
+import {
+  queryByName,
+  queryFact,
+  queryRole,
+  slowQueryTimeouts,
+  observeValue,
+} from "../../../src/checks/collect/query-node.ts";
 import { clockState } from "../../../src/ops/facts/clock.ts";
 import { isPacemakerIdle } from "../../../src/ops/facts/pacemaker-idle.ts";
 import { fenceTrial } from "../../../src/ops/facts/fence-trial.ts";
@@ -17,10 +23,10 @@ import {
   type PairObservation,
 } from "../../../src/checks/move-preconditions.ts";
 import { Precondition } from "../../../src/checks/precondition.ts";
-import { currentHolder } from "../../../src/checks/readiness.ts";
 import { findWayOut } from "../../../src/checks/ways-out.ts";
-import { findWayBack } from "../load-cluster.ts";
+import { findWayBack, firstOf } from "../load-cluster.ts";
 import { waitUntilTrue } from "../wait-until-true.ts";
+import { holderOf } from "./active-nodes.ts";
 
 /** Preconditions of a failover that only one role has. */
 export type RoleChecks = (
@@ -53,15 +59,10 @@ async function checkAll(
   }
 }
 
-async function waitUntilIdle(
-  context: PlanContext,
-  cluster: Cluster,
-  { from, to }: PlannedRoleMove,
-  timeoutMs: number,
-): Promise<void> {
-  const fact = isPacemakerIdle([from.name, to.name]);
+async function waitUntilIdle(context: PlanContext, cluster: Cluster, move: PlannedRoleMove, timeoutMs: number) {
+  const fact = isPacemakerIdle([move.from.name, move.to.name]);
   const look = async () => {
-    const [idle] = (await queryNode(context, cluster, to, [fact])).observed;
+    const idle = await queryFact(context, cluster, move.to, fact);
     return { ok: idle.known && idle.value, sentence: "Waiting until Pacemaker has finished other actions." };
   };
   await waitUntilTrue(context.services, context, look, timeoutMs);
@@ -91,19 +92,13 @@ export async function checkMove(
   roleChecks: RoleChecks,
 ): Promise<void> {
   const suffix = `${move.role} to ${move.to.name}`;
-  const title = `Check if ${move.to.name} can take over`;
-  const checks = await run.step(
-    { name: `look ${suffix}`, title, value: z.array(Precondition).readonly() },
-    async (context) => {
-      const withServices = context;
-      const value = await checkAll(withServices, cluster, move, roleChecks, patienceMs.run);
-      return { sentence: `${pluralize(value.length, "check")} done.`, value };
-    },
-  );
-  for (const one of checks) {
-    await run.step({ name: `check ${one.name} ${suffix}`, title: one.title }, () =>
-      Promise.resolve(requirePassed(one)),
-    );
+  const step = { name: `look ${suffix}`, title: `Check if ${move.to.name} can take over` };
+  const checks = await run.step({ ...step, value: z.array(Precondition).readonly() }, async (context) => {
+    const value = await checkAll(context, cluster, move, roleChecks, patienceMs.run);
+    return { sentence: `${pluralize(value.length, "check")} done.`, value };
+  });
+  for (const check of checks) {
+    await run.step({ name: `check ${check.name} ${suffix}`, title: check.title }, async () => requirePassed(check));
   }
 }
 
@@ -114,23 +109,19 @@ function requirePassed({ finding, refusal }: Precondition): { readonly sentence:
 }
 
 async function observePair(context: PlanContext, cluster: Cluster, role: PairRole): Promise<PairObservation> {
-  const { services } = context;
   const nodes = nodesWith(cluster, role);
-  const names = nodes.map(({ name }) => name);
-  const [machines, ...views] = await Promise.all([
-    observeValue(context, async () => {
-      const list = await services.cloud.listNodes(clusterTag(cluster.blueprint.name), context);
-      return Object.fromEntries(list.map(({ id, status }) => [id, status]));
-    }),
-    ...nodes.map(async (node) => {
-      const others = isFencingEnabled(cluster.blueprint, role) ? nodes.filter((other) => other !== node) : [];
-      const fenceTests = others.map((other) => fenceTrial(fenceAgentPath, fenceDevice(other)));
-      const facts = [pairStatus, quorumState, isPacemakerIdle(names), clockState, ...fenceTests] as const;
-      const [status, quorum, idle, clock, fencing] = (await queryNode(context, cluster, node, facts, slowQueryTimeouts))
-        .observed;
-      return { node, status, quorum, idle, clock, fencing };
-    }),
-  ]);
+  const idle = isPacemakerIdle(nodes.map(({ name }) => name));
+  const observeNode = async (node: Node) => {
+    const peer = isFencingEnabled(cluster.blueprint, role) ? peerOf(cluster, node) : undefined;
+    const trial = peer && { fencing: fenceTrial(fenceAgentPath, fenceDevice(peer)) };
+    const facts = { status: pairStatus, quorum: quorumState, idle, clock: clockState, ...trial };
+    return { fencing: undefined, ...(await queryByName(context, cluster, node, facts, slowQueryTimeouts)) };
+  };
+  const readMachines = async () => {
+    const list = await context.services.cloud.listNodes(clusterTag(cluster.blueprint.name), context);
+    return Object.fromEntries(list.map(({ id, status }) => [id, status]));
+  };
+  const [machines, ...views] = await Promise.all([observeValue(context, readMachines), ...nodes.map(observeNode)]);
   return { views, machines };
 }
 
@@ -145,21 +136,16 @@ export async function findMove(
   role: PairRole,
   to: string | undefined,
 ): Promise<PlannedRoleMove> {
-  const nodes = nodesWith(cluster, role);
   if (to !== undefined) return moveToNode(cluster, role, to);
-  const observed = await Promise.all(
-    nodes.map((node) => queryNode(context, cluster, node, [pairStatus], slowQueryTimeouts)),
-  );
-  const holders = new Set(
-    observed.flatMap(({ observed: [status] }) => (status.known ? (currentHolder(status.value) ?? []) : [])),
-  );
-  const [target, ...others] = nodes.filter(({ name }) => !holders.has(name));
+  const observed = await queryRole(context, cluster, role, { status: pairStatus }, slowQueryTimeouts);
+  const holders = new Set(observed.map(({ status }) => holderOf(status)));
+  const [target, ...others] = nodesWith(cluster, role).filter(({ name }) => !holders.has(name));
   if (target !== undefined && others.length === 0) return moveToNode(cluster, role, target.name);
   const silent = observed.find(({ failure }) => failure !== null);
   const { name } = cluster.blueprint;
   const way =
     silent === undefined
-      ? findWayOut("unused", name, nodes[0]?.name ?? "")
+      ? findWayOut("unused", name, firstOf(cluster, role).name)
       : await findWayBack(context, cluster, silent.node);
   throw new OpsError({
     code: "no_holder",

@@ -1,9 +1,9 @@
 import { peerOf, type Cluster, type Node } from "../../../src/core/cluster.ts";
-import { converge, type Stage } from "../../../src/core/converge.ts";
-import type { Run, PlanContext } from "../../../src/core/playbook.ts";
+import type { Stage } from "../../../src/core/converge.ts";
+import type { PlanContext } from "../../../src/core/playbook.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import { joinWithAnd } from "../../../src/core/format.ts";
-import { observeValue } from "../../../src/checks/collect/query-node.ts";
+import { connectNode, convergeNode, observeValue, readFact } from "../../../src/checks/collect/query-node.ts";
 import { fenceAgent, ownToken } from "../../../src/desired/fencing.ts";
 import { newAgentTrial } from "../../../src/ops/facts/fence-trial.ts";
 import type { PostponedStage } from "../converge-step.ts";
@@ -16,23 +16,21 @@ const deadlineMs = 30_000;
  * fence from there: at no moment is a pair without a way to fence.
  */
 export async function postponeFencing(
-  run: Run,
+  context: PlanContext,
   cluster: Cluster,
   node: Node,
   stages: readonly Stage[],
-  context: PlanContext,
 ): Promise<PostponedStage | null> {
-  const { signal, shutdownSignal } = context;
-  const target = run.services.connect(cluster.blueprint.name, node);
+  const { signal } = context;
+  const target = connectNode(context, cluster, node);
   const peer = peerOf(cluster, node);
   const [token] = (await target.check([ownToken], { signal, deadlineMs })) as [{ absent: boolean } | undefined];
   if (peer === undefined || token?.absent !== false) return null;
   const trial = await observeValue(context, async () => {
     // The new agent proves itself by it, and the old one does not know of it.
     const certificate = stages.filter(({ name }) => name === "fencing certificate");
-    await converge(target, certificate, { signal, shutdownSignal, deadlineMs });
-    const [reason] = await target.read([newAgentTrial(fenceAgent, peer.linodeId)], { signal, deadlineMs });
-    return reason;
+    await convergeNode(context, cluster, node, certificate, deadlineMs);
+    return readFact(context, cluster, node, newAgentTrial(fenceAgent, peer.linodeId), deadlineMs);
   });
   const reason = trial.known ? trial.value : trial.why;
   if (reason === null) return null;

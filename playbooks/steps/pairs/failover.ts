@@ -5,11 +5,9 @@ import { formatUtcTime } from "../../../src/core/format.ts";
 import { stateMetrics } from "../../../src/core/metric-history.ts";
 import { playbook, type PlanContext, type HelpfulResult, type Run } from "../../../src/core/playbook.ts";
 import { movableResources, activeRoleLabels } from "../../../src/checks/movable-resources.ts";
-import { queryNode } from "../../../src/checks/collect/query-node.ts";
-import { currentHolder } from "../../../src/checks/readiness.ts";
-import { pairStatus } from "../../../src/ops/facts/pacemaker-status.ts";
 import { loadCluster } from "../load-cluster.ts";
 import { inspectAfter, inspectBefore } from "../compare-inspections.ts";
+import { isActive } from "./active-nodes.ts";
 import { findMove, planMove, moveToNode } from "./check-move.ts";
 import { withOutageMeasurement } from "../maintenance/measure-outage.ts";
 import { roleMoves, switchRole } from "./switch-over.ts";
@@ -77,26 +75,16 @@ async function describeLastMove({ services }: PlanContext, name: string, role: P
 const describeActive = (role: PairRole, { name }: Node): string =>
   `${name} is the active ${activeRoleLabels[role]} already; nothing is left to do.`;
 
-/** Whether the pair says so; a node that does not answer says nothing. */
-async function isActive(context: PlanContext, cluster: Cluster, node: Node): Promise<boolean> {
-  const [status] = (await queryNode(context, cluster, node, [pairStatus])).observed;
-  return status.known && currentHolder(status.value) === node.name;
-}
-
 async function runFailover(run: Run, { name, role, to }: FailoverOptions): Promise<HelpfulResult> {
-  const { services } = run;
-  const cluster = await loadCluster(services, name);
+  const cluster = await loadCluster(run.services, name);
   const target = await chooseTarget(run, cluster, { name, role, to });
   if (target === null) return { ok: true, verdict: describeActive(role, moveToNode(cluster, role, to ?? "").to) };
   const before = await inspectBefore(run, cluster.blueprint);
   // Measures only the move, because an inspection is work for the nodes, too.
   const moved = await withOutageMeasurement(run, cluster, async () => {
     await switchRole(run, cluster, role, target);
-    return {
-      ok: true,
-      verdict: `${target.name} is now the active ${activeRoleLabels[role]}; all checks passed.`,
-      data: { role, to: target.name },
-    };
+    const verdict = `${target.name} is now the active ${activeRoleLabels[role]}; all checks passed.`;
+    return { ok: true, verdict, data: { role, to: target.name } };
   });
   const after = await inspectAfter(run, cluster, before);
   return { ...moved, ...after, text: `${after.text}\n${moved.text ?? ""}` };
@@ -106,9 +94,8 @@ async function runFailover(run: Run, { name, role, to }: FailoverOptions): Promi
 async function chooseTarget(run: Run, cluster: Cluster, { role, to }: FailoverOptions): Promise<Node | null> {
   const title = "Find the standby node";
   const name = await run.step({ name: "find", title, value: z.string().nullable() }, async (context) => {
-    const there = context;
-    const move = await findMove(there, cluster, role, to);
-    if (await isActive(there, cluster, move.to)) return { sentence: describeActive(role, move.to), value: null };
+    const move = await findMove(context, cluster, role, to);
+    if (await isActive(context, cluster, move.to)) return { sentence: describeActive(role, move.to), value: null };
     return { sentence: `${move.to.name} will take over from ${move.from.name}.`, value: move.to.name };
   });
   return name === null ? null : moveToNode(cluster, role, name).to;

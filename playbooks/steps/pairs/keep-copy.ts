@@ -1,32 +1,26 @@
 import { z } from "zod";
+import { connectNode, pipeNodes, readFact } from "../../../src/checks/collect/query-node.ts";
 import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts";
 import { OpsError } from "../../../src/core/errors.ts";
+import type { Fact } from "../../../src/core/fact.ts";
 import { formatSize } from "../../../src/core/format.ts";
 import { desiredItem } from "../../../src/core/operation.ts";
 import type { Run, PlanContext } from "../../../src/core/playbook.ts";
-import type { Services } from "../../../src/core/services.ts";
 import { sendCompleteCopy } from "../../../src/ops/database-copy.ts";
 import { databaseSize } from "../../../src/ops/facts/database-size.ts";
 import { fileSystems } from "../../../src/ops/facts/file-systems.ts";
 import { keptCopies, keptFolder, receiveUntried, sendUntried, tryCopy } from "../../../src/ops/kept-copies.ts";
 import { convergeStep } from "../converge-step.ts";
+import { adminOf } from "../load-cluster.ts";
 import { copyMs } from "./reseed.ts";
 
-/** The node that keeps copies of databases: it is in another region, and has no data of its own. */
-export function copyKeeper(cluster: Cluster): Node {
-  const [admin] = nodesWith(cluster, "admin");
-  if (admin === undefined) throw new TypeError(`${cluster.blueprint.name} has no admin node`);
-  return admin;
-}
+/** The admin node keeps no copies of the databases. */
+export const noCopies = desiredItem(keptCopies, { names: [] });
 
 /** Names of the copies that a cluster keeps, the oldest first. */
-export async function listCopies(
-  services: Services,
-  cluster: Cluster,
-  { signal }: Pick<PlanContext, "signal">,
-): Promise<readonly string[]> {
-  const target = services.connect(cluster.blueprint.name, copyKeeper(cluster));
-  const [found] = await target.check([desiredItem(keptCopies, { names: [] })], { signal, deadlineMs: 30_000 });
+export async function listCopies(context: PlanContext, cluster: Cluster): Promise<readonly string[]> {
+  const target = connectNode(context, cluster, adminOf(cluster));
+  const [found] = await target.check([noCopies], { signal: context.signal, deadlineMs: 30_000 });
   return keptCopies.state.optional().parse(found)?.names ?? [];
 }
 
@@ -35,23 +29,14 @@ export async function listCopies(
  * node that keeps it.
  * @throws OpsError `no_room`
  */
-export async function checkCopyRoom(
-  services: Services,
-  cluster: Cluster,
-  { signal }: Pick<PlanContext, "signal">,
-): Promise<void> {
-  const options = { signal, deadlineMs: 120_000 };
-  const connect = (node: Node) => services.connect(cluster.blueprint.name, node);
+export async function checkCopyRoom(context: PlanContext, cluster: Cluster): Promise<void> {
+  const read = <T>(node: Node, fact: Fact<T>) => readFact(context, cluster, node, fact, 120_000);
   const sizes = await Promise.all(
-    nodesWith(cluster, "db").map(async (node) => ({
-      node,
-      size: (await connect(node).read([databaseSize], options))[0],
-    })),
+    nodesWith(cluster, "db").map(async (node) => ({ node, size: await read(node, databaseSize) })),
   );
   const needed = Math.max(...sizes.map(({ size }) => size.usedKib * 1024 * 1.1));
-  const keeper = copyKeeper(cluster);
-  const [disks] = await connect(keeper).read([fileSystems], options);
-  const root = disks.find(({ path }) => path === "/");
+  const keeper = adminOf(cluster);
+  const root = (await read(keeper, fileSystems)).find(({ path }) => path === "/");
   const rooms = [
     ...sizes.map(({ node, size }) => ({ node, free: size.freeKib * 1024 })),
     { node: keeper, free: root?.bytes.free ?? 0 },
@@ -72,36 +57,25 @@ export async function checkCopyRoom(
  * once MariaDB has started with it and read every table.
  */
 export async function keepCopy(run: Run, cluster: Cluster, from: Node): Promise<void> {
-  const { services } = run;
-  const keeper = copyKeeper(cluster);
-  const connect = (node: Node) => services.connect(cluster.blueprint.name, node);
+  const keeper = adminOf(cluster);
   await run.step({ name: "copy room", title: "Check the room for a copy" }, async (context) => {
-    await checkCopyRoom(services, cluster, context);
+    await checkCopyRoom(context, cluster);
     return { sentence: "There is room for it." };
   });
-  await run.step(
-    { name: "keep copy", title: `Copy the databases to ${keeper.name}`, node: keeper.name },
-    async ({ signal }) => {
-      const options = { signal, deadlineMs: copyMs };
-      await connect(keeper).pipe(receiveUntried, connect(from).stream(sendCompleteCopy, options), options);
-      return { sentence: `Copied from ${from.name}.`, changed: 1 };
-    },
-  );
-  await run.step({ name: "try copy", title: "Try the copy", node: from.name }, async ({ signal }) => {
-    const options = { signal, deadlineMs: copyMs };
-    await connect(from).pipe(tryCopy, connect(keeper).stream(sendUntried, options), options);
+  const copying = { name: "keep copy", title: `Copy the databases to ${keeper.name}`, node: keeper.name };
+  await run.step(copying, async (context) => {
+    await pipeNodes(context, cluster, [from, sendCompleteCopy], [keeper, receiveUntried], copyMs);
+    return { sentence: `Copied from ${from.name}.`, changed: 1 };
+  });
+  await run.step({ name: "try copy", title: "Try the copy", node: from.name }, async (context) => {
+    await pipeNodes(context, cluster, [keeper, sendUntried], [from, tryCopy], copyMs);
     return { sentence: `MariaDB started with what ${keeper.name} has, and read every table.` };
   });
-  const names = await run.step(
-    { name: "copies", title: "Name the copy", value: z.array(z.string()) },
-    async (context) => {
-      const name = `${new Date(services.clock.now()).toISOString().slice(0, 19).replaceAll(":", "-")}Z.tar.gz`;
-      const value = [...(await listCopies(services, cluster, context)), name];
-      return { sentence: `${keptFolder}/${name}.`, value };
-    },
-  );
-  await convergeStep(run, cluster, keeper, {
-    ...{ name: "name copy", title: `Keep the copy on ${keeper.name}` },
-    stages: [{ name: "copies", items: [desiredItem(keptCopies, { names })] }],
+  const naming = { name: "copies", title: "Name the copy", value: z.array(z.string()) };
+  const names = await run.step(naming, async (context) => {
+    const name = `${new Date(run.services.clock.now()).toISOString().slice(0, 19).replaceAll(":", "-")}Z.tar.gz`;
+    return { sentence: `${keptFolder}/${name}.`, value: [...(await listCopies(context, cluster)), name] };
   });
+  const keeping = { name: "name copy", title: `Keep the copy on ${keeper.name}` };
+  await convergeStep(run, cluster, keeper, keeping, desiredItem(keptCopies, { names }));
 }

@@ -1,5 +1,5 @@
+import { convergeNode, readFact, uninterruptible } from "../../../src/checks/collect/query-node.ts";
 import { nodesWith, peerOf, type Cluster, type Node, type PairRole } from "../../../src/core/cluster.ts";
-import { converge } from "../../../src/core/converge.ts";
 import { OpsError, toFailure } from "../../../src/core/errors.ts";
 import { desiredItem, type DesiredItem } from "../../../src/core/operation.ts";
 import type { PlanContext, Run } from "../../../src/core/playbook.ts";
@@ -9,6 +9,7 @@ import { placement } from "../../../src/ops/placement.ts";
 import type { PlannedRoleMove } from "../../../src/checks/move-preconditions.ts";
 import { movableResources, activeRoleLabels } from "../../../src/checks/movable-resources.ts";
 import { currentHolder } from "../../../src/checks/readiness.ts";
+import { firstOf } from "../load-cluster.ts";
 import type { RoleChecks } from "./check-move.ts";
 import { waitUntilTrue, type Condition } from "../wait-until-true.ts";
 
@@ -41,13 +42,11 @@ export async function moveRole(run: Run, cluster: Cluster, role: PairRole, to: N
   if (from === undefined || to.role !== role) throw new TypeError(`${to.name} is not in the ${role} pair`);
   const name = { name: `move ${role} to ${to.name}`, title: `Move ${role} from ${from.name} to ${to.name}` };
   await run.step({ ...name, node: to.name }, async (context) => {
-    const { signal, shutdownSignal } = context;
-    const pair = watchPair(run, cluster, role, { ...context, signal: shutdownSignal });
+    const pair = watchPair(uninterruptible(context), cluster, role);
     const before = await pair.holder();
     if (before !== from.name && before !== to.name) throw movedMeanwhileError(role, from, before);
     try {
-      const stages = [{ name: "role", items: [roleItem(role, from, to)] }];
-      const { changed } = await converge(pair.target, stages, { signal, shutdownSignal, deadlineMs });
+      const { changed } = await convergeNode(context, cluster, pair.first, roleItem(role, from, to), deadlineMs);
       const { sentence } = await pair.waitUntilIdle();
       return { sentence: `${to.name} is active. ${sentence}`, changed: changed.length };
     } catch (error) {
@@ -59,16 +58,14 @@ export async function moveRole(run: Run, cluster: Cluster, role: PairRole, to: N
   });
 }
 
-/** Reads and controls a pair through its first node. */
-function watchPair({ services }: Run, cluster: Cluster, role: PairRole, context: PlanContext) {
-  const nodes = nodesWith(cluster, role);
-  const [first] = nodes;
-  if (first === undefined) throw new TypeError("a pair has two nodes");
-  const target = services.connect(cluster.blueprint.name, first);
-  const options = { signal: context.signal, deadlineMs: 30_000 };
-  const status = async () => (await target.read([pairStatus], options))[0];
+/** Reads a pair through its first node. */
+function watchPair(context: PlanContext, cluster: Cluster, role: PairRole) {
+  const { services } = context;
+  const first = firstOf(cluster, role);
+  const isIdle = isPacemakerIdle(nodesWith(cluster, role).map(({ name }) => name));
+  const status = () => readFact(context, cluster, first, pairStatus);
   return {
-    target,
+    first,
     status,
     /** The active node. Waits while there is none, for example because a crashed instance of the bot had begun a move. */
     async holder(): Promise<string | undefined> {
@@ -82,7 +79,7 @@ function watchPair({ services }: Run, cluster: Cluster, role: PairRole, context:
     },
     waitUntilIdle(): Promise<Condition> {
       const look = async () => {
-        const [ok] = await target.read([isPacemakerIdle(nodes.map(({ name }) => name))], options);
+        const ok = await readFact(context, cluster, first, isIdle);
         return { ok, sentence: ok ? "No location constraint is left." : "Pacemaker is still busy." };
       };
       return waitUntilTrue(services, context, look, idleMs);

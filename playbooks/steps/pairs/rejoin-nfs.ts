@@ -1,15 +1,15 @@
 import { z } from "zod";
-import type { Cluster, Node } from "../../../src/core/cluster.ts";
-import { converge } from "../../../src/core/converge.ts";
+import { convergeNode, readNode } from "../../../src/checks/collect/query-node.ts";
+import type { Node } from "../../../src/core/cluster.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import { desiredItem } from "../../../src/core/operation.ts";
-import { nodeStep, type Run } from "../../../src/core/playbook.ts";
+import { nodeStep, type Run, type PlanContext } from "../../../src/core/playbook.ts";
 import { drbdLink, fenceConstraint } from "../../../src/ops/drbd-link.ts";
 import { diskUse, drbdState } from "../../../src/ops/facts/drbd.ts";
 import { storage } from "../../../src/desired/replicated-disk.ts";
 import { nextDiskStep, whyNotDiscard, sidesTable, DiskNextStep, DiskSide } from "../../../src/checks/split-brain.ts";
 import { convergeStep } from "../converge-step.ts";
-import type { RejoinOutcome } from "./compare-tables.ts";
+import type { RejoinOutcome, ReturningNode } from "./compare-tables.ts";
 import { waitForCheck, waitUntilTrue } from "../wait-until-true.ts";
 
 const { resource } = storage;
@@ -19,53 +19,37 @@ const connectMs = 180_000;
 /** Milliseconds for the resynchronization. */
 const syncMs = 3_600_000;
 
-/** The returning storage node, and the active one. */
-interface StoragePair {
-  readonly cluster: Cluster;
-  readonly node: Node;
-  readonly from: Node;
-}
-
 /** Synchronizes a returning storage node with the active one; discards data only after two approvals. */
-export async function rejoinStorage(run: Run, cluster: Cluster, node: Node, from: Node): Promise<RejoinOutcome> {
-  const sides = { cluster, node, from };
+export async function rejoinStorage(run: Run, sides: ReturningNode): Promise<RejoinOutcome> {
+  const { cluster, node, from } = sides;
   const next = await connectDisks(run, sides);
   if (next.kind === "split") {
     const states = await compareSides(run, sides);
     if (!(await confirmDiscardTwice(run, sides, states))) {
-      return {
-        ok: false,
-        said: `${node.name} runs, but the disks have diverged (split-brain) and no side was chosen; both disks are unchanged`,
-      };
+      const said = `${node.name} runs, but the disks have diverged (split-brain) and no side was chosen; both disks are unchanged`;
+      return { ok: false, said };
     }
     await discard(run, sides);
   }
   await waitForSync(run, sides);
   // DRBD removes this constraint after a resynchronization; without one, it stays.
-  await convergeStep(run, cluster, from, {
-    ...{ name: "disk fence", title: "Remove the DRBD fence constraint" },
-    stages: [{ name: "fence", items: [desiredItem(fenceConstraint, { resource, present: false })] }],
-  });
+  const step = { name: "disk fence", title: "Remove the DRBD fence constraint" };
+  await convergeStep(run, cluster, from, step, desiredItem(fenceConstraint, { resource, present: false }));
   return { ok: true, said: "both disks are up to date" };
 }
 
-async function readSides(
-  run: Run,
-  { cluster, node, from }: StoragePair,
-  signal: AbortSignal,
-): Promise<[DiskSide, DiskSide]> {
-  const readSide = async ({ name, ...rest }: Node): Promise<DiskSide> => {
-    const target = run.services.connect(cluster.blueprint.name, { name, ...rest });
-    const [state, use] = await target.read([drbdState, diskUse(storage)], { signal, deadlineMs: 30_000 });
-    return { name, state, use };
+function readSides(context: PlanContext, { cluster, node, from }: ReturningNode): Promise<[DiskSide, DiskSide]> {
+  const readSide = async (side: Node): Promise<DiskSide> => {
+    const [state, use] = await readNode(context, cluster, side, [drbdState, diskUse(storage)]);
+    return { name: side.name, state, use };
   };
   return Promise.all([readSide(node), readSide(from)]);
 }
 
 /** Waits until the disks are connected, or one has refused the connection. */
-async function connectDisks(run: Run, sides: StoragePair): Promise<DiskNextStep> {
+async function connectDisks(run: Run, sides: ReturningNode): Promise<DiskNextStep> {
   return run.step({ name: "meet", title: "Connect the disks", value: DiskNextStep }, async (context) => {
-    const readNextStep = async () => nextDiskStep(await readSides(run, sides, context.signal));
+    const readNextStep = async () => nextDiskStep(await readSides(context, sides));
     const check = async () => {
       const now = await readNextStep();
       return now.kind === "wait"
@@ -79,16 +63,16 @@ async function connectDisks(run: Run, sides: StoragePair): Promise<DiskNextStep>
 
 const messages = { whole: "Both disks are up to date.", split: "Split-brain: a disk refuses the connection." };
 
-const compareSides = async (run: Run, sides: StoragePair): Promise<readonly DiskSide[]> =>
-  run.step({ name: "sides", title: "Compare both disks", value: z.array(DiskSide).readonly() }, async ({ signal }) => {
-    const value = await checkDiscard(run, sides, signal);
+const compareSides = async (run: Run, sides: ReturningNode): Promise<readonly DiskSide[]> =>
+  run.step({ name: "sides", title: "Compare both disks", value: z.array(DiskSide).readonly() }, async (context) => {
+    const value = await checkDiscard(context, sides);
     return { sentence: `The data of ${sides.node.name} can be discarded.`, value };
   });
 
 /** @throws OpsError `data_in_use` when the node's data must not be discarded */
-async function checkDiscard(run: Run, sides: StoragePair, signal: AbortSignal): Promise<readonly DiskSide[]> {
+async function checkDiscard(context: PlanContext, sides: ReturningNode): Promise<readonly DiskSide[]> {
   const { node, from, cluster } = sides;
-  const [victim, survivor] = await readSides(run, sides, signal);
+  const [victim, survivor] = await readSides(context, sides);
   const why = whyNotDiscard(victim, survivor);
   if (why === undefined) return [victim, survivor];
   throw new OpsError({
@@ -102,7 +86,7 @@ async function checkDiscard(run: Run, sides: StoragePair, signal: AbortSignal): 
 
 async function confirmDiscardTwice(
   run: Run,
-  { node, from }: StoragePair,
+  { node, from }: ReturningNode,
   sides: readonly DiskSide[],
 ): Promise<boolean> {
   const questions = [
@@ -129,35 +113,30 @@ async function confirmDiscardTwice(
   return true;
 }
 
-async function discard(run: Run, sides: StoragePair): Promise<void> {
+async function discard(run: Run, sides: ReturningNode): Promise<void> {
   const { cluster, node, from } = sides;
   const stage = (linked: boolean, discard: boolean) => ({
     name: linked ? "connect" : "disconnect",
     items: [desiredItem(drbdLink, { resource, linked, discard })],
   });
-  await run.step(nodeStep(node, "discard", "Discard its changes"), async ({ signal, shutdownSignal }) => {
+  await run.step(nodeStep(node, "discard", "Discard its changes"), async (context) => {
     // The approval may be hours old.
-    await checkDiscard(run, sides, signal);
-    const target = run.services.connect(cluster.blueprint.name, node);
-    await converge(target, [stage(false, false), stage(true, true)], { signal, shutdownSignal });
+    await checkDiscard(context, sides);
+    await convergeNode(context, cluster, node, [stage(false, false), stage(true, true)]);
     return { sentence: `${node.name} takes over the data of ${from.name}.`, changed: 1 };
   });
-  await convergeStep(run, cluster, from, {
-    ...nodeStep(from, "connect", "Connect the disk"),
-    stages: [stage(true, false)],
-  });
+  await convergeStep(run, cluster, from, nodeStep(from, "connect", "Connect the disk"), [stage(true, false)]);
 }
 
-async function waitForSync(run: Run, sides: StoragePair): Promise<void> {
+async function waitForSync(run: Run, sides: ReturningNode): Promise<void> {
   const { cluster, node } = sides;
   await waitForCheck(
     run,
     { name: "synchronise", title: "Synchronize the disks" },
-    async ({ signal }) => {
-      const next = nextDiskStep(await readSides(run, sides, signal));
-      const message =
-        next.kind === "wait" ? next.message : next.kind === "split" ? "the disks have diverged again" : "";
-      return { ok: next.kind === "whole", sentence: message === "" ? "Both disks are up to date." : `${message}.` };
+    async (context) => {
+      const next = nextDiskStep(await readSides(context, sides));
+      if (next.kind === "whole") return { ok: true, sentence: messages.whole };
+      return { ok: false, sentence: `${next.kind === "wait" ? next.message : "the disks have diverged again"}.` };
     },
     (sentence) => ({
       code: "not_settled",

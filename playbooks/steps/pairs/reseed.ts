@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { Cluster, Node } from "../../../src/core/cluster.ts";
+import { pipeNodes, readFact, uninterruptible } from "../../../src/checks/collect/query-node.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import { desiredItem } from "../../../src/core/operation.ts";
 import { nodeStep, type Run } from "../../../src/core/playbook.ts";
@@ -13,18 +13,18 @@ import {
   affectedTables,
   AffectedTables,
 } from "../../../src/ops/facts/orphaned-transactions.ts";
-import { countTransactions, formatGtidRange } from "../../../src/ops/gtid.ts";
+import { countTransactions, formatGtidRange, type GtidRange } from "../../../src/ops/gtid.ts";
 import { receiveCopy, seededData, sendCompleteCopy, sendCopy } from "../../../src/ops/database-copy.ts";
 import { logRange, type Divergence } from "../../../src/checks/divergence.ts";
 import { convergeStep } from "../converge-step.ts";
 import { waitForCheck } from "../wait-until-true.ts";
+import type { ReturningNode } from "./compare-tables.ts";
 
-/** A database that gets a new copy of the data, and the one it is copied from. */
-export interface Reseeding {
-  readonly cluster: Cluster;
-  readonly node: Node;
-  readonly from: Node;
-}
+/**
+ * How far a database has come on its way back. It is part of the names of steps that occur more than once in a run; stored runs
+ * have these names, so the words must stay.
+ */
+export type RejoinPhase = "at first" | "while it has no data" | "for the copy" | "with the copy";
 
 /** Milliseconds for a copy: a terabyte at 50 MB/s. */
 export const copyMs = 6 * 3_600_000;
@@ -35,13 +35,11 @@ const decodeMs = 30 * 60_000;
 const servers = "mariadb-clone";
 
 /** Allows or bans MariaDB on a node; configured on its active peer. */
-export async function allowDatabase(run: Run, { cluster, node, from }: Reseeding, allowed: boolean, when: string) {
+export async function allowDatabase(run: Run, pair: ReturningNode, allowed: boolean, phase: RejoinPhase) {
+  const { cluster, node, from } = pair;
   const title = allowed ? `Allow MariaDB on ${node.name}` : `Stop MariaDB on ${node.name}`;
   const item = desiredItem(ban, { resource: servers, node: node.name, banned: !allowed });
-  await convergeStep(run, cluster, from, {
-    ...{ name: `${allowed ? "allow" : "stop"} database ${when}`, title },
-    stages: [{ name: "ban", items: [item] }],
-  });
+  await convergeStep(run, cluster, from, { name: `${allowed ? "allow" : "stop"} database ${phase}`, title }, item);
 }
 
 /** The file with transactions, and the tables that they affect. */
@@ -52,30 +50,19 @@ type SavedOrphans = z.infer<typeof SavedOrphans>;
  * Saves the transactions that only one server has, on both nodes, readable by root only. Returns the path and the affected
  * tables; rows are never shown.
  */
-export async function saveOrphans(
-  run: Run,
-  { cluster, node, from }: Reseeding,
-  { orphans }: Divergence,
-): Promise<SavedOrphans> {
-  const { services, id } = run;
-  const path = `/var/lib/nonet/orphans/${node.name}-${id}.sql`;
+export async function saveOrphans(run: Run, pair: ReturningNode, { orphans }: Divergence): Promise<SavedOrphans> {
+  const { cluster, node, from } = pair;
+  const path = `/var/lib/nonet/orphans/${node.name}-${run.id}.sql`;
   const { start, domains } = logRange(orphans);
-  return run.step(
-    { ...nodeStep(node, "save", "Save its own transactions"), value: SavedOrphans },
-    async ({ signal, shutdownSignal }) => {
-      const [source, activeTarget] = [
-        services.connect(cluster.blueprint.name, node),
-        services.connect(cluster.blueprint.name, from),
-      ];
-      const options = { signal: shutdownSignal, deadlineMs: decodeMs };
-      for (const target of [activeTarget, source]) {
-        await target.pipe(writePrivateFile(path), source.stream(decodeBinlog(start, domains), options), options);
-      }
-      const [value] = await activeTarget.read([affectedTables(path)], { signal, deadlineMs: 120_000 });
-      const sentence = `${pluralize(Number(countTransactions(orphans)), "transaction")} saved in ${path} on ${from.name} and ${node.name}.`;
-      return { sentence, value: { path, touched: value }, changed: 2 };
-    },
-  );
+  const [decode, write] = [decodeBinlog(start, domains), writePrivateFile(path)];
+  return run.step({ ...nodeStep(node, "save", "Save its own transactions"), value: SavedOrphans }, async (context) => {
+    for (const keeper of [from, node]) {
+      await pipeNodes(uninterruptible(context), cluster, [node, decode], [keeper, write], decodeMs);
+    }
+    const touched = await readFact(context, cluster, from, affectedTables(path), 120_000);
+    const sentence = `${pluralize(Number(countTransactions(orphans)), "transaction")} saved in ${path} on ${from.name} and ${node.name}.`;
+    return { sentence, value: { path, touched }, changed: 2 };
+  });
 }
 
 /** Whether a version of MariaDB comes before another one: `10.11.19` before `11.8.9`. */
@@ -86,12 +73,10 @@ const isOlderVersion = (one: string, other: string): boolean => one.localeCompar
  * itself.
  * @throws OpsError `no_room` or `other_version` when it is not
  */
-export async function checkDiskSpace(run: Run, { cluster, node, from }: Reseeding): Promise<boolean> {
-  return run.step({ ...nodeStep(node, "room", "Check free disk space"), value: z.boolean() }, async ({ signal }) => {
-    const options = { signal, deadlineMs: 120_000 };
-    const read = async (database: Node) =>
-      (await run.services.connect(cluster.blueprint.name, database).read([databaseSize], options))[0];
-    const [source, destination] = [await read(from), await read(node)];
+export async function checkDiskSpace(run: Run, { cluster, node, from }: ReturningNode): Promise<boolean> {
+  return run.step({ ...nodeStep(node, "room", "Check free disk space"), value: z.boolean() }, async (context) => {
+    const source = await readFact(context, cluster, from, databaseSize, 120_000);
+    const destination = await readFact(context, cluster, node, databaseSize, 120_000);
     const [server = "", tool = "", other = ""] = [source.server, source.tool, destination.tool].map(
       (version) => version.split("-")[0],
     );
@@ -128,16 +113,14 @@ export async function checkDiskSpace(run: Run, { cluster, node, from }: Reseedin
  * Stops a server, receives a copy next to its data, and starts it with the copy.
  * @param isOlder the copy is of an older version
  */
-export async function reseed(run: Run, reseeding: Reseeding, isOlder: boolean): Promise<void> {
-  const { cluster, node, from } = reseeding;
-  const { services, id } = run;
-  const target = (database: Node) => services.connect(cluster.blueprint.name, database);
-  await allowDatabase(run, reseeding, false, "for the copy");
+export async function reseed(run: Run, pair: ReturningNode, isOlder: boolean): Promise<void> {
+  const { cluster, node, from } = pair;
+  await allowDatabase(run, pair, false, "for the copy");
   await waitForCheck(
     run,
     nodeStep(node, "stopped", "Wait for MariaDB to stop"),
-    async ({ signal }) => {
-      const [state] = await target(node).read([databaseState], { signal, deadlineMs: 30_000 });
+    async (context) => {
+      const state = await readFact(context, cluster, node, databaseState);
       return { ok: state === null, sentence: state === null ? "MariaDB is stopped." : "MariaDB is still running." };
     },
     () => ({
@@ -148,41 +131,31 @@ export async function reseed(run: Run, reseeding: Reseeding, isOlder: boolean): 
       hint: `Check /inspect pacemaker ${cluster.blueprint.name}, then run the same command again.`,
     }),
   );
-  await run.step(
-    { ...nodeStep(node, "copy", ""), title: `Copy data from ${from.name} to ${node.name}` },
-    async ({ signal }) => {
-      const options = { signal, deadlineMs: copyMs };
-      const sent = target(from).stream(isOlder ? sendCompleteCopy : sendCopy, options);
-      await target(node).pipe(receiveCopy(id, isOlder), sent, options);
-      return { sentence: "Copied next to the old data.", changed: 1 };
-    },
-  );
-  await convergeStep(run, cluster, node, {
-    ...nodeStep(node, "seed", "Activate the copy"),
-    stages: [{ name: "copy", items: [desiredItem(seededData, { seed: id })] }],
+  const copying = { name: `copy ${node.name}`, title: `Copy data from ${from.name} to ${node.name}`, node: node.name };
+  await run.step(copying, async (context) => {
+    const send = isOlder ? sendCompleteCopy : sendCopy;
+    await pipeNodes(context, cluster, [from, send], [node, receiveCopy(run.id, isOlder)], copyMs);
+    return { sentence: "Copied next to the old data.", changed: 1 };
   });
-  await allowDatabase(run, reseeding, true, "with the copy");
+  const seeded = desiredItem(seededData, { seed: run.id });
+  await convergeStep(run, cluster, node, nodeStep(node, "seed", "Activate the copy"), seeded);
+  await allowDatabase(run, pair, true, "with the copy");
 }
 
 /** Asks for approval to replace the data of a server. */
 export async function confirmReseed(
   run: Run,
-  { node, from }: Reseeding,
+  { node, from }: ReturningNode,
   { orphans, missing, forgotten }: Divergence,
   saved: SavedOrphans | null,
 ): Promise<boolean> {
+  const count = (ranges: readonly GtidRange[]) =>
+    ranges.length === 0 ? "nothing" : `${countTransactions(ranges)} (${formatGtidRange(ranges)})`;
   const facts: (readonly [string, string])[] = [
-    [
-      `only on ${node.name}`,
-      orphans.length === 0 ? "nothing" : `${countTransactions(orphans)} (${formatGtidRange(orphans)})`,
-    ],
-    [
-      `only on ${from.name}`,
-      missing.length === 0 ? "nothing" : `${countTransactions(missing)} (${formatGtidRange(missing)})`,
-    ],
+    [`only on ${node.name}`, count(orphans)],
+    [`only on ${from.name}`, count(missing)],
   ];
-  if (forgotten.length > 0)
-    facts.push(["no longer in binary logs", `${countTransactions(forgotten)} (${formatGtidRange(forgotten)})`]);
+  if (forgotten.length > 0) facts.push(["no longer in binary logs", count(forgotten)]);
   if (saved !== null) {
     facts.push(["saved in", `${saved.path} on both nodes, readable by root only`]);
     if (saved.touched.statements > 0) facts.push(["schema changes", `${saved.touched.statements}`]);

@@ -2,17 +2,12 @@ import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts
 import { notObserved, valueIfKnown, type Observed } from "../../../src/core/fact.ts";
 import { desiredItem } from "../../../src/core/operation.ts";
 import type { PlanContext, Run } from "../../../src/core/playbook.ts";
-import { queryNode, slowQueryTimeouts } from "../../../src/checks/collect/query-node.ts";
+import { queryByName, queryFact, queryRole, slowQueryTimeouts } from "../../../src/checks/collect/query-node.ts";
 import { databaseState, readCanary } from "../../../src/ops/facts/database.ts";
 import { openTransactions } from "../../../src/ops/facts/open-transactions.ts";
 import { hasApplied } from "../../../src/ops/facts/applied-position.ts";
 import { statusRow } from "../../../src/ops/status-row.ts";
-import {
-  catchUpSeconds,
-  checkWriterMove,
-  lastWritten,
-  type WriterObservation,
-} from "../../../src/checks/db-move-preconditions.ts";
+import { catchUpSeconds, checkWriterMove, lastWritten } from "../../../src/checks/db-move-preconditions.ts";
 import { findDatabaseProblems } from "../../../src/checks/databases.ts";
 import { isFine, summarizeFindings } from "../../../src/checks/finding.ts";
 import type { PlannedRoleMove } from "../../../src/checks/move-preconditions.ts";
@@ -37,27 +32,13 @@ export const dbMove: RoleMove = {
 };
 
 async function checks(context: PlanContext, cluster: Cluster, move: PlannedRoleMove): Promise<Precondition[]> {
-  return checkWriterMove(cluster, move, await observeDatabases(context, cluster, move));
-}
-
-async function observeDatabases(
-  context: PlanContext,
-  cluster: Cluster,
-  { from, to }: PlannedRoleMove,
-): Promise<WriterObservation> {
   const [active, standby] = await Promise.all([
-    queryNode(context, cluster, from, [databaseState, openTransactions], slowQueryTimeouts),
-    queryNode(context, cluster, to, [databaseState], slowQueryTimeouts),
+    queryByName(context, cluster, move.from, { database: databaseState, work: openTransactions }, slowQueryTimeouts),
+    queryByName(context, cluster, move.to, { database: databaseState }, slowQueryTimeouts),
   ]);
-  const [state, work] = active.observed;
-  const caughtUp = await hasAppliedPosition(
-    context,
-    cluster,
-    to,
-    state.known && state.value ? lastWritten(state.value) : null,
-  );
-  const databases = [active, standby].map(({ node, failure, observed: [database] }) => ({ node, failure, database }));
-  return { databases, work, caughtUp };
+  const state = valueIfKnown(active.database);
+  const caughtUp = await hasAppliedPosition(context, cluster, move.to, state ? lastWritten(state) : null);
+  return checkWriterMove(cluster, move, { databases: [active, standby], work: active.work, caughtUp });
 }
 
 /** @param position `null` when unknown */
@@ -69,8 +50,7 @@ async function hasAppliedPosition(
 ): Promise<Observed<boolean>> {
   if (position === null) return notObserved("the last write is unknown");
   if (position === "") return { known: true, value: true };
-  const fact = hasApplied(position, catchUpSeconds);
-  return (await queryNode(context, cluster, node, [fact], slowQueryTimeouts)).observed[0];
+  return queryFact(context, cluster, node, hasApplied(position, catchUpSeconds), slowQueryTimeouts);
 }
 
 /** Text of the test row; the same at every replay. */
@@ -84,16 +64,9 @@ async function moveDatabase(run: Run, cluster: Cluster, move: PlannedRoleMove): 
   await moveRole(run, cluster, "db", move.to);
   const web = nodesWith(cluster, "web").at(-1);
   if (web === undefined) throw new TypeError(`${cluster.blueprint.name} has no web server`);
-  await convergeStep(run, cluster, web, {
-    name: `write to ${move.to.name}`,
-    title: `Write a test row from ${web.name}`,
-    stages: [
-      {
-        name: "canary",
-        items: [desiredItem(statusRow, { page: statusPage, row: "canary", text: testRowText(run.id, move) })],
-      },
-    ],
-  });
+  const step = { name: `write to ${move.to.name}`, title: `Write a test row from ${web.name}` };
+  const row = desiredItem(statusRow, { page: statusPage, row: "canary", text: testRowText(run.id, move) });
+  await convergeStep(run, cluster, web, step, row);
 }
 
 async function verifyTestRow(
@@ -102,19 +75,12 @@ async function verifyTestRow(
   move: PlannedRoleMove,
   run: string,
 ): Promise<Condition> {
-  const fact = readCanary(cluster.blueprint.site.database.name);
-  const replies = await Promise.all(
-    nodesWith(cluster, "db").map((node) => queryNode(context, cluster, node, [fact], slowQueryTimeouts)),
-  );
-  const missing = replies.find(
-    ({ observed: [observed] }) => !observed.known || observed.value !== testRowText(run, move),
-  );
+  const facts = { row: readCanary(cluster.blueprint.site.database.name) };
+  const replies = await queryRole(context, cluster, "db", facts, slowQueryTimeouts);
+  const missing = replies.find(({ row }) => valueIfKnown(row) !== testRowText(run, move));
   if (missing === undefined) return { ok: true, sentence: "Both databases have the row." };
-  const [observed] = missing.observed;
-  return {
-    ok: false,
-    sentence: `${missing.node.name} does not have the row${observed.known ? "" : `: ${observed.why}`}.`,
-  };
+  const { node, row } = missing;
+  return { ok: false, sentence: `${node.name} does not have the row${row.known ? "" : `: ${row.why}`}.` };
 }
 
 async function verifyReplication(
@@ -123,10 +89,7 @@ async function verifyReplication(
   { from, to }: PlannedRoleMove,
 ): Promise<Condition> {
   const databases = await Promise.all(
-    [to, from].map(async (node) => {
-      const { observed, failure } = await queryNode(context, cluster, node, [databaseState]);
-      return { node, failure, database: observed[0] };
-    }),
+    [to, from].map((node) => queryByName(context, cluster, node, { database: databaseState })),
   );
   const findings = findDatabaseProblems(cluster, databases, to.name);
   if (!isFine(findings)) return { ok: false, sentence: `${summarizeFindings(findings)}.` };

@@ -4,7 +4,7 @@ import { toFailure } from "../../../src/core/errors.ts";
 import { deepEqual } from "../../../src/core/operation.ts";
 import { runInParallel, type PlanContext } from "../../../src/core/playbook.ts";
 import { joinWithAnd } from "../../../src/core/format.ts";
-import { queryNode, slowQueryTimeouts } from "../../../src/checks/collect/query-node.ts";
+import { connectNode, queryByName, slowQueryTimeouts } from "../../../src/checks/collect/query-node.ts";
 import { httpGet } from "../../../src/ops/facts/http.ts";
 import { balancerStages, healthUrl } from "../../../src/desired/lb.ts";
 import type { PlannedRoleMove } from "../../../src/checks/move-preconditions.ts";
@@ -25,38 +25,34 @@ export const lbMove: RoleMove = {
 
 async function checks(context: PlanContext, cluster: Cluster, { to }: PlannedRoleMove): Promise<Precondition[]> {
   const requests = nodesWith(cluster, "web").length * 4;
-  const facts = [httpGet(healthUrl, 1), httpGet(`http://${to.privateIp}/?json`, requests)] as const;
-  const [{ observed }, configuration] = await Promise.all([
-    queryNode(context, cluster, to, facts, slowQueryTimeouts),
+  const facts = { health: httpGet(healthUrl, 1), pages: httpGet(`http://${to.privateIp}/?json`, requests) };
+  const [{ health, pages }, configuration] = await Promise.all([
+    queryByName(context, cluster, to, facts, slowQueryTimeouts),
     compareConfiguration(context, cluster, to),
   ]);
-  const [health, pages] = observed;
   const nginx = `Check nginx on ${to.name} with “nginx -t” and “systemctl status nginx”.`;
   const upstream: Condition = pages.known
     ? await checkPages(context, cluster, pages.value)
     : { ok: false, sentence: `${pages.why}.` };
+  const server =
+    health.known && health.value[0]?.status === 200
+      ? { finding: "Healthy." }
+      : blockingFinding(
+          "not_healthy",
+          `nginx on ${to.name} is not healthy${health.known ? "" : `: ${health.why}`}.`,
+          nginx,
+        );
+  const balancing = upstream.ok
+    ? { finding: upstream.sentence }
+    : blockingFinding(
+        "does_not_balance",
+        `Through ${to.name}: ${upstream.sentence}`,
+        `Check the named web server. ${nginx}`,
+      );
   return [
-    {
-      ...{ name: "nginx", title: `nginx on ${to.name}` },
-      ...(health.known && health.value[0]?.status === 200
-        ? { finding: "Healthy." }
-        : blockingFinding(
-            "not_healthy",
-            `nginx on ${to.name} is not healthy${health.known ? "" : `: ${health.why}`}.`,
-            nginx,
-          )),
-    },
+    { name: "nginx", title: `nginx on ${to.name}`, ...server },
     { name: "configuration", title: "Load balancer configuration", ...configuration },
-    {
-      ...{ name: "upstream", title: `Web servers through ${to.name}` },
-      ...(upstream.ok
-        ? { finding: upstream.sentence }
-        : blockingFinding(
-            "does_not_balance",
-            `Through ${to.name}: ${upstream.sentence}`,
-            `Check the named web server. ${nginx}`,
-          )),
-    },
+    { name: "upstream", title: `Web servers through ${to.name}`, ...balancing },
   ];
 }
 
@@ -68,7 +64,7 @@ async function compareConfiguration(context: PlanContext, cluster: Cluster, to: 
   const options = { signal: context.signal, deadlineMs: 30_000 };
   try {
     const found = await runInParallel(nodesWith(cluster, "lb"), async (lb) => {
-      const different = await findDifferences(context.services.connect(name, lb), items, options);
+      const different = await findDifferences(connectNode(context, cluster, lb), items, options);
       return different.map(({ item, have }) => ({ key: item.key, have, lb: lb.name }));
     });
     // What both lack, such as a certificate on its way or the changes of a new Nonet, makes no difference to visitors.

@@ -1,7 +1,7 @@
 import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts";
 import { runInParallel, nodeStep, type PlanContext, type Run } from "../../../src/core/playbook.ts";
 import { pluralize } from "../../../src/core/format.ts";
-import { queryNode, slowQueryTimeouts, readNode } from "../../../src/checks/collect/query-node.ts";
+import { queryRole, readFact, slowQueryTimeouts } from "../../../src/checks/collect/query-node.ts";
 import { drbdState } from "../../../src/ops/facts/drbd.ts";
 import { smallFiles } from "../../../src/ops/facts/small-files.ts";
 import { findDiskProblems } from "../../../src/checks/disks.ts";
@@ -18,11 +18,7 @@ export const nfsMove: RoleMove = {
   checks,
   move: moveStorage,
   postconditions: [
-    {
-      name: "disks",
-      title: "both disks",
-      verify: (context, cluster, { to }) => checkDisks(context, cluster, to),
-    },
+    { name: "disks", title: "both disks", verify: (context, cluster, { to }) => checkDisks(context, cluster, to) },
     { name: "files", title: "test files on web servers", verify: verifyTestFiles },
   ],
 };
@@ -36,12 +32,7 @@ async function checks(context: PlanContext, cluster: Cluster, { from }: PlannedR
 
 /** Both nodes report connected, up-to-date disks, no resynchronization, and the expected primary. */
 async function checkDisks(context: PlanContext, cluster: Cluster, primary: Node): Promise<Condition> {
-  const observations = await Promise.all(
-    nodesWith(cluster, "nfs").map(async (node) => {
-      const { observed, failure } = await queryNode(context, cluster, node, [drbdState], slowQueryTimeouts);
-      return { node, drbd: observed[0], failure };
-    }),
-  );
+  const observations = await queryRole(context, cluster, "nfs", { drbd: drbdState }, slowQueryTimeouts);
   const findings = findDiskProblems(observations, [primary.name]);
   return isFine(findings)
     ? { ok: true, sentence: "Connected, UpToDate/UpToDate, no resynchronization." }
@@ -53,12 +44,10 @@ const testFileText = (run: string, { to }: PlannedRoleMove): string => `${run} $
 
 async function moveStorage(run: Run, cluster: Cluster, move: PlannedRoleMove): Promise<void> {
   await moveRole(run, cluster, "nfs", move.to);
-  await run.parallel(nodesWith(cluster, "web"), (web) =>
-    convergeStep(run, cluster, web, {
-      ...nodeStep(web, `write to ${move.to.name}`, "Write a test file"),
-      stages: [{ name: "canary", items: [canary(web, testFileText(run.id, move))] }],
-    }),
-  );
+  await run.parallel(nodesWith(cluster, "web"), (web) => {
+    const step = nodeStep(web, `write to ${move.to.name}`, "Write a test file");
+    return convergeStep(run, cluster, web, step, canary(web, testFileText(run.id, move)));
+  });
 }
 
 /** Every web server reads the new test files of all others. An NFS client may cache old content for a moment. */
@@ -71,7 +60,7 @@ async function verifyTestFiles(
   const webs = nodesWith(cluster, "web");
   const text = testFileText(run, move);
   const mismatches = await runInParallel(webs, async (web) => {
-    const [found] = await readNode(context, cluster, web, [smallFiles(webs.map(canaryPath))], 60_000);
+    const found = await readFact(context, cluster, web, smallFiles(webs.map(canaryPath)), 60_000);
     return webs.flatMap((writer) =>
       found[canaryPath(writer)] === text ? [] : [`${web.name} does not read the file of ${writer.name}`],
     );

@@ -1,9 +1,11 @@
+import { connectNode, readFact } from "../../../src/checks/collect/query-node.ts";
 import { activeRoleLabels } from "../../../src/checks/movable-resources.ts";
 import { nodesWith, type Cluster, type Node, type PairRole } from "../../../src/core/cluster.ts";
 import { findDifferences } from "../../../src/core/converge.ts";
 import { runInParallel, type PlanContext, type Run } from "../../../src/core/playbook.ts";
 import { interfaces } from "../../../src/ops/facts/address.ts";
 import type { PlannedRoleMove } from "../../../src/checks/move-preconditions.ts";
+import { firstOf } from "../load-cluster.ts";
 import { checkMove, moveToNode } from "./check-move.ts";
 import { roleItem, type RoleMove, type RolePostcondition } from "./move-role.ts";
 import { dbMove } from "./switch-over-db.ts";
@@ -23,60 +25,40 @@ export async function switchRole(run: Run, cluster: Cluster, role: PairRole, to:
   const { checks, move: moveTo, postconditions } = roleMoves[role];
   await checkMove(run, cluster, move, checks);
   await moveTo(run, cluster, move);
-  for (const condition of [arrival, ...postconditions]) await verify(run, cluster, move, condition);
+  for (const { name, title, verify: check } of [arrival, ...postconditions]) {
+    await waitForCheck(
+      run,
+      { name: `prove ${name} ${role} to ${to.name}`, title: `Verify ${title}` },
+      (context) => check(context, cluster, move, run.id),
+      (sentence) => ({
+        code: "not_proven",
+        message: `${to.name} is now the active ${activeRoleLabels[role]}, but a check failed: ${sentence}`,
+        state: `${to.name} stays active.`,
+        hint: `Fix the cause, or go back with /failover ${role} ${cluster.blueprint.name} to ${move.from.name}.`,
+      }),
+    );
+  }
 }
 
-async function verify(
-  run: Run,
-  cluster: Cluster,
-  move: PlannedRoleMove,
-  { name, title, verify: check }: RolePostcondition,
-): Promise<void> {
-  const { role, to } = move;
-  await waitForCheck(
-    run,
-    { name: `prove ${name} ${role} to ${to.name}`, title: `Verify ${title}` },
-    (context) => check(context, cluster, move, run.id),
-    (sentence) => ({
-      code: "not_proven",
-      message: `${to.name} is now the active ${activeRoleLabels[role]}, but a check failed: ${sentence}`,
-      state: `${to.name} stays active.`,
-      hint: `Fix the cause, or go back with /failover ${role} ${cluster.blueprint.name} to ${move.from.name}.`,
-    }),
-  );
-}
-
-const arrival: RolePostcondition = {
-  name: "address",
-  title: "floating address",
-  verify: verifyAddress,
-};
+const arrival: RolePostcondition = { name: "address", title: "floating address", verify: verifyAddress };
 
 /** Only the active node has the floating address, and no location constraint of the move is left. */
-async function verifyAddress(
-  { services, signal }: PlanContext,
-  cluster: Cluster,
-  move: PlannedRoleMove,
-): Promise<Condition> {
+async function verifyAddress(context: PlanContext, cluster: Cluster, move: PlannedRoleMove): Promise<Condition> {
   const { role, from, to } = move;
   const { address } = cluster.floating[role];
-  const options = { signal, deadlineMs: 60_000 };
-  const nodes = nodesWith(cluster, role);
-  const target = (node: Node) => services.connect(cluster.blueprint.name, node);
-  const holders = await runInParallel(nodes, async (node) => {
-    const [{ addresses }] = await target(node).read([interfaces], options);
+  const deadlineMs = 60_000;
+  const holders = await runInParallel(nodesWith(cluster, role), async (node) => {
+    const { addresses } = await readFact(context, cluster, node, interfaces, deadlineMs);
     return addresses.some((held) => held.address === address) ? [node.name] : [];
   });
   const names = holders.flat();
   if (names.length !== 1 || names[0] !== to.name) {
     return { ok: false, sentence: `${address} is on ${names.length === 0 ? "no node" : names.join(" and ")}.` };
   }
-  const [first = to] = nodes;
-  const [left] = await findDifferences(target(first), [roleItem(role, from, to)], options);
+  const target = connectNode(context, cluster, firstOf(cluster, role));
+  const [left] = await findDifferences(target, [roleItem(role, from, to)], { signal: context.signal, deadlineMs });
   if (left === undefined)
     return { ok: true, sentence: `${address} is on ${to.name} only; no location constraint is left.` };
-  return {
-    ok: false,
-    sentence: `Pacemaker differs from the planned state: ${left.changes.map(({ field }) => field).join(", ")}.`,
-  };
+  const fields = left.changes.map(({ field }) => field).join(", ");
+  return { ok: false, sentence: `Pacemaker differs from the planned state: ${fields}.` };
 }

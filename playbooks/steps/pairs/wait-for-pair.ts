@@ -1,61 +1,47 @@
-import { nodesWith, type Cluster, type PairRole } from "../../../src/core/cluster.ts";
+import { nodesWith, type Cluster, type PairRole, type Node } from "../../../src/core/cluster.ts";
 import type { Run, PlanContext } from "../../../src/core/playbook.ts";
 import { drbdState } from "../../../src/ops/facts/drbd.ts";
 import { pairStatus } from "../../../src/ops/facts/pacemaker-status.ts";
 import { pairNotReady } from "../../../src/checks/pairs.ts";
 import { addressNotReady, drbdNotReady } from "../../../src/checks/readiness.ts";
+import { firstOf } from "../load-cluster.ts";
 import { waitForCheck } from "../wait-until-true.ts";
-import { readNode } from "../../../src/checks/collect/query-node.ts";
+import { readFact, readNode } from "../../../src/checks/collect/query-node.ts";
 
 /** Waits until both nodes of a pair are online, whatever the state of their disks. */
-export async function waitForMembership(run: Run, cluster: Cluster, role: PairRole): Promise<void> {
-  await waitForPairState(run, `members ${role}`, role, "Both nodes are online", async (context) => {
-    const views = await Promise.all(
-      nodesWith(cluster, role).map(async (node) => {
-        const [status] = await readNode(context, cluster, node, [pairStatus]);
-        return pairNotReady(cluster, node, role, status);
-      }),
-    );
-    return views.find((reason) => reason !== undefined);
-  });
-}
+export const waitForMembership = (run: Run, cluster: Cluster, role: PairRole): Promise<void> =>
+  waitForPairState(run, "members", nodesWith(cluster, role), role, "Both nodes are online", async (context, node) =>
+    pairNotReady(cluster, node, role, await readFact(context, cluster, node, pairStatus)),
+  );
 
 /** Waits until both nodes of a pair are online, and the disks of the storage pair are connected. */
-export async function waitForPair(run: Run, cluster: Cluster, role: PairRole): Promise<void> {
-  await waitForPairState(run, `online ${role}`, role, "Both nodes are online", async (context) => {
-    const waiting = await Promise.all(
-      nodesWith(cluster, role).map(async (node) => {
-        const [status, disk] = await readNode(context, cluster, node, [pairStatus, drbdState]);
-        return pairNotReady(cluster, node, role, status) ?? (role === "nfs" ? drbdNotReady(disk) : undefined);
-      }),
-    );
-    return waiting.find((reason) => reason !== undefined);
+export const waitForPair = (run: Run, cluster: Cluster, role: PairRole): Promise<void> =>
+  waitForPairState(run, "online", nodesWith(cluster, role), role, "Both nodes are online", async (context, node) => {
+    const [status, disk] = await readNode(context, cluster, node, [pairStatus, drbdState]);
+    return pairNotReady(cluster, node, role, status) ?? (role === "nfs" ? drbdNotReady(disk) : undefined);
   });
-}
 
 /** Waits until a node of a pair has the floating address. */
-export async function waitForPairService(run: Run, cluster: Cluster, role: PairRole): Promise<void> {
-  await waitForPairState(run, `serves ${role}`, role, "The floating address is up", async (context) => {
-    const [node] = nodesWith(cluster, role);
-    if (node === undefined) return "there is no such node";
-    const [status] = await readNode(context, cluster, node, [pairStatus]);
-    return addressNotReady(status);
-  });
-}
+export const waitForPairService = (run: Run, cluster: Cluster, role: PairRole): Promise<void> =>
+  waitForPairState(run, "serves", [firstOf(cluster, role)], role, "The floating address is up", async (context, node) =>
+    addressNotReady(await readFact(context, cluster, node, pairStatus)),
+  );
 
-/** Repeats `look` until it returns no reason to wait. */
+/** Repeats `look` on these nodes until none has a reason to wait. */
 async function waitForPairState(
   run: Run,
   name: string,
+  nodes: readonly Node[],
   role: PairRole,
   title: string,
-  look: (context: PlanContext) => Promise<string | undefined>,
+  look: (context: PlanContext, node: Node) => Promise<string | undefined>,
 ): Promise<void> {
   await waitForCheck(
     run,
-    { name, title: `${role}: ${title.toLowerCase()}` },
+    { name: `${name} ${role}`, title: `${role}: ${title.toLowerCase()}` },
     async (context) => {
-      const reason = await look(context);
+      const reasons = await Promise.all(nodes.map((node) => look(context, node)));
+      const reason = reasons.find((one) => one !== undefined);
       return { ok: reason === undefined, sentence: `${reason ?? title}.` };
     },
     (sentence) => ({

@@ -1,9 +1,8 @@
 import { Node, nodesWith, type Cluster } from "../../../src/core/cluster.ts";
-import { OpsError } from "../../../src/core/errors.ts";
-import type { Fact } from "../../../src/core/fact.ts";
+import { isUnreachable, OpsError, toFailure } from "../../../src/core/errors.ts";
+import { notObserved, type Fact, type Observed } from "../../../src/core/fact.ts";
 import type { Run, PlanContext } from "../../../src/core/playbook.ts";
-import type { Services } from "../../../src/core/services.ts";
-import { observeValue } from "../../../src/checks/collect/query-node.ts";
+import { observeValue, readFact } from "../../../src/checks/collect/query-node.ts";
 import { siteCopyNames } from "../../../src/ops/site-copy.ts";
 
 /**
@@ -11,16 +10,13 @@ import { siteCopyNames } from "../../../src/ops/site-copy.ts";
  * @throws OpsError `no_web_server`
  */
 export async function askWebServer<T>(
-  services: Services,
+  context: PlanContext,
   cluster: Cluster,
   fact: Fact<T>,
-  context: PlanContext,
 ): Promise<{ readonly web: Node; readonly value: T }> {
   const reasons: string[] = [];
   for (const web of nodesWith(cluster, "web")) {
-    const target = services.connect(cluster.blueprint.name, web);
-    const options = { signal: context.signal, deadlineMs: 30_000 };
-    const found = await observeValue(context, async () => (await target.read([fact], options))[0]);
+    const found = await observeValue(context, () => readFact(context, cluster, web, fact));
     if (found.known) return { web, value: found.value };
     reasons.push(`${web.name}: ${found.why}`);
   }
@@ -35,6 +31,20 @@ export async function askWebServer<T>(
 /** Finds a web server that answers and sees the storage, for what one of them does for all. */
 export const chooseWebServer = (run: Run, cluster: Cluster, site: string): Promise<Node> =>
   run.step({ name: "choose", title: "Find a web server", value: Node }, async (context) => {
-    const { web } = await askWebServer(run.services, cluster, siteCopyNames(site), context);
+    const { web } = await askWebServer(context, cluster, siteCopyNames(site));
     return { sentence: `${web.name} answers.`, value: web };
   });
+
+/**
+ * Work on a node that may be off: its result, or why the node does not answer.
+ * @throws every other failure, and when the step is cancelled
+ */
+export async function unlessUnreachable<T>({ signal }: PlanContext, work: () => Promise<T>): Promise<Observed<T>> {
+  try {
+    return { known: true, value: await work() };
+  } catch (error) {
+    const failure = toFailure(error);
+    if (signal.aborted || !isUnreachable(failure)) throw error;
+    return notObserved(failure.message);
+  }
+}

@@ -2,8 +2,7 @@ import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts
 import { OpsError } from "../../../src/core/errors.ts";
 import { formatSize } from "../../../src/core/format.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
-import type { Services } from "../../../src/core/services.ts";
-import { observeValue } from "../../../src/checks/collect/query-node.ts";
+import { observeValue, readFact } from "../../../src/checks/collect/query-node.ts";
 import { fileSystems } from "../../../src/ops/facts/file-systems.ts";
 import type { SiteLook } from "../../../src/ops/facts/site-look.ts";
 
@@ -12,10 +11,9 @@ import type { SiteLook } from "../../../src/ops/facts/site-look.ts";
  * @throws OpsError `no_room`
  */
 export async function checkImportRoom(
-  services: Services,
+  context: PlanContext,
   cluster: Cluster,
   { site, database, free, copied }: SiteLook,
-  context: PlanContext,
 ): Promise<void> {
   const { name, storageMb } = cluster.blueprint;
   // The archive lies beside what comes out of it.
@@ -28,9 +26,7 @@ export async function checkImportRoom(
   // Tables with their keys, and the log of all changes.
   const data = 2.5 * (database?.bytes ?? 0);
   if (data === 0) return;
-  const rooms = await Promise.all(
-    nodesWith(cluster, "db").map((node) => findFreeBytes(services, cluster, node, context)),
-  );
+  const rooms = await Promise.all(nodesWith(cluster, "db").map((node) => findFreeBytes(context, cluster, node)));
   const least = Math.min(...rooms);
   if (data > least) {
     throw noRoomError("the databases", data, least, `Give them a larger plan with /cluster scale ${name} db PLAN`);
@@ -38,10 +34,8 @@ export async function checkImportRoom(
 }
 
 /** What is left for the data of a database; no limit where that is unknown. */
-async function findFreeBytes(services: Services, cluster: Cluster, node: Node, context: PlanContext): Promise<number> {
-  const target = services.connect(cluster.blueprint.name, node);
-  const options = { signal: context.signal, deadlineMs: 30_000 };
-  const disks = await observeValue(context, async () => (await target.read([fileSystems], options))[0]);
+async function findFreeBytes(context: PlanContext, cluster: Cluster, node: Node): Promise<number> {
+  const disks = await observeValue(context, () => readFact(context, cluster, node, fileSystems));
   if (!disks.known) return Infinity;
   const [own] = disks.value
     .filter(({ path }) => `/var/lib/mysql/`.startsWith(path === "/" ? path : `${path}/`))

@@ -1,9 +1,9 @@
 import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts";
-import { isUnreachable, OpsError, toFailure } from "../../../src/core/errors.ts";
+import { OpsError } from "../../../src/core/errors.ts";
 import type { HostedSite } from "../../../src/core/hosted-site.ts";
 import { nodeStep, type Run } from "../../../src/core/playbook.ts";
-import { siteAnswer } from "../../../src/ops/facts/site-answer.ts";
-import { askPatiently, describeAnswer, isWell } from "./visit-site.ts";
+import { unlessUnreachable } from "./ask-web-server.ts";
+import { describeAnswer, isWell, requestPage } from "./visit-site.ts";
 
 /** Where applications send visitors who shall set them up: whoever comes first would own the site. */
 const installer = /\/(?:install|installation|setup)(?:\.php|\/|$)/;
@@ -22,17 +22,9 @@ export async function checkVersion(
   const question = { domain, path: site.check, at: { preview: key } };
   await run.parallel(nodesWith(cluster, "web"), (web) =>
     run.step(nodeStep(web, "try", "Try the new site"), async (context) => {
-      const target = run.services.connect(cluster.blueprint.name, web);
-      const options = { signal: context.signal, deadlineMs: 60_000 };
-      const answer = await askPatiently(
-        run.services,
-        context,
-        async () => (await target.read([siteAnswer(question)], options))[0],
-      ).catch((error: unknown) => {
-        if (context.signal.aborted || !isUnreachable(toFailure(error))) throw error;
-        return toFailure(error);
-      });
-      if ("code" in answer) return { sentence: answer.message };
+      const reply = await unlessUnreachable(context, () => requestPage(context, cluster, web, question));
+      if (!reply.known) return { sentence: reply.why };
+      const answer = reply.value;
       if (hasData && installer.test(answer.location ?? "")) throw notInstalledError(web, answer.location ?? "");
       if (isWell(answer)) return { sentence: `${site.check} ${describeAnswer(answer)}.` };
       throw new OpsError({

@@ -1,6 +1,9 @@
+import { z } from "zod";
+import type { SuggestedCommand } from "../../../src/core/action.ts";
 import type { Cluster, Node } from "../../../src/core/cluster.ts";
 import { isUnreachable, toFailure } from "../../../src/core/errors.ts";
 import type { HostedSite } from "../../../src/core/hosted-site.ts";
+import { formatMoment, ownZone } from "../../../src/core/moment.ts";
 import { desiredItem } from "../../../src/core/operation.ts";
 import type { Run } from "../../../src/core/playbook.ts";
 import { copyDays, riskOfLoss } from "../../../src/core/risk-of-loss.ts";
@@ -49,28 +52,12 @@ export async function copyBeforeCommands(
   { site, time, what }: Commands,
 ): Promise<{ readonly copy: string | null; readonly isAllowed: boolean }> {
   const copy = copyBefore(time);
-  // First the database: what people upload meanwhile is in the files then, and no row names a file that is missing.
-  const failure = await packCopy(run, cluster, web, site, {
-    ...{ name: "copy database", title: `Copy the database of ${site.name}`, path: copyPath(site.name, copy) },
-  })
-    .then(() =>
-      changeStorage(run, cluster, web, site, {
-        ...{ name: "copy files", title: `Copy the files of ${site.name}` },
-        item: (files) =>
-          desiredItem(copiedFiles, {
-            ...{ site: site.name, link: versionLink(site), files, name: `before-${time}`, copied: true },
-          }),
-      }),
-    )
-    .then(
-      () => null,
-      (error: unknown) => {
-        const failed = toFailure(error);
-        if (["cancelled", "internal"].includes(failed.code) || isUnreachable(failed)) throw error;
-        return failed;
-      },
-    );
-  if (failure === null) return { copy, isAllowed: true };
+  const failure = await copySite(run, cluster, web, site, time).catch((error: unknown) => {
+    const failed = toFailure(error);
+    if (["cancelled", "internal"].includes(failed.code) || isUnreachable(failed)) throw error;
+    return failed;
+  });
+  if (failure === undefined) return { copy, isAllowed: true };
   const outcome = await run.ask({
     ...{ name: "without copy", title: "Decide whether to go on without a copy" },
     risk: riskOfLoss("may delete", 0),
@@ -86,4 +73,34 @@ export async function copyBeforeCommands(
     otherwise: "visitors get what they got before",
   });
   return { copy: null, isAllowed: outcome === "approved" };
+}
+
+async function copySite(run: Run, cluster: Cluster, web: Node, site: HostedSite, time: string): Promise<undefined> {
+  // First the database: what people upload meanwhile is in the files then, and no row names a file that is missing.
+  const path = copyPath(site.name, copyBefore(time));
+  await packCopy(run, cluster, web, site, { name: "copy database", title: `Copy the database of ${site.name}`, path });
+  const wanted = { site: site.name, link: versionLink(site), name: `before-${time}`, copied: true };
+  await changeStorage(run, cluster, web, site, {
+    name: "copy files",
+    title: `Copy the files of ${site.name}`,
+    done: `Copied the files to ${wanted.name}.`,
+    item: (files) => desiredItem(copiedFiles, { ...wanted, files }),
+  });
+}
+
+/**
+ * Notes the moment before something changes a site of which there is no copy. Returns what brings it back from the backups; nothing where the
+ * cluster has none.
+ */
+export async function noteRestorePoint(run: Run, cluster: Cluster, site: HostedSite): Promise<SuggestedCommand[]> {
+  const { name } = cluster.blueprint;
+  const step = { name: "restore point", title: "Note a restore point", value: z.string().nullable() };
+  const moment = await run.step(step, async () => {
+    if ((await run.services.vault.backups.read(name)) === null)
+      return { sentence: `${name} has no backups.`, value: null };
+    const value = formatMoment({ at: run.services.clock.now(), zone: ownZone() });
+    return { sentence: `${site.name} can be restored as of ${value}.`, value };
+  });
+  if (moment === null) return [];
+  return [{ command: `/site restore ${name} ${site.name} ${moment}`, label: "Bring back what was there" }];
 }

@@ -13,12 +13,11 @@ import { siteReleases, type SiteReleases } from "../../../src/ops/facts/site-rel
 import { siteDisk } from "../../../src/ops/site-folders.ts";
 import { builtRelease, deletedRelease, unpackedRelease } from "../../../src/ops/site-release.ts";
 import { convergeStep } from "../converge-step.ts";
-import { copyBeforeCommands, importCopy, nameTime } from "./copy-before-commands.ts";
+import { copyBeforeCommands, importCopy, nameTime, noteRestorePoint } from "./copy-before-commands.ts";
 import { findNode } from "../load-cluster.ts";
-import { noteRestorePoint } from "./restore-point.ts";
 import { runInSite } from "./run-in-site.ts";
 import { deployAgain, prepareRelease, readReleases, serveRelease } from "./site-releases.ts";
-import { readNode } from "../../../src/checks/collect/query-node.ts";
+import { readFact } from "../../../src/checks/collect/query-node.ts";
 
 /** The build itself may take 15 minutes. */
 const buildMs = 20 * 60_000;
@@ -38,8 +37,8 @@ export function sourceOf({ name, source }: HostedSite): NonNullable<HostedSite["
 const NewRelease = z.object({ web: z.string(), current: z.string().nullable(), release: z.string() });
 
 /**
- * Fetches and builds the code of a site once, copies what the site has, changes the database, tries the release on all web servers unseen, and switches them at the
- * same moment. Goes back by itself when visitors would see a fault.
+ * Builds the code of a site once, copies its data, migrates its database, tests the release on all web servers out of sight of
+ * visitors, and switches them at the same moment. Rolls back by itself when visitors would see a fault.
  */
 export async function deployRelease(
   run: Run,
@@ -47,63 +46,59 @@ export async function deployRelease(
   site: HostedSite,
   ref?: string,
 ): Promise<HelpfulResult> {
-  const { services } = run;
-  const { git, ref: usual } = sourceOf(site);
-  const { web, current, release } = await run.step(
-    { name: "look", title: `Look at the releases of ${site.name}`, value: NewRelease },
-    async (context) => {
-      const known = await readReleases(services, cluster, site, context);
-      const value = { web: known.web, current: known.current, release: nameRelease(services.clock.now(), known) };
-      return { sentence: `Visitors get ${known.current ?? "none yet"}.`, value };
-    },
-  );
-  const builder = findNode(cluster, web);
-  await buildRelease(run, cluster, builder, { site, release, git, ref: ref ?? usual });
-  const commit = await run.step(
-    { name: "commit", title: "Read what was built", node: web, value: z.string() },
-    async (context) => {
-      const [{ kept }] = await readNode(context, cluster, builder, [siteReleases(site.name)]);
-      const value = kept.find((one) => one.name === release)?.commit ?? release;
-      return { sentence: `${value}.`, value };
-    },
-  );
-  const forget = () =>
-    convergeStep(run, cluster, builder, {
-      ...{ name: "forget release", title: "Delete the release that failed" },
-      stages: [{ name: "release", items: [desiredItem(deletedRelease, { site: site.name, release, deleted: true })] }],
-    });
-  const { copy, failed, wayBack } = await beginRelease(run, cluster, builder, { site, release, commit }).catch(
-    async (error: unknown) => {
-      // A release that nobody tried is none to go back to.
-      await forget();
-      throw error;
-    },
-  );
-  const isMigrated = completeSite(site).migrate.length > 0;
-  const undo = wayBack.length === 0 ? {} : { next: wayBack };
-  if (failed !== undefined) {
-    await forget();
-    return { ...failed, ...undo };
-  }
-  const ready = await prepareRelease(run, cluster, { site, release }).catch(async (error: unknown) => {
-    await forget();
-    if (!isMigrated || toFailure(error).code !== "release_fails") throw error;
-    return toFailure(error);
+  const source = sourceOf(site);
+  const step = { name: "look", title: `List the releases of ${site.name}`, value: NewRelease };
+  const { web, current, release } = await run.step(step, async (context) => {
+    const known = await readReleases(context, cluster, site);
+    const value = { web: known.web, current: known.current, release: nameRelease(run.services.clock.now(), known) };
+    return {
+      sentence: known.current === null ? "No release is active yet." : `Release ${known.current} is active.`,
+      value,
+    };
   });
-  if ("code" in ready) {
-    const verdict = `${ready.message} Visitors get what they got before, but the database of ${site.name} has changed`;
-    return { ok: false, verdict, next: [deployAgain(cluster, site)], ...undo };
+  const deploy = { run, cluster, site, release, builder: findNode(cluster, web) };
+  const commit = await buildRelease(deploy, source.git, ref ?? source.ref);
+  // A release that failed, or that nobody tested, must not be one to roll back to.
+  let isKept = false;
+  try {
+    const { copy, failed, wayBack } = await beginRelease(deploy, commit);
+    const undo = wayBack.length === 0 ? {} : { next: wayBack };
+    if (failed !== undefined) return { ...failed, ...undo };
+    const ready = await prepareRelease(run, cluster, { site, release }).catch((error: unknown) => {
+      if (!hasMigrations(site) || toFailure(error).code !== "release_fails") throw error;
+      return toFailure(error);
+    });
+    if ("code" in ready) {
+      const verdict = `${ready.message} Visitors get what they got before, but the database of ${site.name} has changed`;
+      return { ok: false, verdict, next: [deployAgain(cluster, site)], ...undo };
+    }
+    // From here on web servers may serve it, also when the switch fails halfway.
+    isKept = true;
+    const result = await serveRelease(run, cluster, { site, release, before: current, ready });
+    isKept = result.ok || current === null;
+    const undoing =
+      copy === null ? "" : `\nTo put its data back as they were before: ${importCopy(cluster, site, copy)}`;
+    return { ...result, text: `${commit}${undoing}`, ...(result.ok ? {} : undo) };
+  } finally {
+    if (!isKept) await deleteRelease(deploy);
   }
-  const result = await serveRelease(run, cluster, { site, release, before: current, ready });
-  if (!result.ok && current !== null) await forget();
-  const kept = copy === null ? "" : `\nTo put its data back as they were before: ${importCopy(cluster, site, copy)}`;
-  return { ...result, text: `${commit}${kept}`, ...(result.ok ? {} : undo) };
 }
 
-interface NewCode {
+/** A release on its way to visitors. */
+interface Deploy {
+  readonly run: Run;
+  readonly cluster: Cluster;
   readonly site: HostedSite;
   readonly release: string;
-  readonly commit: string;
+  /** The web server that does what one of them does for all. */
+  readonly builder: Node;
+}
+
+const hasMigrations = (site: HostedSite): boolean => completeSite(site).migrate.length > 0;
+
+async function deleteRelease({ run, cluster, site, release, builder }: Deploy): Promise<void> {
+  const item = desiredItem(deletedRelease, { site: site.name, release, deleted: true });
+  await convergeStep(run, cluster, builder, { name: "forget release", title: "Delete the release that failed" }, item);
 }
 
 interface Begun {
@@ -114,58 +109,39 @@ interface Begun {
 }
 
 /** Copies what a site has, and runs the commands that change it. Returns the copy, and how it failed. */
-async function beginRelease(
-  run: Run,
-  cluster: Cluster,
-  builder: Node,
-  { site, release, commit }: NewCode,
-): Promise<Begun> {
+async function beginRelease(deploy: Deploy, commit: string): Promise<Begun> {
+  const { run, cluster, site, release, builder } = deploy;
   if (site.app === "static") return { copy: null, wayBack: [] };
   // Already the first page that is tried runs new code, with all rights to the data of the site.
-  const { copy, isAllowed } = await copyBeforeCommands(run, cluster, builder, {
-    ...{ site, time: release, what: `release ${release}, ${commit}` },
-  });
+  const commands = { site, time: release, what: `release ${release}, ${commit}` };
+  const { copy, isAllowed } = await copyBeforeCommands(run, cluster, builder, commands);
   if (isAllowed) {
-    const isMigrated = completeSite(site).migrate.length > 0;
-    const wayBack = !isMigrated
-      ? []
-      : copy === null
+    if (!hasMigrations(site)) return { copy, wayBack: [] };
+    const wayBack =
+      copy === null
         ? await noteRestorePoint(run, cluster, site)
-        : [offerCopy(cluster, site, copy)];
-    return { copy, wayBack, failed: await migrate(run, cluster, builder, { site, release, copy }) };
+        : [{ command: importCopy(cluster, site, copy), label: "Put the data back" }];
+    return { copy, wayBack, failed: await migrate(deploy, copy) };
   }
   const verdict = `There was no copy of ${site.name}, so its new code did not run: visitors get what they got before`;
   const data = { site: site.name, release: null };
   return { copy, wayBack: [], failed: { ok: false, verdict, next: [deployAgain(cluster, site)], data } };
 }
 
-interface Build {
-  readonly site: HostedSite;
-  readonly release: string;
-  readonly git: string;
-  readonly ref: string;
-}
-
-/** Fetches the code and completes it on one web server, for all of them. */
-async function buildRelease(
-  run: Run,
-  cluster: Cluster,
-  builder: Node,
-  { site, release, git, ref }: Build,
-): Promise<void> {
+/** Fetches the code and completes it on one web server, for all of them. Returns its commit. */
+async function buildRelease(deploy: Deploy, git: string, ref: string): Promise<string> {
+  const { run, cluster, site, release, builder } = deploy;
   const { name } = cluster.blueprint;
-  const { privateKey: key } = await run.services.vault.deployKey(name, site.name);
   const { vault } = run.services;
+  const { privateKey: key } = await vault.deployKey(name, site.name);
   const typed = () => vault.siteSettings.read(name, site.name);
   const settings = site.settings === undefined ? await typed() : vault.configuredFile(name, site.name);
   if (settings === null && site.settings !== undefined) throw noSettingsError(site.name, site.settings);
   const { build, shared } = completeSite(site);
   const spare = new Secret(site.app === "laravel" ? await describeLaravel(vault, name, site) : "");
-  const wantedRelease = { site: site.name, release, git, ref, build, shared, key, settings, spare };
-  await convergeStep(run, cluster, builder, {
-    ...{ name: "build release", title: `Fetch and build ${site.name}`, deadlineMs: buildMs },
-    stages: [{ name: "release", items: [desiredItem(builtRelease, wantedRelease)] }],
-  }).catch((error: unknown) => {
+  const item = desiredItem(builtRelease, { site: site.name, release, git, ref, build, shared, key, settings, spare });
+  const step = { name: "build release", title: `Fetch and build ${site.name}`, deadlineMs: buildMs };
+  await convergeStep(run, cluster, builder, step, item).catch((error: unknown) => {
     const failure = toFailure(error);
     if (failure.code !== "action_failed") throw error;
     throw new OpsError({
@@ -174,6 +150,12 @@ async function buildRelease(
       state: "Visitors get what they got before.",
       hint: "The output says why. Mend it and deploy again.",
     });
+  });
+  const reading = { name: "commit", title: "Read the commit", node: builder.name, value: z.string() };
+  return run.step(reading, async (context) => {
+    const { kept } = await readFact(context, cluster, builder, siteReleases(site.name));
+    const value = kept.find((one) => one.name === release)?.commit ?? release;
+    return { sentence: `${value}.`, value };
   });
 }
 
@@ -196,37 +178,20 @@ const noSettingsError = (site: string, file: string): OpsError =>
     hint: "Put the file there, readable for Nonet, and reload Nonet.",
   });
 
-/** The button that undoes what a release did to the data of a site. */
-const offerCopy = (cluster: Cluster, site: HostedSite, copy: string): SuggestedCommand => ({
-  ...{ command: importCopy(cluster, site, copy), label: "Put the data back" },
-});
-
-interface Migration {
-  readonly site: HostedSite;
-  readonly release: string;
-  /** Made before; `null` where people went on without. */
-  readonly copy: string | null;
-}
-
-/** Runs what changes the database for a release. Returns how it failed, or nothing. */
-async function migrate(
-  run: Run,
-  cluster: Cluster,
-  web: Node,
-  { site, release, copy }: Migration,
-): Promise<HelpfulResult | undefined> {
+/**
+ * Runs what changes the database for a release. Returns how it failed, or nothing.
+ * @param copy made before; `null` where people went on without
+ */
+async function migrate(deploy: Deploy, copy: string | null): Promise<HelpfulResult | undefined> {
+  const { run, cluster, site, release, builder: web } = deploy;
   const { migrate: commands } = completeSite(site);
-  if (commands.length === 0) return undefined;
-  await convergeStep(run, cluster, web, {
-    ...{ name: "unpack release", title: "Unpack the release" },
-    stages: [{ name: "release", items: [desiredItem(unpackedRelease, { site: site.name, release })] }],
-  });
+  const unpacked = desiredItem(unpackedRelease, { site: site.name, release });
+  await convergeStep(run, cluster, web, { name: "unpack release", title: "Unpack the release" }, unpacked);
+  const task = { site: site.name, seconds: 3600, folder: `${siteDisk(site)}/releases/${release}` };
   for (const [at, words] of commands.entries()) {
     const text = words.join(" ");
-    const { ok, output } = await runInSite(run, cluster, web, {
-      ...{ name: `migrate ${at + 1}`, title: `Run ${text}`, site: site.name, seconds: 3600, words },
-      folder: `${siteDisk(site)}/releases/${release}`,
-    });
+    const step = { name: `migrate ${at + 1}`, title: `Run ${text}` };
+    const { ok, output } = await runInSite(run, cluster, web, step, { ...task, words });
     if (ok) continue;
     const before = commands.slice(0, at).map((one) => one.join(" "));
     const done = before.length === 0 ? "" : ` Before it, ${joinWithAnd(before)} ended well.`;

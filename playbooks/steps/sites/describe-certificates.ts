@@ -15,9 +15,10 @@ interface CertificateDescription {
 
 /** Until when the certificates of a cluster's sites last, and what is wrong with them. */
 export async function describeCertificates(
-  { vault: { sites } }: Pick<Services, "vault">,
+  { vault }: Services,
   { blueprint }: Cluster,
 ): Promise<CertificateDescription> {
+  const { sites } = vault;
   const [stored, problems] = await Promise.all([sites.list(blueprint.name), sites.problems(blueprint.name)]);
   const assigned = assignCertificates(blueprint, stored);
   const groups = groupDomains(blueprint);

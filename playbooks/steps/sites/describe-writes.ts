@@ -14,7 +14,7 @@ export async function describeWrites(
   /** Where only that one is replaced. */
   table?: string,
 ): Promise<string> {
-  const { value } = await askWebServer(context.services, cluster, siteWrites(site, since), context);
+  const { value } = await askWebServer(context, cluster, siteWrites(site, since));
   const written = value.filter(({ name }) => table === undefined || name === table);
   const then = "copy" in since ? "that copy" : "then";
   if (written.length === 0) return "copy" in since ? ` What was written since ${then} is gone then.` : "";

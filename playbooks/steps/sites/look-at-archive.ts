@@ -1,9 +1,10 @@
+import { readFact } from "../../../src/checks/collect/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import { formatSize } from "../../../src/core/format.ts";
 import type { HostedSite } from "../../../src/core/hosted-site.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
-import type { Services } from "../../../src/core/services.ts";
+import { joinSentences } from "../join-text.ts";
 import { checkImportRoom } from "./check-import-room.ts";
 import { siteLook, type ArchiveQuestion, type SiteLook } from "../../../src/ops/facts/site-look.ts";
 
@@ -27,33 +28,26 @@ const longestLookMs = 4 * 3_600_000;
  * @throws OpsError `unusable_archive` when nothing of it can be brought in
  */
 export async function lookAtArchive(
-  services: Services,
+  context: PlanContext,
   cluster: Cluster,
   web: Node,
   { name: site, domains, source: repository }: HostedSite,
   { source, isCopy, choice }: Archive,
-  context: PlanContext,
 ): Promise<SiteLook> {
-  const target = services.connect(cluster.blueprint.name, web);
+  const { services } = context;
   const begin = services.clock.now();
   const kind = isCopy ? "copy" : source.startsWith("https://") ? "address" : "file";
   const whole = await services.vault.archiveAddresses.reveal(cluster.blueprint.name, source);
   const hasReleases = repository !== undefined;
-  const question = {
-    site,
-    hasReleases,
-    look: String(begin),
-    kind,
-    source: whole,
-    choice: { ...choice, domains },
-  } as const;
+  const question = { site, hasReleases, look: String(begin), kind, source: whole } as const;
+  const look = siteLook({ ...question, choice: { ...choice, domains } });
   for (;;) {
-    const [progress] = await target.read([siteLook(question)], { signal: context.signal, deadlineMs: 60_000 });
+    const progress = await readFact(context, cluster, web, look, 60_000);
     if (progress.state === "failed") throw unusableError(progress.why);
     if (progress.state === "outdated") throw outdatedError(cluster, web);
     if (progress.state === "done") {
       if (progress.found.refusal !== null) throw unusableError(progress.found.refusal);
-      await checkImportRoom(services, cluster, progress.found, context);
+      await checkImportRoom(context, cluster, progress.found);
       return progress.found;
     }
     if (services.clock.now() - begin > longestLookMs) throw unusableError("It took longer than four hours to fetch.");
@@ -100,15 +94,18 @@ export function describeLook(
     ...(site === null ? [] : [`pages from ${[".", ""].includes(site.path) ? "all of it" : site.path}`]),
     ...(database === null ? [] : [`database from ${database.path}${held === "" ? "" : `: ${held}`}`]),
   ];
-  const files = hasFilesBeside ? " The files come back as they were then, too." : " The files stay.";
-  const missing = site === null ? files : database === null ? " The database stays." : "";
   const left = leftOut.slice(0, 5).map(({ path, why }) => `${path}, which ${why}`);
-  const [today = ""] = domains;
-  const moved =
-    domain === null || domains.includes(domain)
-      ? ""
-      : domain === formerDomain
-        ? ` Its data name ${today} in place of ${domain} then.`
-        : ` Its data name ${domain}, not ${today}: links and the sign-in lead there, unless you add address=${domain}.`;
-  return `${parts.join(", ")}.${missing}${left.length === 0 ? "" : ` Left out: ${left.join("; ")}.`}${moved}${notes.map((note) => ` ${note}`).join("")}`;
+  const [current = ""] = domains;
+  const isMoved = domain !== null && !domains.includes(domain);
+  return joinSentences(
+    `${parts.join(", ")}.`,
+    site === null && (hasFilesBeside ? "The files are restored from the same copy." : "The files stay."),
+    site !== null && database === null && "The database stays.",
+    left.length > 0 && `Left out: ${left.join("; ")}.`,
+    isMoved && domain === formerDomain && `Replaces ${domain} with ${current} in its data.`,
+    isMoved &&
+      domain !== formerDomain &&
+      `Its data refers to ${domain}, not ${current}: links and the login lead there unless you add address=${domain}.`,
+    ...notes,
+  );
 }

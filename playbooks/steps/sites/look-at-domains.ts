@@ -2,13 +2,13 @@ import type { Cluster } from "../../../src/core/cluster.ts";
 import type { DomainRecord } from "../../../src/core/cloud.ts";
 import { joinWithAnd } from "../../../src/core/format.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
-import type { Services } from "../../../src/core/services.ts";
-import { observeValue } from "../../../src/checks/collect/query-node.ts";
+import { observeValue, readNode } from "../../../src/checks/collect/query-node.ts";
 import { describeMovedMail, findMovedMail } from "../../../src/checks/moved-mail.ts";
 import { domainAddresses } from "../../../src/ops/facts/domain-addresses.ts";
 import { mailRecords } from "../../../src/ops/facts/mail-records.ts";
+import { joinSentences } from "../join-text.ts";
+import { adminOf } from "../load-cluster.ts";
 import { askWebServer } from "./ask-web-server.ts";
-import { copyKeeper } from "../pairs/keep-copy.ts";
 
 interface DomainLook {
   /** Domains whose visitors do not come to the cluster. */
@@ -21,19 +21,16 @@ interface DomainLook {
 
 /** Looks where domains lead, and what else moves with them. */
 export async function lookAtDomains(
-  services: Services,
+  context: PlanContext,
   cluster: Cluster,
   domains: readonly string[],
-  context: PlanContext,
 ): Promise<DomainLook> {
-  const target = services.connect(cluster.blueprint.name, copyKeeper(cluster));
-  const options = { signal: context.signal, deadlineMs: 30_000 };
-  const found = await target.read(domains.map(domainAddresses), options);
+  const found = await readNode(context, cluster, adminOf(cluster), domains.map(domainAddresses));
   const lost = domains.filter((_, at) => found[at]?.join(" ") !== cluster.floating.lb.address);
   // What leads nowhere has no mail, either.
   const left = lost.filter((domain) => found[domains.indexOf(domain)]?.length !== 0 && !domain.startsWith("*."));
   if (left.length === 0) return { lost, mail: "", isSafe: true };
-  const records = await observeValue(context, () => askWebServer(services, cluster, mailRecords(left), context));
+  const records = await observeValue(context, () => askWebServer(context, cluster, mailRecords(left)));
   if (!records.known) {
     const mail = `Whether mail would move with it is unknown: look at the MX records of ${joinWithAnd(left)} first.`;
     return { lost, mail, isSafe: false };
@@ -47,12 +44,12 @@ export async function lookAtDomains(
  * @param former address of machines that no longer exist, which may be taken away
  */
 export async function findUnusedNames(
-  { cloud }: Pick<Services, "cloud">,
+  context: PlanContext,
   { blueprint: { zones } }: Cluster,
   { lost, isSafe }: DomainLook,
-  context: Pick<PlanContext, "signal" | "report">,
   former?: string,
 ): Promise<readonly string[]> {
+  const { cloud } = context.services;
   const isAllowed = (domain: string) =>
     zones?.some((zone) => `.${domain}`.toLowerCase().endsWith(`.${zone.toLowerCase()}`)) ?? true;
   const domains = isSafe ? lost.filter(isAllowed) : [];
@@ -66,5 +63,5 @@ export async function findUnusedNames(
 export function describeLostDomains({ floating }: Cluster, { lost, mail }: Pick<DomainLook, "lost" | "mail">): string {
   const record = `an A record with ${floating.lb.address}, and no AAAA record`;
   const missing = `Visitors do not find it yet: ${joinWithAnd(lost)} ${lost.length === 1 ? "needs" : "need"} ${record}.`;
-  return [...(lost.length === 0 ? [] : [missing]), ...(mail === "" ? [] : [mail])].join(" ");
+  return joinSentences(lost.length > 0 && missing, mail);
 }

@@ -3,7 +3,7 @@ import { toFailure } from "../../../src/core/errors.ts";
 import { nodeStep, type PlanContext, type Run } from "../../../src/core/playbook.ts";
 import { databaseAnswer } from "../../../src/ops/facts/database-answer.ts";
 import { waitForCheck } from "../wait-until-true.ts";
-import { readNode } from "../../../src/checks/collect/query-node.ts";
+import { readFact } from "../../../src/checks/collect/query-node.ts";
 
 const lost =
   /gone away|lost connection|connection reset|connection was killed|shutdown in progress|can't connect|--read-only|\b(?:2002|2003|2006|2013|2026)\b/i;
@@ -21,7 +21,7 @@ export function failedForDatabase(error: unknown): boolean {
 export function waitForDatabase(run: Run, cluster: Cluster, web: Node, site: string): Promise<void> {
   const step = nodeStep(web, "database", "Wait for the database");
   const check = async (context: PlanContext) => {
-    const [ok] = await readNode(context, cluster, web, [databaseAnswer(site)]);
+    const ok = await readFact(context, cluster, web, databaseAnswer(site));
     return { ok, sentence: ok ? "It answers." : "It does not answer." };
   };
   return waitForCheck(run, step, check, (message) => ({

@@ -58,24 +58,17 @@ export async function replaceSite(
   const { archive, name, command } = wanted;
   const next = await nameVersion(run, cluster, site);
   const web = findNode(cluster, next.web);
-  const found = archive === null ? filesAlone : await lookAt(run, cluster, web, { site, archive, name });
+  const found = archive === null ? filesAlone : await lookAt(run, cluster, web, site, archive, name);
   if (found.choices.length > 0) return askForChoice(found.choices, name, command);
-  const version = {
-    name: next.name,
-    database: found.hasDatabase ? next.name : (next.served?.database ?? "0"),
+  const version = { name: next.name, database: found.hasDatabase ? next.name : (next.served?.database ?? "0") };
+  const forget = () => {
+    const item = desiredItem(forgottenVersion, { site: site.name, version, forgotten: true });
+    return convergeStep(run, cluster, web, { name: "forget version", title: "Delete the version that failed" }, item);
   };
-  const forget = () =>
-    convergeStep(run, cluster, web, {
-      ...{ name: "forget version", title: "Delete what could not be used" },
-      stages: [
-        { name: "version", items: [desiredItem(forgottenVersion, { site: site.name, version, forgotten: true })] },
-      ],
-    });
   const question = { site, key: next.key, hasData: found.hasDatabase };
   const copy = wanted.files ?? (archive?.isCopy === true ? filesBeside(archive.source) : undefined);
-  const prepared = await prepare(run, cluster, web, {
-    ...{ site, version, next, found, copy, formerDomain: wanted.formerDomain },
-  })
+  const preparation = { site, version, next, found, copy, formerDomain: wanted.formerDomain };
+  const prepared = await prepare(run, cluster, web, preparation)
     .then(async (done) => {
       if (done.ok && next.hasPages) await checkVersion(run, cluster, question);
       return done;
@@ -87,10 +80,8 @@ export async function replaceSite(
     });
   if (!prepared.ok) {
     await forget();
-    return {
-      ...{ ok: false, text: prepared.output, next: [{ command, label: "Try again" }] },
-      verdict: `${name} could not be brought in, everything is as it was before`,
-    };
+    const verdict = `Could not import ${name}; ${site.name} is unchanged`;
+    return { ok: false, verdict, text: prepared.output, next: [{ command, label: "Try again" }] };
   }
   const ready = { site, version, name, text: prepared.output, isNew: wanted.isNew ?? false };
   const result = wanted.isPreview
@@ -98,14 +89,11 @@ export async function replaceSite(
     : await serveVersion(run, cluster, web, { ...ready, next });
   return found.domain === null || wanted.formerDomain !== undefined
     ? result
-    : offerNewAddress(result, { from: found.domain, to: site.domains[0] ?? "", command });
+    : offerNewAddress(result, found.domain, site.domains[0] ?? "", command);
 }
 
 /** The links of a site that was moved lead to where it was before. */
-function offerNewAddress(
-  result: HelpfulResult,
-  { from, to, command }: { readonly from: string; readonly to: string; readonly command: string },
-): HelpfulResult {
+function offerNewAddress(result: HelpfulResult, from: string, to: string, command: string): HelpfulResult {
   const rename = { command: `${command} address=${from}`, label: `Change ${from} in its data`.slice(0, 75) };
   return {
     ...result,
@@ -119,14 +107,9 @@ const filesAlone: z.infer<typeof Found> = {
   ...{ hasFiles: false, isPart: false, hasDatabase: false, prefix: null, domain: null, choices: [] },
 };
 
-const lookAt = (
-  run: Run,
-  cluster: Cluster,
-  web: Node,
-  { site, archive, name }: { readonly site: HostedSite; readonly archive: Archive; readonly name: string },
-) =>
+const lookAt = (run: Run, cluster: Cluster, web: Node, site: HostedSite, archive: Archive, name: string) =>
   run.step({ name: "look", title: `Look at ${name}`, value: Found }, async (context) => {
-    const look = await lookAtArchive(run.services, cluster, web, site, archive, context);
+    const look = await lookAtArchive(context, cluster, web, site, archive);
     const { site: files, database, choices } = look;
     const value = {
       ...{ hasFiles: files !== null, isPart: typeof files?.into === "string", hasDatabase: database !== null },
@@ -165,14 +148,17 @@ interface Preparation {
 }
 
 /** Loads the database and brings the files to the storage, where visitors get neither. */
-async function prepare(
-  run: Run,
-  cluster: Cluster,
-  web: Node,
-  { site, version, next, found, copy, formerDomain }: Preparation,
-) {
+async function prepare(run: Run, cluster: Cluster, web: Node, preparation: Preparation) {
+  const { site, version, next, found, copy, formerDomain } = preparation;
   const task = { site: site.name, seconds: 4 * 3600, folder: `${siteDisk(site)}/home`, repeatable: true };
-  const program = ["php", sitePrograms["import_site.php"]];
+  const runImporter = (name: string, title: string, words: readonly string[]) =>
+    runInSite(
+      run,
+      cluster,
+      web,
+      { name, title },
+      { ...task, words: ["php", sitePrograms["import_site.php"], ...words] },
+    );
   const addresses = formerDomain === undefined ? [] : [formerDomain, site.domains[0] ?? ""];
   const database = found.hasDatabase
     ? [`${siteDatabase(site)}_${version.name}`, ...addresses.map((domain) => `https://${domain}`)]
@@ -180,28 +166,16 @@ async function prepare(
   // Of a site with a repository, only the folders come in that its releases share.
   const inbox = `${siteFiles(site)}/import`;
   const part = site.source === undefined ? ["prepare", inbox] : ["share", inbox, completeSite(site).shared.join(",")];
-  const load = (again: string) =>
-    runInSite(run, cluster, web, {
-      ...{ ...task, name: `${again}prepare`, title: "Prepare it beside the site of today" },
-      words: [...program, ...part, ...database],
-    });
+  const load = (again: string) => runImporter(`${again}prepare`, "Stage the new version", [...part, ...database]);
   const first = found === filesAlone ? { ok: true, output: "" } : await load("");
   const loaded = !first.ok && isDatabaseLost(first.output) ? await load("again ") : first;
   if (!loaded.ok) return loaded;
   const isCopy = !found.hasFiles || found.isPart || site.source !== undefined;
-  await prepareFiles(run, cluster, web, {
-    ...{ site, version, key: next.key, isCopy, isStaged: found.hasFiles },
-    ...(copy !== undefined && { copy }),
-  });
+  const files = { site, version, key: next.key, isCopy, isStaged: found.hasFiles };
+  await prepareFiles(run, cluster, web, { ...files, ...(copy !== undefined && { copy }) });
   if (!isCopy || !found.hasDatabase || site.source !== undefined) return loaded;
-  const adapted = await runInSite(run, cluster, web, {
-    ...{ ...task, name: "adapt", title: "Have the files use the new database" },
-    words: [
-      ...program,
-      "adapt",
-      `${siteFiles(site)}/${versionFolder(version)}`,
-      ...(found.prefix === null ? [] : [found.prefix]),
-    ],
-  });
+  const folder = `${siteFiles(site)}/${versionFolder(version)}`;
+  const prefix = found.prefix === null ? [] : [found.prefix];
+  const adapted = await runImporter("adapt", "Point the settings at the new database", ["adapt", folder, ...prefix]);
   return adapted.ok ? loaded : adapted;
 }

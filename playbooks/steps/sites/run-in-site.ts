@@ -1,19 +1,18 @@
+import { convergeNode, readFact } from "../../../src/checks/collect/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster.ts";
-import { converge } from "../../../src/core/converge.ts";
 import { OpsError, toFailure } from "../../../src/core/errors.ts";
 import { desiredItem } from "../../../src/core/operation.ts";
-import type { Run, StepName } from "../../../src/core/playbook.ts";
+import type { Run } from "../../../src/core/playbook.ts";
 import { siteTask, siteTaskResult, SiteTaskResult } from "../../../src/ops/site-task.ts";
+import type { StepLabel } from "../converge-step.ts";
 
-interface Task extends StepName {
+interface Task {
   readonly site: string;
   /** How long it may take. */
   readonly seconds: number;
   readonly folder: string;
   /** The program and what it is given. */
   readonly words: readonly string[];
-  /** A file on the node that it reads from standard input. */
-  readonly input?: string;
   /** Whether it may begin anew after an interruption. */
   readonly repeatable?: boolean;
 }
@@ -28,17 +27,16 @@ export async function runInSite(
   run: Run,
   cluster: Cluster,
   web: Node,
-  { name, title, site, seconds, folder, words, input, repeatable = false }: Task,
+  { name, title }: StepLabel,
+  { site, seconds, folder, words, repeatable = false }: Task,
 ): Promise<SiteTaskResult> {
   const id = `${run.id}-${name.toLowerCase().replaceAll(/[^a-z0-9]+/g, "-")}`.slice(0, 80);
   const step = { name, title, node: web.name, value: SiteTaskResult };
   return run
-    .step(step, async ({ signal, shutdownSignal }) => {
-      const target = run.services.connect(cluster.blueprint.name, web);
-      const task = { site, id, seconds, folder, run: [...words], repeatable, ...(input !== undefined && { input }) };
-      const stages = [{ name: "task", items: [desiredItem(siteTask, task)] }];
-      await converge(target, stages, { signal, shutdownSignal, deadlineMs: (seconds + 60) * 1000 });
-      const [value] = await target.read([siteTaskResult(id)], { signal, deadlineMs: 30_000 });
+    .step(step, async (context) => {
+      const task = desiredItem(siteTask, { site, id, seconds, folder, run: [...words], repeatable });
+      await convergeNode(context, cluster, web, task, (seconds + 60) * 1000);
+      const value = await readFact(context, cluster, web, siteTaskResult(id));
       const said = lastLine(value.output);
       if (value.ok) return { sentence: said || "Done.", value, changed: 1 };
       throw new OpsError({ code: programFailed, message: said || "It failed without a word.", output: value.output });

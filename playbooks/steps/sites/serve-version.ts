@@ -1,9 +1,10 @@
 import type { Cluster, Node } from "../../../src/core/cluster.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import type { HostedSite } from "../../../src/core/hosted-site.ts";
-import type { HelpfulResult, Run } from "../../../src/core/playbook.ts";
+import type { HelpfulResult, Run, PlanContext } from "../../../src/core/playbook.ts";
 import { SiteVersion, siteVersions } from "../../../src/ops/site-version.ts";
 import { previewPath } from "../../../src/desired/site-versions.ts";
+import { joinLines } from "../join-text.ts";
 import { askWebServer } from "./ask-web-server.ts";
 import { findNode } from "../load-cluster.ts";
 import { copyStaysUntil } from "./site-copies.ts";
@@ -41,7 +42,7 @@ export async function serveVersion(
   const again = { command: `/site status ${cluster.blueprint.name}`, label: "Visit it again" };
   const deploy = { command: `/site deploy ${cluster.blueprint.name} ${site.name}`, label: "Deploy its code" };
   const kept = `What was there before is version ${before}, which stays until ${copyStaysUntil(run.services)}.`;
-  const said = [text, isNew ? "" : kept].filter((line) => line !== "").join("\n");
+  const said = joinLines(text, !isNew && kept);
   return {
     ok: isFine,
     verdict: `${site.name} has what ${name} holds${but}`,
@@ -69,13 +70,12 @@ export function offerPreview(
 
 /** A version that lies beside the one that visitors get. @throws OpsError `unknown_version` */
 export async function findVersion(
-  services: Run["services"],
+  context: PlanContext,
   cluster: Cluster,
   site: HostedSite,
   wanted: string,
-  context: Parameters<typeof askWebServer>[3],
 ): Promise<SiteVersion> {
-  const { value } = await askWebServer(services, cluster, siteVersions(site), context);
+  const { value } = await askWebServer(context, cluster, siteVersions(site));
   const found = value.kept.find(({ name }) => name === wanted);
   if (found !== undefined) return found;
   throw new OpsError({
@@ -89,13 +89,11 @@ export async function findVersion(
 /** Puts a version back, or has visitors get one that waited. */
 export async function serveKept(run: Run, cluster: Cluster, site: HostedSite, wanted: string): Promise<HelpfulResult> {
   const next = await nameVersion(run, cluster, site);
-  const version = await run.step(
-    { name: "version", title: `Find version ${wanted}`, value: SiteVersion },
-    async (context) => ({
-      sentence: "It is there.",
-      value: await findVersion(run.services, cluster, site, wanted, context),
-    }),
-  );
+  const step = { name: "version", title: `Find version ${wanted}`, value: SiteVersion };
+  const version = await run.step(step, async (context) => ({
+    sentence: `Version ${wanted} exists.`,
+    value: await findVersion(context, cluster, site, wanted),
+  }));
   const web = findNode(cluster, next.web);
   if (site.source !== undefined)
     await prepareFiles(run, cluster, web, { site, version, key: next.key, isCopy: false, isStaged: false });

@@ -13,6 +13,8 @@ import { nrpeStages } from "../../../src/desired/nrpe.ts";
 import { siteShareStages } from "../../../src/desired/site-shares.ts";
 import { contentStages, webStages } from "../../../src/desired/web.ts";
 import { convergeStep } from "../converge-step.ts";
+import { joinSentences } from "../join-text.ts";
+import { firstOf } from "../load-cluster.ts";
 import { describeLostDomains, findUnusedNames, lookAtDomains } from "./look-at-domains.ts";
 
 /** What nodes have of hosted sites, but for what lies on the storage. */
@@ -36,20 +38,19 @@ export async function updateSites(run: Run, cluster: Cluster): Promise<void> {
   const secrets = await run.services.vault.secrets(cluster.blueprint.name);
   const nodes = cluster.nodes.filter(({ role }) => role !== "lb");
   await run.parallel(nodes, (node) =>
-    convergeStep(run, cluster, node, {
-      ...nodeStep(node, "sites", "Set up the sites"),
-      stages: siteStagesOn(cluster, node, secrets),
-    }),
+    convergeStep(run, cluster, node, nodeStep(node, "sites", "Set up the sites"), siteStagesOn(cluster, node, secrets)),
   );
   const serve = (node: Node) =>
-    convergeStep(run, cluster, node, {
-      ...nodeStep(node, "content", "Serve the sites"),
-      stages: contentStages(cluster, node, secrets),
-    });
+    convergeStep(
+      run,
+      cluster,
+      node,
+      nodeStep(node, "content", "Serve the sites"),
+      contentStages(cluster, node, secrets),
+    );
   // The first one writes what all share.
-  const [first, ...others] = nodesWith(cluster, "web");
-  if (first !== undefined) await serve(first);
-  await run.parallel(others, serve);
+  await serve(firstOf(cluster, "web"));
+  await run.parallel(nodesWith(cluster, "web").slice(1), serve);
 }
 
 /**
@@ -64,30 +65,22 @@ export function checkDomains(
   former?: string,
 ): Promise<string> {
   return run.step({ name: "domains", title: "Look where the domains lead", value: z.string() }, async (context) => {
-    const found = await observeValue(context, () => lookAtDomains(run.services, cluster, domains, context));
+    const found = await observeValue(context, () => lookAtDomains(context, cluster, domains));
     if (!found.known) return { sentence: `Unknown: ${found.why}`, value: "" };
     const { lost, mail } = found.value;
     if (lost.length === 0) return { sentence: "They lead to this cluster.", value: "" };
-    const unused = isNew ? await findUnusedNames(run.services, cluster, found.value, context, former) : [];
+    const unused = isNew ? await findUnusedNames(context, cluster, found.value, former) : [];
     const record = { type: "A", value: cluster.floating.lb.address } as const;
-    const added = await Promise.all(
-      // The site is served already: who gets no record is told so.
-      unused.map((domain) =>
-        run.services.cloud.addDomainRecord(domain, record, context).then(
-          () => true,
-          () => false,
-        ),
-      ),
-    );
+    const { cloud } = run.services;
+    // The site is served already: who gets no record is told so.
+    const added = await Promise.allSettled(unused.map((domain) => cloud.addDomainRecord(domain, record, context)));
     context.signal.throwIfAborted();
+    const free = unused.filter((_, at) => added[at]?.status === "fulfilled");
     if (former !== undefined)
-      for (const domain of unused.filter((_, at) => added[at]))
-        await run.services.cloud.removeDomainRecord(domain, { type: "A", value: former }, context);
-    const free = unused.filter((_, at) => added[at]);
+      for (const domain of free) await cloud.removeDomainRecord(domain, { type: "A", value: former }, context);
     const rest = lost.filter((domain) => !free.includes(domain));
     const written = `Linode's name servers get a record for ${joinWithAnd(free)}: visitors find it within some minutes.`;
-    const missing = describeLostDomains(cluster, { lost: rest, mail });
-    const value = [...(free.length === 0 ? [] : [written]), ...(missing === "" ? [] : [missing])].join(" ");
+    const value = joinSentences(free.length > 0 && written, describeLostDomains(cluster, { lost: rest, mail }));
     return { sentence: value, value, changed: free.length };
   });
 }

@@ -1,18 +1,21 @@
 import { z } from "zod";
+import { convergeNode, readFact } from "../../../src/checks/collect/query-node.ts";
 import type { SuggestedCommand } from "../../../src/core/action.ts";
 import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts";
-import { converge } from "../../../src/core/converge.ts";
-import { isUnreachable, OpsError, toFailure } from "../../../src/core/errors.ts";
+import { OpsError } from "../../../src/core/errors.ts";
 import { joinWithAnd } from "../../../src/core/format.ts";
 import type { HostedSite } from "../../../src/core/hosted-site.ts";
-import { desiredItem } from "../../../src/core/operation.ts";
+import { desiredItem, type Change, type DesiredItem } from "../../../src/core/operation.ts";
+import type { PlannedChange } from "../../../src/core/plan.ts";
 import { nodeStep, type HelpfulResult, type Run, type PlanContext } from "../../../src/core/playbook.ts";
 import type { Services } from "../../../src/core/services.ts";
 import { fileItem } from "../../../src/ops/file.ts";
 import { siteAnswer } from "../../../src/ops/facts/site-answer.ts";
 import { siteReleases, type SiteReleases } from "../../../src/ops/facts/site-releases.ts";
 import { currentReleaseFile, followedRelease, unpackedRelease } from "../../../src/ops/site-release.ts";
-import { askWebServer } from "./ask-web-server.ts";
+import { toStepOutcome } from "../converge-step.ts";
+import { loadCluster } from "../load-cluster.ts";
+import { askWebServer, unlessUnreachable } from "./ask-web-server.ts";
 import { describeAnswer, isWell, visitSite } from "./visit-site.ts";
 
 /** The storage may be moving, and then a node waits for it. */
@@ -30,6 +33,16 @@ export function findSite({ blueprint: { name, sites } }: Pick<Cluster, "blueprin
   });
 }
 
+/** The cluster and the site that a command names. @throws OpsError `unknown_cluster`, `not_built` or `unknown_site` */
+export async function loadSite(services: Services, input: { readonly cluster: string; readonly site: string }) {
+  const cluster = await loadCluster(services, input.cluster);
+  return { cluster, site: findSite(cluster, input.site) };
+}
+
+/** The same change of a site on all web servers, as part of a plan. */
+export const siteChanges = (cluster: Cluster, site: string, change: Change): PlannedChange[] =>
+  nodesWith(cluster, "web").map((web) => ({ node: web.name, operation: "site", key: site, changes: [change] }));
+
 /** What the storage has of a site, and the web server that said so: the first that answers. */
 export interface KnownReleases extends SiteReleases {
   readonly web: string;
@@ -37,12 +50,11 @@ export interface KnownReleases extends SiteReleases {
 
 /** @throws OpsError `no_web_server` */
 export async function readReleases(
-  services: Services,
+  context: PlanContext,
   cluster: Cluster,
   { name }: Pick<HostedSite, "name">,
-  context: PlanContext,
 ): Promise<KnownReleases> {
-  const { web, value } = await askWebServer(services, cluster, siteReleases(name), context);
+  const { web, value } = await askWebServer(context, cluster, siteReleases(name));
   return { web: web.name, ...value };
 }
 
@@ -56,26 +68,24 @@ interface Chosen {
  * when it is back. Returns the names of the others.
  * @throws OpsError `release_fails` when the page fails
  */
-export async function prepareRelease(
-  run: Run,
-  cluster: Cluster,
-  { site, release }: Chosen,
-): Promise<readonly string[]> {
+export async function prepareRelease(run: Run, cluster: Cluster, { site, release }: Chosen): Promise<string[]> {
   const [domain = ""] = site.domains;
   const question = { domain, path: site.check, at: { release, site: site.name } };
   const prepared = await run.parallel(nodesWith(cluster, "web"), (web) =>
     run.step({ ...nodeStep(web, "prepare", "Try the release"), value: z.array(z.string()) }, async (context) => {
-      const target = run.services.connect(cluster.blueprint.name, web);
-      const stages = [{ name: "release", items: [desiredItem(unpackedRelease, { site: site.name, release })] }];
-      const { signal, shutdownSignal } = context;
-      const answer = await converge(target, stages, { signal, shutdownSignal, deadlineMs })
-        .then(async () => (await target.read([siteAnswer(question)], { signal, deadlineMs }))[0])
-        .catch((error: unknown) => {
-          // One that answers, but cannot take the release, would go on serving the old one.
-          if (signal.aborted || !isUnreachable(toFailure(error))) throw error;
-          return toFailure(error);
-        });
-      if ("code" in answer) return { sentence: `${answer.message} It gets the release when it is back.`, value: [] };
+      // One that answers, but cannot take the release, would go on serving the old one.
+      const reply = await unlessUnreachable(context, async () => {
+        await convergeNode(
+          context,
+          cluster,
+          web,
+          desiredItem(unpackedRelease, { site: site.name, release }),
+          deadlineMs,
+        );
+        return readFact(context, cluster, web, siteAnswer(question), deadlineMs);
+      });
+      if (!reply.known) return { sentence: `${reply.why} It gets the release when it is back.`, value: [] };
+      const answer = reply.value;
       if (!isWell(answer)) {
         throw new OpsError({
           code: "release_fails",
@@ -105,24 +115,21 @@ async function switchRelease(
   { site, release, webs }: Chosen & { readonly webs: readonly Node[] },
   again: "" | "back " = "",
 ): Promise<void> {
-  const apply = (web: Node, name: string, title: string, items: Parameters<typeof stageOf>[0]) =>
-    run.step(nodeStep(web, `${again}${name}`, title), async ({ signal, shutdownSignal }) => {
-      const target = run.services.connect(cluster.blueprint.name, web);
-      const { changed } = await converge(target, stageOf(items), { signal, shutdownSignal, deadlineMs });
-      return { sentence: changed.length === 0 ? "It was so already." : "Done.", changed: changed.length };
-    });
+  const sentences = {
+    changed: `Release ${release} is now active.`,
+    unchanged: `Release ${release} was already active.`,
+  };
+  const apply = (web: Node, name: string, title: string, item: DesiredItem) =>
+    run.step(nodeStep(web, `${again}${name}`, title), async (context) =>
+      toStepOutcome(await convergeNode(context, cluster, web, item, deadlineMs), sentences),
+    );
   const [first] = webs;
   if (first === undefined) return;
   // What is written here counts for web servers that are away, too.
-  await apply(first, "choose", `Choose release ${release}`, [fileItem(currentReleaseFile(site), `${release}\n`)]);
-  await run.parallel(webs, (web) =>
-    apply(web, "switch", `Serve release ${release}`, [
-      desiredItem(followedRelease, { site: site.name, follows: true, release }),
-    ]),
-  );
+  await apply(first, "choose", `Choose release ${release}`, fileItem(currentReleaseFile(site), `${release}\n`));
+  const followed = desiredItem(followedRelease, { site: site.name, follows: true, release });
+  await run.parallel(webs, (web) => apply(web, "switch", `Serve release ${release}`, followed));
 }
-
-const stageOf = (items: readonly ReturnType<typeof fileItem>[]) => [{ name: "release", items }];
 
 interface Switch extends Chosen {
   /** What visitors got before; `null` for the first release. */
@@ -138,11 +145,8 @@ export const deployAgain = ({ blueprint }: Cluster, site: HostedSite): Suggested
 });
 
 /** Switches to a release, asks for the site from outside as a visitor would, and goes back when that fails. */
-export async function serveRelease(
-  run: Run,
-  cluster: Cluster,
-  { site, release, before, ready }: Switch,
-): Promise<HelpfulResult> {
+export async function serveRelease(run: Run, cluster: Cluster, wanted: Switch): Promise<HelpfulResult> {
+  const { site, release, before, ready } = wanted;
   const webs = nodesWith(cluster, "web").filter(({ name }) => ready.includes(name));
   await switchRelease(run, cluster, { site, release, webs });
   const [domain = ""] = site.domains;

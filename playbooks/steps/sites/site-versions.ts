@@ -1,13 +1,14 @@
 import { z } from "zod";
+import { convergeNode, observeValue, readFact } from "../../../src/checks/collect/query-node.ts";
 import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts";
-import { converge } from "../../../src/core/converge.ts";
-import { isUnreachable, OpsError, toFailure } from "../../../src/core/errors.ts";
+import { OpsError } from "../../../src/core/errors.ts";
 import type { HostedSite } from "../../../src/core/hosted-site.ts";
 import { desiredItem, type DesiredItem } from "../../../src/core/operation.ts";
 import { nodeStep, type Run } from "../../../src/core/playbook.ts";
 import { completeSite } from "../../../src/core/site-app.ts";
 import { contentPath } from "../../../src/desired/content.ts";
 import { exportPath } from "../../../src/desired/nfs.ts";
+import { compiledCode } from "../../../src/ops/facts/compiled-code.ts";
 import { siteFiles } from "../../../src/ops/site-folders.ts";
 import { followedRelease } from "../../../src/ops/site-release.ts";
 import {
@@ -17,8 +18,8 @@ import {
   siteVersions,
   versionLink,
 } from "../../../src/ops/site-version.ts";
-import { askWebServer } from "./ask-web-server.ts";
-import { compileVersion } from "./compile-version.ts";
+import { toStepOutcome, type StepLabel } from "../converge-step.ts";
+import { askWebServer, unlessUnreachable } from "./ask-web-server.ts";
 import { readReleases } from "./site-releases.ts";
 
 /** A version of a site that an import makes, and all that its steps have to know. */
@@ -41,48 +42,34 @@ const nameAt = (time: number): string => new Date(time).toISOString().replaceAll
 /** Names a version that a site has not had yet. */
 export const nameVersion = (run: Run, cluster: Cluster, site: HostedSite): Promise<NewVersion> =>
   run.step({ name: "versions", title: `Look at the versions of ${site.name}`, value: NewVersion }, async (context) => {
-    const { web, value } = await askWebServer(run.services, cluster, siteVersions(site), context);
-    const last =
-      value.kept
-        .map(({ name }) => name)
-        .toSorted()
-        .at(-1) ?? "";
+    const { web, value } = await askWebServer(context, cluster, siteVersions(site));
+    const names = value.kept.map(({ name }) => name);
+    const last = names.toSorted().at(-1) ?? "";
     let now = run.services.clock.now();
     while (nameAt(now) <= last) now += 1000;
     const before = value.served?.name ?? nameAt(now);
     const key = crypto.randomUUID().replaceAll("-", "");
-    const hasPages =
-      site.source === undefined || (await readReleases(run.services, cluster, site, context)).current !== null;
+    const hasPages = site.source === undefined || (await readReleases(context, cluster, site)).current !== null;
     const sentence = value.served === null ? "It has one, its first." : `Visitors get ${before}.`;
-    return {
-      sentence,
-      value: { web: web.name, served: value.served, before, name: nameAt(now + 1000), key, hasPages },
-    };
+    const name = nameAt(now + 1000);
+    return { sentence, value: { web: web.name, served: value.served, before, name, key, hasPages } };
   });
 
-interface Change {
-  readonly name: string;
-  readonly title: string;
+interface ChangeStep extends StepLabel {
+  /** The sentence of the step when it has changed something. */
+  readonly done: string;
 }
 
 /** Changes one thing on a node, or says what happens when it does not answer. */
-const changeNode = (
-  run: Run,
-  cluster: Cluster,
-  node: Node,
-  { name, title, item, otherwise }: Change & { readonly item: DesiredItem; readonly otherwise?: string },
-): Promise<void> =>
-  run.step(nodeStep(node, name, title), async ({ signal, shutdownSignal }) => {
-    const target = run.services.connect(cluster.blueprint.name, node);
-    const options = { signal, shutdownSignal, deadlineMs: 3_600_000 };
-    const done = await converge(target, [{ name, items: [item] }], options).catch((error: unknown) => {
-      if (otherwise === undefined || signal.aborted || !isUnreachable(toFailure(error))) throw error;
-      return toFailure(error);
-    });
-    if ("code" in done) return { sentence: `${done.message} ${otherwise}` };
-    const changed = done.changed.length;
-    return { sentence: changed === 0 ? "There is nothing to do here." : "Done.", changed };
+function changeNode(run: Run, cluster: Cluster, node: Node, step: ChangeStep, item: DesiredItem, otherwise?: string) {
+  return run.step(nodeStep(node, step.name, step.title), async (context) => {
+    const sentences = { changed: step.done, unchanged: `${node.name} had nothing to change.` };
+    const change = async () => toStepOutcome(await convergeNode(context, cluster, node, item, 3_600_000), sentences);
+    if (otherwise === undefined) return change();
+    const outcome = await unlessUnreachable(context, change);
+    return outcome.known ? outcome.value : { sentence: `${outcome.why} ${otherwise}` };
   });
+}
 
 /** Where the storage node that has the disk has the folder that people see by SFTP. */
 export const filesOnStorage = (site: HostedSite): string => `${exportPath}${siteFiles(site).slice(contentPath.length)}`;
@@ -97,21 +84,21 @@ export async function changeStorage(
   web: Node,
   site: HostedSite,
   /** `item` says what is wanted where a node has the folder that people see by SFTP. */
-  { item, ...change }: Change & { readonly item: (files: string) => DesiredItem },
+  { item, ...change }: ChangeStep & { readonly item: (files: string) => DesiredItem },
 ): Promise<void> {
   const onStorage = item(filesOnStorage(site));
   await run.parallel(nodesWith(cluster, "nfs"), (node) =>
-    changeNode(run, cluster, node, { ...change, item: onStorage, otherwise: "A web server does it then." }),
+    changeNode(run, cluster, node, change, onStorage, "A web server does it instead."),
   );
-  await changeNode(run, cluster, web, { ...change, item: item(siteFiles(site)) });
+  await changeNode(run, cluster, web, change, item(siteFiles(site)));
 }
 
 /** Has web servers follow the storage, where they have the code of a site on their own disks. */
-async function followStorage(run: Run, cluster: Cluster, { name, source }: HostedSite, change: Change): Promise<void> {
+async function followStorage(run: Run, cluster: Cluster, { name, source }: HostedSite, change: ChangeStep) {
   if (source === undefined) return;
   const item = desiredItem(followedRelease, { site: name, follows: true });
   await run.parallel(nodesWith(cluster, "web"), (web) =>
-    changeNode(run, cluster, web, { ...change, item, otherwise: "It follows when it is back." }),
+    changeNode(run, cluster, web, change, item, "It catches up when it is back."),
   );
 }
 
@@ -137,10 +124,13 @@ export async function prepareFiles(
   const whole = site.source === undefined ? [] : completeSite(site).shared;
   const version = { ...wanted, site: site.name, link: versionLink(site), whole, prepared: true };
   await changeStorage(run, cluster, web, site, {
-    ...{ name: "unpack", title: "Put the files beside those of today" },
+    name: "unpack",
+    title: "Stage the files",
+    done: `Staged the files of version ${wanted.version.name}.`,
     item: (files) => desiredItem(preparedVersion, { ...version, files }),
   });
-  await followStorage(run, cluster, site, { name: "show", title: "Connect the code with it" });
+  const done = "Linked the code to the staged files.";
+  await followStorage(run, cluster, site, { name: "show", title: "Link the code to the new version", done });
 }
 
 /**
@@ -155,11 +145,10 @@ export async function switchVersion(
 ): Promise<void> {
   const serve = async (wanted: SiteVersion, name: string, title: string) => {
     const served = { site: site.name, link: versionLink(site), version: wanted, before: next.before, served: true };
-    await changeStorage(run, cluster, web, site, {
-      ...{ name, title },
-      item: (files) => desiredItem(servedVersion, { ...served, files }),
-    });
-    await followStorage(run, cluster, site, { name: `follow ${name}`, title });
+    const done = `Version ${wanted.name} is active.`;
+    const item = (files: string) => desiredItem(servedVersion, { ...served, files });
+    await changeStorage(run, cluster, web, site, { name, title, done, item });
+    await followStorage(run, cluster, site, { name: `follow ${name}`, title, done });
   };
   // Code on a web server's own disk goes on with what it has until it follows, so that needs a name first.
   if (site.source !== undefined && next.served === null)
@@ -167,7 +156,7 @@ export async function switchVersion(
   if (next.hasPages) await compileVersion(run, cluster, site, version);
   await serve(version, "switch", `Serve version ${version.name}`);
   await run.step({ name: "switched", title: "Look what the web servers see" }, async (context) => {
-    const { value } = await askWebServer(run.services, cluster, siteVersions(site), context);
+    const { value } = await askWebServer(context, cluster, siteVersions(site));
     if (value.served?.name === version.name) return { sentence: `They serve version ${version.name}.` };
     throw new OpsError({
       code: "not_switched",
@@ -176,4 +165,15 @@ export async function switchVersion(
       hint: "The storage may be moving. Give the same command again.",
     });
   });
+}
+
+/** Prepares PHP for the visitors of a version, of whom the first would wait for it otherwise. Fails nowhere: they can wait. */
+async function compileVersion(run: Run, cluster: Cluster, site: HostedSite, version: SiteVersion): Promise<void> {
+  const compiled = compiledCode(site.domains[0] ?? "", version);
+  await run.parallel(nodesWith(cluster, "web"), (web) =>
+    run.step(nodeStep(web, "compile", "Compile its code"), async (context) => {
+      const files = await observeValue(context, () => readFact(context, cluster, web, compiled, 90_000));
+      return { sentence: files.known ? `${files.value} files.` : `Its first pages take longer: ${files.why}` };
+    }),
+  );
 }

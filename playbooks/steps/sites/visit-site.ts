@@ -1,10 +1,9 @@
-import type { Cluster } from "../../../src/core/cluster.ts";
+import type { Cluster, Node } from "../../../src/core/cluster.ts";
 import type { HostedSite } from "../../../src/core/hosted-site.ts";
 import { nodeStep, type Run, type PlanContext } from "../../../src/core/playbook.ts";
-import type { Services } from "../../../src/core/services.ts";
-import { observeValue } from "../../../src/checks/collect/query-node.ts";
+import { observeValue, readFact } from "../../../src/checks/collect/query-node.ts";
 import { siteAnswer, SiteAnswer } from "../../../src/ops/facts/site-answer.ts";
-import { copyKeeper } from "../pairs/keep-copy.ts";
+import { adminOf } from "../load-cluster.ts";
 
 export const isWell = ({ status }: SiteAnswer): boolean => status >= 200 && status < 400;
 
@@ -15,15 +14,27 @@ export const describeAnswer = ({ status, complaint }: SiteAnswer): string =>
 /** New code is not in the memory of PHP yet, so its first pages may take longer than people would wait. */
 const patienceMs = 90_000;
 
-/** Asks for a page again for a while where it took too long, or there was no server for it. Returns the last answer. */
-export async function askPatiently(
-  { clock }: Pick<Services, "clock">,
+/** What a node is asked to request, and where. */
+type PageRequest = Parameters<typeof siteAnswer>[0];
+
+/** The request of a visitor for the page that tells whether a site works. */
+export const fromOutside = ({ floating }: Cluster, site: Pick<HostedSite, "domains" | "check">): PageRequest => ({
+  domain: site.domains[0] ?? "",
+  path: site.check,
+  at: { address: floating.lb.address },
+});
+
+/** Has a node request a page, again for a while where it took too long or there was no server for it. Returns the last answer. */
+export async function requestPage(
   context: PlanContext,
-  ask: () => Promise<SiteAnswer>,
+  cluster: Cluster,
+  from: Node,
+  request: PageRequest,
 ): Promise<SiteAnswer> {
+  const { clock } = context.services;
   const end = clock.now() + patienceMs;
   for (;;) {
-    const answer = await ask();
+    const answer = await readFact(context, cluster, from, siteAnswer(request), 60_000);
     if ((answer.status !== 0 && answer.status <= 500) || clock.now() > end) return answer;
     context.report(`It ${describeAnswer(answer)}. Asking again.`);
     await clock.sleep(2000, context.signal);
@@ -34,19 +45,13 @@ export async function askPatiently(
 export function visitSite(
   run: Run,
   cluster: Cluster,
-  { domains: [domain = ""], check }: Pick<HostedSite, "domains" | "check">,
+  site: Pick<HostedSite, "domains" | "check">,
 ): Promise<SiteAnswer | null> {
-  const visitor = copyKeeper(cluster);
-  return run.step(
-    { ...nodeStep(visitor, "visit", `Visit ${domain}`), value: SiteAnswer.nullable() },
-    async (context) => {
-      const question = { domain, path: check, at: { address: cluster.floating.lb.address } };
-      const target = run.services.connect(cluster.blueprint.name, visitor);
-      const options = { signal: context.signal, deadlineMs: 60_000 };
-      const ask = async () => (await target.read([siteAnswer(question)], options))[0];
-      const seen = await observeValue(context, () => askPatiently(run.services, context, ask));
-      if (!seen.known) return { sentence: `Unknown: ${seen.why}`, value: null };
-      return { sentence: `It ${describeAnswer(seen.value)}.`, value: seen.value };
-    },
-  );
+  const [admin, request] = [adminOf(cluster), fromOutside(cluster, site)];
+  const step = { ...nodeStep(admin, "visit", `Visit ${request.domain}`), value: SiteAnswer.nullable() };
+  return run.step(step, async (context) => {
+    const seen = await observeValue(context, () => requestPage(context, cluster, admin, request));
+    if (!seen.known) return { sentence: `Unknown: ${seen.why}`, value: null };
+    return { sentence: `It ${describeAnswer(seen.value)}.`, value: seen.value };
+  });
 }

@@ -1,8 +1,11 @@
-import type { Cluster, Node } from "../../core/cluster.ts";
+import { nodesWith, type Cluster, type Node, type Role } from "../../core/cluster.ts";
+import { converge, type ConvergeResult, type Stage } from "../../core/converge.ts";
+import type { DesiredItem } from "../../core/operation.ts";
+import type { Script } from "../../core/shell.ts";
 import { toFailure } from "../../core/errors.ts";
 import { notObserved, type Fact, type Observed } from "../../core/fact.ts";
 import type { PlanContext, StepContext } from "../../core/playbook.ts";
-import { unresponsiveMs, type CallOptions, type FactValues } from "../../core/target.ts";
+import { unresponsiveMs, type CallOptions, type FactValues, type Target } from "../../core/target.ts";
 import { batchFacts, type ObservedAll } from "../../ops/facts/batch.ts";
 
 /** Seconds for each fact on its node, and limits for the whole round trip, including the connection. */
@@ -18,6 +21,10 @@ export const slowQueryTimeouts: QueryTimeouts = { factSeconds: 20, deadlineMs: 3
 
 /** What it takes to ask a node: the connections, and when to give up. */
 export type NodeContext = Pick<PlanContext, "services" | "signal">;
+
+/** The connection to a node, for what the functions below do not cover. */
+export const connectNode = ({ services }: Pick<NodeContext, "services">, { blueprint }: Cluster, node: Node): Target =>
+  services.connect(blueprint.name, node);
 
 /** Reply of a node; `failure` says why there is none. */
 export interface NodeReply<F extends readonly Fact<unknown>[]> {
@@ -49,6 +56,45 @@ export async function queryNode<const F extends readonly Fact<unknown>[]>(
   }
 }
 
+/** `queryNode` for a single fact. */
+export const queryFact = async <T>(
+  context: NodeContext,
+  cluster: Cluster,
+  node: Node,
+  fact: Fact<T>,
+  timeouts?: QueryTimeouts,
+): Promise<Observed<T>> => (await queryNode(context, cluster, node, [fact], timeouts)).observed[0];
+
+type NamedFacts = Readonly<Record<string, Fact<unknown>>>;
+
+/** Reply of a node, with each fact under the name by which it was asked. */
+type NamedReply<F extends NamedFacts> = Omit<NodeReply<[]>, "observed"> & {
+  readonly [K in keyof F]: NonNullable<F[K]> extends Fact<infer T> ? Observed<T> : never;
+};
+
+/** `queryNode` with names for the facts: `{ drbd: drbdState }`. */
+export async function queryByName<F extends NamedFacts>(
+  context: NodeContext,
+  cluster: Cluster,
+  node: Node,
+  facts: F,
+  timeouts?: QueryTimeouts,
+): Promise<NamedReply<F>> {
+  const { observed, failure } = await queryNode(context, cluster, node, Object.values(facts), timeouts);
+  const named = Object.fromEntries(Object.keys(facts).map((name, at) => [name, observed[at]]));
+  return { node, failure, ...named } as NamedReply<F>;
+}
+
+/** `queryByName` on all nodes of a role, in parallel. */
+export const queryRole = <F extends NamedFacts>(
+  context: NodeContext,
+  cluster: Cluster,
+  role: Role,
+  facts: F,
+  timeouts?: QueryTimeouts,
+): Promise<NamedReply<F>[]> =>
+  Promise.all(nodesWith(cluster, role).map((node) => queryByName(context, cluster, node, facts, timeouts)));
+
 /** A value, or why it is unknown. @throws when the step is cancelled */
 export async function observeValue<T>({ signal }: StepContext, work: () => Promise<T>): Promise<Observed<T>> {
   try {
@@ -71,3 +117,54 @@ export const readNode = <const F extends readonly Fact<unknown>[]>(
   facts: F,
   deadlineMs = 30_000,
 ): Promise<FactValues<F>> => services.connect(blueprint.name, node).read(facts, { signal, deadlineMs });
+
+/** `readNode` for a single fact. */
+export const readFact = async <T>(
+  context: NodeContext,
+  cluster: Cluster,
+  node: Node,
+  fact: Fact<T>,
+  deadlineMs?: number,
+): Promise<T> => (await readNode(context, cluster, node, [fact], deadlineMs))[0];
+
+/** What a node should have: stages in their order, or a single item. */
+export type WantedState = readonly Stage[] | DesiredItem;
+
+/**
+ * Brings a node to a state within a step. A cancelled run completes the change in progress.
+ * @param deadlineMs for each round trip; left out, the limits of the connection apply
+ */
+export function convergeNode(
+  context: PlanContext,
+  cluster: Cluster,
+  node: Node,
+  wanted: WantedState,
+  deadlineMs?: number,
+): Promise<ConvergeResult> {
+  const { signal, shutdownSignal } = context;
+  const stages = "operation" in wanted ? [{ name: wanted.key, items: [wanted] }] : wanted;
+  const options = { signal, shutdownSignal, ...(deadlineMs !== undefined && { deadlineMs }) };
+  return converge(connectNode(context, cluster, node), stages, options);
+}
+
+/** For changes that harm nothing when they stop halfway: a cancelled run does not wait for them. */
+export const interruptible = (context: PlanContext): PlanContext => ({ ...context, shutdownSignal: context.signal });
+
+/** For work that a cancelled run must complete: only the end of the engine stops it. */
+export const uninterruptible = (context: PlanContext): PlanContext => ({ ...context, signal: context.shutdownSignal });
+
+/** A node, and the script that it runs. */
+type PipeEnd = readonly [node: Node, script: Script];
+
+/** Streams the output of a script on one node into a script on another one. */
+export function pipeNodes(
+  context: NodeContext,
+  cluster: Cluster,
+  [source, send]: PipeEnd,
+  [destination, receive]: PipeEnd,
+  deadlineMs: number,
+): Promise<void> {
+  const options = { signal: context.signal, deadlineMs };
+  const sent = connectNode(context, cluster, source).stream(send, options);
+  return connectNode(context, cluster, destination).pipe(receive, sent, options);
+}

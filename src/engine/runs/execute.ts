@@ -141,6 +141,14 @@ export async function askDuringRun(
   }
 }
 
+const nothingChanged = "Nothing was changed.";
+
+/** A plan changes nothing, so its errors need not say that themselves. How a cancelled run ended is added when it finishes. */
+function rethrowAsUnchanged(error: unknown): never {
+  if (!(error instanceof OpsError) || error.state !== undefined || error.code === "cancelled") throw error;
+  throw new OpsError({ ...toFailure(error), state: nothingChanged, cause: error });
+}
+
 /** @throws OpsError `no_rights` when the person who asked has lost the right to, such as while the run waited */
 function makePlan(
   { run, runs, record, rules }: Execution,
@@ -155,11 +163,11 @@ function makePlan(
       throw new OpsError({
         code: "no_rights",
         message: `${record.actor}, who asked for this, may no longer do it.`,
-        state: "Nothing was changed.",
+        state: nothingChanged,
         hint: "If it is still wanted, somebody with the right must give the command again.",
       });
     }
-    const plan = await playbook.plan({ ...context, services: run.services, isAgain: round > 1 }, input);
+    const plan = await playbook.plan({ ...context, isAgain: round > 1 }, input).catch(rethrowAsUnchanged);
     const usualSeconds = plan.usualSeconds ?? (await runs.typicalDurations(record.playbook)).run;
     return { sentence: plan.summary, value: { ...plan, usualSeconds } };
   });

@@ -27,15 +27,15 @@ const describe = (names: readonly string[], before = rulesOf, more: Record<strin
   );
 
 it("names who can no longer reach SSH of which nodes", () => {
-  expect(describe(["db1", "web2"], (node) => withAdmin(rulesOf(node)))).toBe(
-    " Closes SSH from admin1 to db1 and web2.",
-  );
-  const closed = " Closes SSH from 198.18.0.250/32 to db1.";
-  expect(describe(["db1"], rulesOf, { operators: ["198.51.100.0/24"] })).toBe(closed);
+  expect(describe(["db1", "web2"], (node) => withAdmin(rulesOf(node)))).toEqual([
+    "Closes SSH from admin1 to db1 and web2.",
+  ]);
+  const closed = ["Closes SSH from 198.18.0.250/32 to db1."];
+  expect(describe(["db1"], rulesOf, { operators: ["198.51.100.0/24"] })).toEqual(closed);
 });
 
 it("says nothing where everybody gets in as before", () => {
-  expect(describe(["db1"])).toBe("");
-  expect(describe(["db1"], rulesOf, { operators: ["198.18.0.0/24"] })).toBe("");
-  expect(describe(["db1"], rulesOf, { operators: ["0.0.0.0/0", "::/0"] })).toBe("");
+  expect(describe(["db1"])).toEqual([]);
+  expect(describe(["db1"], rulesOf, { operators: ["198.18.0.0/24"] })).toEqual([]);
+  expect(describe(["db1"], rulesOf, { operators: ["0.0.0.0/0", "::/0"] })).toEqual([]);
 });

@@ -3,7 +3,7 @@ import type { Observed } from "../../../src/core/fact.ts";
 import type { Json } from "../../../src/core/json.ts";
 import type { Checksums } from "../../../src/ops/facts/checksums.ts";
 import { compareTables } from "../../../playbooks/steps/pairs/compare-tables.ts";
-import type { InspectionContext } from "../../../playbooks/steps/inspection.ts";
+import type { PlanContext } from "../../../src/core/playbook.ts";
 import { recordedCluster } from "../../fixtures/recorded.ts";
 
 const minute = 60_000;
@@ -26,11 +26,9 @@ function world(of: Record<string, Observed<Checksums>>) {
       },
     }),
   };
-  const context = {
-    cluster: recordedCluster(),
-    context: { services, signal: AbortSignal.any([]) },
-  } as unknown as InspectionContext;
-  return { look: () => compareTables(context), pass: (ms: number) => (now += ms), asked: () => asked };
+  const context = { services, signal: AbortSignal.any([]) } as unknown as PlanContext;
+  const cluster = recordedCluster();
+  return { look: () => compareTables(context, cluster), pass: (ms: number) => (now += ms), asked: () => asked };
 }
 const known = (value: Checksums): Observed<Checksums> => ({ known: true, value });
 

@@ -37,7 +37,7 @@ async function create({ answers = true, os }: { answers?: boolean; os?: Operatin
     },
     step: async (_name: unknown, work: Parameters<Run["step"]>[1]) => {
       const { sentence, value } = await work({
-        services: {} as never,
+        services: (run as Run).services,
         signal,
         shutdownSignal: signal,
         report: () => undefined,

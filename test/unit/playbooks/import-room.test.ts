@@ -8,12 +8,12 @@ import { aCluster } from "../../fixtures/cluster.ts";
 test("an import that would fill the storage or a database is refused with the size that it needs", async () => {
   const disk = { path: "/", device: "/dev/sda", inodes: null, writable: "yes", bytes: { total: 5e9, free: 1e8 } };
   const services = { connect: () => ({ read: async () => [[disk]] }) } as unknown as Services;
-  const context = { signal: new AbortController().signal } as PlanContext;
+  const context = { services, signal: new AbortController().signal } as PlanContext;
   const cluster = aCluster({ storageMb: 1024 });
   const check = (files: number, dump: number) => {
     const site = { path: ".", app: "php", files: 10, bytes: files };
     const database = { path: "dump.sql", name: "", tables: 1, rows: {}, bytes: dump };
-    return checkImportRoom(services, cluster, SiteLook.parse({ site, database, free: 1e8 }), context);
+    return checkImportRoom(context, cluster, SiteLook.parse({ site, database, free: 1e8 }));
   };
   await expect(check(4e7, 3e7)).resolves.toBeUndefined();
   await expect(check(3e8, 0)).rejects.toMatchObject({

@@ -30,7 +30,7 @@ async function wait(bootMs: number, printedAt?: (now: number) => string[], waitF
     shutdownSignal: signal,
     report: (sentence) => void reports.push(sentence),
   };
-  const failure = await waitFor(services, cluster, theNode(cluster, "nfs1"), context).catch((error: unknown) => error);
+  const failure = await waitFor(context, cluster, theNode(cluster, "nfs1")).catch((error: unknown) => error);
   return { failure, reports, power, minutes: Math.round(now / minute) };
 }
 

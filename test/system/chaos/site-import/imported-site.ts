@@ -101,7 +101,7 @@ export async function openImportedSite(): Promise<ImportedSite> {
     async step({ name }, work) {
       if (journal.has(name)) return journal.get(name) as never;
       const { signal } = new AbortController();
-      const { value } = await work({ services: services as never, signal, shutdownSignal: signal, report: () => {} });
+      const { value } = await work({ services: this.services, signal, shutdownSignal: signal, report: () => {} });
       journal.set(name, value);
       return value as never;
     },

@@ -1,0 +1,30 @@
+import { observeCluster } from "../../../src/checks/collect/observe-cluster.ts";
+import { queryFact } from "../../../src/checks/collect/query-node.ts";
+import type { ClusterObservation } from "../../../src/checks/consistency/observation.ts";
+import { currentHolder } from "../../../src/checks/readiness.ts";
+import { nodesWith, type Cluster, type Node, type PairRole } from "../../../src/core/cluster.ts";
+import type { Observed } from "../../../src/core/fact.ts";
+import type { PlanContext } from "../../../src/core/playbook.ts";
+import { pairStatus, type PairStatus } from "../../../src/ops/facts/pacemaker-status.ts";
+
+/** The active node of a pair; `undefined` when there is none, or the status is unknown. */
+export const holderOf = (status: Observed<PairStatus> | undefined): string | undefined =>
+  status?.known === true ? currentHolder(status.value) : undefined;
+
+/** Names of the nodes that are active in their pairs. */
+export const activeNodes = ({ observations }: ClusterObservation): ReadonlySet<string> =>
+  new Set(observations.flatMap(({ pair }) => holderOf(pair) ?? []));
+
+/** The active node of a pair, as any node of the cluster reports it. */
+export async function findActiveNode(
+  context: PlanContext,
+  cluster: Cluster,
+  role: PairRole,
+): Promise<Node | undefined> {
+  const active = activeNodes(await observeCluster(context, cluster));
+  return nodesWith(cluster, role).find(({ name }) => active.has(name));
+}
+
+/** Whether a node reports itself as active; one that does not answer is not. */
+export const isActive = async (context: PlanContext, cluster: Cluster, node: Node): Promise<boolean> =>
+  holderOf(await queryFact(context, cluster, node, pairStatus)) === node.name;
