@@ -4,7 +4,7 @@ import { formatAgo, joinWithAnd } from "../src/core/format.ts";
 
 export default command({
   name: "access list",
-  summary: "List who has rights, with accounts and last use, and whom the chats no longer let in",
+  summary: "List who has rights, with accounts and last use, and whose chat account is closed",
   access: "admin",
   input: z.object({}),
   async run({ people, services }) {
@@ -15,9 +15,9 @@ export default command({
       name,
       joinWithAnd(roles) || "none",
       accounts.map((account) => (closed.includes(account) ? `${account} (closed)` : account)).join(" "),
-      lastUse === null ? "not lately" : formatAgo(now - Date.parse(lastUse)),
+      lastUse === null ? "not recently" : formatAgo(now - Date.parse(lastUse)),
     ]);
-    const warning = ` The chats no longer let ${joinWithAnd(gone.map(({ name }) => name))} in: correct nonet.yaml.`;
+    const warning = ` Chat accounts of ${joinWithAnd(gone.map(({ name }) => name))} are closed: update nonet.yaml.`;
     return respond({
       ok: gone.length === 0,
       verdict: `People with an entry in nonet.yaml: ${found.length}.${gone.length === 0 ? "" : warning}`,

@@ -10,7 +10,7 @@ import { describeSheet, wordOf } from "../src/core/recovery-sheet.ts";
 
 export default command({
   name: "backup sheet",
-  summary: "Say that the recovery sheet is kept, with its word; nonet recovery-sheet prints it",
+  summary: "Confirm with its word that the recovery sheet is kept; nonet recovery-sheet prints it",
   access: "admin",
   input: z.object({
     cluster: ClusterName,
@@ -20,7 +20,7 @@ export default command({
       .toLowerCase()
       .regex(/^[a-z0-9]{6}$/, "the word of a recovery sheet has six letters")
       .optional()
-      .describe("word that stands on the sheet")
+      .describe("word printed on the sheet")
       .meta({ examples: ["k7qp9w"] }),
   }),
   async run({ services, actor, via }, { cluster, word }) {
@@ -37,19 +37,19 @@ export default command({
         code: "console_only",
         message: "The recovery sheet is shown at the console only, because it opens all backups.",
         state: "Nothing was shown.",
-        hint: `${print} prints it, on the machine that runs the bot. Then give the word that stands on it: /backup sheet ${cluster} WORD`,
+        hint: `${print} prints it, on the machine that runs the bot. Then confirm with the word printed on it: /backup sheet ${cluster} WORD`,
       });
     }
     if (word !== wordOf(access, cluster)) {
       throw new OpsError({
         code: "wrong_word",
-        message: `${word} is not the word of the present recovery sheet of ${cluster}.`,
-        state: "Nothing was noted.",
-        hint: `If the sheet says so, it is an old one that opens nothing any more: print a new one with ${print}.`,
+        message: `${word} is not the word of the current recovery sheet of ${cluster}.`,
+        state: "Nothing was recorded.",
+        hint: `If your sheet shows this word, it is outdated and no longer opens the backups: print a new one with ${print}.`,
       });
     }
     const kept: BackupSheet = { at: Math.floor(now / 1000), by: actor, word };
     await services.snapshots.keep(cluster, backupSheetSnapshot, kept);
-    return respond({ ok: true, verdict: `Noted: ${actor} has kept the recovery sheet of ${cluster}.` });
+    return respond({ ok: true, verdict: `Recorded that ${actor} has kept the recovery sheet of ${cluster}.` });
   },
 });

@@ -13,7 +13,7 @@ import { pairStatus } from "../src/ops/facts/pacemaker-status.ts";
 import { convergeStep } from "./steps/converge-step.ts";
 import { clusterInput } from "./steps/inspection.ts";
 import { findNode, loadCluster } from "./steps/load-cluster.ts";
-import { holderOf } from "./steps/pairs/active-nodes.ts";
+import { activeNodeOf } from "./steps/pairs/active-nodes.ts";
 
 /** Ten thousand snapshots are listed in less. */
 const listMs = 600_000;
@@ -21,12 +21,12 @@ const listMs = 600_000;
 /** The node of a pair that serves nobody. @throws OpsError `no_standby` */
 async function findStandby(context: PlanContext, cluster: Cluster, role: "db" | "nfs"): Promise<Node> {
   const replies = await queryRole(context, cluster, role, { status: pairStatus });
-  const found = replies.find(({ node, status }) => ![undefined, node.name].includes(holderOf(status)));
+  const found = replies.find(({ node, status }) => ![undefined, node.name].includes(activeNodeOf(status)));
   if (found !== undefined) return found.node;
   const { name } = cluster.blueprint;
   throw new OpsError({
     code: "no_standby",
-    message: `No ${role === "db" ? "database" : "storage node"} of ${name} is free to clean the backups: the active one serves visitors.`,
+    message: `No ${role === "db" ? "database" : "storage node"} of ${name} is in standby to prune the backups; the active one serves visitors.`,
     state: "No backup was deleted.",
     hint: `/cluster status ${name} says what is wrong with the pair. Nonet tries again by itself.`,
   });
@@ -54,22 +54,24 @@ export const backupClean = playbook({
       // Each copy of the databases needs the files of its moment.
       const { forgotten } = chooseKept(files, keep, now, databases.moments);
       const value: BackupCleaning = {
-        ...{ run: run.id, from: clock.now(), moments: [...databases.moments] },
+        run: run.id,
+        from: clock.now(),
+        moments: [...databases.moments],
         databases: { node: db.name, forgotten: [...databases.forgotten] },
         files: { node: nfs.name, forgotten: [...forgotten] },
       };
       // Before anything is deleted, so that the bot knows its own deletions from those of others.
       await snapshots.keep(name, backupCleaningSnapshot, value);
       const count = databases.forgotten.length + forgotten.length;
-      return { sentence: `${pluralize(count, "snapshot")} of ${copies.length + files.length} can go.`, value };
+      return { sentence: `${pluralize(count, "snapshot")} of ${copies.length + files.length} will be deleted.`, value };
     });
     for (const kind of ["databases", "files"] as const) {
       const { node, forgotten: forget } = chosen[kind];
       const item = desiredItem(backupDeletion, { kind, id: run.id, forget, part });
-      const step = { name: `clean ${kind}`, title: `Begin to clean the backups of the ${kind}` };
+      const step = { name: `clean ${kind}`, title: `Start pruning the backups of the ${kind}` };
       await convergeStep(run, cluster, findNode(cluster, node), step, item);
     }
     const nodes = `${chosen.databases.node} and ${chosen.files.node}`;
-    return { ok: true, verdict: `${nodes} clean the backups of ${name} now; /backup status says how it went` };
+    return { ok: true, verdict: `${nodes} are pruning the backups of ${name}; /backup status shows the result` };
   },
 });

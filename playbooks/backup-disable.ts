@@ -12,7 +12,7 @@ import { backupChanges, backupNodes } from "./steps/backups/switch-on-backups.ts
 /** Has a cluster bring nothing to its backups any more. What is stored stays, with what opens it. */
 export const backupDisable = playbook({
   name: "backup disable",
-  summary: "Make no more backups of a cluster; those that are stored stay",
+  summary: "Stop backing up a cluster; stored backups are kept",
   access: "admin",
   input: clusterInput,
   risk: "reversible",
@@ -23,7 +23,7 @@ export const backupDisable = playbook({
     if (access === null) return { summary: `Backups of ${name} are off; checks that no node makes any.` };
     if ((await services.clusters.configured(name))?.backup !== undefined) throw describedError(name);
     return {
-      summary: `Has nodes of ${name} back up nothing any more: a mistake or a break-in from then on cannot be undone. ${describeRest({ region: access.region, buckets: bucketNames(access) })}`,
+      summary: `Stops all backups of ${name}: later mistakes or break-ins cannot be undone. ${describeRest({ region: access.region, buckets: bucketNames(access) })}`,
       changes: backupChanges(nodes, [`in ${access.region ?? access.endpoint}`, "nowhere"]),
     };
   },
@@ -32,20 +32,20 @@ export const backupDisable = playbook({
     const { services } = run;
     const { vault, cloud } = services;
     const cluster = await loadCluster(services, name);
-    await run.step({ name: "forget keys", title: "Revoke the keys of the buckets" }, async (context) => {
+    await run.step({ name: "forget keys", title: "Revoke the bucket keys" }, async (context) => {
       const access = await vault.backups.read(name);
-      if (access === null) return { sentence: "None are in use." };
+      if (access === null) return { sentence: "No bucket keys are in use." };
       const names = bucketNames(access);
       if (access.region !== null)
         for (const bucket of Object.values(names)) await cloud.revokeStorageKeysNamed(bucket, context);
       await vault.backups.saveIdle(name, { ...access, buckets: names, wereUsed: true });
-      return { sentence: "Nodes cannot reach them any more.", changed: 1 };
+      return { sentence: "The nodes no longer get keys for the buckets.", changed: 1 };
     });
     await run.parallel(backupNodes(cluster), (node) =>
       convergeStep(run, cluster, node, nodeStep(node, "stop backups", "Stop backups"), stoppedBackupStages(node)),
     );
     const idle = await vault.backups.readIdle(name);
-    const text = idle === null ? "" : `${describeRest(idle)} /backup enable ${name} goes on with them.`;
+    const text = idle === null ? "" : `${describeRest(idle)} /backup enable ${name} resumes them.`;
     return { ok: true, verdict: `Backups of ${name} are off`, text };
   },
 });
@@ -53,13 +53,13 @@ export const backupDisable = playbook({
 /** What stays, and what that costs. */
 function describeRest({ region, buckets }: Pick<IdleBackups, "region" | "buckets">): string {
   const names = joinWithAnd([...new Set(Object.values(buckets))]);
-  if (region === null) return `What is stored in ${names} stays.`;
-  return `What is stored stays in ${names}, and goes on costing $5 a month with 250 GB and $0.02 for each GB more, until you delete these buckets in Linode's Cloud Manager; locked backups cannot be deleted before 35 days have passed.`;
+  if (region === null) return `The backups in ${names} are kept.`;
+  return `The backups in ${names} are kept and still cost $5 a month with 250 GB and $0.02 for each GB more, until you delete these buckets in Linode's Cloud Manager; locked backups cannot be deleted before 35 days have passed.`;
 }
 
 const describedError = (name: string): OpsError =>
   new OpsError({
     code: "backup_described",
-    message: `\`backup\` of ${name} stands in nonet.yaml, so the next build would switch them on again.`,
-    hint: `Take it out there and reload Nonet, then run /backup disable ${name}.`,
+    message: `\`backup\` of ${name} is set in nonet.yaml, so the next build would switch backups on again.`,
+    hint: `Remove it there and reload Nonet, then run /backup disable ${name}.`,
   });

@@ -15,9 +15,9 @@ export const backupEnable = playbook({
     cluster: ClusterName,
     region: z
       .string()
-      .regex(/^[a-z]{2}-[a-z0-9-]{1,30}$/, "a region is called like us-east")
+      .regex(/^[a-z]{2}-[a-z0-9-]{1,30}$/, "a region is named like us-east")
       .optional()
-      .describe("Linode region of the buckets; left out, another one than the cluster's")
+      .describe("Linode region of the buckets; by default, a region other than the cluster's")
       .meta({ examples: ["us-east"] }),
     lock: BackupLock.optional()
       .describe("compliance: nobody can delete backups before 35 days have passed, not even the owner of the account")
@@ -31,7 +31,7 @@ export const backupEnable = playbook({
     if (access !== null) {
       const place = access.region ?? access.endpoint;
       if (choice.region !== undefined && choice.region !== place) throw otherBackupsError(name, place, choice.region);
-      return { summary: `Backups of ${name} are on, in ${place}; checks that all nodes know of them.` };
+      return { summary: `Backups of ${name} are on, in ${place}; checks that all nodes are set up for them.` };
     }
     const place = await findBackupPlace(context, blueprint, choice.region);
     return {

@@ -17,7 +17,7 @@ async function readAlarms(services: Services, cluster: string) {
  */
 export const backupSettle = playbook({
   name: "backup settle",
-  summary: "End alarms about deleted or damaged backups, once they were looked into",
+  summary: "Clear alarms about deleted or damaged backups after investigating them",
   access: "admin",
   input: clusterInput,
   risk: "dataloss",
@@ -27,19 +27,19 @@ export const backupSettle = playbook({
     if (alarms.length === 0) return { summary: `No changes: nothing is wrong in the buckets of ${cluster}.` };
     const change = { field: "stand", have: String(alarms.length), want: "0" };
     return {
-      summary: `Ends these alarms. What was deleted by others can be brought back for 30 more days, then it is gone: ${alarms.join(" ")}`,
+      summary: `Clears these alarms. Backups that others deleted can be recovered for 30 more days, then they are gone: ${alarms.join(" ")}`,
       changes: [{ node: cluster, operation: "backup alarms", key: "buckets", changes: [change] }],
       fingerprint: sha256(alarms.join("\n")),
     };
   },
 
   async run(run, { cluster }) {
-    await run.step({ name: "settle", title: "End the alarms" }, async () => {
+    await run.step({ name: "settle", title: "Clear the alarms" }, async () => {
       const { at, alarms } = await readAlarms(run.services, cluster);
-      if (alarms.length === 0) return { sentence: "There are none." };
+      if (alarms.length === 0) return { sentence: "There are no alarms." };
       // What is found later is an alarm again.
       await run.services.snapshots.keep(cluster, settledBackupsSnapshot, { until: at * 1000 + 999, by: run.actor });
-      return { sentence: "They end within a minute.", changed: 1 };
+      return { sentence: "The alarms clear within a minute.", changed: 1 };
     });
     return { ok: true, verdict: `No alarm about deleted or damaged backups of ${cluster} is left` };
   },

@@ -37,19 +37,19 @@ type Report = z.infer<typeof Report>;
 /** Up to when each site can be restored, what is known to come back, and what is wrong. */
 export const backupStatus = playbook({
   name: "backup status",
-  summary: "Show up to when each site can be restored, and when that was last tried",
+  summary: "Show up to when each site can be restored, and when that was last tested",
   access: "viewer",
   input: clusterInput,
   risk: "read",
   async run(run, { cluster: name }) {
     const cluster = await loadCluster(run.services, name);
-    return run.step({ name: "look", title: `Ask for the backups of ${name}`, value: Report }, async (context) => {
+    return run.step({ name: "look", title: `Check the backups of ${name}`, value: Report }, async (context) => {
       const access = await run.services.vault.backups.read(name);
       const backups = access === null ? null : await observeBackups(context, cluster);
       const report = access === null || backups === null ? reportNone(cluster) : reportBackups(backups, access);
       const machines = await describeTrialMachines(context, name);
       const value = { ...report, text: [...machines, report.text].join("\n") };
-      return { sentence: value.ok ? "All is well." : "There is something to do.", value };
+      return { sentence: value.ok ? "No problems." : "The backups need attention.", value };
     });
   },
 });
@@ -97,7 +97,10 @@ function reportBackups(backups: WatchedBackups, access: BackupAccess): Report {
       files: toIso(state.files.until),
       bot: toIso(botUntil),
       sites: sites.map(({ name, proven, problem }) => ({
-        ...{ name, recoveryPoint: toIso(recoveryPoint), proven: toIso(proven), problem },
+        name,
+        recoveryPoint: toIso(recoveryPoint),
+        proven: toIso(proven),
+        problem,
       })),
       recoverySheet: sheet === null ? null : { kept: toIso(sheet.at * 1000), by: sheet.by },
       bytes: care?.bytes ?? {},
@@ -112,7 +115,7 @@ function findNext({ cluster, state }: WatchedBackups, { alerts }: DetailedCheckR
   const isStuck = alerts.some(({ key }) => ["backup databases", "backup files", "backup copies"].includes(key));
   const reasons = [state.databases, state.files, state.copies].map(({ last }) => last?.problem ?? "");
   const repair = reasons.some((reason) => reason.includes("key of the bucket"))
-    ? { command: `/cluster rekey ${cluster}`, label: "Make new keys" }
+    ? { command: `/cluster rekey ${cluster}`, label: "Rotate keys" }
     : { command: `/backup enable ${cluster}`, label: "Set up again" };
   const others = commands.filter(({ command }) => !command.startsWith("/backup status"));
   const all = [...(isStuck ? [repair] : []), ...others, testCommand(cluster)];
@@ -141,8 +144,8 @@ function describeDetails({ cluster, state, care, sheet }: WatchedBackups, access
     ),
     `${size} in ${access.region ?? access.endpoint}${price}.`,
     access.lock === null
-      ? "The buckets have no locks: whoever has a node can delete the backups."
-      : "Locks keep whoever has a node from deleting them.",
+      ? "The buckets have no locks: anyone with access to a node can delete the backups."
+      : "Locks prevent anyone with access to a node from deleting them.",
     ...(site === undefined ? [] : [`To see a site as it was: /site restore ${cluster} ${site.name} 10:32`]),
   ];
 }

@@ -33,7 +33,7 @@ async function tryRestore(run: Run, name: string): Promise<HelpfulResult> {
   const { services } = run;
   const cluster = await loadCluster(services, name);
   const access = await readAccess(services, name);
-  const began = await run.step({ name: "begin", title: "Begin", value: z.int() }, () => {
+  const began = await run.step({ name: "begin", title: "Record the start time", value: z.int() }, () => {
     const value = Math.floor(services.clock.now() / 1000);
     return Promise.resolve({ sentence: formatSecond(value), value });
   });
@@ -50,9 +50,10 @@ async function tryRestore(run: Run, name: string): Promise<HelpfulResult> {
   if ("code" in found) {
     if (found.code !== "cancelled") await note(run, name, began, { problem: explain(found) });
     throw new OpsError({
-      ...{ ...found, message: explain(found) },
+      ...found,
+      message: explain(found),
       state: `${name} was not touched.${stays === "" ? " The machine is deleted." : stays}`,
-      hint: `The backups are not proven until this passes. See /backup status ${name}, then run /backup test ${name} again.`,
+      hint: `The backups are unverified until this test passes. See /backup status ${name}, then run /backup test ${name} again.`,
     });
   }
   const { restored, compared } = found;
@@ -78,15 +79,17 @@ function note(
   found: { readonly problem: string } | { readonly until: number; readonly compared: ComparedSites },
 ): Promise<BackupTest> {
   const { snapshots, clock } = run.services;
-  return run.step({ name: "note", title: "Note the result", value: BackupTest }, async () => {
+  return run.step({ name: "note", title: "Record the result", value: BackupTest }, async () => {
     const last = BackupTest.safeParse((await snapshots.last(name, backupTestSnapshot))?.facts).data;
     const at = Math.floor(clock.now() / 1000);
     const value: BackupTest = {
-      ...{ at, seconds: at - began, problem: "problem" in found ? found.problem : null },
+      at,
+      seconds: at - began,
+      problem: "problem" in found ? found.problem : null,
       sites: "problem" in found ? (last?.sites ?? []) : noteSites(found.compared, found.until, at, last),
     };
     await snapshots.keep(name, backupTestSnapshot, value);
-    return { sentence: "Noted for /backup status.", value };
+    return { sentence: "Recorded the result for /backup status.", value };
   });
 }
 
@@ -107,12 +110,12 @@ function summarize(name: string, { until, tables, compared, noted, stays }: Foun
   };
   if (bad.length === 0 && stays === "") {
     const sites = `${pluralize(compared.length, "site")} and ${pluralize(tables, "table")}`;
-    return { ok: true, verdict: `Everything of ${name} until ${formatSecond(until)} comes back: ${sites}.`, ...result };
+    return { ok: true, verdict: `Restored all of ${name} up to ${formatSecond(until)}: ${sites}.`, ...result };
   }
   const since = bad.map((site) => `${site.name} (since ${formatSecond(site.since ?? noted.at)})`);
-  const lost = bad.length === 0 ? "" : `${joinWithAnd(since)} did not come back as in the cluster.`;
+  const lost = bad.length === 0 ? "" : `${joinWithAnd(since)} differed from the cluster after the restore.`;
   const next = [
-    ...(bad.length === 0 ? [] : [{ command: `/backup status ${name}`, label: "See the backups" }]),
+    ...(bad.length === 0 ? [] : [{ command: `/backup status ${name}`, label: "Show the backups" }]),
     { command: `/backup test ${name}`, label: stays === "" ? "Try again" : "Delete the machine, and try again" },
   ];
   return { ok: false, verdict: `${lost}${stays}`.trim(), ...result, next };
@@ -121,7 +124,7 @@ function summarize(name: string, { until, tables, compared, noted, stays }: Foun
 /** The weekly trial at the wish of a person, who sees before what it costs. */
 export const backupTest = playbook({
   name: "backup test",
-  summary: "Restore all backups on a machine made for it, and compare",
+  summary: "Restore all backups on a temporary machine and compare them with the cluster",
   access: "operator",
   input: clusterInput,
   risk: "reversible",
@@ -132,7 +135,7 @@ export const backupTest = playbook({
     const size = await findTrialSize(context, cluster, await readAccess(context.services, name));
     const sites = pluralize(listTriedSites(cluster).length, "site");
     return {
-      summary: `Restores all backups of ${name} on a machine made for it, compares ${sites} with the living ones, and deletes the machine, which costs ${describeHourlyPrice(size)} until then. Visitors notice nothing.`,
+      summary: `Restores all backups of ${name} on a temporary machine, compares ${sites} with the live ones, and deletes the machine, which costs ${describeHourlyPrice(size)} until then. Visitors notice nothing.`,
       creates: [{ node: trialName, label: nodeLabel(name, trialName), ...size, monthlyUsd: null }],
     };
   },

@@ -70,18 +70,18 @@ export const destroy = playbook({
       await vault.forget(name);
       await snapshots.forget(name);
       const value = found.map(({ label, type }) => `${label} (${type})`);
-      return { sentence: value.length === 0 ? "None." : `Still there: ${value.join(", ")}.`, value };
+      return { sentence: value.length === 0 ? "No machine is left." : `Still there: ${value.join(", ")}.`, value };
     });
     const verdict =
       left.length === 0
         ? `${name} is deleted. No machine is left, and no more costs arise.`
         : `${name} is deleted, except for machines that Nonet did not create. They carry the tag ${clusterTag(name)} and still cost money: ${left.join(", ")}.`;
     if (left.length > 0) {
-      return { ok: false, verdict, next: [{ command: `/cluster destroy ${name}`, label: "Look for them again" }] };
+      return { ok: false, verdict, next: [{ command: `/cluster destroy ${name}`, label: "Check again" }] };
     }
     if ((await vault.backups.read(name)) === null) return { ok: true, verdict };
-    const restore = { command: `/cluster restore ${name}`, label: "Build it again from its backups" };
-    return { ok: true, verdict: `${verdict} Its backups stay, and so does their price.`, next: [restore] };
+    const restore = { command: `/cluster restore ${name}`, label: "Restore it from its backups" };
+    return { ok: true, verdict: `${verdict} Its backups are kept and still cost money.`, next: [restore] };
   },
 });
 

@@ -23,16 +23,16 @@ const input = z.object({
       'a region is named like us-ord; a time alone is written as time="yesterday 18:00"',
     )
     .optional()
-    .describe("another region than before")
+    .describe("a different region to rebuild in")
     .meta({ examples: ["us-sea"] }),
-  time: MomentText.optional().describe("as it was then, such as yesterday 18:00; left out, as new as the backups are"),
+  time: MomentText.optional().describe("point in time, such as yesterday 18:00; by default, the latest backup"),
 });
 type Input = z.infer<typeof input>;
 
 /** Builds a cluster whose machines are gone, and brings the data of all sites back from its backups. */
 export const clusterRestore = playbook({
   name: "cluster restore",
-  summary: "Build a cluster whose machines are gone again, with all sites from its backups",
+  summary: "Rebuild a lost cluster and restore all sites from its backups",
   access: "admin",
   input,
   risk: "dataloss",
@@ -55,7 +55,7 @@ export const clusterRestore = playbook({
     const domains = domainsOf(cluster.blueprint);
     const missing = await checkDomains(run, cluster, { domains }, true, restoring.formerAddress);
     const { failed, next } = await verifyCluster(run, cluster);
-    await run.step({ name: "end", title: "Note that the restore is complete" }, async () => {
+    await run.step({ name: "end", title: "Mark the restore as complete" }, async () => {
       const { restoring: _ended, formerAddress: _old, ...access } = await readBackups(services, name);
       await services.vault.backups.save(name, access);
       return { sentence: `${name} is in service.` };
@@ -63,13 +63,13 @@ export const clusterRestore = playbook({
     const moment = until === null ? "an unknown moment" : formatSeconds(until);
     const back = `${name} runs in ${cluster.blueprint.regions.cluster} with its sites as they were at ${moment}`;
     const silent = visits.filter(({ isFine }) => !isFine).map(({ site }) => site);
-    const problems = [...(silent.length === 0 ? [] : [`No good answer from ${silent.join(", ")}.`]), ...failed];
+    const problems = [...(silent.length === 0 ? [] : [`No valid response from ${silent.join(", ")}.`]), ...failed];
     const look = { command: `/site status ${name}`, label: "Visit all sites" };
     return {
       ok: problems.length === 0,
       verdict: problems.length === 0 ? `${back}. All checks passed.` : `${back}. But: ${problems.join(" ")}`,
       table: {
-        columns: ["site", "back up to", "answer"],
+        columns: ["site", "restored to", "answer"],
         rows: visits.map(({ site, answer }) => [site, moment, answer]),
       },
       ...(missing !== "" && { text: missing }),
@@ -93,12 +93,12 @@ const Restoring = z.object({
 /** Notes what is restored, so that the same command goes on with it after an interruption. */
 function beginRestore(run: Run, { cluster: name, region, time }: Input): Promise<z.infer<typeof Restoring>> {
   const { cloud, clusters, vault } = run.services;
-  return run.step({ name: "begin", title: "Note what is restored", value: Restoring }, async (context) => {
+  return run.step({ name: "begin", title: "Record the restore point", value: Restoring }, async (context) => {
     const access = await readBackups(run.services, name);
     const machines = await cloud.listNodes(clusterTag(name), context);
     if (access.restoring !== undefined && machines.length > 0) {
       const { restoring, formerAddress } = access;
-      return { sentence: "It goes on where it stopped.", value: { ...restoring, formerAddress } };
+      return { sentence: "Continuing the interrupted restore.", value: { ...restoring, formerAddress } };
     }
     const inventory = await clusters.inventory(name);
     const formerAddress = inventory?.publicAddress?.address ?? access.formerAddress;
@@ -111,18 +111,18 @@ function beginRestore(run: Run, { cluster: name, region, time }: Input): Promise
     // Machines with these names are new ones from now on.
     await clusters.saveInventory({ cluster: name, nodes: {}, publicAddress: null });
     const what =
-      moment === "latest" ? "Everything that the backups have." : `Everything from before ${formatSeconds(moment)}.`;
+      moment === "latest" ? "Restoring the latest backups." : `Restoring the state before ${formatSeconds(moment)}.`;
     return { sentence: what, value: { ...restoring, formerAddress }, changed: 1 };
   });
 }
 
 /** From here on, nothing loads data into this cluster again. */
 async function saveProgress(run: Run, name: string, until: number): Promise<void> {
-  await run.step({ name: "loaded", title: "Note that all data are back" }, async () => {
+  await run.step({ name: "loaded", title: "Mark the data as restored" }, async () => {
     const { restoring, ...access } = await readBackups(run.services, name);
     if (restoring !== undefined)
       await run.services.vault.backups.save(name, { ...access, restoring: { ...restoring, until } });
-    return { sentence: `Up to ${formatSeconds(until)}.` };
+    return { sentence: `Restored all data up to ${formatSeconds(until)}.` };
   });
 }
 

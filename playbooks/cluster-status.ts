@@ -2,6 +2,7 @@ import { z } from "zod";
 import { describeLock } from "../src/core/cards/run-queue-position.ts";
 import type { TopologyDrawing } from "../src/core/cards/drawing.ts";
 import { SuggestedCommand } from "../src/core/action.ts";
+import type { Table } from "../src/core/cards/table.ts";
 import { playbook } from "../src/core/playbook.ts";
 import { clusterInput } from "./steps/inspection.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
@@ -63,28 +64,23 @@ export const status = playbook({
       const [broken] = help.every(({ command }) => command.startsWith("/inspect ")) ? unused : [];
       const next = broken === undefined ? help : [findWayOut("unwritable", name, broken.web)];
       const value = {
-        ...{ rows, verdict, locks: locks.map(describeLock), drawing, next: isFine(all) ? [] : next },
+        rows,
+        verdict,
+        locks: locks.map(describeLock),
+        drawing,
+        next: isFine(all) ? [] : next,
         backups: backups.known ? backups.value : [],
       };
       return { sentence: `${answered} of ${observation.observations.length} nodes answered.`, value };
     });
     const findings = health.rows.flatMap((row) => row.findings);
-    const columns = ["subject", "Linode", "Pacemaker", "nodes", "network", "verdict"];
-    const rows = health.rows.map((row) => [
-      row.what,
-      row.provider,
-      row.pacemaker,
-      row.node,
-      row.wire,
-      summarizeFindings(row.findings),
-    ]);
     const text = [...remainingFindings(findings), ...health.locks, ...health.backups];
     const ok = isFine(findings);
     const healthy = `${name} is healthy: all ${health.drawing.nodes.length} nodes are up.`;
     return {
       ok,
       verdict: health.verdict,
-      table: { columns, rows },
+      table: toTable(health.rows),
       brief: { verdict: ok ? healthy : health.verdict, table: nodeTable(health.drawing) },
       ...(text.length === 0 ? {} : { text: text.join("\n") }),
       drawing: health.drawing,
@@ -98,6 +94,12 @@ export const status = playbook({
       },
     };
   },
+});
+
+/** What each source reports, a line for each subject. */
+const toTable = (rows: readonly ConsistencyRow[]): Table => ({
+  columns: ["subject", "Linode", "Pacemaker", "nodes", "network", "verdict"],
+  rows: rows.map((row) => [row.what, row.provider, row.pacemaker, row.node, row.wire, summarizeFindings(row.findings)]),
 });
 
 /** Milliseconds after which the last monitoring round is too old to date a problem. */

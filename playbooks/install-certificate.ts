@@ -32,11 +32,11 @@ export const installCertificate = playbook({
         ];
         const done = await observeValue(context, () => convergeNode(context, cluster, lb, stages, deadlineMs));
         if (!done.known) return { sentence: done.why, value: false };
-        return { sentence: "nginx has read it.", value: true, changed: done.value.changed.length };
+        return { sentence: "nginx has loaded the certificates.", value: true, changed: done.value.changed.length };
       });
       if (!hasIt) missed.push(lb.name);
     }
-    const verdict = "The balancers serve today's certificates";
+    const verdict = "The load balancers serve the current certificates";
     if (missed.length === 0) return { ok: true, verdict };
     return {
       ok: missed.length === 1,

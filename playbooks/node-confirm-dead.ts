@@ -123,7 +123,7 @@ async function checkSilence(context: PlanContext, cluster: Cluster, node: Node):
     node: node.name,
     message: `Cannot confirm that it is off: ${found.why}.`,
     state: "Nothing was changed; Pacemaker is still waiting.",
-    hint: `If it hangs, restart it by its power: /node reboot ${cluster.blueprint.name} ${node.name}. If Linode does not do that, power it off in Cloud Manager, then run this command again.`,
+    hint: `If it hangs, power-cycle it: /node reboot ${cluster.blueprint.name} ${node.name}. If Linode does not do that, power it off in Cloud Manager, then run this command again.`,
   });
 }
 

@@ -51,7 +51,7 @@ export const nodeRejoin = playbook({
         code: "does_not_answer",
         node: node.name,
         message: `Its machine runs, but does not answer: ${silence}`,
-        hint: `Restart it by its power, which also returns it to service: ${findWayOut("silent", input.cluster, node.name).command}.`,
+        hint: `Power-cycle it, which also returns it to service: ${findWayOut("silent", input.cluster, node.name).command}.`,
       });
     }
     const obstacles = await readObstacles(context, cluster, node);
@@ -81,7 +81,9 @@ export const nodeRejoin = playbook({
 });
 
 const stateChange = ({ name }: Node, have: string): PlannedChange => ({
-  ...{ node: name, operation: "node", key: name },
+  node: name,
+  operation: "node",
+  key: name,
   changes: [{ field: "state", have, want: "running and in sync" }],
 });
 
@@ -105,7 +107,7 @@ function requireThisWay(
   throw new OpsError({
     code: "other_way",
     node: node.name,
-    message: `It takes part already. What is wrong is something else: ${summarizeFindings(findings)}.`,
+    message: `It is already part of the cluster. The problem is elsewhere: ${summarizeFindings(findings)}.`,
     hint: `${way.label}: ${way.command}.`,
   });
 }

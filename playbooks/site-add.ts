@@ -31,7 +31,7 @@ const SiteSource = z
     error:
       "a site comes from a git repository or an archive, like git@git.example.org:shop.git or https://example.org/shop.zip",
   })
-  .describe("repository, or address of an archive; without it, people bring the files")
+  .describe("repository, or address of an archive; without it, you upload the files")
   .meta({ examples: ["https://git.example.org/shop.git"] });
 
 const input = z.object({
@@ -54,7 +54,9 @@ type Input = z.infer<typeof input>;
 
 /** A repository stays the source of a site; an archive is only how it begins. */
 const describeSite = ({ site: name, domain, app, from }: Input) => ({
-  ...{ name, domains: [domain.toLowerCase()], app },
+  name,
+  domains: [domain.toLowerCase()],
+  app,
   ...(from !== undefined && !archive.test(from) && { source: { git: from } }),
 });
 
@@ -67,7 +69,7 @@ function firstFiles({ app, from }: Input): string | null {
 /** Sets up another site, with a user, a database and a password of its own, and serves what it begins with. */
 export const siteAdd = playbook({
   name: "site add",
-  summary: "Set up another site, with a user and a database of its own",
+  summary: "Add a site with its own user and database",
   access: "operator",
   version: 2,
   input,
@@ -78,7 +80,7 @@ export const siteAdd = playbook({
     const { sites } = cluster.blueprint;
     if (sites.every(({ name }) => name !== wanted.site))
       refuseReservedNames(withSite(cluster.blueprint, describeSite(wanted)), cluster.blueprint);
-    const begins = nameOfArchive(firstFiles(wanted) ?? wanted.from ?? "files that people bring");
+    const begins = nameOfArchive(firstFiles(wanted) ?? wanted.from ?? "files that you upload");
     const isPrivate = wanted.from !== undefined && !wanted.from.startsWith("https:");
     const { publicKey } = isPrivate ? await context.services.vault.deployKey(wanted.cluster, wanted.site) : {};
     const look = await observeValue(context, () => lookAtDomains(context, cluster, [wanted.domain]));
@@ -102,9 +104,9 @@ export const siteAdd = playbook({
       const { sites } = await loadBlueprint({ services }, wanted.cluster);
       const known = sites.find(({ name }) => name === wanted.site);
       if (known?.domains.includes(wanted.domain.toLowerCase()) === false) throw nameTakenError(known);
-      if (known !== undefined) return { sentence: "It was saved already.", value: false };
+      if (known !== undefined) return { sentence: `${wanted.site} was already saved.`, value: false };
       await services.clusters.addSite(wanted.cluster, HostedSite.parse(describeSite(wanted)));
-      return { sentence: "The cluster has it from now on.", value: true, changed: 1 };
+      return { sentence: `Added ${wanted.site} to the blueprint.`, value: true, changed: 1 };
     });
     const { cluster, site } = await loadSite(services, wanted);
     await updateSites(run, cluster);
@@ -128,8 +130,8 @@ const nameTakenError = ({ name, domains }: HostedSite): OpsError =>
 function describeBringing({ blueprint }: Cluster, site: HostedSite): string {
   const orImport = `/site import ${blueprint.name} ${site.name} ADDRESS`;
   return listFileKeepers(blueprint, site).length === 0
-    ? `Bring them with ${orImport}. For SFTP, name people under \`files\` of the cluster in nonet.yaml, then run /cluster build ${blueprint.name}.`
-    : `Bring them into the folder site with ${sftpCommand(site)}, or with ${orImport}.`;
+    ? `Import them with ${orImport}. For SFTP, name people under \`files\` of the cluster in nonet.yaml, then run /cluster build ${blueprint.name}.`
+    : `Upload them to the folder site with ${sftpCommand(site)}, or with ${orImport}.`;
 }
 
 /** Serves what the site begins with. */
@@ -150,7 +152,10 @@ async function begin(
   const retry = { command: again, label: "Try again" };
   const result = await replaceSite(run, cluster, site, {
     archive: { source, isCopy: false, choice: {} },
-    ...{ name: nameOfArchive(source), isPreview: false, isNew, command: again },
+    name: nameOfArchive(source),
+    isPreview: false,
+    isNew,
+    command: again,
   }).catch((error: unknown): HelpfulResult => {
     const failure = toFailure(error);
     if (["cancelled", "internal"].includes(failure.code)) throw error;
@@ -165,7 +170,7 @@ async function begin(
   return {
     ok: true,
     verdict: `${site.name} is empty: ${served} it has files`,
-    text: joinLines(describeBringing(cluster, site), `There is no new WordPress in it yet. ${verdict}`, text),
-    next: [{ command: again, label: "Try again to set up a new WordPress" }],
+    text: joinLines(describeBringing(cluster, site), `WordPress could not be installed. ${verdict}`, text),
+    next: [{ command: again, label: "Retry installing WordPress" }],
   };
 }

@@ -14,7 +14,7 @@ import { loadSite, readReleases, siteChanges } from "./steps/sites/site-releases
 /** Serves new code of a site. */
 export const siteDeploy = playbook({
   name: "site deploy",
-  summary: "Fetch, build and try the code of a site, then serve it on all web servers at once",
+  summary: "Fetch, build and test the code of a site, then serve it on all web servers at once",
   access: "operator",
   version: 2,
   input: z.object({

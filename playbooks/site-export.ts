@@ -28,7 +28,7 @@ export function describeExport(site: HostedSite): SiteExport {
 /** Packs a site with its database, for people to take along. */
 export const siteExport = playbook({
   name: "site export",
-  summary: "Pack a site with its database, to take it along",
+  summary: "Export a site with its database as an archive",
   access: "operator",
   input: z.object({ cluster: ClusterName, site: SiteName }),
   risk: "reversible",
@@ -39,7 +39,7 @@ export const siteExport = playbook({
     const people = listFileKeepers(cluster.blueprint, site).map((keeper) => keeper.name);
     const who = people.length === 0 ? "whoever `files` in nonet.yaml names for it" : joinWithAnd(people);
     return {
-      summary: `Packs files and database of ${site.name} into one archive on the storage. Visitors notice nothing. For 30 days ${who} can fetch it by SFTP, with all passwords and keys in its settings, such as its .env.`,
+      summary: `Packs files and database of ${site.name} into one archive on the storage. Visitors notice nothing. For 30 days ${who} can download it by SFTP, with all passwords and keys in its settings, such as its .env.`,
       changes: [{ node: "storage", operation: "site", key: site.name, changes }],
     };
   },
@@ -49,8 +49,8 @@ export const siteExport = playbook({
     const file = await packSite(run, cluster, site, describeExport(site));
     const text =
       listFileKeepers(cluster.blueprint, site).length === 0
-        ? `Nobody can fetch it yet: name people under \`files\` of the cluster in nonet.yaml, then run /cluster build ${input.cluster}.`
-        : `Fetch it with: ${sftpCommand(site)}:export/${file}`;
-    return { ok: true, verdict: `export/${file} holds ${site.name} with its database`, text, data: { file } };
+        ? `Nobody can download it yet: name people under \`files\` of the cluster in nonet.yaml, then run /cluster build ${input.cluster}.`
+        : `Download it with: ${sftpCommand(site)}:export/${file}`;
+    return { ok: true, verdict: `Exported ${site.name} with its database to export/${file}`, text, data: { file } };
   },
 });

@@ -35,7 +35,7 @@ export const FormerAddress = z
     /^(?!-)[\p{L}\p{N}_.-]+(?::\d+)?(?:\/[\p{L}\p{N}_.~/-]*)?$/u,
     "an address is a domain, with the port and the folder if it had them",
   )
-  .describe("domain that the site had before: its data name the one of today then")
+  .describe("former domain of the site, to be replaced with the current one in its data")
   .meta({ examples: ["old.example.org"] });
 
 const input = z.object({
@@ -45,7 +45,7 @@ const input = z.object({
   mode: z
     .enum(["preview"])
     .optional()
-    .describe("preview lets only those see the new site who have its link, until you say so"),
+    .describe("preview shows the new site only to people with its link until you switch"),
   pages: PathInArchive.optional()
     .describe("folder of the archive with the pages, where several fit")
     .meta({ examples: ["homedir/public_html"] }),
@@ -60,14 +60,15 @@ type Input = z.infer<typeof input>;
 const isVersion = (from: string): boolean => /^\d{14}$/.test(from);
 
 const toArchive = ({ from, pages, database }: Input, isCopy: boolean) => ({
-  ...{ source: from, isCopy },
+  source: from,
+  isCopy,
   choice: { ...(pages !== undefined && { site: pages }), ...(database !== undefined && { database }) },
 });
 
 /** Puts an existing site, or a copy, in the place of what a site has. */
 export const siteImport = playbook({
   name: "site import",
-  summary: "Bring an existing site in, or put a copy back",
+  summary: "Import an existing site, or restore a copy",
   access: "operator",
   version: 2,
   input,
@@ -89,11 +90,12 @@ export const siteImport = playbook({
     const { web } = await askWebServer(context, cluster, siteVersions(site));
     const look = await lookAtArchive(context, cluster, web, site, toArchive(wanted, isCopy));
     // Without a change there is nothing to approve: the run says between what to choose.
-    if (look.choices.length > 0) return { summary: `${nameOfArchive(from)} has several things that fit equally well.` };
+    if (look.choices.length > 0)
+      return { summary: `${nameOfArchive(from)} has several candidates for the pages or the database.` };
     const since = isCopy ? await describeWrites(context, cluster, site, { copy: from }) : "";
-    const how = `Visitors get the old site until ${mode === "preview" ? "you switch" : "the new one answers"}.`;
+    const how = `The current site stays live until ${mode === "preview" ? "you switch" : "the new one answers"}.`;
     return {
-      summary: `Brings ${nameOfArchive(from)} to ${site.name}: ${describeLook(look, site.domains, wanted.address, hasFilesBeside)}${since} ${how} ${kept}`,
+      summary: `Imports ${nameOfArchive(from)} into ${site.name}: ${describeLook(look, site.domains, wanted.address, hasFilesBeside)}${since} ${how} ${kept}`,
       changes,
       fingerprint: JSON.stringify([look.site, look.database]),
     };
@@ -113,7 +115,9 @@ export const siteImport = playbook({
       wanted[option] === undefined ? [] : [`${option}="${wanted[option]}"`],
     );
     const result = await replaceSite(run, cluster, site, {
-      ...{ archive: toArchive(wanted, isCopy), name: nameOfArchive(from), isPreview: mode === "preview" },
+      archive: toArchive(wanted, isCopy),
+      name: nameOfArchive(from),
+      isPreview: mode === "preview",
       ...(wanted.address !== undefined && { formerDomain: wanted.address }),
       command: [`/site import ${wanted.cluster} ${site.name} "${from}"`, ...chosen].join(" "),
     });

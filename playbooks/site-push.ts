@@ -24,7 +24,7 @@ export const sitePush = playbook({
       const value = hash !== "" && input.commit.startsWith(hash);
       return { sentence: `Commit ${short} is ${value ? "already deployed" : "not deployed yet"}.`, value };
     });
-    if (isServed) return { ok: true, verdict: `Visitors of ${site.name} get commit ${short} already` };
+    if (isServed) return { ok: true, verdict: `Commit ${short} of ${site.name} is already deployed` };
     return deployRelease(run, cluster, site);
   },
 });

@@ -16,7 +16,7 @@ import { loadSite, siteChanges } from "./steps/sites/site-releases.ts";
 /** Takes a site off a cluster. A copy of it stays for a while. */
 export const siteRemove = playbook({
   name: "site remove",
-  summary: "Take a site off a cluster; a copy stays for 30 days",
+  summary: "Remove a site from a cluster; a copy is kept for 30 days",
   access: "admin",
   input: z.object({ cluster: ClusterName, site: SiteName }),
   // Its copy has files and database, but neither typed settings and keys nor earlier versions.
@@ -26,7 +26,7 @@ export const siteRemove = playbook({
     const { cluster, site } = await loadSite(context.services, { cluster: name, site: wanted });
     await refuseDescribed(context, name, wanted);
     return {
-      summary: `Deletes files, database, account and typed settings of ${wanted}; ${site.domains.join(", ")} ${site.domains.length === 1 ? "is" : "are"} no longer served. Typed settings, keys and earlier versions cannot be put back; a copy of its files and database stays until ${copyStaysUntil(context.services)}, for /site import.`,
+      summary: `Deletes files, database, account and stored settings of ${wanted}; ${site.domains.join(", ")} ${site.domains.length === 1 ? "is" : "are"} no longer served. Stored settings, keys and earlier versions cannot be restored; a copy of its files and database stays until ${copyStaysUntil(context.services)}, for /site import.`,
       changes: siteChanges(cluster, wanted, { field: "served", have: "yes", want: "no" }),
     };
   },
@@ -37,10 +37,10 @@ export const siteRemove = playbook({
     // After an interruption it may be gone already, and was copied then.
     const known = before.blueprint.sites.find((one) => one.name === site) ?? { name: site };
     const file = await packSite(run, before, known);
-    await run.step({ name: "forget", title: `Take ${site} out of the cluster` }, async () => {
+    await run.step({ name: "forget", title: `Remove ${site} from the blueprint` }, async () => {
       await clusters.removeSite(name, site);
       await vault.forgetSite(name, site);
-      return { sentence: "No node is told of it any more.", changed: 1 };
+      return { sentence: `Removed ${site} from the configuration of all nodes.`, changed: 1 };
     });
     const cluster = await loadCluster(run.services, name);
     await updateSites(run, cluster);
@@ -51,8 +51,8 @@ export const siteRemove = playbook({
     await remove("web", desiredItem(removedSite, { site, removed: true }));
     const host = `${cluster.blueprint.network.vlan}.%`;
     await remove("db", desiredItem(droppedDatabase, { name: siteDatabase({ name: site }), host, dropped: true }));
-    const text = `Its copy ${file} stays until ${copyStaysUntil(run.services)}. To bring the site back, add it again with /site add, then run /site import ${name} ${site} ${file}.`;
-    return { ok: true, verdict: `${name} no longer has ${site}`, text, data: { site, copy: file } };
+    const text = `Its copy ${file} stays until ${copyStaysUntil(run.services)}. To restore the site, add it again with /site add, then run /site import ${name} ${site} ${file}.`;
+    return { ok: true, verdict: `Removed ${site} from ${name}`, text, data: { site, copy: file } };
   },
 });
 
@@ -62,7 +62,7 @@ async function refuseDescribed({ services }: PlanContext, name: string, site: st
   if (configured?.sites.every((one) => one.name !== site) !== false) return;
   throw new OpsError({
     code: "site_described",
-    message: `${site} stands in nonet.yaml, so it would be back after the next start.`,
-    hint: `Take it out of “sites” there and reload Nonet. Visitors get it until the next /cluster build ${name}, and its files and database stay.`,
+    message: `${site} is defined in nonet.yaml, so it would be back after the next start.`,
+    hint: `Remove it from “sites” there and reload Nonet. It stays live until the next /cluster build ${name}, and its files and database stay.`,
   });
 }

@@ -25,21 +25,18 @@ const input = z.object({
   cluster: ClusterName,
   site: SiteName,
   time: MomentText,
-  mode: z
-    .enum(["replace"])
-    .optional()
-    .describe("replace lets visitors have it at once, instead of those who have its link"),
+  mode: z.enum(["replace"]).optional().describe("replace makes it live at once instead of offering a preview link"),
   table: z
     .string()
     .regex(/^(?!-)[\p{L}\p{N}_$-]{1,64}$/u, "a table has a name like wp_posts")
     .optional()
-    .describe("only this table comes back, into the data of today")
+    .describe("restore only this table, into the current data")
     .meta({ examples: ["wp_posts"] }),
   folder: z
     .string()
     .regex(/^(?![/-])(?!.*(?:^|\/)\.{0,2}(?:\/|$))[^\p{C}\\]{1,300}$/u, "a folder is named like wp-content/uploads")
     .optional()
-    .describe("only this folder comes back, among the files of today")
+    .describe("restore only this folder, into the current files")
     .meta({ examples: ["wp-content/uploads"] }),
   address: FormerAddress.optional(),
 });
@@ -61,7 +58,7 @@ const sourcesOf = (wanted: Input): readonly BackupSource[] => [
 /** Brings a site back as it was, beside the one of today or in its place. */
 export const siteRestore = playbook({
   name: "site restore",
-  summary: "Bring a site, a table or a folder back from the backups, as it was at any second",
+  summary: "Restore a site, a table or a folder from the backups, to any second",
   access: "operator",
   input,
   risk: "reversible",
@@ -80,11 +77,11 @@ export const siteRestore = playbook({
     const since = hasDatabase ? await describeWrites(context, cluster, site, { time: moment.at }, wanted.table) : "";
     const isReplaced = wanted.mode === "replace";
     const end = isReplaced
-      ? `Visitors get it as soon as it answers. What is there now stays until ${copyStaysUntil(context.services)}.`
-      : "Visitors get the site of today until you switch.";
+      ? `It goes live as soon as it answers. The current version is kept until ${copyStaysUntil(context.services)}.`
+      : "The current site stays live until you switch.";
     const change = { field: isReplaced ? "content" : "beside it", have: "as it is", want: nameBackup(wanted, moment) };
     return {
-      summary: `Brings ${describeParts(site, wanted)} back as it was on ${describeMoment(moment, now)}.${describeRest(site, wanted)}${since} ${describeSource(ranges, moment, isReplaced)} ${end}`,
+      summary: `Restores ${describeParts(site, wanted)} as it was on ${describeMoment(moment, now)}.${describeRest(site, wanted)}${since} ${describeSource(ranges, moment, isReplaced)} ${end}`,
       ...(isReplaced && { risk: riskOfLoss("replaces", copyDays.beforeReplacement) }),
       input: { ...withoutGaps(wanted), time: formatMoment(moment) },
       changes: siteChanges(cluster, site.name, change),
@@ -129,7 +126,9 @@ async function restore(
     return await replaceSite(run, cluster, site, {
       archive: hasDatabase ? { source: `${copy.name}.sql.gz`, isCopy: true, choice: {} } : null,
       ...(hasFiles && { files: copy.name }),
-      ...{ name: nameBackup(wanted, moment), isPreview: mode !== "replace" },
+      name: nameBackup(wanted, moment),
+      done: `Restored ${describeParts(site, wanted)} from the backup of ${formatMoment(moment)}`,
+      isPreview: mode !== "replace",
       ...(address !== undefined && { formerDomain: address }),
       command: writeCommand(wanted),
     });
@@ -180,10 +179,10 @@ function describeRest({ source }: HostedSite, wanted: Input): string {
 function describeSource(ranges: readonly BackupRange[], moment: Moment, isReplaced: boolean): string {
   const until = Math.min(...ranges.map((range) => range.until ?? 0));
   const last = formatMoment({ ...moment, at: until });
-  if (isReplaced) return "First, what is there now is backed up once more.";
+  if (isReplaced) return "The current state is backed up first.";
   return moment.at > until
-    ? `The last backup is of ${last}, so one more is made first.`
-    : `The backups go until ${last}.`;
+    ? `The last backup is from ${last}, so another one is made first.`
+    : `The backups reach up to ${last}.`;
 }
 
 /** The moment that people mean. @throws OpsError `bad_time` */
@@ -196,8 +195,7 @@ async function settleMoment(context: PlanContext, cluster: Cluster, site: Hosted
   const write = (release: string) => formatMoment({ at: timeOf(release), zone: ownZone() });
   const [one, other] = [write(current), write(names.toSorted().at(-1) ?? current)];
   // After a rollback, or a deploy that failed.
-  if (one !== other)
-    throw twoReadings(text, `${one}, before what visitors get now,`, `${other}, before the newest one`);
+  if (one !== other) throw twoReadings(text, `${one}, before the active release,`, `${other}, before the newest one`);
   return { at: timeOf(current), zone: ownZone() };
 }
 

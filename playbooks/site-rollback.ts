@@ -13,7 +13,7 @@ import { loadSite, prepareRelease, readReleases, serveRelease, siteChanges } fro
 /** Serves an earlier release of a site again: the one before the current one, unless another is named. */
 export const siteRollback = playbook({
   name: "site rollback",
-  summary: "Serve an earlier release of a site again",
+  summary: "Roll a site back to an earlier release",
   access: "operator",
   input: z.object({
     cluster: ClusterName,
@@ -35,8 +35,8 @@ export const siteRollback = playbook({
     const changed = later.findLast(({ name: one }) => copies.includes(copyBefore(one)));
     const note =
       changed === undefined
-        ? "What newer code changed in the database stays."
-        : `Careful: release ${changed.name} has changed the database, which stays as it is. Its copy from before that is ${copyBefore(changed.name)}: /site import puts it back, without what was written since.`;
+        ? "Database changes by newer releases are kept."
+        : `Careful: release ${changed.name} has changed the database, which stays as it is. The copy made before it is ${copyBefore(changed.name)}: /site import restores it, without later writes.`;
     const summary = `Rolls ${site.name} back to release ${earlier.name}. ${note}`;
     return { summary, changes: siteChanges(cluster, site.name, change) };
   },
@@ -69,7 +69,7 @@ function findEarlier(site: string, { current, kept }: SiteReleases, wanted: stri
   throw new OpsError({
     code: "no_such_release",
     message: wanted === undefined ? `${site} has no earlier release.` : `${site} has no release ${wanted}.`,
-    state: "Visitors get what they got before.",
-    hint: others.length === 0 ? "There is no other one." : `There are: ${others.join(", ")}.`,
+    state: "The live site is unchanged.",
+    hint: others.length === 0 ? "It has no other release." : `Its other releases: ${others.join(", ")}.`,
   });
 }

@@ -27,7 +27,7 @@ export const siteRun = playbook({
     const wayBack = effect === "may delete" ? ` ${describeWayBack(context.services, site)}` : "";
     const change = { field: "run", have: null, want: text };
     return {
-      summary: `Runs ${text} where the code of ${site.name} lies, on one web server.${wayBack}`,
+      summary: `Runs ${text} in the code folder of ${site.name}, on one web server.${wayBack}`,
       risk: riskOfLoss(effect, copyDays.beforeCommands),
       changes: [{ node: "web", operation: "site", key: site.name, changes: [change] }],
     };
@@ -45,14 +45,14 @@ export const siteRun = playbook({
     const { copy, isAllowed } = effect === "may delete" ? await makeCopy() : { copy: null, isAllowed: true };
     const again = { command: `/site run ${name} ${site.name} ${command}`, label: "Run it again" };
     if (!isAllowed) {
-      const verdict = `${command} of ${site.name} did not run: there was no copy of its data`;
+      const verdict = `${command} of ${site.name} did not run: its data could not be copied first`;
       return { ok: false, verdict, next: [again] };
     }
     const task = { site: site.name, seconds: 1800, folder: servedCode(site), words };
     const { ok, output } = await runInSite(run, cluster, web, { name: "run", title: `Run ${command}` }, task);
     const back = copy === null ? [] : [{ command: importCopy(cluster, site, copy), label: "Undo it" }];
     const next = ok ? back : [again, ...back];
-    return { ok, verdict: `${command} of ${site.name} ${ok ? "ended well" : "failed"}`, text: output, next };
+    return { ok, verdict: `${command} of ${site.name} ${ok ? "succeeded" : "failed"}`, text: output, next };
   },
 });
 
@@ -74,6 +74,6 @@ function findCommand({ name, commands }: HostedSite, wanted: string) {
     code: "no_such_site_command",
     message: `${name} has no command ${wanted}.`,
     state: "Nothing was changed.",
-    hint: `Its commands: ${known.join(", ") || "none"}. They stand under \`commands\` of the site in nonet.yaml.`,
+    hint: `Its commands: ${known.join(", ") || "none"}. They are defined under \`commands\` of the site in nonet.yaml.`,
   });
 }

@@ -36,7 +36,11 @@ export const siteStatus = inspection({
       .slice(0, 1)
       .map((domain) => ({ name: site.database.name, domain, path: "/", isOwn: true, certified: singleSiteName }));
     const hosted = sites.map(({ name: one, domains: [domain = ""], check, source }) => ({
-      ...{ name: one, domain, path: check, isOwn: source === undefined, certified: one },
+      name: one,
+      domain,
+      path: check,
+      isOwn: source === undefined,
+      certified: one,
     }));
     const certificates = await describeCertificates(services, cluster);
     // These say which records to write.
@@ -67,7 +71,10 @@ export const siteStatus = inspection({
       ],
       data: {
         sites: table.rows.map(([one = "", domain = "", release = "", , , certificate = ""]) => ({
-          ...{ name: one, domain, release, certificate },
+          name: one,
+          domain,
+          release,
+          certificate,
           ...backups.data(one === site.database.name ? singleSiteName : one),
         })),
       },
@@ -104,7 +111,7 @@ async function findCause(
   if (!isFine(findings)) return { findings };
   const { name } = cluster.blueprint;
   const web = firstOf(cluster, "web");
-  const back = { command: `/site rollback ${name} ${failing.name}`, label: "Serve the release before" };
+  const back = { command: `/site rollback ${name} ${failing.name}`, label: "Roll back" };
   const logs = { command: `/inspect logs ${name} ${web.name}`, label: `Errors on ${web.name}` };
   return { findings, next: [failing.earlier.length > 0 ? back : logs] };
 }
@@ -155,7 +162,9 @@ async function lookAt(context: PlanContext, cluster: Cluster, { name, domain, pa
   const others =
     known?.kept.flatMap((one) => (one.name === known.current ? [] : [`${one.name} (${one.commit})`])) ?? [];
   return {
-    ...{ name, findings, certified },
+    name,
+    findings,
+    certified,
     row: [name, domain, release, commit, answer.known ? String(answer.value.status) : "unknown"],
     earlier: others.length === 0 ? [] : [`Other releases of ${name}: ${others.join(", ")}`],
   };

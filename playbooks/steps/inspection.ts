@@ -89,7 +89,7 @@ export const uniqueCommands = (commands: readonly SuggestedCommand[]): Suggested
 /** Each command once, and not too many; another one where there is none. */
 export function listNext(commands: readonly SuggestedCommand[], otherwise: string): readonly SuggestedCommand[] {
   const found = uniqueCommands(commands);
-  return found.length === 0 ? [{ command: otherwise, label: "Go on" }] : found.slice(0, maxCommands);
+  return found.length === 0 ? [{ command: otherwise, label: "Investigate" }] : found.slice(0, maxCommands);
 }
 
 /** `3 problems.`, for a checklist; the verdict names them. */

@@ -16,7 +16,7 @@ const attempts = 3;
  * @throws OpsError `backup_failed`
  */
 export const backUpNow = (run: Run, cluster: Cluster, source: BackupSource, wanted: number | "now"): Promise<void> =>
-  run.step({ name: `back up ${source}`, title: `Bring the backup of the ${source} up to date` }, async (context) => {
+  run.step({ name: `back up ${source}`, title: `Back up the ${source}` }, async (context) => {
     const { role, job } = backupSources[source];
     const until = wanted === "now" ? await readTime(context, cluster, source) : wanted;
     let failures: readonly string[] = [];
@@ -48,7 +48,7 @@ async function readTime(context: PlanContext, cluster: Cluster, source: BackupSo
 const notStoredError = ({ blueprint: { name } }: Cluster, source: BackupSource, why: string): OpsError =>
   new OpsError({
     code: "backup_failed",
-    message: `The backup of the ${source} could not be brought up to date. ${why}`.trim(),
-    state: "Visitors get what they got before.",
-    hint: `See /backup status ${name}. An earlier moment needs no new backup, unless it takes the place of the site of today.`,
+    message: `Could not back up the ${source}. ${why}`.trim(),
+    state: "The live site is unchanged.",
+    hint: `See /backup status ${name}. Restoring an earlier time needs no new backup, unless it replaces the live site.`,
   });

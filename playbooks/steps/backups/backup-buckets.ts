@@ -52,7 +52,10 @@ function newBackups(cluster: string, { endpoint, region, own }: BackupPlace, loc
   // Whoever had a cluster of this name before keeps its backups.
   const suffix = crypto.randomUUID().slice(0, 6);
   return {
-    ...{ endpoint, region, lock: lockModes[lock], wereUsed: false },
+    endpoint,
+    region,
+    lock: lockModes[lock],
+    wereUsed: false,
     buckets: forEach((kind) => own?.bucket ?? `nonet-${cluster}-${kind}-${suffix}`),
     nodePassword: createSheetPassword(),
     sheetPassword: createSheetPassword(),
@@ -69,7 +72,7 @@ async function openBuckets(
   const label = `nonet-${cluster}-buckets`;
   const open = async (storage: ObjectStorage) => {
     for (const bucket of Object.values(buckets)) {
-      context.report(`making ${bucket}`);
+      context.report(`creating ${bucket}`);
       await useNewStorageKey(services.clock, context, () => storage.createBucket(bucket, context));
       if (lock !== null) await storage.setDefaultLock(bucket, lock, lockDays, context).catch(ignoreMissingLocks);
       await storage.setVersionExpiry(bucket, lockDays + 1, context);
@@ -91,9 +94,11 @@ async function explainRefusal({ services }: PlanContext, cluster: string, error:
   if (!code.startsWith("storage_")) return error;
   const isTaken = code === "storage_name_taken";
   if (isTaken) await services.vault.backups.save(cluster, null);
-  const state = "The cluster is as it was, and has no backups. Buckets that were made are empty.";
+  const state = "The cluster is unchanged and has no backups. Any buckets that were created are empty.";
   const again = `run /backup enable ${cluster} again`;
-  const next = isTaken ? `Please ${again}: it takes other names.` : `${hint} Then ${again}; it goes on with them.`;
+  const next = isTaken
+    ? `Please ${again}: it picks other bucket names.`
+    : `${hint} Then ${again}; it reuses these buckets.`;
   return new OpsError({ code, message, state, hint: next, cause: error });
 }
 

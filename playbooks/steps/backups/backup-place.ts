@@ -75,16 +75,21 @@ function refuseOthers(name: string, idle: IdleBackups | null, wanted: string): v
 export const otherBackupsError = (name: string, place: string, wanted: string): OpsError =>
   new OpsError({
     code: "other_backups",
-    message: `${name} has its backups in ${place}, and not in ${wanted}.`,
+    message: `${name} has its backups in ${place}, not in ${wanted}.`,
     state,
-    hint: `They cannot move. Go on with them: /backup enable ${name}. Where \`backup\` in nonet.yaml names another place, correct it first.`,
+    hint: `Backups cannot be moved. To keep using them: /backup enable ${name}. Where \`backup\` in nonet.yaml names another place, correct it first.`,
   });
 
 /** The error for a token that suffices for everything but backups. */
 export function noScopeError(missing: readonly string[]): OpsError {
   const { code, message, hint = "" } = missingScopeError(missing);
-  const without = "All else works without; to go on so, take `backup` out of nonet.yaml.";
-  return new OpsError({ code, message: `Backups need more rights. ${message}`, state, hint: `${hint} ${without}` });
+  const without = "Everything else works without them; to continue without backups, remove `backup` from nonet.yaml.";
+  return new OpsError({
+    code,
+    message: `Backups need more token scopes. ${message}`,
+    state,
+    hint: `${hint} ${without}`,
+  });
 }
 
 const noStorageError = (region: string, endpoints: readonly StorageEndpoint[]): OpsError =>
@@ -92,7 +97,7 @@ const noStorageError = (region: string, endpoints: readonly StorageEndpoint[]): 
     code: "bad_region",
     message: `Linode has no object storage in ${region} for this account.`,
     state,
-    hint: `Choose a region in which there is one: ${joinWithAnd([...new Set(endpoints.map((one) => one.region))].toSorted())}.`,
+    hint: `Choose a region that has object storage: ${joinWithAnd([...new Set(endpoints.map((one) => one.region))].toSorted())}.`,
   });
 
 /** Reads both parts of a key as the tools of S3 write them. @throws OpsError `bad_config` */

@@ -8,7 +8,7 @@ import { queryRole } from "../../../src/checks/collect/query-node.ts";
 import { backupNotes } from "../../../src/ops/facts/backup-notes.ts";
 import { pairStatus } from "../../../src/ops/facts/pacemaker-status.ts";
 import { joinSentences } from "../join-text.ts";
-import { holderOf } from "../pairs/active-nodes.ts";
+import { activeNodeOf } from "../pairs/active-nodes.ts";
 
 /** Which pair of nodes has the parts of a site, and the job that brings them to the backups. */
 export const backupSources = { databases: { role: "db", job: "logs" }, files: { role: "nfs", job: "files" } } as const;
@@ -36,7 +36,7 @@ export async function findBackupRange(
 ): Promise<BackupRange> {
   const { role, job } = backupSources[source];
   const replies = await queryRole(context, cluster, role, { status: pairStatus, notes: backupNotes });
-  const [active] = replies.flatMap(({ status }) => holderOf(status) ?? []);
+  const [active] = replies.flatMap(({ status }) => activeNodeOf(status) ?? []);
   const found = replies.find(
     ({ node, failure }) => failure === null && active !== undefined && (node.name === active) === (source === "files"),
   );
@@ -50,9 +50,9 @@ const noNodeError = ({ blueprint: { name } }: Cluster, source: BackupSource, fai
   new OpsError({
     code: "no_holder",
     message:
-      `No node can bring the ${source} back: ${source === "databases" ? "the database that does not accept writes has to answer" : "one has to serve the storage"}. ${failures}`.trim(),
+      `No node can restore the ${source}: ${source === "databases" ? "the standby database must be reachable" : "a storage node must be active"}. ${failures}`.trim(),
     state: "Nothing was changed.",
-    hint: `Run /cluster status ${name}; it says how to get it back.`,
+    hint: `Run /cluster status ${name}; it shows how to repair the pair.`,
   });
 
 /**
@@ -71,14 +71,14 @@ export function checkRange(
   if (moment.at > now) {
     throw refuse(
       `${describeMoment(moment, now).replace(/, [^,]*$/, "")} is in the future.`,
-      `The latest that can be had is now, ${write(now)}.`,
+      `The latest restore point is now, ${write(now)}.`,
     );
   }
   const without = ranges.find(({ since, until }) => since === null || until === null);
   if (without !== undefined) {
     throw refuse(
-      `There is no whole backup of the ${without.source} yet.${without.problem === null ? "" : ` ${without.problem}`}`,
-      "The first one takes as long as the data need to get to the object storage. Try again then.",
+      `There is no complete backup of the ${without.source} yet.${without.problem === null ? "" : ` ${without.problem}`}`,
+      "The first backup has to upload all data to the object storage. Try again when it has finished.",
     );
   }
   const first = Math.max(...ranges.map(({ since }) => since ?? 0));
@@ -87,9 +87,9 @@ export function checkRange(
   const nearest = older.toSorted((a, b) => Math.abs(a - moment.at) - Math.abs(b - moment.at)).slice(0, 2);
   if (nearest.length > 0) {
     throw refuse(
-      `Any second can be had since ${write(first)}. Of the time before, one backup of each week or month is kept.`,
-      `The nearest: ${joinWithAnd(nearest.toSorted((a, b) => a - b).map(write))}.`,
+      `Any second since ${write(first)} can be restored. Before that, one backup per week or month is kept.`,
+      `The nearest restore points: ${joinWithAnd(nearest.toSorted((a, b) => a - b).map(write))}.`,
     );
   }
-  throw refuse(`The backups begin later than ${write(moment.at)}.`, `The earliest that can be had is ${write(first)}.`);
+  throw refuse(`The backups begin later than ${write(moment.at)}.`, `The earliest restore point is ${write(first)}.`);
 }

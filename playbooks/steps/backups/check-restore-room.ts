@@ -31,8 +31,8 @@ export async function checkRestoreRoom(
   throw new OpsError({
     code: "no_room",
     node: node.name,
-    message: `It has no room for what comes back: ${formatSize(need)} required, ${formatSize(free)} free.`,
-    hint: `Make it larger with /cluster scale ${name} ${isDatabase ? "db PLAN" : "nfs SIZE"}, then give the command again.`,
+    message: `Not enough disk space for the restore: ${formatSize(need)} required, ${formatSize(free)} free.`,
+    hint: `Enlarge it with /cluster scale ${name} ${isDatabase ? "db PLAN" : "nfs SIZE"}, then run the command again.`,
   });
 }
 

@@ -25,7 +25,7 @@ interface Wanted {
 export function readTime(text: string, now: number): number {
   const said = readSaidMoment(text);
   if (said.kind === "release")
-    throw badTime("Each site has releases of its own, so this is no time for a whole cluster.");
+    throw badTime("Each site has releases of its own, so a release does not identify a time for the whole cluster.");
   return Math.floor(findMoment(said, now).at / 1000);
 }
 
@@ -51,12 +51,9 @@ export async function planRestore(context: PlanContext, { cluster: name, region,
     regions.cluster === stored.regions.cluster ? "" : ` in ${regions.cluster}, with admin1 in ${regions.admin}`;
   const state =
     moment === null ? "with all sites from its backups" : `with all sites as they were at ${formatSeconds(moment)}`;
-  const what = access.restoring === undefined ? "Builds" : "Goes on with building";
+  const what = access.restoring === undefined ? "Rebuilds" : "Continues rebuilding";
   return {
-    summary: joinSentences(
-      `${what} ${name} anew${where}, ${state}. ${newest} What was written later is lost.`,
-      ...notes,
-    ),
+    summary: joinSentences(`${what} ${name}${where}, ${state}. ${newest} Later writes are lost.`, ...notes),
     creates,
     input: {
       cluster: name,
@@ -65,7 +62,9 @@ export async function planRestore(context: PlanContext, { cluster: name, region,
     },
     // Also where the machines are there already.
     changes: (["db1", "nfs1"] as const).map((node) => ({
-      ...{ node, operation: "data", key: node === "db1" ? "databases of all sites" : "files of all sites" },
+      node,
+      operation: "data",
+      key: node === "db1" ? "databases of all sites" : "files of all sites",
       changes: [{ field: "content", have: null, want: "from the backups" }],
     })),
     monthlyUsd: monthlyTotal(blueprint, prices, services.cloud.extraIpv4MonthlyUsd),
@@ -76,8 +75,8 @@ export async function planRestore(context: PlanContext, { cluster: name, region,
 const otherTime = (name: string): OpsError =>
   new OpsError({
     code: "restore_unfinished",
-    message: `${name} is already being built as it was at another time.`,
-    hint: `/cluster restore ${name} goes on with that. For another time, run /cluster destroy ${name} first.`,
+    message: `${name} is already being restored to another point in time.`,
+    hint: `/cluster restore ${name} continues that restore. For another time, run /cluster destroy ${name} first.`,
   });
 
 /**
@@ -115,8 +114,8 @@ function checkMachines(
   throw new OpsError({
     code: "cluster_exists",
     message: `${name} still has machines at Linode: ${joinWithAnd(machines.map(({ label, region }) => `${label} (${region})`))}.`,
-    state: "Nothing was changed, because a restore would replace what they have.",
-    hint: `/cluster build ${name} repairs them. If they may go with all their data, /cluster destroy ${name} deletes them; then restore it.`,
+    state: "Nothing was changed, because a restore would overwrite their data.",
+    hint: `/cluster build ${name} repairs them. If their data is no longer needed, delete them with /cluster destroy ${name}, then restore the cluster.`,
   });
 }
 

@@ -20,7 +20,7 @@ const pairs = [
 export async function renewBackupKeys(run: Run, cluster: Cluster): Promise<void> {
   const { vault } = run.services;
   const { name } = cluster.blueprint;
-  const step = { name: "backup keys", title: "Make the keys of the backups anew", value: z.boolean() };
+  const step = { name: "backup keys", title: "Rotate the backup keys", value: z.boolean() };
   const haveBackups = await run.step(step, async (context) => {
     const access = await vault.backups.read(name);
     if (access === null) return { sentence: "There are no backups.", value: false };
@@ -42,9 +42,9 @@ export async function renewBackupKeys(run: Run, cluster: Cluster): Promise<void>
     const removal = nodeStep(node, "old backup password", "Remove the old backup password");
     await convergeStep(run, cluster, node, removal, repositoryItem(access, kind, true));
   });
-  await run.step({ name: "old backup keys", title: "Revoke the old keys of the buckets" }, async (context) => {
+  await run.step({ name: "old backup keys", title: "Revoke the old bucket keys" }, async (context) => {
     const access = await vault.backups.read(name);
     if (access !== null) await revokeOtherKeys(context, access);
-    return { sentence: "They open nothing any more.", changed: 1 };
+    return { sentence: "Revoked the old bucket keys.", changed: 1 };
   });
 }

@@ -33,26 +33,19 @@ export interface RestoredCopy {
 }
 
 /** Changes what no visitor gets, so that a cancelled run need not wait until it is done. */
-const change = (
-  run: Run,
-  cluster: Cluster,
-  node: Node,
-  step: StepName & ChangeSentences,
-  item: DesiredItem,
-): Promise<void> => {
-  const { changed, unchanged, ...name } = step;
-  return run.step({ ...name, node: node.name }, async (context) => {
+function change(run: Run, cluster: Cluster, node: Node, step: StepName, item: DesiredItem, sentences: ChangeSentences) {
+  return run.step({ ...step, node: node.name }, async (context) => {
     const result = await convergeNode(interruptible(context), cluster, node, item, copyMs).catch(rethrowWithCause);
-    return toStepOutcome(result, { changed, unchanged });
+    return toStepOutcome(result, sentences);
   });
-};
+}
 
 /** What the program on the node said last tells why. */
 function rethrowWithCause(error: unknown): never {
   const failure = toFailure(error);
   const why = failure.output?.trim().split("\n").at(-1) ?? "";
   if (failure.code !== "action_failed" || why === "") throw error;
-  throw new OpsError({ ...failure, message: why, state: "Visitors get what they got before." });
+  throw new OpsError({ ...failure, message: why, state: "The live site is unchanged." });
 }
 
 /** Deletes a copy that came from the backups: when it is not needed any more, or what an interrupted run has left of it. */
@@ -63,7 +56,7 @@ export function removeCopy(run: Run, cluster: Cluster, copy: RestoredCopy, isCle
     : { name: "make room", title: "Delete leftovers of an earlier restore" };
   const sentences = { changed: `Deleted ${name}.`, unchanged: "There was nothing to delete." };
   const item = desiredItem(removedCopy, { site: site.name, files: filesOnStorage(site), name, removed: true });
-  return change(run, cluster, storage, { ...step, ...sentences }, item);
+  return change(run, cluster, storage, step, item, sentences);
 }
 
 /** Brings files from the backups to the storage. */
@@ -73,7 +66,7 @@ export function restoreFiles(run: Run, cluster: Cluster, copy: RestoredCopy): Pr
   const item = desiredItem(restoredFiles, { ...wanted, ...(folder !== undefined && { folder }) });
   const step = { name: "restore files", title: `Restore ${folder ?? "the files"}` };
   const sentences = { changed: `Restored the files into ${name}.`, unchanged: `${name} already had the files.` };
-  return change(run, cluster, storage, { ...step, ...sentences }, item);
+  return change(run, cluster, storage, step, item, sentences);
 }
 
 interface DatabaseNodes {
@@ -97,29 +90,24 @@ export async function restoreDatabase(
   const database = await findDatabase(run, cluster, copy);
   if (table !== undefined) {
     const path = dumpOfToday(site.name, name);
-    await packCopy(run, cluster, nodes.web, site, { name: "pack today", title: "Copy the data of today", path });
+    await packCopy(run, cluster, nodes.web, site, { name: "pack today", title: "Copy the current data", path });
   }
-  const set = (running: boolean, step: string, title: string) => {
+  const set = (running: boolean, name: string, title: string) => {
     const state = running ? "running" : "stopped";
     const sentences = {
       changed: `The temporary server is ${state}.`,
       unchanged: `The temporary server was already ${state}.`,
     };
     const item = desiredItem(restoredDatabases, { moment, id: run.id, running });
-    return change(
-      run,
-      cluster,
-      nodes.server,
-      { ...nodeStep(nodes.server, step, title), isCleanup: !running, ...sentences },
-      item,
-    );
+    const step = { ...nodeStep(nodes.server, name, title), isCleanup: !running };
+    return change(run, cluster, nodes.server, step, item, sentences);
   };
   try {
-    await set(true, "start second", "Start a second server with everything as it was");
+    await set(true, "start second", "Start a temporary server from the backups");
     return await takeDatabase(run, cluster, copy, database, nodes);
   } finally {
     // What came back counts also when this fails, which the checklist shows; the next restore ends it then.
-    await set(false, "end second", "End the second server").catch(() => undefined);
+    await set(false, "end second", "Stop the temporary server").catch(() => undefined);
   }
 }
 
@@ -161,8 +149,8 @@ function noTableError(table: string, tables: readonly string[]): OpsError {
   const known = near.length > 0 ? near : tables.slice(0, 20);
   return new OpsError({
     code: "unknown_table",
-    message: `The site had no table ${table} then.`,
-    state: "Visitors get what they got before.",
-    hint: known.length === 0 ? "It had none at all." : `It had ${joinWithOr(known)}.`,
+    message: `The site had no table ${table} at that time.`,
+    state: "The live site is unchanged.",
+    hint: known.length === 0 ? "It had no tables." : `It had ${joinWithOr(known)}.`,
   });
 }

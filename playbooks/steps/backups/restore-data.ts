@@ -50,15 +50,15 @@ export async function restoreData(
 
 /** The node of a new pair that serves. */
 async function findActive(run: Run, cluster: Cluster, role: Extract<PairRole, "db" | "nfs">): Promise<Node> {
-  const title = `Find the active node of ${role}`;
+  const title = `Find the active ${role} node`;
   const name = await run.step({ name: `active ${role}`, title, value: z.string() }, async (context) => {
     const found = await findActiveNode(context, cluster, role);
-    if (found !== undefined) return { sentence: `${found.name}.`, value: found.name };
+    if (found !== undefined) return { sentence: `${found.name} is active.`, value: found.name };
     throw new OpsError({
       code: "no_active_node",
-      message: `Neither node of ${role} serves, or their state is unknown.`,
+      message: `Neither ${role} node is active, or their state is unknown.`,
       state: "Nothing was loaded.",
-      hint: `/cluster status ${cluster.blueprint.name} shows why. Then give the same command again.`,
+      hint: `/cluster status ${cluster.blueprint.name} shows why. Then run the same command again.`,
     });
   });
   return findNode(cluster, name);
@@ -73,13 +73,13 @@ function loadDatabases(run: Run, cluster: Cluster, db: Node): Promise<RestoredPo
       throw new OpsError({
         code: "no_second_server",
         node: db.name,
-        message: "The server with the databases from the backups does not run any more.",
+        message: "The temporary server with the restored databases is no longer running.",
         state: "The databases of the cluster are still empty.",
-        hint: "Give the same command again; it starts that server again.",
+        hint: "Run the same command again; it starts that server again.",
       });
     }
     const load = loadRestored(`${cluster.blueprint.network.vlan}.%`);
     await connectNode(context, cluster, db).pipe(load, nothing, { signal: context.signal, deadlineMs: partMs });
-    return { sentence: `They are as they were at ${formatSeconds(point.until)}.`, value: point, changed: 1 };
+    return { sentence: `Restored the databases as of ${formatSeconds(point.until)}.`, value: point, changed: 1 };
   });
 }

@@ -70,25 +70,31 @@ export async function restoreEverything(
   const readPoint = async (context: PlanContext): Promise<RestoredPoint> => {
     const point = await readFact(context, cluster, machine, restoredPoint, 60_000);
     if (point !== null) return point;
-    throw new OpsError({ code: "nothing_restored", message: "The server with the restored databases has ended." });
+    throw new OpsError({
+      code: "nothing_restored",
+      message: "The temporary server with the restored databases has stopped.",
+    });
   };
-  await step("close", "Close the machine to all but Nonet", closed, 900_000);
+  await step("close", "Restrict access to Nonet", closed, 900_000);
   await step("servers", "Set up database and web server", servers, 1_800_000);
   await run.step({ name: "age", title: "Open the backups with the recovery sheet password" }, async (context) => {
     const newest = await readFact(context, cluster, machine, newestBackups, 600_000);
     return { sentence: describeAge(newest, services.clock.now() / 1000) };
   });
-  await step("counted", "Restore the databases as they were when their rows were counted", [second("counted")]);
-  const compared = await run.step({ name: "rows", title: "Compare the rows", value: Restored }, async (context) => {
-    const value = compareRows(await readPoint(context));
-    const problems = Object.values(value.differences);
-    const count = pluralize(value.tables, "table");
-    return { sentence: problems.length === 0 ? `${count} had the rows noted then.` : problems.join(" "), value };
-  });
-  await step("latest", "Restore what was written since", [second("latest")]);
-  const until = await run.step({ name: "until", title: "See how far that goes", value: z.int() }, async (context) => {
+  await step("counted", "Restore the databases as of the last row count", [second("counted")]);
+  const compared = await run.step(
+    { name: "rows", title: "Compare the row counts", value: Restored },
+    async (context) => {
+      const value = compareRows(await readPoint(context));
+      const problems = Object.values(value.differences);
+      const count = pluralize(value.tables, "table");
+      return { sentence: problems.length === 0 ? `${count} had the recorded row counts.` : problems.join(" "), value };
+    },
+  );
+  await step("latest", "Replay later writes", [second("latest")]);
+  const until = await run.step({ name: "until", title: "Read the recovery point", value: z.int() }, async (context) => {
     const { until: value } = await readPoint(context);
-    return { sentence: `Everything until ${formatSecond(value)} is there.`, value };
+    return { sentence: `Restored all writes up to ${formatSecond(value)}.`, value };
   });
   const accounts = `${cluster.blueprint.network.vlan}.%`;
   const load = { name: "load", items: [desiredItem(loadedDatabases, { id: run.id, accounts, loaded: true })] };
@@ -106,11 +112,11 @@ function describeAge(newest: NewestBackups, now: number): string {
   const all = (["databases", "files"] as const).map((kind) => ({ at: newest[kind], what: sentences[kind] }));
   const old = all.find(({ at }) => at === null || now - at > oldestCopy);
   if (old === undefined)
-    return all.map(({ at, what }) => `The newest ${what} is of ${formatSecond(at ?? 0)}.`).join(" ");
+    return all.map(({ at, what }) => `The newest ${what} is from ${formatSecond(at ?? 0)}.`).join(" ");
   const message =
     old.at === null
       ? `There is no complete ${old.what}.`
-      : `The newest complete ${old.what} is of ${formatSecond(old.at)}.`;
+      : `The newest complete ${old.what} is from ${formatSecond(old.at)}.`;
   throw new OpsError({ code: "backups_too_old", message });
 }
 
@@ -157,7 +163,7 @@ export function visitRestored(
     const value: ComparedSites = [];
     const others = new Map(Object.entries(differences));
     for (const site of listTriedSites(living)) {
-      context.report(`asking ${site.name}`);
+      context.report(`requesting ${site.name}`);
       const onMachine = {
         ...fromOutside(cluster, site),
         at: { address: cluster.floating.lb.address, isWebServer: true },
@@ -189,7 +195,7 @@ function describeDifference(here: SiteAnswer, there: SiteAnswer | null): string 
   const where = ({ location }: SiteAnswer) => location?.replace(/[?#].*$/, "");
   if (there === null) return isWell(here) ? null : `Its page ${describeAnswer(here)}.`;
   if (!isWell(there) || (here.status === there.status && where(here) === where(there))) return null;
-  const to = here.location === undefined ? "" : ` and leads to ${where(here)}`;
+  const to = here.location === undefined ? "" : ` and redirects to ${where(here)}`;
   return `Its page ${describeAnswer(here)}${to}; in the cluster it ${describeAnswer(there)}.`;
 }
 

@@ -32,8 +32,8 @@ export const describeBackups = (
   const until =
     lock === "compliance" ? "nobody can delete them, not even the owner of the account" : "no node can delete them";
   return region === null
-    ? `Encrypts databases and files of all sites on the nodes, and brings them to ${endpoint}.`
-    : `Encrypts databases and files of all sites on the nodes, and brings them to new buckets in ${region}; for 35 days ${until}. ${price}.`;
+    ? `Encrypts databases and files of all sites on the nodes, and uploads them to ${endpoint}.`
+    : `Encrypts databases and files of all sites on the nodes, and uploads them to new buckets in ${region}; for 35 days ${until}. ${price}.`;
 };
 
 /** The changes of a plan that switches backups on or off. */
@@ -44,7 +44,9 @@ export const backupChanges = (
   nodes
     .filter(({ role }) => role === "db" || role === "nfs")
     .map(({ name: node, role }) => ({
-      ...{ node, operation: "backups", key: role === "db" ? "databases" : "files" },
+      node,
+      operation: "backups",
+      key: role === "db" ? "databases" : "files",
       changes: [{ field: "kept", have, want }],
     }));
 
@@ -66,11 +68,14 @@ const areWanted = async ({ services }: Pick<PlanContext, "services">, { name, ba
 
 /** Switches backups on where `nonet.yaml` wants them and they are off; returns what people must know, mostly nothing. */
 export async function switchOnConfiguredBackups(run: Run, cluster: Cluster): Promise<string> {
-  const question = { name: "wanted backups", title: "Look whether backups are to be switched on", value: z.boolean() };
+  const question = { name: "wanted backups", title: "Check if backups are on", value: z.boolean() };
   if (cluster.blueprint.backup === undefined) return "";
   const value = await run.step(question, async () => {
     const wanted = await areWanted(run, cluster.blueprint);
-    return { sentence: wanted ? "They are." : "They are on.", value: wanted };
+    return {
+      sentence: wanted ? "nonet.yaml asks for backups, and they are off." : "Backups are already on.",
+      value: wanted,
+    };
   });
   return value ? switchOnBackups(run, cluster) : "";
 }
@@ -83,19 +88,22 @@ export async function switchOnBackups(run: Run, cluster: Cluster, choice: Backup
   const { vault } = run.services;
   const { blueprint } = cluster;
   const { name } = blueprint;
-  await run.step({ name: "backup buckets", title: "Make the buckets for the backups" }, async (context) => {
-    if ((await vault.backups.read(name)) !== null) return { sentence: "They were made before." };
+  await run.step({ name: "backup buckets", title: "Create the backup buckets" }, async (context) => {
+    if ((await vault.backups.read(name)) !== null) return { sentence: "The buckets already exist." };
     const place = await findBackupPlace(context, blueprint, choice.region);
     const { region, endpoint } = await makeBuckets(context, name, place, lockOf(blueprint, choice));
-    return { sentence: `Databases, files and the bot's own store have theirs in ${region ?? endpoint}.`, changed: 1 };
+    return {
+      sentence: `Created buckets for databases, files and Nonet's own store in ${region ?? endpoint}.`,
+      changed: 1,
+    };
   });
-  const trial = { name: "backup locks", title: "Try to delete a backup with the key of a node", value: z.boolean() };
+  const trial = { name: "backup locks", title: "Check that nodes cannot delete backups", value: z.boolean() };
   const isLocked = await run.step(trial, async (context) => {
     const access = await vault.backups.read(name);
     if (access === null) throw new Error(`${name} has no backups`);
     const value = await tryLocks(context, access);
     if (!value) await vault.backups.save(name, { ...access, lock: null });
-    return { sentence: value ? "The storage refuses it." : "It can.", value };
+    return { sentence: value ? "The storage refused the deletion." : "A node's key can delete backups.", value };
   });
   await beginBackups(run, cluster);
   return joinLines(
@@ -129,10 +137,10 @@ export const nothing: AsyncIterable<Uint8Array> = {
 
 /** Of a pair, the node does it whose turn it is. */
 const startFirst = (run: Run, cluster: Cluster, node: Node): Promise<void> =>
-  run.step(nodeStep(node, "first backup", "Begin the first backup"), async ({ signal }) => {
+  run.step(nodeStep(node, "first backup", "Start the first backup"), async ({ signal }) => {
     // The logs of databases follow their first copy.
     const job = node.role === "db" ? "copies" : "files";
     const start = sh`systemctl start --no-block ${`nonet-backup-${job}.service`}`;
     await connectNode(run, cluster, node).pipe(start, nothing, { signal, deadlineMs: 60_000 });
-    return { sentence: "It goes on by itself.", changed: 1 };
+    return { sentence: "The backup continues in the background.", changed: 1 };
   });

@@ -75,14 +75,14 @@ export async function findTrialSize(
   }
   const state = "Nothing was changed.";
   if (soldOut.length > 0) {
-    const message = `Linode has none left of what a trial needs: ${joinWithAnd(soldOut)}.`;
+    const message = `Linode is out of stock of the plans that a restore test needs: ${joinWithAnd(soldOut)}.`;
     throw new OpsError({ code: "cloud_out_of_stock", message, state, hint: "Try again later." });
   }
   throw new OpsError({
     code: "trial_too_large",
-    message: `No machine of Linode has the ${formatSize(needs.diskMb * 1024 ** 2)} on its disk that a trial needs.`,
+    message: `No Linode plan has the ${formatSize(needs.diskMb * 1024 ** 2)} of disk that a restore test needs.`,
     state,
-    hint: "Restore single sites to see that they come back: /site restore.",
+    hint: "Test the backups by restoring single sites: /site restore.",
   });
 }
 
@@ -106,8 +106,14 @@ export async function createTrialMachine(run: Run, cluster: Cluster, access: Bac
     const { os } = firstOf(cluster, "db");
     await checkAccount(services.cloud, systems[os].image, context);
     const spec: NodeSpec = {
-      ...{ label: nodeLabel(name, trialName), region: size.region, type: size.type, image: systems[os].image },
-      ...{ tags: [trialTag(name)], authorizedKeys: [botKey.publicKey], dataDiskMb: null, placementGroup: null },
+      label: nodeLabel(name, trialName),
+      region: size.region,
+      type: size.type,
+      image: systems[os].image,
+      tags: [trialTag(name)],
+      authorizedKeys: [botKey.publicKey],
+      dataDiskMb: null,
+      placementGroup: null,
       userData: cloudConfig(trialName, hostKey, botKey.publicKey),
       vlan: { label: nodeLabel(name, trialName), ipamAddress: `${privateIp}/24` },
     };
@@ -115,8 +121,15 @@ export async function createTrialMachine(run: Run, cluster: Cluster, access: Bac
     const opened = await removeFirewalls(services, machine.id, context);
     const { ipv4, ipv6 } = await services.cloud.addresses(machine.id, context);
     const value = trialNode(blueprint, {
-      ...{ linodeId: machine.id, label: machine.label, region: machine.region, type: machine.type },
-      ...{ ipv4, ipv6, os, hostKey: hostKey.publicKey, sshPort: 22 },
+      linodeId: machine.id,
+      label: machine.label,
+      region: machine.region,
+      type: machine.type,
+      ipv4,
+      ipv6,
+      os,
+      hostKey: hostKey.publicKey,
+      sshPort: 22,
     });
     await waitForNewMachine(context, cluster, value);
     return { sentence: `${machine.label} answers (Linode ${machine.id}).${opened}`, value };
@@ -127,10 +140,10 @@ export async function createTrialMachine(run: Run, cluster: Cluster, access: Bac
 export async function describeTrialMachines(context: PlanContext, cluster: string): Promise<readonly string[]> {
   const { cloud } = context.services;
   const found = await observeValue(context, () => cloud.listNodes(trialTag(cluster), context));
-  if (!found.known) return [`Whether a trial has left a machine is unknown: ${found.why}`];
+  if (!found.known) return [`Could not check for leftover test machines: ${found.why}`];
   return found.value.map(
     ({ label, id, type }) =>
-      `${label} (Linode ${id}, ${type}) exists for a trial and costs money. Unless one is under way, the next one deletes it: /backup test ${cluster}`,
+      `${label} (Linode ${id}, ${type}) was created for a restore test and costs money. If no test is running, the next one deletes it: /backup test ${cluster}`,
   );
 }
 

@@ -7,7 +7,7 @@ const dayMs = 24 * 3600 * 1000;
 
 /** What the trial of the locks means where they do not hold. */
 export const unlockedWarning =
-  "Careful: who breaks into a node can delete the backups, because the storage did not refuse it.";
+  "Careful: anyone who breaks into a node can delete the backups, because the storage did not refuse a test deletion.";
 
 /**
  * Stores a small object in each bucket with the key that nodes have, and tries to delete it for good, with everything that this key

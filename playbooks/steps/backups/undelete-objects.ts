@@ -79,8 +79,10 @@ function rethrowAsLocked(error: unknown): never {
   const { code, message } = toFailure(error);
   if (code !== "storage_forbidden") throw error;
   throw new OpsError({
-    ...{ code, message, cause: error },
-    state: "What was hidden is back, as far as this came. Nothing of the backups is lost.",
-    hint: "What took the place of objects is locked for 35 days. Copy the bucket as it was into a new one: rclone copy --s3-version-at TIME, with the time in /backup status.",
+    code,
+    message,
+    cause: error,
+    state: "Some deleted objects may already be recovered. No backup data is lost.",
+    hint: "The versions that overwrote objects are locked for 35 days. Copy the bucket's earlier state into a new one: rclone copy --s3-version-at TIME, with the time in /backup status.",
   });
 }

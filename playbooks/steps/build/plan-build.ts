@@ -79,9 +79,9 @@ async function refuseDuringRestore({ vault }: Services, name: string): Promise<v
   if ((await vault.backups.read(name))?.restoring?.until !== null) return;
   throw new OpsError({
     code: "restore_unfinished",
-    message: `${name} is being built from its backups, and its data are not back yet.`,
+    message: `${name} is being restored from its backups, and its data is not loaded yet.`,
     state: "Nothing was changed.",
-    hint: `/cluster restore ${name} goes on with that. To begin from nothing, run /cluster destroy ${name} first.`,
+    hint: `/cluster restore ${name} continues the restore. To start from scratch, run /cluster destroy ${name} first.`,
   });
 }
 
@@ -110,7 +110,7 @@ const allStages = (...parts: Parameters<typeof desiredState>) => desiredState(..
 /** A note about what Linode may refuse: the public floating address is the second one of the first load balancer. */
 const describeTicket = (creates: Plan["creates"]): string | false =>
   creates.some(({ node }) => node === "lb1") &&
-  "Linode may want a support ticket before it gives lb1 a second IPv4 address; the build asks for it first, and then says what to write.";
+  "Linode may require a support ticket before it gives lb1 a second IPv4 address; the build asks for it first, and then says what to write.";
 
 /** A note about machines that the blueprint no longer wants: only scaling drains them before it deletes them. */
 function describeSurplus(blueprint: Blueprint, inventory: Inventory | undefined): string {
@@ -140,9 +140,9 @@ function describeAdopted(adopted: readonly PlannedChange[]): (string | false | u
   const plans = all.flatMap(({ node, field, want }) => (field === "plan" ? [`${want} for ${node}`] : []));
   const storage = all.find(({ field }) => field === "storage");
   return [
-    plans.length > 0 && `Somebody changed machines at Linode; wanted from now on: ${joinWithAnd(plans)}.`,
+    plans.length > 0 && `Machines were resized at Linode; the blueprint adopts ${joinWithAnd(plans)}.`,
     storage &&
-      `The storage keeps its ${storage.want}, although ${storage.have} are wanted: a disk with files on it cannot become smaller. For less, build another cluster and copy the files there.`,
+      `The storage keeps its ${storage.want}, although ${storage.have} are wanted: a disk with files on it cannot shrink. To use less, build another cluster and copy the files there.`,
   ];
 }
 
@@ -151,14 +151,14 @@ function describeScaled(wanted: Blueprint, configured: Blueprint | undefined): s
   if (configured === undefined) return "";
   const [have, said] = [wanted.nodes.web.count, configured.nodes.web.count];
   const words = [
-    ...(have === said ? [] : [`${have} web servers (there ${said})`]),
+    ...(have === said ? [] : [`${have} web servers (configured: ${said})`]),
     ...adoptedPlans(configured, wanted).flatMap(({ node, changes }) =>
       changes.map(({ field, have, want }) =>
-        field === "storage" ? `${want} of storage (there ${have})` : `${want} for ${node} (there ${have})`,
+        field === "storage" ? `${want} of storage (configured: ${have})` : `${want} for ${node} (configured: ${have})`,
       ),
     ),
   ];
-  return words.length === 0 ? "" : `Other than in nonet.yaml: ${joinWithAnd(words)}.`;
+  return words.length === 0 ? "" : `Differs from nonet.yaml: ${joinWithAnd(words)}.`;
 }
 
 function formatSummary(creates: number, changes: readonly PlannedChange[]): string {

@@ -39,9 +39,9 @@ export function prepareServers(
     });
     const changed = results.reduce((sum, done) => sum + (done.known ? done.value.changed.length : 0), 0);
     const problems = results.flatMap((done, at) =>
-      done.known ? [] : [`${nodes[at]?.name} is not prepared: ${done.why}`],
+      done.known ? [] : [`${nodes[at]?.name} could not be prepared: ${done.why}`],
     );
-    const sentence = changed === 0 ? "No changes." : "They answer as they are asked from now on.";
+    const sentence = changed === 0 ? "No changes." : `Updated the configuration of ${names}.`;
     return { sentence: problems.length === 0 ? sentence : problems.join(" "), changed };
   });
 }

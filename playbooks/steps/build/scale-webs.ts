@@ -90,7 +90,11 @@ async function registerWebs(run: Run, { blueprint, target }: WebScaling): Promis
     const more = count > blueprint.nodes.web.count;
     if (more) await clusters.setWebCount(target.name, count);
     const existing = `${joinWithAnd(nodesWith(value, "web").map((node) => node.name))} exist.`;
-    return { sentence: more ? `${existing} Wanted from now on: ${count}.` : existing, value, changed: more ? 1 : 0 };
+    return {
+      sentence: more ? `${existing} Set the number of web servers to ${count}.` : existing,
+      value,
+      changed: more ? 1 : 0,
+    };
   });
   const wanted = new Set(plannedNodes(target).map((node) => node.name));
   const nodes = wide.nodes.filter((node) => wanted.has(node.name));
@@ -130,9 +134,9 @@ async function remove(run: Run, { blueprint, target }: WebScaling, gone: readonl
   const { clusters } = run.services;
   const { name, nodes } = target;
   if (nodes.web.count < blueprint.nodes.web.count) {
-    await run.step({ name: "let go", title: "Save the wanted number" }, async () => {
+    await run.step({ name: "let go", title: "Save the number of web servers" }, async () => {
       await clusters.setWebCount(name, nodes.web.count);
-      return { sentence: `Wanted from now on: ${nodes.web.count}.`, changed: 1 };
+      return { sentence: `Set the number of web servers to ${nodes.web.count}.`, changed: 1 };
     });
   }
   await deleteMachines(run, name, gone);

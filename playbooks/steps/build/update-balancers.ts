@@ -41,7 +41,9 @@ function orderStandbyFirst(run: Run, cluster: Cluster, suffix: string): Promise<
     const active = currentHolder(await readFact(context, cluster, lb, pairStatus, 60_000));
     const value = active === lb.name ? [other.name, lb.name] : [lb.name, other.name];
     const sentence =
-      active === undefined ? "Neither has the public address." : `${active} is active and is updated last.`;
+      active === undefined
+        ? "Neither load balancer has the public address."
+        : `${active} is active and is updated last.`;
     return { sentence, value };
   });
 }

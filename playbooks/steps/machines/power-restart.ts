@@ -18,8 +18,8 @@ const losses: Record<Node["role"], string> = {
   db: "Writes that were acknowledged are on both databases.",
   nfs: "Writes that were acknowledged are on both disks.",
   lb: "Open connections through it close.",
-  web: "Pages that it computes are cut off; the other web servers answer meanwhile.",
-  admin: "Nagios and the third vote of all pairs are away meanwhile.",
+  web: "Requests in progress on it fail; the other web servers keep serving.",
+  admin: "Nagios and the third vote of all pairs are unavailable meanwhile.",
 };
 
 /**
@@ -57,8 +57,7 @@ async function describePeer(context: PlanContext, cluster: Cluster, node: Node):
   const peer = peerOf(cluster, node);
   if (peer === undefined) return "";
   const status = await queryFact(context, cluster, peer, pairStatus);
-  if (!status.known)
-    return `${peer.name} does not answer either, so what both serve is away until ${node.name} is back.`;
+  if (!status.known) return `${peer.name} does not answer either, so their service is down until ${node.name} is back.`;
   const holder = currentHolder(status.value);
   if (holder === undefined) return `Neither it nor ${peer.name} is active now.`;
   return holder === node.name ? `${peer.name} takes over meanwhile.` : `${peer.name} stays active.`;

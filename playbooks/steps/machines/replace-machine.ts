@@ -32,7 +32,7 @@ export async function replaceMachine(run: Run, cluster: Cluster, node: Node): Pr
   const listing = { ...nodeStep(node, "disks", "List disks"), value: z.array(z.int()) };
   const oldDisks = await run.step(listing, async (context) => {
     const value = await services.cloud.diskIds(node.linodeId, context);
-    return { sentence: `${value.join(" and ")}.`, value };
+    return { sentence: `${node.name} has the disks ${value.join(" and ")}.`, value };
   });
   const peer = peerOf(cluster, node);
   if (peer !== undefined) await allowService(run, { cluster, node, from: peer }, false);

@@ -23,7 +23,7 @@ export async function resizeMachine(run: Run, cluster: Cluster, node: Node): Pro
     await updateNode(services, cluster, node, { machineType: node.type });
     await waitForSsh(context, cluster, node);
     const disk = spec.dataDiskMb === null ? "" : ` with ${formatStorage(spec.dataDiskMb)} of storage`;
-    return { sentence: `It is a ${node.type}${disk} now and answers.`, changed: 1 };
+    return { sentence: `${node.name} is now a ${node.type}${disk} and answers.`, changed: 1 };
   });
   if (node.role !== "db") return;
   // MariaDB is still stopped, and will start with the memory of the new machine.

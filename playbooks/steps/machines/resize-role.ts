@@ -67,7 +67,7 @@ export async function planResize(context: PlanContext, wanted: RoleResize): Prom
   const oldPrices = await checkAvailability(context, current.blueprint);
   const before = monthlyTotal(current.blueprint, oldPrices, cloud.extraIpv4MonthlyUsd);
   return {
-    summary: `${summary === "" ? `${describeSize(wanted)} already; this becomes the wanted size.` : summary}${describePrice(before, monthlyUsd)}`,
+    summary: `${summary === "" ? `${describeSize(wanted)} already; this size is saved in the blueprint.` : summary}${describePrice(before, monthlyUsd)}`,
     changes: [...changes, ...adopted],
     monthlyUsd,
     fingerprint: sha256(canonicalJson({ blueprint: target.blueprint, changes })),
@@ -93,11 +93,11 @@ function describePrice(before: number | null, after: number | null): string {
 export async function resizeRole(run: Run, { name, role, size }: RoleResize): Promise<HelpfulResult> {
   const { services } = run;
   const storageMb = storageMbOf(size);
-  const title = storageMb === null ? "Save the wanted plan" : "Save the wanted storage";
+  const title = storageMb === null ? "Save the new plan" : "Save the new storage size";
   await run.step({ name: "want", title }, async () => {
     if (storageMb === null) await services.clusters.setMachineType(name, role, size);
     else await services.clusters.setStorageMb(name, storageMb);
-    return { sentence: `Wanted for ${role} from now on: ${size}.`, changed: 1 };
+    return { sentence: `Set the size of ${role} to ${size}.`, changed: 1 };
   });
   const cluster = await loadCluster(services, name);
   return changeCluster(run, cluster, async (measure) => {
@@ -125,7 +125,10 @@ export async function resizeNodes(
       const disk = storageMb === null ? "" : ` with ${formatStorage(storageMb)} of storage`;
       return `${node.name} is a ${have}${disk}`;
     });
-    return { sentence: `${found.join(", ") || "All are as wanted"}.`, value: resizes.map(({ node }) => node.name) };
+    return {
+      sentence: `${found.join(", ") || "All machines match the blueprint"}.`,
+      value: resizes.map(({ node }) => node.name),
+    };
   });
   const nodes = cluster.nodes.filter(({ name }) => due.includes(name));
   const change = (turn: NodeTurn) => resizeMachine(turn.run, turn.cluster, turn.node);

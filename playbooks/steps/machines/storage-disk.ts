@@ -36,7 +36,7 @@ export function requireGrowth({ name, storageMb: known }: Blueprint, machines: r
   if (storageMb >= have) return;
   throw new OpsError({
     code: "storage_shrinks",
-    message: `The storage of ${name} has ${formatStorage(have)}, and a disk with files on it cannot become smaller.`,
+    message: `The storage of ${name} has ${formatStorage(have)}, and a disk with files on it cannot shrink.`,
     hint: `To pay for less, define another cluster with ${formatStorage(storageMb)} in nonet.yaml, build it, copy the files there, and then run /cluster destroy ${name}.`,
   });
 }
@@ -53,7 +53,7 @@ export async function fillStorage(run: Run, cluster: Cluster): Promise<number> {
       throw new OpsError({
         code: "no_holder",
         message: "No node serves the storage, so its file system cannot grow.",
-        state: "The disks have their size.",
+        state: "The disks were resized.",
         hint: `See /inspect pacemaker ${name}, then run the command again; it continues here.`,
       });
     }

@@ -62,7 +62,7 @@ export async function waitForNewMachine(context: PlanContext, cluster: Cluster, 
   } catch (error) {
     context.signal.throwIfAborted();
     if (toFailure(error).code !== "unreachable") throw error;
-    context.report("restarting the machine, because its first boot stands still");
+    context.report("restarting the machine, because its first boot has stalled");
     await context.services.cloud.shutdown(node.linodeId, context);
     await context.services.cloud.boot(node.linodeId, context);
     await waitForSsh(context, cluster, node);

@@ -83,7 +83,8 @@ async function checkRole(context: PlanContext, cluster: Cluster, node: Node): Pr
   const { status, quorum, disk, failure } = await queryByName(context, cluster, peer, facts, slowQueryTimeouts);
   const back = failure === null ? undefined : (await findWayBack(context, cluster, peer)).command;
   return checkPairLeave(cluster, node, peer, {
-    ...{ status, quorum },
+    status,
+    quorum,
     ...(node.role === "nfs" && { disk }),
     ...(back !== undefined && { back }),
   });

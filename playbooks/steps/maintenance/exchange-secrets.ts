@@ -33,24 +33,26 @@ export async function exchangeSecrets(run: Run, cluster: Cluster): Promise<void>
   if (phase === "replaced") await finishExchange(run, cluster, "last ");
   await run.step({ name: "prepare secrets", title: "Generate new secrets" }, async () => {
     await exchange.prepare(name);
-    return { sentence: "They are stored, and nobody uses them yet.", changed: 1 };
+    return { sentence: "Stored the new secrets; no node uses them yet.", changed: 1 };
   });
   await applyInTurns(run, cluster, [...pairRoles, "admin"], {
-    ...{ name: "accept", title: "Accept old and new secrets", phase: "role" },
+    name: "accept",
+    title: "Accept old and new secrets",
+    phase: "role",
     others: (now) => ({ ...now, alsoValid: undefined }),
   });
-  await run.step({ name: "replace secrets", title: "Use the new secrets from now on" }, async () => {
+  await run.step({ name: "replace secrets", title: "Activate the new secrets" }, async () => {
     await exchange.replace(name);
-    return { sentence: "The old ones are kept until no node needs them.", changed: 1 };
+    return { sentence: "The new secrets are current; the old ones stay valid until no node needs them.", changed: 1 };
   });
   await finishExchange(run, cluster, "");
 }
 
 /** For a machine that is about to be installed again. */
 export function renewHostKey(run: Run, cluster: Cluster, node: Node): Promise<void> {
-  return run.step(nodeStep(node, "host key", "Generate another host key"), async () => {
+  return run.step(nodeStep(node, "host key", "Generate a new host key"), async () => {
     await run.services.vault.exchange.renewHostKey(cluster.blueprint.name, node.name);
-    return { sentence: "The new machine gets it, and the old one is refused.", changed: 1 };
+    return { sentence: "Generated a host key for the new machine; the old key is no longer accepted.", changed: 1 };
   });
 }
 
@@ -63,7 +65,7 @@ async function finishExchange(run: Run, cluster: Cluster, which: string): Promis
   await useSecrets(run, cluster, which);
   await waitForCheck(
     run,
-    { name: `${which}check`, title: "Verify that all work with the new secrets" },
+    { name: `${which}check`, title: "Verify the cluster with the new secrets" },
     async (context) => {
       // PHP looks for changed files every two seconds (opcache.revalidate_freq).
       await clock.sleep(2000, context.signal);
@@ -75,15 +77,17 @@ async function finishExchange(run: Run, cluster: Cluster, which: string): Promis
       code: "not_whole",
       message: `The cluster does not work with its new secrets. ${sentence}`,
       state: "The old secrets are still valid.",
-      hint: `See /inspect all ${name}. Then run /cluster rekey ${name} again; it finishes this exchange first.`,
+      hint: `See /inspect all ${name}. Then run /cluster rekey ${name} again; it finishes this rotation first.`,
     }),
   );
-  await run.step({ name: `${which}forget`, title: "Forget the old secrets" }, async () => {
+  await run.step({ name: `${which}forget`, title: "Delete the old secrets" }, async () => {
     await vault.exchange.finish(name);
-    return { sentence: "They are deleted.", changed: 1 };
+    return { sentence: "Deleted the old secrets from the store.", changed: 1 };
   });
   await applyInTurns(run, cluster, [...pairRoles, "admin"], {
-    ...{ name: `${which}refuse`, title: "Refuse the old secrets", phase: "role" },
+    name: `${which}refuse`,
+    title: "Revoke the old secrets",
+    phase: "role",
     // Whatever the previous ones were: they are forgotten.
     others: (now) => ({ ...now, alsoValid: { ...now, authority: otherThan(now.authority) } }),
   });
@@ -166,4 +170,4 @@ export const plannedSecrets = ({ nodes }: Cluster): PlannedChange[] =>
 
 /** Who can get in after an exchange of secrets, and what it leaves as it is. */
 export const describeRekey = ({ blueprint }: Cluster): string =>
-  `Only Nonet's new key${(blueprint.rootKeys ?? []).length === 0 ? "" : " and those in `rootKeys`"} can log in as root afterwards. Not made anew: tokens for Linode and chats, settings of sites, and people's one-time codes (see docs/security.md).`;
+  `Only Nonet's new key${(blueprint.rootKeys ?? []).length === 0 ? "" : " and those in `rootKeys`"} can log in as root afterwards. Not rotated: tokens for Linode and chats, settings of sites, and people's one-time codes (see docs/security.md).`;

@@ -44,7 +44,10 @@ export async function bootNode(run: Run, cluster: Cluster, node: Node): Promise<
     const { status } = await findProviderMachine(context, cluster, node);
     await services.cloud.boot(node.linodeId, context);
     const isOn = status === "running";
-    return { sentence: isOn ? "Running already." : `Booted; it was ${status}.`, changed: isOn ? 0 : 1 };
+    return {
+      sentence: isOn ? `${node.name} was already running.` : `Booted ${node.name}, which was ${status}.`,
+      changed: isOn ? 0 : 1,
+    };
   });
   await waitForNode(run, cluster, node);
 }
@@ -73,7 +76,7 @@ async function rejoin(run: Run, cluster: Cluster, node: Node): Promise<RejoinOut
 
 /** What helps a peer that does not answer, without which a pair that has just started does nothing; `null` when it answers. */
 function findSilentPeer(run: Run, cluster: Cluster, peer: Node): Promise<SuggestedCommand[] | null> {
-  const title = `Look for ${peer.name}`;
+  const title = `Check that ${peer.name} answers`;
   return run.step({ name: "peer", title, value: z.array(SuggestedCommand).nullable() }, async (context) => {
     if ((await findSilence(context, cluster, peer)) === null) return { sentence: `${peer.name} answers.`, value: null };
     const back = await findWayBack(context, cluster, peer);
@@ -89,10 +92,10 @@ export async function findSilence(context: PlanContext, cluster: Cluster, node: 
 
 /** Ends standby and maintenance of a node, and has Pacemaker forget what failed there. */
 async function removeObstacles(run: Run, cluster: Cluster, node: Node): Promise<void> {
-  const title = `Have Pacemaker use ${node.name}`;
+  const title = `Enable ${node.name} in Pacemaker`;
   await run.step({ name: "usable", title, node: node.name }, async (context) => {
     const obstacles = findObstacles(await readFact(context, cluster, node, pairStatus, 20_000), node.name);
-    if (obstacles.length === 0) return { sentence: "Nothing keeps it from that." };
+    if (obstacles.length === 0) return { sentence: `Nothing keeps Pacemaker from using ${node.name}.` };
     await convergeNode(context, cluster, node, usableNode(node.name));
     return { sentence: `Removed: ${obstacles.join(", ")}.`, changed: obstacles.length };
   });

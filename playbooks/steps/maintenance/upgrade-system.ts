@@ -80,7 +80,7 @@ export async function planSystem(context: PlanContext, name: string, os: Operati
 
 function describeNothing({ blueprint, nodes }: Cluster, os: OperatingSystem): string {
   const newer = nodes.filter((node) => isOlder(os, node.os)).map((node) => node.name);
-  const rest = newer.length === 0 ? "" : `, except ${joinWithAnd(newer)}: they do not go back`;
+  const rest = newer.length === 0 ? "" : `, except ${joinWithAnd(newer)}, which cannot be downgraded`;
   return `No changes: the nodes of ${blueprint.name} run ${systems[os].name}${rest}.`;
 }
 
@@ -89,7 +89,7 @@ function describe(cluster: Cluster, order: readonly Node[], moves: readonly Role
   const { name } = cluster.blueprint;
   const roles = moves.length === 0 ? "" : ` One failover each: ${joinWithAnd(moves)}.`;
   const copy = movesData(cluster, order)
-    ? ` Before the databases change, a whole copy of them is made on ${adminOf(cluster).name} and tried; it stays until /cluster delete-copies ${name}.`
+    ? ` Before the databases change, a full copy of them is stored on ${adminOf(cluster).name} and tested; it stays until /cluster delete-copies ${name}.`
     : "";
   return `Installs ${systems[os].name} on ${pluralize(order.length, "node")}, one at a time: ${order.map((node) => node.name).join(", ")}. Each is rebuilt with new disks while the others serve; its name, addresses and keys stay, its logs do not.${roles}${copy} To stop, cancel the run: it ends after the current node.${describeWayBack(cluster, order, os)}`;
 }
@@ -116,7 +116,7 @@ export async function upgradeSystem(run: Run, name: string, os: OperatingSystem)
     const step = { name: "systems", title: "Compare the systems of the nodes", value: z.array(z.string()) };
     const due = await run.step(step, () => {
       const value = findDue(cluster, os).map((node) => node.name);
-      return Promise.resolve({ sentence: `${value.join(", ") || "None"} to change.`, value });
+      return Promise.resolve({ sentence: `To reinstall: ${value.join(", ") || "no node"}.`, value });
     });
     // A replay finds those that it has changed in the inventory with their new system.
     const nodes = cluster.nodes.filter((node) => due.includes(node.name)).map((node) => ({ ...node, os }));

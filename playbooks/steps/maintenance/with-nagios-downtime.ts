@@ -38,7 +38,9 @@ async function setDowntime(run: Run, cluster: Cluster, node: Node, scheduled: bo
     const want = { host: node.name, comment: `nonet run ${run.id}`, scheduled, seconds };
     try {
       const { changed } = await convergeNode(context, cluster, admin, desiredItem(downtime, want), 90_000);
-      const sentence = scheduled ? "Scheduled for one hour; removed as soon as the work ends." : "Removed.";
+      const sentence = scheduled
+        ? "Scheduled for one hour; removed as soon as the work ends."
+        : "Removed the downtime.";
       return { sentence, changed: changed.length };
     } catch (error) {
       context.signal.throwIfAborted();

@@ -8,12 +8,12 @@ import type { PlanContext } from "../../../src/core/playbook.ts";
 import { pairStatus, type PairStatus } from "../../../src/ops/facts/pacemaker-status.ts";
 
 /** The active node of a pair; `undefined` when there is none, or the status is unknown. */
-export const holderOf = (status: Observed<PairStatus> | undefined): string | undefined =>
+export const activeNodeOf = (status: Observed<PairStatus> | undefined): string | undefined =>
   status?.known === true ? currentHolder(status.value) : undefined;
 
 /** Names of the nodes that are active in their pairs. */
 export const activeNodes = ({ observations }: ClusterObservation): ReadonlySet<string> =>
-  new Set(observations.flatMap(({ pair }) => holderOf(pair) ?? []));
+  new Set(observations.flatMap(({ pair }) => activeNodeOf(pair) ?? []));
 
 /** The active node of a pair, as any node of the cluster reports it. */
 export async function findActiveNode(
@@ -27,4 +27,4 @@ export async function findActiveNode(
 
 /** Whether a node reports itself as active; one that does not answer is not. */
 export const isActive = async (context: PlanContext, cluster: Cluster, node: Node): Promise<boolean> =>
-  holderOf(await queryFact(context, cluster, node, pairStatus)) === node.name;
+  activeNodeOf(await queryFact(context, cluster, node, pairStatus)) === node.name;

@@ -26,7 +26,7 @@ import { Precondition } from "../../../src/checks/precondition.ts";
 import { findWayOut } from "../../../src/checks/ways-out.ts";
 import { findWayBack, firstOf } from "../load-cluster.ts";
 import { waitUntilTrue } from "../wait-until-true.ts";
-import { holderOf } from "./active-nodes.ts";
+import { activeNodeOf } from "./active-nodes.ts";
 
 /** Preconditions of a failover that only one role has. */
 export type RoleChecks = (
@@ -138,7 +138,7 @@ export async function findMove(
 ): Promise<PlannedRoleMove> {
   if (to !== undefined) return moveToNode(cluster, role, to);
   const observed = await queryRole(context, cluster, role, { status: pairStatus }, slowQueryTimeouts);
-  const holders = new Set(observed.map(({ status }) => holderOf(status)));
+  const holders = new Set(observed.map(({ status }) => activeNodeOf(status)));
   const [target, ...others] = nodesWith(cluster, role).filter(({ name }) => !holders.has(name));
   if (target !== undefined && others.length === 0) return moveToNode(cluster, role, target.name);
   const silent = observed.find(({ failure }) => failure !== null);

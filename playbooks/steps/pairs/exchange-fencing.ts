@@ -34,7 +34,7 @@ export async function postponeFencing(
   });
   const reason = trial.known ? trial.value : trial.why;
   if (reason === null) return null;
-  const sentence = `It goes on fencing ${peer.name} with a token of its own, because it cannot by way of admin1 yet: ${reason}.`;
+  const sentence = `It keeps fencing ${peer.name} with its own token, because it cannot fence through admin1 yet: ${reason}.`;
   return { stage: "fencing", sentence };
 }
 
@@ -43,8 +43,8 @@ export function requireNewFencing({ blueprint }: Cluster, waiting: readonly Node
   if (waiting.length === 0) return;
   throw new OpsError({
     code: "old_fencing",
-    message: `${joinWithAnd(waiting.map(({ name }) => name))} cannot fence by way of admin1 yet.`,
-    state: "They fence with tokens of their own, as before.",
+    message: `${joinWithAnd(waiting.map(({ name }) => name))} cannot fence through admin1 yet.`,
+    state: "They keep fencing with their own tokens.",
     hint: `Repair admin1, then run /cluster build ${blueprint.name} again.`,
   });
 }

@@ -69,7 +69,7 @@ async function describeLastMove({ services }: PlanContext, name: string, role: P
   const holders = await services.metricHistory.states(name, stateMetrics.holder(role), now - recentMs, now);
   const [before, last] = holders.slice(-2);
   if (before === undefined || last === undefined) return "";
-  return ` It was on ${before.text} until ${formatUtcTime(last.at)}: make sure that whatever moved it to ${last.text} is mended.`;
+  return ` It was on ${before.text} until ${formatUtcTime(last.at)}: make sure that whatever moved it to ${last.text} is fixed.`;
 }
 
 const describeActive = (role: PairRole, { name }: Node): string =>

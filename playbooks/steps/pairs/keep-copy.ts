@@ -46,9 +46,9 @@ export async function checkCopyRoom(context: PlanContext, cluster: Cluster): Pro
   throw new OpsError({
     code: "no_room",
     node: full.node.name,
-    message: `It has no room for a copy of the databases: ${formatSize(needed)} required, ${formatSize(full.free)} free.`,
+    message: `Not enough disk space for a copy of the databases: ${formatSize(needed)} required, ${formatSize(full.free)} free.`,
     state: "No data was changed.",
-    hint: `Free space there, or give it a larger machine: /cluster scale ${cluster.blueprint.name} ${full.node.role} PLAN. Copies from before are in ${keptFolder} of ${keeper.name}; /cluster delete-copies deletes them.`,
+    hint: `Free space there, or give it a larger machine: /cluster scale ${cluster.blueprint.name} ${full.node.role} PLAN. Earlier copies are in ${keptFolder} of ${keeper.name}; /cluster delete-copies deletes them.`,
   });
 }
 
@@ -58,18 +58,18 @@ export async function checkCopyRoom(context: PlanContext, cluster: Cluster): Pro
  */
 export async function keepCopy(run: Run, cluster: Cluster, from: Node): Promise<void> {
   const keeper = adminOf(cluster);
-  await run.step({ name: "copy room", title: "Check the room for a copy" }, async (context) => {
+  await run.step({ name: "copy room", title: "Check disk space for a copy" }, async (context) => {
     await checkCopyRoom(context, cluster);
-    return { sentence: "There is room for it." };
+    return { sentence: "There is enough disk space for a copy." };
   });
   const copying = { name: "keep copy", title: `Copy the databases to ${keeper.name}`, node: keeper.name };
   await run.step(copying, async (context) => {
     await pipeNodes(context, cluster, [from, sendCompleteCopy], [keeper, receiveUntried], copyMs);
     return { sentence: `Copied from ${from.name}.`, changed: 1 };
   });
-  await run.step({ name: "try copy", title: "Try the copy", node: from.name }, async (context) => {
+  await run.step({ name: "try copy", title: "Test the copy", node: from.name }, async (context) => {
     await pipeNodes(context, cluster, [keeper, sendUntried], [from, tryCopy], copyMs);
-    return { sentence: `MariaDB started with what ${keeper.name} has, and read every table.` };
+    return { sentence: `MariaDB started from the copy on ${keeper.name} and read every table.` };
   });
   const naming = { name: "copies", title: "Name the copy", value: z.array(z.string()) };
   const names = await run.step(naming, async (context) => {

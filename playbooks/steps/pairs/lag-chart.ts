@@ -1,7 +1,8 @@
 import type { LagSample } from "../../../src/core/cards/drawing.ts";
-import { stateMetrics, type StateSample } from "../../../src/core/metric-history.ts";
+import { metrics, stateMetrics, type StateSample } from "../../../src/core/metric-history.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
 import type { InspectionReport } from "../inspection.ts";
+
 /** Milliseconds: how far the lag chart goes back, and the distance between two of its points. */
 const [shownMs, everyMs] = [6 * 3_600_000, 2 * 60_000];
 

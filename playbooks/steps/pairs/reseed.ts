@@ -85,7 +85,7 @@ export async function checkDiskSpace(run: Run, { cluster, node, from }: Returnin
       throw new OpsError({
         code: "other_version",
         node: node.name,
-        message: `The versions do not fit, so no copy is possible: ${from.name} has MariaDB ${server} and mariadb-backup ${tool || "missing"}, ${node.name} has mariadb-backup ${other || "missing"}.`,
+        message: `The versions are incompatible, so no copy is possible: ${from.name} has MariaDB ${server} and mariadb-backup ${tool || "missing"}, ${node.name} has mariadb-backup ${other || "missing"}.`,
         state: "No data was changed.",
         hint: `Install all updates on ${node.name}, then run the command again.`,
       });

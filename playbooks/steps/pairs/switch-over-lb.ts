@@ -74,7 +74,9 @@ async function compareConfiguration(context: PlanContext, cluster: Cluster, to: 
     const different = all.filter((one) => one.lb === to.name && !isOnBoth(one)).map(({ key, lb }) => `${key} on ${lb}`);
     if (all.length === 0) return { finding: "Both are configured as declared." };
     if (different.length === 0)
-      return { finding: `${to.name} is configured well. /cluster build ${name} brings both what is new.` };
+      return {
+        finding: `${to.name} is configured correctly. /cluster build ${name} applies the pending changes to both.`,
+      };
     return blockingFinding("not_as_declared", `Not as declared: ${joinWithAnd(different)}.`, hint);
   } catch (error) {
     context.signal.throwIfAborted();

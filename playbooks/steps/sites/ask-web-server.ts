@@ -22,8 +22,8 @@ export async function askWebServer<T>(
   }
   throw new OpsError({
     code: "no_web_server",
-    message: `No web server tells what the storage has. ${reasons.join(" ")}`,
-    state: "Visitors get what they got before.",
+    message: `No web server can read the storage. ${reasons.join(" ")}`,
+    state: "The live site is unchanged.",
     hint: `Run /cluster status ${cluster.blueprint.name}.`,
   });
 }

@@ -21,7 +21,7 @@ export async function checkImportRoom(
   if (free !== null && need > free) {
     // With some room for what visitors bring.
     const size = Math.ceil((storageMb * 1.2 + (need - free) / 1e6) / 1024);
-    throw noRoomError("the storage", need, free, `Make it larger with /cluster scale ${name} nfs ${size}GB`);
+    throw noRoomError("the storage", need, free, `Enlarge it with /cluster scale ${name} nfs ${size}GB`);
   }
   // Tables with their keys, and the log of all changes.
   const data = 2.5 * (database?.bytes ?? 0);
@@ -46,7 +46,7 @@ async function findFreeBytes(context: PlanContext, cluster: Cluster, node: Node)
 const noRoomError = (where: string, need: number, free: number, hint: string): OpsError =>
   new OpsError({
     code: "no_room",
-    message: `There is no room on ${where}: bringing it in takes ${formatSize(need)}, and ${formatSize(free)} are free.`,
+    message: `Not enough disk space on ${where} for the import: ${formatSize(need)} required, ${formatSize(free)} free.`,
     state: "Nothing was changed.",
-    hint: `${hint}, then give the command again.`,
+    hint: `${hint}, then run the command again.`,
   });

@@ -21,7 +21,7 @@ export async function checkVersion(
   const [domain = ""] = site.domains;
   const question = { domain, path: site.check, at: { preview: key } };
   await run.parallel(nodesWith(cluster, "web"), (web) =>
-    run.step(nodeStep(web, "try", "Try the new site"), async (context) => {
+    run.step(nodeStep(web, "try", "Test the new site"), async (context) => {
       const reply = await unlessUnreachable(context, () => requestPage(context, cluster, web, question));
       if (!reply.known) return { sentence: reply.why };
       const answer = reply.value;
@@ -31,8 +31,8 @@ export async function checkVersion(
         code: "version_fails",
         node: web.name,
         message: `${site.check} of the new site ${describeAnswer(answer)}.`,
-        state: "No visitor has seen it; they get what they got before.",
-        hint: `Mend what the archive holds and import it again. If another page tells better whether the site works, name it as \`check\` of ${site.name} in nonet.yaml.`,
+        state: "No visitor has seen it; the live site is unchanged.",
+        hint: `Fix the archive and import it again. To test another page instead, set it as \`check\` of ${site.name} in nonet.yaml.`,
       });
     }),
   );
@@ -42,7 +42,7 @@ const notInstalledError = (web: Node, location: string): OpsError =>
   new OpsError({
     code: "version_fails",
     node: web.name,
-    message: `The new site wants to be installed anew, at ${location}: it does not find its tables in the database.`,
-    state: "No visitor has seen it; they get what they got before.",
+    message: `The new site redirects to its installer at ${location}: it cannot find its tables in the database.`,
+    state: "No visitor has seen it; the live site is unchanged.",
     hint: "Export all tables of the old database with their data, and import it again.",
   });

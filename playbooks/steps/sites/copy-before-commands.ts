@@ -23,7 +23,7 @@ export const copyBefore = (time: string): string => `before-${time}.sql.gz`;
 
 /** What can be put back of what commands of a site do, and how, for their plan. */
 export const describeWayBack = (services: Services, { source }: HostedSite): string =>
-  `Its database and ${source === undefined ? "files" : "shared folders"} are copied first: until ${copyStaysUntil(services, copyDays.beforeCommands)}, the command that the card shows then puts them back. Where there is no room for the copy, two people are asked.`;
+  `Its database and ${source === undefined ? "files" : "shared folders"} are copied first: until ${copyStaysUntil(services, copyDays.beforeCommands)}, a command on the card restores them. If there is no space for the copy, two people must approve.`;
 
 /** The command that puts a copy back. */
 export const importCopy = (cluster: Cluster, { name }: HostedSite, copy: string): string =>
@@ -59,18 +59,19 @@ export async function copyBeforeCommands(
   });
   if (failure === undefined) return { copy, isAllowed: true };
   const outcome = await run.ask({
-    ...{ name: "without copy", title: "Decide whether to go on without a copy" },
+    name: "without copy",
+    title: "Approve running without a copy",
     risk: riskOfLoss("may delete", 0),
     evidence: {
       facts: [
         ["site", site.name],
-        ["runs then", what],
-        ["no copy, because", failure.message],
+        ["will run", what],
+        ["copy failed", failure.message],
       ],
       ...(failure.output !== undefined && { text: failure.output }),
     },
-    question: `Run this with all rights to the data of ${site.name}, without a copy of them?`,
-    otherwise: "visitors get what they got before",
+    question: `Run this with full access to the data of ${site.name}, without a copy of it?`,
+    otherwise: "the live site stays unchanged",
   });
   return { copy: null, isAllowed: outcome === "approved" };
 }
@@ -102,5 +103,5 @@ export async function noteRestorePoint(run: Run, cluster: Cluster, site: HostedS
     return { sentence: `${site.name} can be restored as of ${value}.`, value };
   });
   if (moment === null) return [];
-  return [{ command: `/site restore ${name} ${site.name} ${moment}`, label: "Bring back what was there" }];
+  return [{ command: `/site restore ${name} ${site.name} ${moment}`, label: "Restore the previous state" }];
 }

@@ -27,9 +27,9 @@ export function sourceOf({ name, source }: HostedSite): NonNullable<HostedSite["
   if (source !== undefined) return source;
   throw new OpsError({
     code: "no_repository",
-    message: `${name} has no repository: visitors get its files as they lie on the storage.`,
+    message: `${name} has no repository: its files are served directly from the storage.`,
     state: "Nothing was changed.",
-    hint: "Bring files by SFTP or with /site import, or name a repository as `source` in nonet.yaml.",
+    hint: "Upload files by SFTP or with /site import, or set a repository as `source` in nonet.yaml.",
   });
 }
 
@@ -69,15 +69,14 @@ export async function deployRelease(
       return toFailure(error);
     });
     if ("code" in ready) {
-      const verdict = `${ready.message} Visitors get what they got before, but the database of ${site.name} has changed`;
+      const verdict = `${ready.message} The release was not activated, but the database of ${site.name} has changed`;
       return { ok: false, verdict, next: [deployAgain(cluster, site)], ...undo };
     }
     // From here on web servers may serve it, also when the switch fails halfway.
     isKept = true;
     const result = await serveRelease(run, cluster, { site, release, before: current, ready });
     isKept = result.ok || current === null;
-    const undoing =
-      copy === null ? "" : `\nTo put its data back as they were before: ${importCopy(cluster, site, copy)}`;
+    const undoing = copy === null ? "" : `\nTo restore its previous data: ${importCopy(cluster, site, copy)}`;
     return { ...result, text: `${commit}${undoing}`, ...(result.ok ? {} : undo) };
   } finally {
     if (!isKept) await deleteRelease(deploy);
@@ -120,10 +119,10 @@ async function beginRelease(deploy: Deploy, commit: string): Promise<Begun> {
     const wayBack =
       copy === null
         ? await noteRestorePoint(run, cluster, site)
-        : [{ command: importCopy(cluster, site, copy), label: "Put the data back" }];
+        : [{ command: importCopy(cluster, site, copy), label: "Restore the data" }];
     return { copy, wayBack, failed: await migrate(deploy, copy) };
   }
-  const verdict = `There was no copy of ${site.name}, so its new code did not run: visitors get what they got before`;
+  const verdict = `Could not copy the data of ${site.name}, so its new code did not run; the live site is unchanged`;
   const data = { site: site.name, release: null };
   return { copy, wayBack: [], failed: { ok: false, verdict, next: [deployAgain(cluster, site)], data } };
 }
@@ -147,8 +146,8 @@ async function buildRelease(deploy: Deploy, git: string, ref: string): Promise<s
     throw new OpsError({
       ...failure,
       message: `The code of ${site.name} could not be fetched and built.`,
-      state: "Visitors get what they got before.",
-      hint: "The output says why. Mend it and deploy again.",
+      state: "The live site is unchanged.",
+      hint: "See the output for the cause, fix it and deploy again.",
     });
   });
   const reading = { name: "commit", title: "Read the commit", node: builder.name, value: z.string() };
@@ -173,8 +172,8 @@ async function describeLaravel(vault: Vault, cluster: string, { name, domains }:
 const noSettingsError = (site: string, file: string): OpsError =>
   new OpsError({
     code: "no_settings",
-    message: `The settings of ${site} could not be read from ${file}, which lies beside nonet.yaml.`,
-    state: "Visitors get what they got before.",
+    message: `The settings of ${site} could not be read from ${file} in the folder of nonet.yaml.`,
+    state: "The live site is unchanged.",
     hint: "Put the file there, readable for Nonet, and reload Nonet.",
   });
 
@@ -194,10 +193,10 @@ async function migrate(deploy: Deploy, copy: string | null): Promise<HelpfulResu
     const { ok, output } = await runInSite(run, cluster, web, step, { ...task, words });
     if (ok) continue;
     const before = commands.slice(0, at).map((one) => one.join(" "));
-    const done = before.length === 0 ? "" : ` Before it, ${joinWithAnd(before)} ended well.`;
+    const done = before.length === 0 ? "" : ` Before that, ${joinWithAnd(before)} succeeded.`;
     return {
       ok: false,
-      verdict: `${text} failed, so visitors get what they got before.${done} The database of ${site.name} may have changed; ${copy === null ? "there is no copy from before" : `its copy from before is ${copy}`}`,
+      verdict: `${text} failed, so the release was not activated.${done} The database of ${site.name} may have changed; ${copy === null ? "there is no earlier copy" : `the copy made beforehand is ${copy}`}`,
       text: output,
       next: [deployAgain(cluster, site)],
       data: { site: site.name, release: null, copy },

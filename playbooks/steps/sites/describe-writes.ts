@@ -16,12 +16,12 @@ export async function describeWrites(
 ): Promise<string> {
   const { value } = await askWebServer(context, cluster, siteWrites(site, since));
   const written = value.filter(({ name }) => table === undefined || name === table);
-  const then = "copy" in since ? "that copy" : "then";
-  if (written.length === 0) return "copy" in since ? ` What was written since ${then} is gone then.` : "";
+  const then = "copy" in since ? "that copy" : "that time";
+  if (written.length === 0) return "copy" in since ? ` Writes since ${then} will be lost.` : "";
   const [shown, more] = [written.slice(0, 5), written.length - 5];
   const names = shown.map(({ name, more: rows }) =>
     rows === null || rows <= 0 ? name : `${name} (${pluralize(rows, "row")} more)`,
   );
   const tables = joinWithAnd(more > 0 ? [...names, `${more} more`] : names);
-  return ` What was written since ${then} is not in it: in ${written.length === 1 ? "the table" : "the tables"} ${tables}.`;
+  return ` It lacks the writes since ${then} to ${written.length === 1 ? "the table" : "the tables"} ${tables}.`;
 }

@@ -50,8 +50,8 @@ export async function lookAtArchive(
       await checkImportRoom(context, cluster, progress.found);
       return progress.found;
     }
-    if (services.clock.now() - begin > longestLookMs) throw unusableError("It took longer than four hours to fetch.");
-    context.report(progress.bytes === 0 ? "Looking at it." : `${formatSize(progress.bytes)} are here.`);
+    if (services.clock.now() - begin > longestLookMs) throw unusableError("The download took longer than four hours.");
+    context.report(progress.bytes === 0 ? "Inspecting the archive." : `Downloaded ${formatSize(progress.bytes)}.`);
     await services.clock.sleep(1000, context.signal);
   }
 }
@@ -68,9 +68,9 @@ const outdatedError = ({ blueprint: { name } }: Cluster, web: Node): OpsError =>
   new OpsError({
     code: "outdated_node",
     node: web.name,
-    message: "It was set up by an earlier version of Nonet, and cannot look at archives yet.",
+    message: "It was set up by an earlier version of Nonet, and cannot inspect archives yet.",
     state: "Nothing was changed.",
-    hint: `Run /cluster build ${name}, then give the command again.`,
+    hint: `Run /cluster build ${name}, then run the command again.`,
   });
 
 /** `pages from homedir/public_html, database from mysql/web12.sql: 14 tables, 212 posts (now 198)`. */
@@ -91,7 +91,7 @@ export function describeLook(
   const tables = database === null || database.tables === 0 ? [] : [`${database.tables} tables`];
   const held = [...tables, ...counts].join(", ");
   const parts = [
-    ...(site === null ? [] : [`pages from ${[".", ""].includes(site.path) ? "all of it" : site.path}`]),
+    ...(site === null ? [] : [`pages from ${[".", ""].includes(site.path) ? "the whole archive" : site.path}`]),
     ...(database === null ? [] : [`database from ${database.path}${held === "" ? "" : `: ${held}`}`]),
   ];
   const left = leftOut.slice(0, 5).map(({ path, why }) => `${path}, which ${why}`);

@@ -32,7 +32,7 @@ export async function lookAtDomains(
   if (left.length === 0) return { lost, mail: "", isSafe: true };
   const records = await observeValue(context, () => askWebServer(context, cluster, mailRecords(left)));
   if (!records.known) {
-    const mail = `Whether mail would move with it is unknown: look at the MX records of ${joinWithAnd(left)} first.`;
+    const mail = `Could not check whether mail is affected: check the MX records of ${joinWithAnd(left)} first.`;
     return { lost, mail, isSafe: false };
   }
   const moved = findMovedMail(records.value.value, left);
@@ -62,6 +62,6 @@ export async function findUnusedNames(
 /** What people have to write, and what becomes of mail with it; empty when all domains lead to the cluster. */
 export function describeLostDomains({ floating }: Cluster, { lost, mail }: Pick<DomainLook, "lost" | "mail">): string {
   const record = `an A record with ${floating.lb.address}, and no AAAA record`;
-  const missing = `Visitors do not find it yet: ${joinWithAnd(lost)} ${lost.length === 1 ? "needs" : "need"} ${record}.`;
+  const missing = `DNS does not point to the cluster yet: ${joinWithAnd(lost)} ${lost.length === 1 ? "needs" : "need"} ${record}.`;
   return joinSentences(lost.length > 0 && missing, mail);
 }

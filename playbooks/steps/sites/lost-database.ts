@@ -22,12 +22,12 @@ export function waitForDatabase(run: Run, cluster: Cluster, web: Node, site: str
   const step = nodeStep(web, "database", "Wait for the database");
   const check = async (context: PlanContext) => {
     const ok = await readFact(context, cluster, web, databaseAnswer(site));
-    return { ok, sentence: ok ? "It answers." : "It does not answer." };
+    return { ok, sentence: ok ? "The database answers." : "The database does not answer." };
   };
   return waitForCheck(run, step, check, (message) => ({
     code: "database_away",
     message,
-    state: "Visitors get what they got before.",
+    state: "The live site is unchanged.",
     hint: `Run /cluster status ${cluster.blueprint.name}.`,
   }));
 }

@@ -23,6 +23,8 @@ export interface Replacement {
   readonly files?: string;
   /** How people call it: `old.zip`. */
   readonly name: string;
+  /** The verdict once it is live; by default, that of an import. */
+  readonly done?: string;
   /** Whether it waits beside the site that visitors get, for those who have its link. */
   readonly isPreview: boolean;
   /** Whether there was nothing before, to which people could go back. */
@@ -55,7 +57,7 @@ export async function replaceSite(
   site: HostedSite,
   wanted: Replacement,
 ): Promise<HelpfulResult> {
-  const { archive, name, command } = wanted;
+  const { archive, name, command, done = `Imported ${name} into ${site.name}` } = wanted;
   const next = await nameVersion(run, cluster, site);
   const web = findNode(cluster, next.web);
   const found = archive === null ? filesAlone : await lookAt(run, cluster, web, site, archive, name);
@@ -69,9 +71,9 @@ export async function replaceSite(
   const copy = wanted.files ?? (archive?.isCopy === true ? filesBeside(archive.source) : undefined);
   const preparation = { site, version, next, found, copy, formerDomain: wanted.formerDomain };
   const prepared = await prepare(run, cluster, web, preparation)
-    .then(async (done) => {
-      if (done.ok && next.hasPages) await checkVersion(run, cluster, question);
-      return done;
+    .then(async (staged) => {
+      if (staged.ok && next.hasPages) await checkVersion(run, cluster, question);
+      return staged;
     })
     .catch(async (error: unknown) => {
       // One that waits can be mended by SFTP before anybody sees it, but that is for people who asked to see it first.
@@ -83,9 +85,9 @@ export async function replaceSite(
     const verdict = `Could not import ${name}; ${site.name} is unchanged`;
     return { ok: false, verdict, text: prepared.output, next: [{ command, label: "Try again" }] };
   }
-  const ready = { site, version, name, text: prepared.output, isNew: wanted.isNew ?? false };
+  const ready = { site, version, done, text: prepared.output, isNew: wanted.isNew ?? false };
   const result = wanted.isPreview
-    ? offerPreview(cluster, ready, next.key)
+    ? offerPreview(cluster, ready, name, next.key)
     : await serveVersion(run, cluster, web, { ...ready, next });
   return found.domain === null || wanted.formerDomain !== undefined
     ? result
@@ -94,26 +96,34 @@ export async function replaceSite(
 
 /** The links of a site that was moved lead to where it was before. */
 function offerNewAddress(result: HelpfulResult, from: string, to: string, command: string): HelpfulResult {
-  const rename = { command: `${command} address=${from}`, label: `Change ${from} in its data`.slice(0, 75) };
+  const rename = { command: `${command} address=${from}`, label: `Replace ${from} in its data`.slice(0, 75) };
   return {
     ...result,
-    text: `${result.text ?? ""}\nIts data name ${from}, so its links lead there. To change them to ${to}, bring it in with address=${from}.`,
+    text: `${result.text ?? ""}\nIts data refers to ${from}, so its links lead there. To change them to ${to}, import it with address=${from}.`,
     next: [rename, ...(result.next ?? [])],
   };
 }
 
 /** What comes with a copy that has no database. */
 const filesAlone: z.infer<typeof Found> = {
-  ...{ hasFiles: false, isPart: false, hasDatabase: false, prefix: null, domain: null, choices: [] },
+  hasFiles: false,
+  isPart: false,
+  hasDatabase: false,
+  prefix: null,
+  domain: null,
+  choices: [],
 };
 
 const lookAt = (run: Run, cluster: Cluster, web: Node, site: HostedSite, archive: Archive, name: string) =>
-  run.step({ name: "look", title: `Look at ${name}`, value: Found }, async (context) => {
+  run.step({ name: "look", title: `Inspect ${name}`, value: Found }, async (context) => {
     const look = await lookAtArchive(context, cluster, web, site, archive);
     const { site: files, database, choices } = look;
     const value = {
-      ...{ hasFiles: files !== null, isPart: typeof files?.into === "string", hasDatabase: database !== null },
-      ...{ prefix: database?.prefix ?? null, choices },
+      hasFiles: files !== null,
+      isPart: typeof files?.into === "string",
+      hasDatabase: database !== null,
+      prefix: database?.prefix ?? null,
+      choices,
       domain: look.domain === null || site.domains.includes(look.domain) ? null : look.domain,
     };
     return { sentence: describeFound(value), value };
@@ -121,8 +131,8 @@ const lookAt = (run: Run, cluster: Cluster, web: Node, site: HostedSite, archive
 
 const describeFound = ({ hasFiles, hasDatabase, choices }: z.infer<typeof Found>): string =>
   choices.length > 0
-    ? "Several things in it fit equally well."
-    : `It has ${[...(hasFiles ? ["files"] : []), ...(hasDatabase ? ["a database"] : [])].join(" and ")}.`;
+    ? "The archive has several candidates."
+    : `The archive has ${[...(hasFiles ? ["files"] : []), ...(hasDatabase ? ["a database"] : [])].join(" and ")}.`;
 
 /** Nothing was decided: each path is a button. */
 function askForChoice(choices: z.infer<typeof Found>["choices"], name: string, command: string): HelpfulResult {
@@ -131,9 +141,9 @@ function askForChoice(choices: z.infer<typeof Found>["choices"], name: string, c
   const option = what === "site" ? "pages" : "database";
   return {
     ok: false,
-    verdict: `${name} has ${paths.length} that could be the ${option} of the site, so nothing was changed: choose one`,
+    verdict: `${name} has ${paths.length} candidates for the ${option} of the site, so nothing was changed: choose one`,
     text: paths.join("\n"),
-    next: paths.map((path) => ({ command: `${command} ${option}="${path}"`, label: `Take ${path}`.slice(0, 75) })),
+    next: paths.map((path) => ({ command: `${command} ${option}="${path}"`, label: `Use ${path}`.slice(0, 75) })),
   };
 }
 
@@ -151,14 +161,9 @@ interface Preparation {
 async function prepare(run: Run, cluster: Cluster, web: Node, preparation: Preparation) {
   const { site, version, next, found, copy, formerDomain } = preparation;
   const task = { site: site.name, seconds: 4 * 3600, folder: `${siteDisk(site)}/home`, repeatable: true };
+  const program = ["php", sitePrograms["import_site.php"]];
   const runImporter = (name: string, title: string, words: readonly string[]) =>
-    runInSite(
-      run,
-      cluster,
-      web,
-      { name, title },
-      { ...task, words: ["php", sitePrograms["import_site.php"], ...words] },
-    );
+    runInSite(run, cluster, web, { name, title }, { ...task, words: [...program, ...words] });
   const addresses = formerDomain === undefined ? [] : [formerDomain, site.domains[0] ?? ""];
   const database = found.hasDatabase
     ? [`${siteDatabase(site)}_${version.name}`, ...addresses.map((domain) => `https://${domain}`)]

@@ -38,8 +38,12 @@ export async function runInSite(
       await convergeNode(context, cluster, web, task, (seconds + 60) * 1000);
       const value = await readFact(context, cluster, web, siteTaskResult(id));
       const said = lastLine(value.output);
-      if (value.ok) return { sentence: said || "Done.", value, changed: 1 };
-      throw new OpsError({ code: programFailed, message: said || "It failed without a word.", output: value.output });
+      if (value.ok) return { sentence: said || "Finished without output.", value, changed: 1 };
+      throw new OpsError({
+        code: programFailed,
+        message: said || "The program failed without output.",
+        output: value.output,
+      });
     })
     .catch((error: unknown) => {
       const { code, output = "" } = toFailure(error);

@@ -16,8 +16,8 @@ interface Served {
   readonly version: SiteVersion;
   /** It knows what the version of before is called, to which a button leads back. */
   readonly next: NewVersion;
-  /** What it holds, in a few words: `old.zip`. */
-  readonly name: string;
+  /** The verdict once it is live: `Imported old.zip into blog`. */
+  readonly done: string;
   readonly text?: string;
   /** Whether there was nothing before. */
   readonly isNew?: boolean;
@@ -31,21 +31,21 @@ export async function serveVersion(
   run: Run,
   cluster: Cluster,
   web: Node,
-  { site, version, next, name, text = "", isNew = false }: Served,
+  { site, version, next, done, text = "", isNew = false }: Served,
 ): Promise<HelpfulResult> {
   await switchVersion(run, cluster, web, { site, version, next });
   const { before, hasPages } = next;
   const answer = hasPages ? await visitSite(run, cluster, site) : null;
   const isFine = answer === null || isWell(answer);
   const but = isFine ? "" : `, but ${site.domains[0] ?? ""} ${describeAnswer(answer)}`;
-  const back = isNew ? [] : [{ command: importCommand(cluster, site, before), label: "Put back what was there" }];
-  const again = { command: `/site status ${cluster.blueprint.name}`, label: "Visit it again" };
+  const back = isNew ? [] : [{ command: importCommand(cluster, site, before), label: "Restore the previous version" }];
+  const again = { command: `/site status ${cluster.blueprint.name}`, label: "Check it again" };
   const deploy = { command: `/site deploy ${cluster.blueprint.name} ${site.name}`, label: "Deploy its code" };
-  const kept = `What was there before is version ${before}, which stays until ${copyStaysUntil(run.services)}.`;
+  const kept = `The previous state is kept as version ${before} until ${copyStaysUntil(run.services)}.`;
   const said = joinLines(text, !isNew && kept);
   return {
     ok: isFine,
-    verdict: `${site.name} has what ${name} holds${but}`,
+    verdict: `${done}${but}`,
     ...(said !== "" && { text: said }),
     next: [...(hasPages ? [] : [deploy]), ...(isFine ? [] : [again]), ...back],
     data: { site: site.name, version: version.name, before },
@@ -55,15 +55,17 @@ export async function serveVersion(
 /** Says where a version can be seen that waits, and how visitors get it. */
 export function offerPreview(
   cluster: Cluster,
-  { site, version, name, text = "" }: Omit<Served, "next">,
+  { site, version, text = "" }: Pick<Served, "site" | "version" | "text">,
+  /** What it holds, in a few words: `old.zip`. */
+  name: string,
   key: string,
 ): HelpfulResult {
   const address = `https://${site.domains[0] ?? ""}${previewPath(key)}`;
   return {
     ok: true,
-    verdict: `${name} is ready beside ${site.name}, and visitors get what they got before`,
-    text: `${text}\nWho opens ${address} sees the new site. It sends no mail and reaches no other service until visitors get it.`.trim(),
-    next: [{ command: importCommand(cluster, site, version.name), label: "Let visitors have it" }],
+    verdict: `${name} is ready as a preview of ${site.name}; the live site is unchanged`,
+    text: `${text}\nOpen ${address} to preview the new site. It sends no mail and reaches no other service until it goes live.`.trim(),
+    next: [{ command: importCommand(cluster, site, version.name), label: "Go live" }],
     data: { site: site.name, version: version.name, address },
   };
 }
@@ -82,7 +84,7 @@ export async function findVersion(
     code: "unknown_version",
     message: `${site.name} has no version ${wanted}.`,
     state: "Nothing was changed.",
-    hint: `It has ${value.kept.map(({ name }) => name).join(", ") || "none"}; those that visitors do not get stay for 30 days.`,
+    hint: `It has ${value.kept.map(({ name }) => name).join(", ") || "none"}; inactive versions are kept for 30 days.`,
   });
 }
 
@@ -97,5 +99,5 @@ export async function serveKept(run: Run, cluster: Cluster, site: HostedSite, wa
   const web = findNode(cluster, next.web);
   if (site.source !== undefined)
     await prepareFiles(run, cluster, web, { site, version, key: next.key, isCopy: false, isStaged: false });
-  return serveVersion(run, cluster, web, { site, version, next, name: `version ${wanted}` });
+  return serveVersion(run, cluster, web, { site, version, next, done: `Switched ${site.name} to version ${wanted}` });
 }

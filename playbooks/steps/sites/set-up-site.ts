@@ -64,11 +64,11 @@ export function checkDomains(
   isNew: boolean,
   former?: string,
 ): Promise<string> {
-  return run.step({ name: "domains", title: "Look where the domains lead", value: z.string() }, async (context) => {
+  return run.step({ name: "domains", title: "Check DNS records", value: z.string() }, async (context) => {
     const found = await observeValue(context, () => lookAtDomains(context, cluster, domains));
     if (!found.known) return { sentence: `Unknown: ${found.why}`, value: "" };
     const { lost, mail } = found.value;
-    if (lost.length === 0) return { sentence: "They lead to this cluster.", value: "" };
+    if (lost.length === 0) return { sentence: "All domains point to this cluster.", value: "" };
     const unused = isNew ? await findUnusedNames(context, cluster, found.value, former) : [];
     const record = { type: "A", value: cluster.floating.lb.address } as const;
     const { cloud } = run.services;
@@ -79,7 +79,7 @@ export function checkDomains(
     if (former !== undefined)
       for (const domain of free) await cloud.removeDomainRecord(domain, { type: "A", value: former }, context);
     const rest = lost.filter((domain) => !free.includes(domain));
-    const written = `Linode's name servers get a record for ${joinWithAnd(free)}: visitors find it within some minutes.`;
+    const written = `Added a DNS record for ${joinWithAnd(free)} at Linode; it resolves within a few minutes.`;
     const value = joinSentences(free.length > 0 && written, describeLostDomains(cluster, { lost: rest, mail }));
     return { sentence: value, value, changed: free.length };
   });

@@ -72,7 +72,7 @@ export async function prepareRelease(run: Run, cluster: Cluster, { site, release
   const [domain = ""] = site.domains;
   const question = { domain, path: site.check, at: { release, site: site.name } };
   const prepared = await run.parallel(nodesWith(cluster, "web"), (web) =>
-    run.step({ ...nodeStep(web, "prepare", "Try the release"), value: z.array(z.string()) }, async (context) => {
+    run.step({ ...nodeStep(web, "prepare", "Test the release"), value: z.array(z.string()) }, async (context) => {
       // One that answers, but cannot take the release, would go on serving the old one.
       const reply = await unlessUnreachable(context, async () => {
         await convergeNode(
@@ -91,8 +91,8 @@ export async function prepareRelease(run: Run, cluster: Cluster, { site, release
           code: "release_fails",
           node: web.name,
           message: `${site.check} of the new release ${describeAnswer(answer)}.`,
-          state: "No visitor has seen it; they get what they got before.",
-          hint: `Mend it and deploy again. If another page tells better whether the site works, name it as \`check\` of ${site.name} in nonet.yaml.`,
+          state: "No visitor has seen it; the live site is unchanged.",
+          hint: `Fix it and deploy again. To test another page instead, set it as \`check\` of ${site.name} in nonet.yaml.`,
         });
       }
       return { sentence: `${site.check} ${describeAnswer(answer)}.`, value: [web.name] };
@@ -103,7 +103,7 @@ export async function prepareRelease(run: Run, cluster: Cluster, { site, release
   throw new OpsError({
     code: "no_web_server",
     message: "No web server could take the release.",
-    state: "Visitors get what they got before.",
+    state: "The release was not activated.",
     hint: `Run /cluster status ${cluster.blueprint.name}.`,
   });
 }
@@ -126,7 +126,12 @@ async function switchRelease(
   const [first] = webs;
   if (first === undefined) return;
   // What is written here counts for web servers that are away, too.
-  await apply(first, "choose", `Choose release ${release}`, fileItem(currentReleaseFile(site), `${release}\n`));
+  await apply(
+    first,
+    "choose",
+    `Mark release ${release} as current`,
+    fileItem(currentReleaseFile(site), `${release}\n`),
+  );
   const followed = desiredItem(followedRelease, { site: site.name, follows: true, release });
   await run.parallel(webs, (web) => apply(web, "switch", `Serve release ${release}`, followed));
 }
@@ -152,18 +157,18 @@ export async function serveRelease(run: Run, cluster: Cluster, wanted: Switch): 
   const [domain = ""] = site.domains;
   const answer = await visitSite(run, cluster, site);
   const away = nodesWith(cluster, "web").flatMap(({ name }) => (ready.includes(name) ? [] : [name]));
-  const later = away.length === 0 ? "" : `; ${joinWithAnd(away)} will when back`;
+  const later = away.length === 0 ? "" : `; ${joinWithAnd(away)} will follow when reachable again`;
   const data = { site: site.name, release };
   if (answer === null || isWell(answer)) {
-    const seen = answer === null ? ", but nobody could visit it from outside" : "";
+    const seen = answer === null ? ", but it could not be checked from outside" : "";
     return { ok: true, verdict: `${joinWithAnd(ready)} serve release ${release} of ${site.name}${later}${seen}`, data };
   }
   const next = [deployAgain(cluster, site)];
   if (before === null || before === release) {
-    const verdict = `${domain} ${describeAnswer(answer)}, and there is no release to go back to`;
+    const verdict = `${domain} ${describeAnswer(answer)}, and there is no release to roll back to`;
     return { ok: false, verdict, next, data };
   }
   await switchRelease(run, cluster, { site, release: before, webs }, "back ");
-  const verdict = `${domain} ${describeAnswer(answer)} with release ${release}, so visitors get release ${before} again`;
+  const verdict = `${domain} ${describeAnswer(answer)} with release ${release}, so Nonet rolled back to release ${before}`;
   return { ok: false, verdict, next, data: { ...data, release: before } };
 }

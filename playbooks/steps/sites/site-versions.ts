@@ -41,7 +41,7 @@ const nameAt = (time: number): string => new Date(time).toISOString().replaceAll
 
 /** Names a version that a site has not had yet. */
 export const nameVersion = (run: Run, cluster: Cluster, site: HostedSite): Promise<NewVersion> =>
-  run.step({ name: "versions", title: `Look at the versions of ${site.name}`, value: NewVersion }, async (context) => {
+  run.step({ name: "versions", title: `List the versions of ${site.name}`, value: NewVersion }, async (context) => {
     const { web, value } = await askWebServer(context, cluster, siteVersions(site));
     const names = value.kept.map(({ name }) => name);
     const last = names.toSorted().at(-1) ?? "";
@@ -50,7 +50,8 @@ export const nameVersion = (run: Run, cluster: Cluster, site: HostedSite): Promi
     const before = value.served?.name ?? nameAt(now);
     const key = crypto.randomUUID().replaceAll("-", "");
     const hasPages = site.source === undefined || (await readReleases(context, cluster, site)).current !== null;
-    const sentence = value.served === null ? "It has one, its first." : `Visitors get ${before}.`;
+    const sentence =
+      value.served === null ? `${site.name} has only its initial version.` : `Version ${before} is active.`;
     const name = nameAt(now + 1000);
     return { sentence, value: { web: web.name, served: value.served, before, name, key, hasPages } };
   });
@@ -152,17 +153,17 @@ export async function switchVersion(
   };
   // Code on a web server's own disk goes on with what it has until it follows, so that needs a name first.
   if (site.source !== undefined && next.served === null)
-    await serve({ name: next.before, database: "0" }, "name", `Name what is there ${next.before}`);
+    await serve({ name: next.before, database: "0" }, "name", `Save the current state as version ${next.before}`);
   if (next.hasPages) await compileVersion(run, cluster, site, version);
   await serve(version, "switch", `Serve version ${version.name}`);
-  await run.step({ name: "switched", title: "Look what the web servers see" }, async (context) => {
+  await run.step({ name: "switched", title: "Verify the active version" }, async (context) => {
     const { value } = await askWebServer(context, cluster, siteVersions(site));
-    if (value.served?.name === version.name) return { sentence: `They serve version ${version.name}.` };
+    if (value.served?.name === version.name) return { sentence: `The web servers serve version ${version.name}.` };
     throw new OpsError({
       code: "not_switched",
       message: `The web servers do not see version ${version.name} of ${site.name}.`,
-      state: "Visitors get what they got before.",
-      hint: "The storage may be moving. Give the same command again.",
+      state: "The live site is unchanged.",
+      hint: "The storage may be failing over. Run the same command again.",
     });
   });
 }
@@ -171,9 +172,13 @@ export async function switchVersion(
 async function compileVersion(run: Run, cluster: Cluster, site: HostedSite, version: SiteVersion): Promise<void> {
   const compiled = compiledCode(site.domains[0] ?? "", version);
   await run.parallel(nodesWith(cluster, "web"), (web) =>
-    run.step(nodeStep(web, "compile", "Compile its code"), async (context) => {
+    run.step(nodeStep(web, "compile", "Warm up the PHP cache"), async (context) => {
       const files = await observeValue(context, () => readFact(context, cluster, web, compiled, 90_000));
-      return { sentence: files.known ? `${files.value} files.` : `Its first pages take longer: ${files.why}` };
+      return {
+        sentence: files.known
+          ? `Compiled ${files.value} files.`
+          : `Skipped, so the first requests will be slower: ${files.why}`,
+      };
     }),
   );
 }

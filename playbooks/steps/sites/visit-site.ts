@@ -36,7 +36,7 @@ export async function requestPage(
   for (;;) {
     const answer = await readFact(context, cluster, from, siteAnswer(request), 60_000);
     if ((answer.status !== 0 && answer.status <= 500) || clock.now() > end) return answer;
-    context.report(`It ${describeAnswer(answer)}. Asking again.`);
+    context.report(`It ${describeAnswer(answer)}. Retrying.`);
     await clock.sleep(2000, context.signal);
   }
 }
@@ -52,6 +52,6 @@ export function visitSite(
   return run.step(step, async (context) => {
     const seen = await observeValue(context, () => requestPage(context, cluster, admin, request));
     if (!seen.known) return { sentence: `Unknown: ${seen.why}`, value: null };
-    return { sentence: `It ${describeAnswer(seen.value)}.`, value: seen.value };
+    return { sentence: `${request.domain} ${describeAnswer(seen.value)}.`, value: seen.value };
   });
 }

@@ -77,7 +77,7 @@ const changedError = (record: RunView, how: string): OpsError =>
     code: "playbook_changed",
     message: `This run was started by another version of Nonet, whose playbook ${record.playbook} ${how}.`,
     state: describeInterruption(record),
-    hint: "Give the command again: it continues from the current state.",
+    hint: "Run the command again: it continues from the current state.",
   });
 
 /** The first plan settles what the input left open, such as which node takes over; nobody is asked for anything else later. */
@@ -164,7 +164,7 @@ function makePlan(
         code: "no_rights",
         message: `${record.actor}, who asked for this, may no longer do it.`,
         state: nothingChanged,
-        hint: "If it is still wanted, somebody with the right must give the command again.",
+        hint: "If it is still wanted, somebody with the right must run the command again.",
       });
     }
     const plan = await playbook.plan({ ...context, isAgain: round > 1 }, input).catch(rethrowAsUnchanged);

@@ -170,7 +170,7 @@ onBothStores((store) => {
         state: expect.stringMatching(
           /^[12] changes? (was|were) made \(“make”.*“Hold” was interrupted and may be incomplete\.$/,
         ),
-        hint: "Give the command again: it continues from the current state.",
+        hint: "Run the command again: it continues from the current state.",
       },
     });
     expect(done).toEqual([]);

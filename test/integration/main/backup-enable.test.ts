@@ -20,7 +20,7 @@ test("backups are switched on and off, and keep their buckets and the recovery s
   expect((await harness.type("/backup enable demo us-east")).result.verdict).toContain("has its backups in us-ord");
   const off = await harness.type("/backup disable demo");
   expect(off.result.text).toContain(first?.buckets.files.bucket);
-  expect(off.result.text).toContain("goes on costing $5 a month");
+  expect(off.result.text).toContain("are kept and still cost $5 a month");
   expect(await read()).toBeNull();
   await harness.type("/backup enable demo");
   const again = await read();
@@ -36,13 +36,13 @@ test("a build switches backups on that nonet.yaml wants, and only then", async (
   await harness.reopen(withKey);
   const built = await harness.type("/cluster build demo");
   expect(question(built)).toContain("Switches backups on: Encrypts databases and files");
-  expect(built.result.text).toContain("The first backups have begun");
+  expect(built.result.text).toContain("The first backups have started");
   // Away from the cluster.
   expect(await read()).toMatchObject({ region: "us-east", lock: "GOVERNANCE" });
   const again = await harness.type("/cluster build demo");
   expect(again.result.verdict).toContain("No changes");
-  expect(titles(again)).not.toContain("Make the buckets for the backups");
-  expect((await harness.type("/backup disable demo")).result.verdict).toContain("stands in nonet.yaml");
+  expect(titles(again)).not.toContain("Create the backup buckets");
+  expect((await harness.type("/backup disable demo")).result.verdict).toContain("is set in nonet.yaml");
 });
 
 test("a rekey renews the keys of the backups, and leaves the recovery sheet valid", async () => {

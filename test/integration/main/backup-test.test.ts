@@ -26,7 +26,7 @@ test("everything comes back on a machine that nothing but the trial knows, and t
   expect(asked[0]?.question?.text).toMatch(/deletes the machine, which costs \$0\.018 an hour until then/);
   expect(JSON.stringify(asked[0])).toContain("create trial (demo-trial, g6-standard-1 in ");
   expect(result).toMatchObject({ ok: true, table: { rows: [["blog", "200", "as in the cluster"]] } });
-  expect(titles({ asked, result, ...run })).toContain("Open the backups with the password of the recovery sheet");
+  expect(titles({ asked, result, ...run })).toContain("Open the backups with the recovery sheet password");
   expect(during).toEqual(left);
   expect(await listOthers()).toEqual([]);
   expect(harness.script().changes.filter((change) => !change.startsWith("trial "))).toEqual([]);
@@ -68,7 +68,7 @@ test.each([
   [
     "old",
     { databases: 1_700_000_000, files: 1_700_000_000 },
-    "The newest complete copy of the databases is of 2023-11-",
+    "The newest complete copy of the databases is from 2023-11-",
   ],
   ["incomplete", { databases: Date.now(), files: null }, "There is no complete backup of the files."],
 ])("backups that are %s make it fail", async (_name, newest, reason) => {
@@ -127,7 +127,9 @@ test("a machine that could not be deleted is named, and the next trial deletes i
   });
   expect(await listOthers()).toEqual(left);
   harness.resetScript();
-  expect((await harness.type("/backup status demo")).result.text).toContain("exists for a trial and costs money");
+  expect((await harness.type("/backup status demo")).result.text).toContain(
+    "was created for a restore test and costs money",
+  );
   const { card } = await harness.type("/backup test demo");
   expect(JSON.stringify(card)).toContain("demo-trial (Linode ");
   expect(await listOthers()).toEqual([]);

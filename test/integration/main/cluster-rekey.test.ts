@@ -97,7 +97,7 @@ it("makes all anew while every page is complete, and shows no secret", async () 
   expectAllNew(before, after);
   await expectOnlyNewAccepted();
   const card = JSON.stringify([end.asked, end.card, end.result]);
-  expect(card).toContain("Not made anew: ");
+  expect(card).toContain("Not rotated: ");
   expect([...Object.values(before), ...Object.values(after)].filter((value) => card.includes(value))).toEqual([]);
   const { changes } = harness.script();
   // Corosync reads its key on both nodes of a pair at once.
@@ -155,7 +155,7 @@ it("finishes an exchange that failed before it begins another", async () => {
   expect((await harness.type("/cluster build demo")).result.ok).toBe(true);
   const again = await harness.type("/cluster rekey demo");
   expect(again.result.ok).toBe(true);
-  expect(titles(again).filter((title) => title === "Forget the old secrets")).toHaveLength(2);
+  expect(titles(again).filter((title) => title === "Delete the old secrets")).toHaveLength(2);
   const after = await secretsInUse();
   expectAllNew(before, after);
   expect(after["databasePassword"]).not.toBe(half.databasePassword.reveal());

@@ -79,9 +79,9 @@ test("an interrupted restore goes on with the same command, and no build gets in
       bot.bot.api.cancel(runId, caller).catch(() => undefined);
   });
   expect(await ended.promise).toMatchObject({ ok: false, data: { state: "cancelled" } });
-  expect((await bot.type("/cluster build demo")).verdict).toContain("/cluster restore demo goes on with that");
+  expect((await bot.type("/cluster build demo")).verdict).toContain("/cluster restore demo continues the restore");
   expect((await bot.type('/cluster restore demo time="yesterday 18:00"')).verdict).toContain(
-    "as it was at another time",
+    "restored to another point in time",
   );
   expect(await bot.type("/cluster restore demo")).toMatchObject({ ok: true });
 });

@@ -62,7 +62,9 @@ it("names the scope that only backups need, where they are wanted", { timeout },
     "nonet.yaml": clusterWith(`    backup: true\n${others}`),
     ".env": `LINODE_TOKEN=${builderToken}`,
   });
-  expect(report).toMatch(/^✗ backups of staging: Backups need more rights\. .* lacks object_storage:read_write\./m);
+  expect(report).toMatch(
+    /^✗ backups of staging: Backups need more token scopes\. .* lacks object_storage:read_write\./m,
+  );
   expect(report).not.toContain("backups of prod");
   expect(report).toContain("✓ Linode token");
 });

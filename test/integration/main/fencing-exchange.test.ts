@@ -66,9 +66,9 @@ it.each([[pairs], [["db2", "nfs1"]]])(
     watch("admin1");
     const failed = await harness.type("/cluster build demo");
     expect(failed.result).toMatchObject({ ok: false, verdict: expect.stringContaining("No space left on device.") });
-    expect(failed.result.verdict).toContain(`${joinWithAnd(old)} cannot fence by way of admin1 yet`);
+    expect(failed.result.verdict).toContain(`${joinWithAnd(old)} cannot fence through admin1 yet`);
     const sentences = failed.card.checklist.map(({ sentence }) => sentence);
-    expect(sentences).toContainEqual(expect.stringMatching(/^It goes on fencing db1 with a token of its own/));
+    expect(sentences).toContainEqual(expect.stringMatching(/^It keeps fencing db1 with its own token/));
     expect(await Promise.all(old.map(hasToken))).not.toContain(false);
     watch();
     const { result } = await harness.type("/cluster build demo");
@@ -108,6 +108,6 @@ it("a rebuilt node cannot fence by way of an admin1 that is broken, and the card
   watch("admin1");
   const { card } = await harness.type("/node replace demo db2");
   const step = card.checklist.find(({ title }) => title === "Prepare admin1 for the pairs");
-  expect(step?.sentence).toBe("admin1 is not prepared: No space left on device.");
+  expect(step?.sentence).toBe("admin1 could not be prepared: No space left on device.");
   expect(await hasToken("db1")).toBe(true);
 }, 120_000);

@@ -41,7 +41,9 @@ it.each([
   const { asked, card } = await harness.type(`/node reboot demo ${node}`);
   expect(JSON.stringify(asked[0])).toContain(`${peer} takes over meanwhile.`);
   const done = JSON.stringify(card.checklist);
-  const steps = [`${node} is off.`, `${peer} is active.`, "Booted; it was offline."].map((step) => done.indexOf(step));
+  const steps = [`${node} is off.`, `${peer} is active.`, `Booted ${node}, which was offline.`].map((step) =>
+    done.indexOf(step),
+  );
   expect(Math.min(...steps)).toBeGreaterThan(0);
   expect(steps).toEqual(steps.toSorted((a, b) => a - b));
 });

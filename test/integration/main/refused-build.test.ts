@@ -54,7 +54,7 @@ it.each([
 it("stops after one machine where Linode wants a ticket, and resumes once it is answered", async () => {
   await faultApi(bench.apiDir, { addressTicket: true, image: "deprecated" });
   const refused = await type("/cluster build demo");
-  expect(refused.asked).toContain("Linode may want a support ticket before it gives lb1 a second IPv4 address");
+  expect(refused.asked).toContain("Linode may require a support ticket before it gives lb1 a second IPv4 address");
   expect(refused.asked).toContain("Linode will remove the image linode/debian13: update Nonet soon.");
   expect(refused.result.ok).toBe(false);
   const card = JSON.stringify(refused.card);

@@ -40,7 +40,7 @@ it(
     });
     expect(end.card.facts).toContainEqual(["resumed", "1 time after an interruption"]);
     const order = [
-      "Save the wanted plan",
+      "Save the new plan",
       "Shut down db2",
       "Resize db2",
       "Adapt MariaDB to the memory on db2",
@@ -65,7 +65,7 @@ it("keeps the plan after a restart, and a build changes nothing", { timeout: tim
   await harness.reopen();
   const { verdict } = (await harness.type("/cluster plan demo")).result;
   expect(verdict).toContain("No changes");
-  expect(verdict).toContain("Other than in nonet.yaml: g6-standard-4 for db (there g6-standard-1).");
+  expect(verdict).toContain("Differs from nonet.yaml: g6-standard-4 for db (configured: g6-standard-1).");
   expect((await harness.type("/cluster build demo")).result).toMatchObject({ ok: true, data: { changed: 0 } });
   expect((await harness.type("/cluster status demo")).result.verdict).toBe("consistent");
 });
@@ -88,7 +88,7 @@ it("adopts a machine that somebody has resized at Linode", { timeout: timeoutMs 
   const { id } = await harness.machine("admin1");
   await harness.send("POST", `/linode/instances/${id}/resize`, { type: "g6-standard-2" });
   await expect.poll(() => plan("admin1"), { timeout: timeoutMs }).toBe("g6-standard-2");
-  const words = "Somebody changed machines at Linode; wanted from now on: g6-standard-2 for admin.";
+  const words = "Machines were resized at Linode; the blueprint adopts g6-standard-2 for admin.";
   expect((await harness.type("/cluster plan demo")).result.verdict).toContain(words);
   expect((await harness.type("/cluster build demo")).result).toMatchObject({ ok: true });
   expect(await plan("admin1")).toBe("g6-standard-2");

@@ -91,7 +91,7 @@ it("removes two web servers: from the load balancers, without connections, from 
     "Drain connections on web4",
     "Update Nagios on admin1",
     "Close unused access on db1",
-    "Save the wanted number",
+    "Save the number of web servers",
     "Delete web4",
   ];
   expect(steps.filter((title) => order.includes(title))).toEqual(order);

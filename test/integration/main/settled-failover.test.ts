@@ -33,5 +33,5 @@ it("a failover soon after another one says in its plan where the role was before
   await harness.seeActive("db", "db2", 50 * 60_000);
   expect(await plan()).not.toContain("It was on");
   await harness.seeActive("db", "db1", 4 * 60_000);
-  expect(await plan()).toMatch(/It was on db2 until .+ UTC: make sure that whatever moved it to db1 is mended\./);
+  expect(await plan()).toMatch(/It was on db2 until .+ UTC: make sure that whatever moved it to db1 is fixed\./);
 });

@@ -10,17 +10,19 @@ const versionOf = (result: { data?: unknown }) => (result.data as { version: str
 test("data may come before the first release of a site", async () => {
   const imported = await harness.type("/site import demo shop old.zip");
   const { ok, next = [] } = imported.result;
-  expect([ok, ...next.map(({ label }) => label)]).toEqual([true, "Deploy its code", "Put back what was there"]);
+  expect([ok, ...next.map(({ label }) => label)]).toEqual([true, "Deploy its code", "Restore the previous version"]);
   // Code on a web server's own disk needs a name that stays for what it has, before another version is served.
   const steps = titles(imported).map((title) => title.replaceAll(/\d{14}/g, "").replaceAll(/ +/g, " "));
-  const order = ["Name what is there on web2", "Serve version on web2"].map((title) => steps.indexOf(title));
+  const order = ["Save the current state as version on web2", "Serve version on web2"].map((title) =>
+    steps.indexOf(title),
+  );
   expect([Math.min(...order) >= 0, (order[0] ?? 0) < (order[1] ?? 0)]).toEqual([true, true]);
 });
 
 test("a site with a repository takes what its releases share and its database the same way", async () => {
   expect((await ended("/site deploy demo shop v1")).ok).toBe(true);
   const { asked, result } = await harness.type("/site import demo shop old.zip preview");
-  expect(JSON.stringify(asked[0])).toContain("Visitors get the old site until you switch");
+  expect(JSON.stringify(asked[0])).toContain("The current site stays live until you switch");
   const switched = await harness.type(result.next?.[0]?.command ?? "");
   expect(switched.result).toMatchObject({ ok: true, data: { version: versionOf(result) } });
   expect(await ended(switched.result.next?.[0]?.command ?? "")).toMatchObject({
@@ -30,13 +32,13 @@ test("a site with a repository takes what its releases share and its database th
 
 test("a new site had nothing before, and is empty where WordPress cannot be fetched", async () => {
   const { text = "", next } = await ended("/site add demo old second.example.org php https://example.org/moved.zip");
-  expect(text).toContain("bring it in with address=old.example.org");
-  expect([text.includes("What was there before"), next?.length]).toEqual([false, 1]);
+  expect(text).toContain("import it with address=old.example.org");
+  expect([text.includes("The previous state is kept"), next?.length]).toEqual([false, 1]);
   harness.script().facts = { "site look": { state: "failed", why: "Could not resolve host: wordpress.org." } };
   const empty = await ended("/site add demo trial trial.example.org wordpress");
   expect(empty).toMatchObject({
     ...{ ok: true, verdict: "trial is empty: demo serves trial.example.org as soon as it has files" },
-    text: expect.stringMatching(/^Bring them with \/site import demo trial ADDRESS\..*\n.*wordpress\.org\./),
-    next: [{ label: "Try again to set up a new WordPress" }],
+    text: expect.stringMatching(/^Import them with \/site import demo trial ADDRESS\..*\n.*wordpress\.org\./),
+    next: [{ label: "Retry installing WordPress" }],
   });
 });

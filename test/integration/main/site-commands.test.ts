@@ -22,7 +22,7 @@ const listSites = async () => (await ended("/site status demo")).table?.rows.map
 
 test("a site is added in chat, served, and says which record it needs", async () => {
   const planned = await harness.type("/site add demo blog Blog.example.org wordpress");
-  expect(JSON.stringify(planned.asked[0])).toContain("beginning with https://wordpress.org/latest.tar.gz");
+  expect(JSON.stringify(planned.asked[0])).toContain("starting with https://wordpress.org/latest.tar.gz");
   expect(planned.result).toMatchObject({ ok: true, verdict: "demo serves blog at https://blog.example.org" });
   expect(planned.result.text).toContain("Browsers do not trust its certificate");
   expect(titles(planned)).toEqual(expect.arrayContaining(["Set up the sites on db1", "Set up the sites on web2"]));
@@ -44,7 +44,7 @@ test.each([
     "a site comes from a git repository or an archive",
   ],
   ["/site add demo news not_a_domain", "domain"],
-  ["/site remove demo shop", "stands in nonet.yaml"],
+  ["/site remove demo shop", "is defined in nonet.yaml"],
   ["/site run demo shop gone", "Its commands: clear-cache, fails, restart"],
   ["/site deploy demo blog", "blog has no repository"],
   ["/site import demo shop ../../etc/passwd", "an archive is an address"],
@@ -68,10 +68,12 @@ test("commands that the configuration names run once, and show what they said", 
 test("people take a site along by SFTP, and the plan says who can", async () => {
   const { asked, result } = await harness.type("/site export demo shop");
   expect(JSON.stringify(asked[0])).toContain(
-    "For 30 days alice can fetch it by SFTP, with all passwords and keys in its settings, such as its .env.",
+    "For 30 days alice can download it by SFTP, with all passwords and keys in its settings, such as its .env.",
   );
   const { text = "", data } = result;
-  expect(text).toBe(`Fetch it with: sftp -P 2022 site-shop@shop.example.org:export/${(data as { file: string }).file}`);
+  expect(text).toBe(
+    `Download it with: sftp -P 2022 site-shop@shop.example.org:export/${(data as { file: string }).file}`,
+  );
 });
 
 const versionOf = (result: { data?: unknown }) => (result.data as { version: string }).version;
@@ -79,13 +81,18 @@ const versionOf = (result: { data?: unknown }) => (result.data as { version: str
 test("an import says what it would bring, switches when that answers, and can be undone", async () => {
   const { asked, result } = await harness.type("/site import demo blog old.zip");
   expect(JSON.stringify(asked[0])).toMatch(
-    /pages from site, database from database\.sql: 14 tables, 212 posts \(now 1\)\. .*Visitors get the old site until the new one answers/,
+    /pages from site, database from database\.sql: 14 tables, 212 posts \(now 1\)\. .*The current site stays live until the new one answers/,
   );
-  expect(result).toMatchObject({ ok: true, verdict: "blog has what old.zip holds" });
+  expect(result).toMatchObject({ ok: true, verdict: "Imported old.zip into blog" });
   const [back] = result.next ?? [];
-  expect(back).toMatchObject({ label: "Put back what was there", command: expect.stringMatching(/ blog \d{14}$/) });
+  expect(back).toMatchObject({
+    label: "Restore the previous version",
+    command: expect.stringMatching(/ blog \d{14}$/),
+  });
   const undone = await harness.type(back?.command ?? "");
-  expect(JSON.stringify(undone.asked[0])).toContain("is not in it: in the tables orders (3 rows more) and sessions");
+  expect(JSON.stringify(undone.asked[0])).toContain(
+    "lacks the writes since that time to the tables orders (3 rows more) and sessions",
+  );
   expect(undone.result.ok).toBe(true);
   expect(undone.result.data).toMatchObject({ before: versionOf(result) });
 });
@@ -100,7 +107,7 @@ test("an archive that cannot be used changes nothing, also when its page fails",
   const installer = "https://blog.example.org/wp-admin/install.php";
   harness.script().facts = { "site answer": { status: 302, complaint: null, location: installer } };
   const empty = await harness.type("/site import demo blog old.zip");
-  expect(JSON.stringify(empty.card)).toContain("does not find its tables");
+  expect(JSON.stringify(empty.card)).toContain("cannot find its tables");
   expect(harness.script().changes.filter((change) => /^\S+ blog$/.test(change))).toEqual([]);
 });
 
@@ -109,7 +116,7 @@ test.each([
   ["https://cloud.example.org/index.php/s/s3cretToken/download", "https://cloud.example.org/index.php/s"],
 ])("what lets everybody fetch an archive is in no card and not in the audit log: %s", async (address, name) => {
   const { card, result, asked } = await harness.type(`/site import demo blog ${address}`);
-  expect(result).toMatchObject({ ok: true, verdict: `blog has what ${name} holds` });
+  expect(result).toMatchObject({ ok: true, verdict: `Imported ${name} into blog` });
   const { result: audit } = await harness.ask("/audit export");
   expect(JSON.stringify(audit)).toContain("site import");
   expect(JSON.stringify([card, result, asked, audit])).not.toContain("s3cret");
@@ -122,16 +129,19 @@ test.each([
   const { asked, result } = await harness.type(`/site import demo blog ${archive}`);
   expect(asked).toEqual([]);
   expect(result).toMatchObject({ ok: false, text });
-  expect((await ended(result.next?.[1]?.command ?? "")).verdict).toBe(`blog has what ${archive} holds`);
+  expect((await ended(result.next?.[1]?.command ?? "")).verdict).toBe(`Imported ${archive} into blog`);
 });
 
 test("the address that a site had before can be changed in its data", async () => {
   const moved = await harness.type("/site import demo blog moved.zip");
   const { next = [] } = moved.result;
-  expect(JSON.stringify(moved.asked[0])).toContain("Its data name old.example.org, not blog.example.org: links");
-  expect(next.map(({ label }) => label)).toEqual(["Change old.example.org in its data", "Put back what was there"]);
+  expect(JSON.stringify(moved.asked[0])).toContain("Its data refers to old.example.org, not blog.example.org: links");
+  expect(next.map(({ label }) => label)).toEqual([
+    "Change old.example.org in its data",
+    "Restore the previous version",
+  ]);
   const changed = await harness.type(next[0]?.command ?? "");
-  expect(JSON.stringify(changed.asked[0])).toContain("Its data name blog.example.org in place of old.example.org then");
+  expect(JSON.stringify(changed.asked[0])).toContain("Replaces old.example.org with blog.example.org in its data");
   expect(changed.result.next).toHaveLength(1);
 });
 
@@ -146,12 +156,8 @@ test("a site waits for a look before visitors get it", async () => {
 const holm = { path: "holm", app: "wordpress", files: 3072, bytes: 71e6, into: null };
 const dump = { path: "holm.sql", name: "holm", tables: 15, rows: { posts: 201 }, prefix: "wp_", bytes: 1e15 };
 test.each([
-  [
-    { site: holm, database: null, free: 17e6 },
-    "on the storage: bringing it in takes 142 MB, and 17 MB are free",
-    "nfs 1GB",
-  ],
-  [{ site: null, database: dump, free: 17e6 }, "on the databases: bringing it in takes 2500.0 TB, and", "db PLAN"],
+  [{ site: holm, database: null, free: 17e6 }, "on the storage for the import: 142 MB required, 17 MB free", "nfs 1GB"],
+  [{ site: null, database: dump, free: 17e6 }, "on the databases for the import: 2500.0 TB required,", "db PLAN"],
   // A dump alone goes on with the files of today.
   [
     { database: { ...dump, bytes: 1 }, site: null, free: 17e6, copied: 71e6 },
@@ -182,12 +188,12 @@ test("a site whose first page takes too long is visited again, before anything i
   visits(20);
   expect(await ended("/site import demo blog old.zip")).toMatchObject({
     ok: true,
-    verdict: "blog has what old.zip holds",
+    verdict: "Imported old.zip into blog",
   });
   visits(Infinity);
   const slow = await ended("/site import demo blog old.zip");
-  expect(slow.verdict).toBe("blog has what old.zip holds, but blog.example.org did not answer in time");
-  expect(slow.next?.map(({ label }) => label)).toEqual(["Visit it again", "Put back what was there"]);
+  expect(slow.verdict).toBe("Imported old.zip into blog, but blog.example.org did not answer in time");
+  expect(slow.next?.map(({ label }) => label)).toEqual(["Check it again", "Restore the previous version"]);
 });
 
 test("a copy begins anew when its connection to the database breaks", async () => {
@@ -204,8 +210,8 @@ test("a copy begins anew when its connection to the database breaks", async () =
 
 test.each([
   ["/site add demo news news.example.org wordpress", "demo serves news at https://news.example.org", 16],
-  ["/site import demo news old.zip", "news has what old.zip holds", 12],
-  ["/site remove demo news", "demo no longer has news", 10],
+  ["/site import demo news old.zip", "Imported old.zip into news", 12],
+  ["/site remove demo news", "Removed news from demo", 10],
 ])("%s goes on where the bot was killed", async (text, verdict, changes) => {
   // A new bot for each change, until one gets to the end.
   const runId = await harness.start(text);
@@ -234,7 +240,7 @@ test("a site is removed with a copy that brings it back, and the next one of its
   };
   const before = await readSecrets();
   const removed = await ended("/site remove demo blog");
-  expect(removed).toMatchObject({ ok: true, verdict: "demo no longer has blog" });
+  expect(removed).toMatchObject({ ok: true, verdict: "Removed blog from demo" });
   const { copy } = removed.data as { copy: string };
   expect(removed.text).toContain(`run /site import demo blog ${copy}`);
   expect(await listSites()).toEqual(["shop"]);

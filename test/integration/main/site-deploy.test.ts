@@ -40,7 +40,9 @@ test("a release is built once, tried unseen, and served by all web servers", asy
     ok: true,
     verdict: expect.stringMatching(/^web1 and web2 serve release \S+ of shop$/),
   });
-  expect(titles(done)).toEqual(expect.arrayContaining(["Try the release on web2", "Visit shop.example.org on admin1"]));
+  expect(titles(done)).toEqual(
+    expect.arrayContaining(["Test the release on web2", "Visit shop.example.org on admin1"]),
+  );
   expect(await current()).toContain("main");
 });
 
@@ -85,7 +87,7 @@ test("a release whose page fails is never seen by a visitor", async () => {
 test("visitors get the release before, when the new one fails for them alone", async () => {
   const failed = await deploy("broken-outside");
   expect(failed.result.ok).toBe(false);
-  expect(failed.result.verdict).toContain("so visitors get release");
+  expect(failed.result.verdict).toContain("so Nonet rolled back to release");
   expect(await current()).toContain("main");
 });
 
@@ -123,7 +125,7 @@ test("without a copy of what it could delete, new code runs only if two people w
 test("the data of a site are copied before a release changes them, and a rollback says so", async () => {
   const deployed = await deploy("v2", "crm");
   const order = titles(deployed);
-  const places = ["Copy the database of crm", "Run php migrate.php", "Try the release on web1"].map((title) =>
+  const places = ["Copy the database of crm", "Run php migrate.php", "Test the release on web1"].map((title) =>
     order.indexOf(title),
   );
   expect(places).toEqual(places.toSorted((a, b) => a - b));
@@ -139,7 +141,7 @@ test("what a command without a risk has deleted comes back by one more command",
   const wanted = ["Copy the database of crm", "Copy the files of crm", "Run tidy"];
   expect([...new Set(order)].filter((title) => wanted.includes(title))).toEqual(wanted);
   const back = await harness.type(tidied.result.next?.[0]?.command ?? "");
-  expect(JSON.stringify(back.asked[0])).toContain("The files come back as they were then, too.");
+  expect(JSON.stringify(back.asked[0])).toContain("The files are restored from the same copy.");
   expect(back.result.ok).toBe(true);
 });
 
@@ -202,8 +204,8 @@ test("a new site gets its DNS record where the zone is at Linode, and is served 
   await harness.send("POST", "/domains", { domain: "example.org", type: "master", soa_email: "ops@example.org" });
   harness.script().facts = { "domain addresses": [] };
   const added = await harness.type("/site add demo news news.example.org");
-  expect(JSON.stringify(added.asked[0])).toContain("Its DNS record with 198.18.128.10 is written at Linode.");
-  expect(added.result.text).toContain("Linode's name servers get a record for news.example.org");
+  expect(JSON.stringify(added.asked[0])).toContain("Adds a DNS record for 198.18.128.10 at Linode.");
+  expect(added.result.text).toContain("Added a DNS record for news.example.org");
   // No label of a name is longer than 63 letters, but Linode takes 100 in all.
   const long = `${"a".repeat(60)}.${"b".repeat(60)}.example.org`;
   const { result } = await harness.type(`/site add demo long ${long}`);
@@ -222,8 +224,8 @@ test("names are taken only in the zones that the cluster may use", async () => {
     ["three", "three.example.com", true],
   ] as const) {
     const added = await harness.type(`/site add demo ${name} ${domain}`);
-    expect(JSON.stringify(added.asked[0]).includes("is written at Linode")).toBe(isWritten);
-    expect(added.result.text).toContain(isWritten ? `get a record for ${domain}` : `${domain} needs an A record`);
+    expect(JSON.stringify(added.asked[0]).includes("Adds a DNS record")).toBe(isWritten);
+    expect(added.result.text).toContain(isWritten ? `Added a DNS record for ${domain}` : `${domain} needs an A record`);
   }
 });
 
@@ -236,7 +238,7 @@ test("mail that would move with a domain is named first, and no record is writte
   const wanted = "mail.old.example.org A 203.0.113.5; old.example.org MX 10 mail.old.example.org";
   const added = await harness.type("/site add demo old old.example.org");
   expect(JSON.stringify(added.asked[0])).toContain(wanted);
-  expect(JSON.stringify(added.asked[0])).not.toContain("is written at Linode");
+  expect(JSON.stringify(added.asked[0])).not.toContain("Adds a DNS record");
   expect(added.result.text).toMatch(/old\.example\.org needs an A record with 198\.18\.128\.10.* Before old/);
   expect(added.result.text).toContain(wanted);
   expect((await harness.type("/site import demo old old.zip")).result.text).toContain(wanted);

@@ -34,16 +34,16 @@ const bothTimes = [`db2 ${restoredData}`, `db2 ${restoredData}`];
 test("a site comes back beside the one of today, and its plan repeats the moment", async () => {
   const restored = await harness.type("/site restore blog 2 hours ago");
   expect(question(restored)).toMatch(
-    /^Brings blog back as it was on \w+, \d+ \w+ \d{4}, \d\d:\d\d:\d\d \(.+\), 2 h ago\..* What was written since then is not in it: in the tables orders \(3 rows more\) and sessions\./,
+    /^Restores blog as it was on \w+, \d+ \w+ \d{4}, \d\d:\d\d:\d\d \(.+\), 2 h ago\..* It lacks the writes since that time to the tables orders \(3 rows more\) and sessions\./,
   );
-  expect(question(restored)).toContain("Visitors get the site of today until you switch.");
+  expect(question(restored)).toContain("The current site stays live until you switch.");
   expect(restored.result).toMatchObject({
     ok: true,
-    verdict: expect.stringMatching(/^backup of \d{4}-.* is ready beside blog, and visitors get what they got before$/),
-    next: [{ label: "Let visitors have it" }],
+    verdict: expect.stringMatching(/^backup of \d{4}-.* is ready as a preview of blog; the live site is unchanged$/),
+    next: [{ label: "Go live" }],
   });
   expect(secondServers()).toEqual(bothTimes);
-  expect(titles(restored)).toContain("Delete what is not needed any more");
+  expect(titles(restored)).toContain("Delete the temporary copy");
   const switched = await harness.type(restored.result.next?.[0]?.command ?? "");
   expect(switched.result.ok).toBe(true);
 });
@@ -51,23 +51,23 @@ test("a site comes back beside the one of today, and its plan repeats the moment
 test("it takes the place of the one of today after one more backup, with the approval of an import", async () => {
   const replaced = await harness.type("/site restore demo blog 2 hours ago replace");
   expect(question(replaced)).toContain("because nobody else has the right");
-  expect(question(replaced)).toContain("First, what is there now is backed up once more.");
-  expect(replaced.result).toMatchObject({ ok: true, next: [{ label: "Put back what was there" }] });
-  expect(replaced.result.verdict).toMatch(/^blog has what backup of .* holds$/);
+  expect(question(replaced)).toContain("The current state is backed up first.");
+  expect(replaced.result).toMatchObject({ ok: true, next: [{ label: "Restore the previous version" }] });
+  expect(replaced.result.verdict).toMatch(/^Restored blog from the backup of \d{4}-.*$/);
 });
 
 test("only a table comes back, into the data and among the files of today", async () => {
   const restored = await harness.type("/site restore blog 2 hours ago table=wp_posts");
-  expect(question(restored)).toContain("Brings the table wp_posts of blog back");
-  expect(question(restored)).toContain("The rest is as it is today.");
-  expect(titles(restored)).toEqual(expect.arrayContaining(["Copy the data of today", "Bring back the table wp_posts"]));
-  expect(titles(restored)).not.toContain("Bring back the files");
+  expect(question(restored)).toContain("Restores the table wp_posts of blog as it was");
+  expect(question(restored)).toContain("Everything else keeps its current state.");
+  expect(titles(restored)).toEqual(expect.arrayContaining(["Copy the current data", "Restore the table wp_posts"]));
+  expect(titles(restored)).not.toContain("Restore the files");
   expect(restored.result.ok).toBe(true);
 });
 
 test("only a folder comes back, and the database stays the one of today", async () => {
   const restored = await harness.type("/site restore blog 2 hours ago folder=wp-content/uploads");
-  expect(titles(restored)).toContain("Bring back wp-content/uploads");
+  expect(titles(restored)).toContain("Restore wp-content/uploads");
   expect(secondServers()).toEqual([]);
   expect(restored.result.ok).toBe(true);
 });
@@ -95,8 +95,8 @@ const notes = { logs: note("2026-12-01T00:00:00Z", "2026-12-02T00:00:00Z") };
 
 test.each([
   ["blog 2099-01-01 18:00 UTC", {}, "is in the future"],
-  ["blog 2026-11-30 18:00 UTC", {}, "The earliest that can be had is 2026-12-01 00:00:00 +00:00"],
-  ["blog 2026-12-01 18:00 UTC", { files: undefined }, "There is no whole backup of the files yet"],
+  ["blog 2026-11-30 18:00 UTC", {}, "The earliest restore point is 2026-12-01 00:00:00 +00:00"],
+  ["blog 2026-12-01 18:00 UTC", { files: undefined }, "There is no complete backup of the files yet"],
   ["shop before the last release", {}, "shop has no release"],
   ["gone 10:32", {}, "demo has no site gone"],
 ])("/site restore %s is refused before anything changes", async (text, more, reason) => {
@@ -110,9 +110,9 @@ test("a moment after the last backup waits for one more, and says why there is n
   harness.script().facts = { "backup notes": { ...notes, files: notes.logs } };
   const { card, asked } = await harness.type("/site restore blog 2026-12-02 18:00 UTC");
   expect(JSON.stringify(asked[0])).toContain(
-    "The last backup is of 2026-12-02 00:00:00 +00:00, so one more is made first",
+    "The last backup is from 2026-12-02 00:00:00 +00:00, so another one is made first",
   );
-  expect(JSON.stringify(card)).toContain("could not be brought up to date. The bucket is full.");
+  expect(JSON.stringify(card)).toContain("Could not back up the databases. The bucket is full.");
 });
 
 test("a moment that the backups have only after one more is worth the wait", async () => {

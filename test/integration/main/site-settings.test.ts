@@ -60,7 +60,7 @@ describe("a push", () => {
     // Visitors have that commit now, so a later word of the same push changes nothing.
     await push({ ref: "refs/heads/main", after: commit("5104a7e") });
     await expect.poll(async () => (await ended()).length).toBe(2);
-    expect((await ended())[0]?.result?.verdict).toBe("Visitors of shop get commit 5104a7e already");
+    expect((await ended())[0]?.result?.verdict).toBe("Commit 5104a7e of shop is already deployed");
   });
 
   test("is understood as GitHub sends it in a form, and as GitLab proves itself", async () => {

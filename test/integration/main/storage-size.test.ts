@@ -17,7 +17,7 @@ it("refuses what cannot work before anybody approves it, with the way out", asyn
   };
   expect(await refusal("256MB")).toContain("The storage of demo has 256 MB already.");
   const smaller = await refusal("128MB");
-  expect(smaller).toContain("The storage of demo has 256 MB, and a disk with files on it cannot become smaller.");
+  expect(smaller).toContain("The storage of demo has 256 MB, and a disk with files on it cannot shrink.");
   expect(smaller).toContain("define another cluster with 128 MB in nonet.yaml");
   expect(await refusal("100GB")).toContain("too small for 102400 MB of storage");
   await expect(harness.start("/cluster scale demo db 10GB")).rejects.toThrow("only nfs has a storage size");
@@ -45,7 +45,7 @@ it("keeps the size after a restart, and a build changes nothing", { timeout: tim
   await harness.reopen();
   const { verdict } = (await harness.type("/cluster plan demo")).result;
   expect(verdict).toContain("No changes");
-  expect(verdict).toContain("Other than in nonet.yaml: 10 GB of storage (there 256 MB).");
+  expect(verdict).toContain("Differs from nonet.yaml: 10 GB of storage (configured: 256 MB).");
   expect((await harness.type("/cluster build demo")).result).toMatchObject({ ok: true, data: { changed: 0 } });
   expect(harness.script().changes).toEqual([]);
 });
@@ -78,13 +78,12 @@ it("takes a larger size from the configuration, and builds it", { timeout: timeo
 it("keeps the storage when the configuration wants less, and says so", { timeout: timeoutMs }, async () => {
   await harness.close();
   await harness.reopen((blueprint) => withStorageMb(blueprint, 512));
-  const words =
-    "The storage keeps its 12 GB, although 512 MB are wanted: a disk with files on it cannot become smaller.";
+  const words = "The storage keeps its 12 GB, although 512 MB are wanted: a disk with files on it cannot shrink.";
   expect((await harness.type("/cluster plan demo")).result.verdict).toContain(words);
   expect((await harness.type("/cluster build demo")).result).toMatchObject({ ok: true, data: { changed: 0 } });
   const { verdict } = (await harness.type("/cluster plan demo")).result;
   expect(verdict).not.toContain(words);
-  expect(verdict).toContain("Other than in nonet.yaml: 12 GB of storage (there 512 MB).");
+  expect(verdict).toContain("Differs from nonet.yaml: 12 GB of storage (configured: 512 MB).");
   expect((await harness.type("/node replace demo nfs2")).result).toMatchObject({ ok: true });
   expect(await sizes()).toEqual([12_288, 12_288]);
 });

@@ -22,7 +22,7 @@ it("says before the approval what happens, how to stop, and how to go back until
   for (const part of [
     "Installs Debian 13 on 9 nodes, one at a time: web1, web2, admin1, lb2, lb1, nfs2, nfs1, db2, db1.",
     "One failover each: lb, nfs, and db.",
-    "Before the databases change, a whole copy of them is made on admin1 and tried; it stays until /cluster delete-copies demo.",
+    "Before the databases change, a full copy of them is stored on admin1 and tested; it stays until /cluster delete-copies demo.",
     "To stop, cancel the run: it ends after the current node.",
     "To go back: /cluster upgrade demo debian12; a pair goes back only until its second node is rebuilt (lb1, nfs1, and db1).",
   ])
@@ -40,7 +40,9 @@ it("refuses what cannot work before anybody approves it", async () => {
   expect(await refusal("/cluster upgrade demo debian13")).toContain("Linode no longer has the image linode/debian13");
   harness.resetScript();
   Object.assign(harness.script(), { factsByNode: { admin1: { "file systems": full } } });
-  expect(await refusal("/cluster upgrade demo debian13")).toContain("It has no room for a copy of the databases");
+  expect(await refusal("/cluster upgrade demo debian13")).toContain(
+    "Not enough disk space for a copy of the databases",
+  );
 });
 
 it("stops at a node that fails; from there, one can go back, and forward again", { timeout: timeoutMs }, async () => {
@@ -59,7 +61,7 @@ it("stops at a node that fails; from there, one can go back, and forward again",
   const again = await harness.type("/cluster upgrade demo debian12");
   expect([again.asked, again.result.verdict]).toEqual([
     [],
-    "No changes: the nodes of demo run Debian 12, except lb1, lb2, nfs1, nfs2, and admin1: they do not go back.",
+    "No changes: the nodes of demo run Debian 12, except lb1, lb2, nfs1, nfs2, and admin1, which cannot be downgraded.",
   ]);
   const { card } = await harness.type("/node replace demo admin1");
   expect(JSON.stringify(card)).toContain("It keeps copies of the databases, which a rebuild would delete");
@@ -71,7 +73,7 @@ it("moves the databases, and survives the death of the bot", { timeout: timeoutM
   expect(end.card.facts).toContainEqual(["resumed", "1 time after an interruption"]);
   const order = [
     "Copy the databases to admin1",
-    "Try the copy",
+    "Test the copy",
     "Keep the copy on admin1",
     "Shut down db2",
     "Rebuild db2",

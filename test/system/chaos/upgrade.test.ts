@@ -41,7 +41,7 @@ onBothStores(({ kind }) => {
             // Parallel steps end in any order.
             /^\d+ changes were made \(“Create \w+”, .* and \d+ more steps\); “.* (?:was|were) interrupted and may be incomplete\.$/,
           ),
-          hint: "Give the command again: it continues from the current state.",
+          hint: "Run the command again: it continues from the current state.",
         },
       });
       expect({ states: site.simulated.states(), account: await site.simulated.account() }).toEqual(before);

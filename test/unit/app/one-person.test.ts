@@ -153,13 +153,13 @@ it("is listed with accounts, roles and last use, and with accounts that were clo
   if (answer.kind !== "answer") throw new Error("it is no answer");
   expect(answer.result).toMatchObject({
     ok: false,
-    verdict: "People with an entry in nonet.yaml: 4. The chats no longer let dave in: correct nonet.yaml.",
+    verdict: "People with an entry in nonet.yaml: 4. Chat accounts of dave are closed: update nonet.yaml.",
     table: {
       rows: [
         ["alice", "operator", "slack:U1 console:al", "just now"],
-        ["bob", "operator", "slack:U2 console:bob", "not lately"],
-        ["carol", "viewer", "slack:U3 console:carol", "not lately"],
-        ["dave", "operator", "slack:U4 (closed)", "not lately"],
+        ["bob", "operator", "slack:U2 console:bob", "not recently"],
+        ["carol", "viewer", "slack:U3 console:carol", "not recently"],
+        ["dave", "operator", "slack:U4 (closed)", "not recently"],
       ],
     },
   });

@@ -19,7 +19,7 @@ test("an import that would fill the storage or a database is refused with the si
   await expect(check(3e8, 0)).rejects.toMatchObject({
     code: "no_room",
     state: "Nothing was changed.",
-    hint: "Make it larger with /cluster scale demo nfs 2GB, then give the command again.",
+    hint: "Enlarge it with /cluster scale demo nfs 2GB, then run the command again.",
   });
   await expect(check(0, 5e7)).rejects.toMatchObject({ hint: expect.stringContaining("/cluster scale demo db PLAN") });
 });

@@ -73,7 +73,7 @@ test("a new machine whose first boot stands still is restarted once", async () =
   const restart = [`off ${linodeId}`, `on ${linodeId}`];
   const well = await wait(6 * minute, undefined, waitForNewMachine);
   expect(well).toMatchObject({ failure: undefined, minutes: 6, power: restart });
-  expect(well.reports).toContain("restarting the machine, because its first boot stands still");
+  expect(well.reports).toContain("restarting the machine, because its first boot has stalled");
   const broken = await wait(Infinity, undefined, waitForNewMachine);
   expect(broken).toMatchObject({ failure: { code: "unreachable" }, minutes: 10, power: restart });
   expect((await wait(Infinity)).power).toEqual([]);

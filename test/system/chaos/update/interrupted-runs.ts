@@ -99,7 +99,7 @@ export async function continueRun(
     const [ending] = await open.finish();
     if (ending === undefined) return { outcome: "done", problem: "the run was lost" };
     if (ending.result.ok) return { outcome: "done", problem: null };
-    if (!describe(ending).includes("Give the command again")) return { outcome: "done", problem: describe(ending) };
+    if (!describe(ending).includes("Run the command again")) return { outcome: "done", problem: describe(ending) };
     const again = await start(open);
     return { outcome: "again", problem: again.result.ok ? null : `given again: ${describe(again)}` };
   } catch (error) {
