@@ -1,4 +1,4 @@
-import { completePlan, Plan } from "../src/core/plan.ts";
+import { completePlan, isEmptyPlan, Plan } from "../src/core/plan.ts";
 import { playbook } from "../src/core/playbook.ts";
 import { pluralize } from "../src/core/format.ts";
 import { build } from "./cluster-build.ts";
@@ -22,7 +22,14 @@ export const plan = playbook({
     });
     const table = { columns: ["node", "item", "current", "planned"], rows: toRows(plan) };
     const data = { creates: plan.creates.length, changes: plan.changes.length };
-    return { ok: true, verdict: formatVerdict(plan), table, data };
+    if (isEmptyPlan(plan)) return { ok: true, verdict: formatVerdict(plan), table, data };
+    return {
+      ok: true,
+      verdict: formatVerdict(plan),
+      table,
+      data,
+      next: [{ command: `/cluster build ${name}`, label: "Build" }],
+    };
   },
 });
 

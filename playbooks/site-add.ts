@@ -16,7 +16,7 @@ import { checkDomains, updateSites } from "./steps/sites/set-up-site.ts";
 import { nameOfArchive } from "./steps/sites/look-at-archive.ts";
 import { findUnusedNames, lookAtDomains } from "./steps/sites/look-at-domains.ts";
 import { replaceSite } from "./steps/sites/replace-site.ts";
-import { sftpCommand } from "./steps/sites/sftp-command.ts";
+import { describeMissingSftp, sftpCommand } from "./steps/sites/sftp-command.ts";
 import { loadSite, siteChanges } from "./steps/sites/site-releases.ts";
 import { ArchiveSource } from "./site-import.ts";
 
@@ -112,9 +112,16 @@ export const siteAdd = playbook({
     await updateSites(run, cluster);
     const result = await begin(run, cluster, site, wanted, isNew);
     const missing = await checkDomains(run, cluster, site, true);
-    const untrusted = "Browsers do not trust its certificate: add `certificates` to the cluster in nonet.yaml.";
-    const text = joinLines(result.text, missing, cluster.blueprint.certificates === undefined && untrusted);
-    return { ...result, ...(text !== "" && { text }) };
+    const isTrusted = cluster.blueprint.certificates !== undefined;
+    const untrusted =
+      "Browsers do not trust its certificate: add `certificates` to the cluster in nonet.yaml, reload Nonet and build the cluster.";
+    const text = joinLines(result.text, missing, !isTrusted && untrusted);
+    const next = [
+      ...(result.next ?? []),
+      ...(missing === "" ? [] : [{ command: `/site status ${wanted.cluster}`, label: "Check DNS again" }]),
+      ...(isTrusted ? [] : [{ command: `/cluster build ${wanted.cluster}`, label: "Build with certificates" }]),
+    ];
+    return { ...result, next, ...(text !== "" && { text }) };
   },
 });
 
@@ -127,11 +134,12 @@ const nameTakenError = ({ name, domains }: HostedSite): OpsError =>
   });
 
 /** How people bring what a site shall have. */
-function describeBringing({ blueprint }: Cluster, site: HostedSite): string {
+function describeBringing(cluster: Cluster, site: HostedSite): string {
+  const { blueprint } = cluster;
   const orImport = `/site import ${blueprint.name} ${site.name} ADDRESS`;
   return listFileKeepers(blueprint, site).length === 0
-    ? `Import them with ${orImport}. For SFTP, name people under \`files\` of the cluster in nonet.yaml, then run /cluster build ${blueprint.name}.`
-    : `Upload them to the folder site with ${sftpCommand(site)}, or with ${orImport}.`;
+    ? `Import them with ${orImport}. ${describeMissingSftp(cluster)}`
+    : `Upload them to the folder site with ${sftpCommand(cluster, site)}, or with ${orImport}.`;
 }
 
 /** Serves what the site begins with. */

@@ -50,7 +50,7 @@ export const siteExport = playbook({
     const text =
       listFileKeepers(cluster.blueprint, site).length === 0
         ? `Nobody can download it yet: name people under \`files\` of the cluster in nonet.yaml, then run /cluster build ${input.cluster}.`
-        : `Download it with: ${sftpCommand(site)}:export/${file}`;
+        : `Download it with: ${sftpCommand(cluster, site)}:export/${file}`;
     return { ok: true, verdict: `Exported ${site.name} with its database to export/${file}`, text, data: { file } };
   },
 });

@@ -16,7 +16,7 @@ import { clusterInput, inspection, type InspectionReport } from "./steps/inspect
 import { describeSiteBackups } from "./steps/backups/describe-site-backups.ts";
 import { describeCertificates } from "./steps/sites/describe-certificates.ts";
 import { lookAtDomains } from "./steps/sites/look-at-domains.ts";
-import { sftpCommand } from "./steps/sites/sftp-command.ts";
+import { describeMissingSftp, sftpCommand } from "./steps/sites/sftp-command.ts";
 import { readReleases } from "./steps/sites/site-releases.ts";
 import { fromOutside } from "./steps/sites/visit-site.ts";
 
@@ -83,7 +83,8 @@ export const siteStatus = inspection({
 });
 
 /** Keys with which sites fetch their code, and how people reach their files; a line each. */
-async function describeAccess({ vault }: Services, { blueprint }: Cluster): Promise<string[]> {
+async function describeAccess({ vault }: Services, cluster: Cluster): Promise<string[]> {
+  const { blueprint } = cluster;
   const keys = await Promise.all(
     blueprint.sites.flatMap(({ name: one, source }) =>
       source === undefined || source.git.startsWith("https:")
@@ -93,10 +94,9 @@ async function describeAccess({ vault }: Services, { blueprint }: Cluster): Prom
   );
   const sftp = blueprint.sites
     .filter((one) => listFileKeepers(blueprint, one).length > 0)
-    .map((one) => `Files of ${one.name}: ${sftpCommand(one)}`);
-  const host =
-    sftp.length === 0 ? [] : [`Key of the SFTP server: ${(await vault.secrets(blueprint.name)).sftp.publicKey}`];
-  return [...keys, ...sftp, ...host];
+    .map((one) => `Files of ${one.name}: ${sftpCommand(cluster, one)}`);
+  if (sftp.length === 0) return [...keys, ...(blueprint.sites.length === 0 ? [] : [describeMissingSftp(cluster)])];
+  return [...keys, ...sftp, `Key of the SFTP server: ${(await vault.secrets(blueprint.name)).sftp.publicKey}`];
 }
 
 /** Why a site fails, if its cluster is the reason; else what helps its own code. */

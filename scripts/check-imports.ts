@@ -34,7 +34,15 @@ const rooms: Record<string, readonly string[]> = {
   // What extensions may use, under today's names and older ones.
   "src/deprecated-members.ts": ["src/core"],
   "src/deprecated.ts": ["src/core", "src/ops", "playbooks", "src/deprecated-members.ts"],
-  "src/nonet.ts": ["src/core", "src/ops", "playbooks", "src/sim", "src/deprecated.ts", "src/deprecated-members.ts"],
+  "src/nonet.ts": [
+    "src/core",
+    "src/ops",
+    "src/checks",
+    "playbooks",
+    "src/sim",
+    "src/deprecated.ts",
+    "src/deprecated-members.ts",
+  ],
   // Puts everything together.
   "src/main": [
     "playbooks",

@@ -1,9 +1,11 @@
 /** What commands and playbooks of your own are made of: `import { playbook } from "nonet"`. */
 export { z } from "zod";
+export { convergeStep } from "../playbooks/steps/converge-step.ts";
 export { loadCluster } from "../playbooks/steps/load-cluster.ts";
 export { inspectAfter, inspectBefore } from "../playbooks/steps/compare-inspections.ts";
 export { waitUntilServing } from "../playbooks/steps/wait-until-serving.ts";
 export { waitUntilTrue, type Condition } from "../playbooks/steps/wait-until-true.ts";
+export { convergeNode, readFact } from "./checks/collect/query-node.ts";
 export * from "./core/cluster.ts";
 export * from "./core/command.ts";
 export * from "./core/converge.ts";

@@ -141,7 +141,7 @@ it("the page's files pass the compiler and the linter", { timeout: 60_000 }, asy
   const bin = (name: string) => join(repository, "node_modules/.bin", name);
   await run(bin("tsc"), ["-p", "my-nonet"], { cwd: folder });
   const { stdout } = await run(bin("oxlint"), ["--type-aware", "--deny-warnings", "my-nonet"], { cwd: folder });
-  expect(stdout).toMatch(/on 6 files/);
+  expect(stdout).toMatch(/on 4 files/);
 });
 
 it("the command is found by its folder", () => {

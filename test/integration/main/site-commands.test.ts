@@ -72,7 +72,7 @@ test("people take a site along by SFTP, and the plan says who can", async () => 
   );
   const { text = "", data } = result;
   expect(text).toBe(
-    `Download it with: sftp -P 2022 site-shop@shop.example.org:export/${(data as { file: string }).file}`,
+    `Download it with: sftp -P 2022 site-shop@198.18.128.10:export/${(data as { file: string }).file}`,
   );
 });
 
