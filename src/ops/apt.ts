@@ -3,6 +3,7 @@ import { sha256 } from "../core/hash.ts";
 import { readShellFunctions } from "../core/node-program.ts";
 import { operation } from "../core/operation.ts";
 import { joinScripts, includeScript, runScript, sh, type Script } from "../core/shell.ts";
+import { diffField } from "./operation-helpers.ts";
 
 /** Packages that are installed. */
 const AptPackages = z.strictObject({ packages: z.array(z.string().regex(/^[a-z0-9][a-z0-9+.-]+$/)).min(1) });
@@ -12,18 +13,14 @@ const AptPackages = z.strictObject({ packages: z.array(z.string().regex(/^[a-z0-
  * distribution's own configuration: `policy-rc.d` forbids it (invoke-rc.d(8)); a unit is started by the
  * operation that wants it running.
  */
-export const apt = operation<z.infer<typeof AptPackages>>({
+export const apt = operation({
   name: "apt packages",
   state: AptPackages,
   key: (want) => want.packages.join(" "),
   read: (wants) => installedOf([...new Set(wants.flatMap((want) => want.packages))]),
   parse(output, wants) {
-    const installed = new Set(
-      output.split("\n").flatMap((line) => {
-        const [name, status] = line.split(" ");
-        return name !== undefined && status === "installed" ? [name] : [];
-      }),
-    );
+    const statuses = output.split("\n").map((line) => line.split(" "));
+    const installed = new Set(statuses.filter(([, status]) => status === "installed").map(([name]) => name));
     return wants.map((want) => ({ packages: want.packages.filter((name) => installed.has(name)) }));
   },
   diff: (have, want) =>
@@ -70,7 +67,7 @@ const Lists = z.strictObject({
 });
 
 /** The lists of all archives, fetched once for a run: what an archive has got since then, the node does not know. */
-export const packageLists = operation<z.infer<typeof Lists>>({
+export const packageLists = operation({
   name: "apt lists",
   state: Lists,
   key: () => "lists",
@@ -95,22 +92,11 @@ const Upgrade = z.strictObject({ packages: z.array(Version).min(1) });
  * settings stay. Services keep running until they are restarted: see `apt` and the fact `restarts`. What an
  * interrupted installation left behind is finished first.
  */
-export const aptUpgrade = operation<z.infer<typeof Upgrade>>({
+export const aptUpgrade = operation({
   name: "apt upgrade",
   state: Upgrade,
   key: () => "packages",
-  read: (wants) =>
-    joinScripts(
-      wants.flatMap(({ packages }) =>
-        packages.map(
-          ({
-            name,
-            version,
-          }) => sh`have=$(dpkg-query --show --showformat='\${db:Status-Status} \${Version}' ${name} 2>/dev/null || true)
-if dpkg --compare-versions "\${have#installed }" ge ${version} 2>/dev/null; then echo ${version}; else echo "\${have#installed }"; fi`,
-        ),
-      ),
-    ),
+  read: (wants) => joinScripts(wants.flatMap(({ packages }) => packages.map(printVersion))),
   parse(output, wants) {
     const answers = output.split("\n");
     let index = 0;
@@ -119,13 +105,17 @@ if dpkg --compare-versions "\${have#installed }" ge ${version} 2>/dev/null; then
     }));
   },
   diff: (have, want) =>
-    want.packages.flatMap(({ name, version }) => {
-      const had = have?.packages.find((one) => one.name === name)?.version ?? "";
-      return had === version ? [] : [{ field: name, have: had === "" ? null : had, want: version }];
-    }),
+    want.packages.flatMap(({ name, version }) =>
+      diffField(name, have?.packages.find((one) => one.name === name)?.version || undefined, version),
+    ),
   apply: (_want, changes) => [
     runScript(sh`${setUp}
 [ -z "$(dpkg --audit)" ] || dpkg --force-confold --configure -a
 ${install} --no-remove ${changes.map(({ field, want }) => `${field}=${want}`)}`),
   ],
 });
+
+/** Prints the wanted version if the installed one is at least that, else the installed one. */
+const printVersion = ({ name, version }: z.infer<typeof Version>): Script =>
+  sh`have=$(dpkg-query --show --showformat='\${db:Status-Status} \${Version}' ${name} 2>/dev/null || true)
+if dpkg --compare-versions "\${have#installed }" ge ${version} 2>/dev/null; then echo ${version}; else echo "\${have#installed }"; fi`;

@@ -4,7 +4,7 @@ import type { Fact } from "../core/fact.ts";
 import { operation } from "../core/operation.ts";
 import { runScript, sh } from "../core/shell.ts";
 import { backupSettings, backupState, backupTools } from "./backup-files.ts";
-import { unreadableFactError } from "./facts/unreadable-fact.ts";
+import { nonEmptyLines, parseJsonOutput } from "./facts/unreadable-fact.ts";
 
 const program = `${backupTools}/clean_backups.py`;
 const unit = "nonet-backup-cleaning.service";
@@ -17,11 +17,7 @@ const Snapshot = z.object({ id: z.string(), time: z.number(), tags: z.array(z.st
 export const storedSnapshots = (kind: "databases" | "files"): Fact<readonly StoredSnapshot[]> => ({
   name: "stored backups",
   script: sh`python3 ${program} ${backupSettings(kind)} list`,
-  parse: (output) =>
-    output
-      .split("\n")
-      .filter((line) => line !== "")
-      .map((line) => parse(Snapshot, line)),
+  parse: (output) => nonEmptyLines(output).map((line) => parseJsonOutput(Snapshot, line, "a snapshot")),
   query: kind,
   simulate: () => "",
 });
@@ -35,19 +31,19 @@ const BackupDeletion = z.strictObject({
   /** The part of the remaining data that is read afterwards: `2/4`. */
   part: z.string().regex(/^\d\/\d$/),
 });
-type BackupDeletion = z.infer<typeof BackupDeletion>;
+const PlanId = BackupDeletion.pick({ id: true });
 
 /**
  * The begin of a cleaning. It takes hours for large repositories, so it is a unit of systemd's that outlives the connection;
  * `cleaningNote` tells how it ended.
  */
-export const backupDeletion = operation<BackupDeletion>({
+export const backupDeletion = operation({
   name: "backup cleaning",
   state: BackupDeletion,
   key: () => planFile,
   read: () => sh`cat ${planFile} 2>/dev/null || true`,
   parse: (output, wants) => {
-    const begun = output.trim() === "" ? undefined : parse(BackupDeletion.pick({ id: true }), output);
+    const begun = output.trim() === "" ? undefined : parseJsonOutput(PlanId, output, "a cleanup plan");
     return wants.map((want) => (begun?.id === want.id ? want : undefined));
   },
   diff: (have, { forget }) =>
@@ -88,16 +84,8 @@ export const cleaningNote: Fact<CleaningNote | null> = {
   script: sh`systemctl --quiet is-active ${unit} || cat ${noteFile} 2>/dev/null || true`,
   parse(output) {
     if (output.trim() === "") return null;
-    const note = parse(CleaningNote, output);
+    const note = parseJsonOutput(CleaningNote, output, "the result of a cleanup");
     return note.done ? note : { ...note, done: true, problem: "The cleaning was interrupted." };
   },
   simulate: () => "",
 };
-
-function parse<T>(schema: z.ZodType<T>, text: string): T {
-  try {
-    return schema.parse(JSON.parse(text));
-  } catch {
-    throw unreadableFactError(`“${text.trim().slice(0, 200)}” is not what a cleaning of backups writes.`);
-  }
-}

@@ -1,10 +1,11 @@
 import { z } from "zod";
 import { repositoryOf, type BackupAccess, type BackupKind } from "../core/backup.ts";
 import { sha256 } from "../core/hash.ts";
-import { desiredItem, operation, type DesiredItem } from "../core/operation.ts";
-import { includeScript, joinScripts, runScript, sh } from "../core/shell.ts";
+import { desiredItem, type DesiredItem } from "../core/operation.ts";
+import { includeScript, runScript, sh } from "../core/shell.ts";
 import { Secret } from "../core/secret.ts";
 import { backupSettings, backupState, backupTools } from "./backup-files.ts";
+import { lineOperation } from "./operation-helpers.ts";
 
 const BackupRepository = z.strictObject({
   kind: z.enum(["databases", "files"]),
@@ -21,28 +22,21 @@ const noteOf = (kind: string): string => `${backupState}/repository-${kind}`;
  * A repository that opens with the password of the nodes, which are in its settings, and with that of the recovery sheet, which
  * stays on no node. What a node has noted of it counts, so that reading needs no object storage.
  */
-export const backupRepository = operation<z.infer<typeof BackupRepository>>({
+export const backupRepository = lineOperation({
   name: "backup repository",
   state: BackupRepository,
   key: ({ kind }) => kind,
-  read: (wants) => joinScripts(wants.map(({ kind }) => sh`cat ${noteOf(kind)} 2>/dev/null || echo none`)),
-  parse: (output, wants) => {
-    const lines = output.split("\n");
-    return wants.map((want, at) => {
-      const [id = "none", only] = lines[at]?.split(" ") ?? [];
-      return id === "none" ? undefined : { ...want, id, isOnly: want.isOnly && only === "only" };
-    });
+  read: ({ kind }) => sh`cat ${noteOf(kind)} 2>/dev/null || echo none`,
+  parse(want, line = "none") {
+    const [id = "none", only] = line.split(" ");
+    return id === "none" ? undefined : { ...want, id, isOnly: want.isOnly && only === "only" };
   },
-  diff: (have, { id, isOnly }) =>
-    have?.id === id && have.isOnly === isOnly
-      ? []
-      : [
-          {
-            field: "passwords",
-            have: have === undefined ? null : "others",
-            want: "of the nodes and the recovery sheet",
-          },
-        ],
+  diff(have, { id, isOnly }) {
+    if (have?.id === id && have.isOnly === isOnly) return [];
+    return [
+      { field: "passwords", have: have === undefined ? null : "others", want: "of the nodes and the recovery sheet" },
+    ];
+  },
   apply: ({ kind, id, isOnly, sheetPassword }) => {
     const task = isOnly ? "only" : "all";
     const program = sh`python3 ${backupTools}/open_repository.py ${backupSettings(kind)} ${task}`;

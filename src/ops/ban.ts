@@ -1,15 +1,15 @@
 import { z } from "zod";
 import { operation } from "../core/operation.ts";
-import { joinScripts, runScript, sh } from "../core/shell.ts";
-import { waitForPacemakerLeader } from "./pacemaker.ts";
+import { sh } from "../core/shell.ts";
+import { changePacemaker } from "./pacemaker.ts";
 
 const Id = z.string().regex(/^[A-Za-z][A-Za-z0-9_-]*$/);
-const Ban = z.strictObject({ resource: Id, node: Id, banned: z.boolean() });
+
 /** Whether Pacemaker keeps a resource off a node, until the ban is removed. */
-export type Ban = z.infer<typeof Ban>;
+const Ban = z.strictObject({ resource: Id, node: Id, banned: z.boolean() });
 
 /** Keeps a resource off a node, in the way that `crm_resource --ban` does, so that people recognise it. */
-export const ban = operation<Ban>({
+export const ban = operation({
   name: "resource ban",
   state: Ban,
   key: ({ resource, node }) => `${resource} on ${node}`,
@@ -17,11 +17,6 @@ export const ban = operation<Ban>({
   parse: (output, wants) =>
     wants.map((want) => ({ ...want, banned: output.includes(`"cli-ban-${want.resource}-on-${want.node}"`) })),
   apply: ({ resource, node, banned }) => [
-    runScript(
-      joinScripts([
-        waitForPacemakerLeader,
-        sh`crm_resource --quiet ${banned ? "--ban" : "--clear"} --resource ${resource} --node ${node}`,
-      ]),
-    ),
+    changePacemaker(sh`crm_resource --quiet ${banned ? "--ban" : "--clear"} --resource ${resource} --node ${node}`),
   ],
 });

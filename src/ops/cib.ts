@@ -17,6 +17,15 @@ export interface Primitive {
   }[];
 }
 
+/** Timeouts of starting, stopping and monitoring a resource, and how often it is monitored; all in seconds. */
+export const operationsOf = (
+  seconds: Record<"start" | "stop" | "monitor" | "interval", number>,
+): Primitive["operations"] => [
+  { name: "start", timeout: `${seconds.start}s` },
+  { name: "stop", timeout: `${seconds.stop}s` },
+  { name: "monitor", interval: `${seconds.interval}s`, timeout: `${seconds.monitor}s` },
+];
+
 /** A resource: single, on all nodes, or several that stay together and start in order. */
 type Resource =
   | { readonly kind: "primitive"; readonly primitive: Primitive }
@@ -29,11 +38,7 @@ export const clonedService = (name: string, startSeconds: number): Resource => (
   primitive: {
     id: name,
     agent: `systemd:${name}`,
-    operations: [
-      { name: "start", timeout: `${startSeconds}s` },
-      { name: "stop", timeout: `${startSeconds}s` },
-      { name: "monitor", interval: "10s", timeout: "20s" },
-    ],
+    operations: operationsOf({ start: startSeconds, stop: startSeconds, monitor: 20, interval: 10 }),
   },
   meta: { interleave: "true" },
 });
@@ -72,16 +77,10 @@ export interface Cib {
   readonly defaults: Readonly<Record<string, string>>;
 }
 
-const nvpairs = (tag: string, id: string, values: Readonly<Record<string, string>>): Element[] =>
-  Object.keys(values).length === 0
-    ? []
-    : [
-        element(
-          tag,
-          { id },
-          Object.entries(values).map(([name, value]) => element("nvpair", { id: `${id}-${name}`, name, value })),
-        ),
-      ];
+function nvpairs(tag: string, id: string, values: Readonly<Record<string, string>>): Element[] {
+  const pairs = Object.entries(values).map(([name, value]) => element("nvpair", { id: `${id}-${name}`, name, value }));
+  return pairs.length === 0 ? [] : [element(tag, { id }, pairs)];
+}
 
 function primitive(from: Primitive): Element {
   const agent = from.agent.split(":");

@@ -1,16 +1,15 @@
 import { z } from "zod";
 import { operation } from "../core/operation.ts";
-import { includeScript, joinScripts, runScript, sh } from "../core/shell.ts";
+import { includeScript, joinScripts, sh } from "../core/shell.ts";
 import { findElements, parseElements } from "./facts/pacemaker-status.ts";
-import { waitForPacemakerLeader } from "./pacemaker.ts";
+import { changePacemaker } from "./pacemaker.ts";
 
+/** What its pair knows of a node that is missing. */
 const ConfirmedDead = z.strictObject({
   node: z.string().regex(/^[a-z]+\d+$/),
   /** Whether its pair waits for the node: Pacemaker until it is off, or Corosync, after a start, until it is there. */
   awaited: z.boolean(),
 });
-/** What its pair knows of a node that is missing. */
-export type ConfirmedDead = z.infer<typeof ConfirmedDead>;
 
 /** Tells whether Corosync still waits for both nodes since it started (`wait_for_all`, votequorum(5)). */
 const waitForAllStatus = sh`corosync-cmapctl -g runtime.votequorum.wait_for_all_status 2>/dev/null || true`;
@@ -19,7 +18,7 @@ const waitForAllStatus = sh`corosync-cmapctl -g runtime.votequorum.wait_for_all_
  * Confirms to Pacemaker, in place of the fence agent, that a node is off, and has Corosync go on without it, in the order of
  * `pcs quorum unblock`. If the node is not off, data can be lost.
  */
-export const confirmedDead = operation<ConfirmedDead>({
+export const confirmedDead = operation({
   name: "node death",
   state: ConfirmedDead,
   key: ({ node }) => node,
@@ -37,10 +36,7 @@ export const confirmedDead = operation<ConfirmedDead>({
     });
   },
   apply: ({ node }) => [
-    runScript(
-      joinScripts([
-        waitForPacemakerLeader,
-        sh`stonith_admin --confirm ${node}
+    changePacemaker(sh`stonith_admin --confirm ${node}
 case $(${includeScript(waitForAllStatus)}) in *'= 1') corosync-cmapctl -s quorum.cancel_wait_for_all u8 1 ;; esac
 # Both take a moment to believe it.
 tries=0
@@ -48,8 +44,6 @@ while crm_mon -1 --output-as=xml | grep -q ${`<node name="${node}" .*unclean="tr
   tries=$((tries + 1))
   if [ $tries -ge 30 ]; then echo 'The pair still waits for the node, or has no quorum: does it reach the quorum server?' >&2; exit 1; fi
   sleep 1
-done`,
-      ]),
-    ),
+done`),
   ],
 });

@@ -49,15 +49,14 @@ mkdir ${newData}
 ${includeScript(isComplete ? sh`tar -xz -C ${newData}` : sh`mbstream -x -C ${newData}`)}
 echo ${id} >${`${newData}/${seedFile}`}`;
 
+/** A stopped server's data come from a copy of the other one; the old ones lie beside them. */
 const SeededData = z.strictObject({
   /** Id of the run that received the copy. */
   seed: z.string(),
 });
-/** A stopped server's data come from a copy of the other one; the old ones lie beside them. */
-export type SeededData = z.infer<typeof SeededData>;
 
 /** Makes a received copy ready and puts it in the place of the data, all at once; nothing is deleted. */
-export const seededData = operation<SeededData>({
+export const seededData = operation({
   name: "database copy",
   state: SeededData,
   key: () => data,
@@ -82,12 +81,11 @@ mv -T ${newData} ${data}`),
   ],
 });
 
-const OldData = z.strictObject({ kept: z.boolean() });
 /** The data from before a copy. */
-export type OldData = z.infer<typeof OldData>;
+const OldData = z.strictObject({ kept: z.boolean() });
 
 /** Deletes them, once the pair is complete again. */
-export const oldData = operation<OldData>({
+export const oldData = operation({
   name: "old database files",
   state: OldData,
   key: () => previousData,
@@ -96,12 +94,11 @@ export const oldData = operation<OldData>({
   apply: () => [runScript(sh`rm -rf ${previousData} ${newData}`)],
 });
 
-const UpgradedTables = z.strictObject({ upgraded: z.boolean() });
 /** Whether the tables are of the server's version. */
-export type UpgradedTables = z.infer<typeof UpgradedTables>;
+const UpgradedTables = z.strictObject({ upgraded: z.boolean() });
 
 /** Brings tables of an older version to that of the server; whoever does it at the same time is waited for. */
-export const upgradedTables = operation<UpgradedTables>({
+export const upgradedTables = operation({
   name: "table upgrade",
   state: UpgradedTables,
   key: () => "tables",
@@ -111,15 +108,14 @@ export const upgradedTables = operation<UpgradedTables>({
   apply: () => [runScript(sh`mariadb-upgrade`)],
 });
 
-const SlavePosition = z.strictObject({ position: z.string().regex(/^(\d+-\d+-\d+(,\d+-\d+-\d+)*)?$/) });
 /** From where on a server that was started from a copy receives: `1-1-7103,2-2-11745`, domains ascending. */
-export type SlavePosition = z.infer<typeof SlavePosition>;
+const SlavePosition = z.strictObject({ position: z.string().regex(/^(\d+-\d+-\d+(,\d+-\d+-\d+)*)?$/) });
 
 /**
  * Tells a server that was started from a copy from where on to replicate, before it does. Its log, which is empty, begins
  * there as well: whoever replicates from it may go on there.
  */
-export const gtidPosition = operation<SlavePosition>({
+export const gtidPosition = operation({
   name: "replication position",
   state: SlavePosition,
   key: () => "gtid_slave_pos",

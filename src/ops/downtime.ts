@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { operation } from "../core/operation.ts";
-import { joinScripts, runScript, sh } from "../core/shell.ts";
+import { runScript, sh } from "../core/shell.ts";
 import type { Script } from "../core/shell.ts";
+import { lineOperation } from "./operation-helpers.ts";
 
 const Downtime = z.strictObject({
   /** What Nagios calls the host. */
@@ -16,30 +16,19 @@ const Downtime = z.strictObject({
 const commandFile = "/var/lib/nagios4/rw/nagios.cmd";
 const statusFile = "/var/lib/nagios4/status.dat";
 
-/** A downtime expires, so another length is no difference. */
-const isScheduledAlike = (have: { readonly scheduled: boolean } | undefined, want: { readonly scheduled: boolean }) =>
-  have?.scheduled === want.scheduled;
-
 /**
  * A downtime of a host and all that is checked on it, by Nagios's command file. Nagios takes commands from its pipe in its
  * own time and shows them in its status file, which it writes every five seconds; the command waits for that.
  */
-export const downtime = operation<z.infer<typeof Downtime>>({
+export const downtime = lineOperation({
   name: "downtime",
   state: Downtime,
   key: ({ host, comment }) => `${host} ${comment}`,
-  read: (wants) =>
-    joinScripts(
-      wants.map(
-        ({ host, comment }) => sh`if ${{ script: isScheduled(host, comment) }}; then echo yes; else echo no; fi`,
-      ),
-    ),
-  parse(output, wants) {
-    const answers = output.split("\n");
-    return wants.map((want, index) => ({ ...want, scheduled: answers[index] === "yes" }));
-  },
+  read: ({ host, comment }) => sh`if ${{ script: isScheduled(host, comment) }}; then echo yes; else echo no; fi`,
+  parse: (want, line) => ({ ...want, scheduled: line === "yes" }),
   diff(have, want) {
-    if (isScheduledAlike(have, want)) return [];
+    // A downtime expires, so another length is no difference.
+    if (have?.scheduled === want.scheduled) return [];
     const describe = (scheduled: boolean) => (scheduled ? "in a scheduled downtime" : "watched");
     return [{ field: "host", have: describe(!want.scheduled), want: describe(want.scheduled) }];
   },

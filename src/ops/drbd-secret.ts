@@ -1,8 +1,8 @@
 import { z } from "zod";
 import { sha256 } from "../core/hash.ts";
-import { operation } from "../core/operation.ts";
 import { Secret } from "../core/secret.ts";
-import { joinScripts, runScript, sh } from "../core/shell.ts";
+import { runScript, sh } from "../core/shell.ts";
+import { lineOperation } from "./operation-helpers.ts";
 
 const DrbdSecret = z.strictObject({
   resource: z.string().regex(/^[a-z][a-z0-9]*$/),
@@ -16,26 +16,16 @@ export type DrbdSecret = z.infer<typeof DrbdSecret>;
  * exists goes on, and nothing is fenced. Without a connection there is nothing to change: the next one reads the configuration.
  * Like every start of DRBD, this shows the secret in the node's process list for a moment.
  */
-export const drbdSecret = operation<DrbdSecret>({
+export const drbdSecret = lineOperation({
   name: "disk secret",
   state: DrbdSecret,
   key: ({ resource }) => resource,
-  read: (wants) =>
-    joinScripts(
-      wants.map(
-        ({ resource }) => sh`shown=$(drbdsetup show ${resource} 2>/dev/null)
+  read: ({ resource }) => sh`shown=$(drbdsetup show ${resource} 2>/dev/null)
 case $shown in
   *'net {'*) echo "$shown" | grep shared-secret | cut -d'"' -f2 | tr -d '\n' | sha256sum | cut -d' ' -f1 ;;
   *) echo none ;;
 esac`,
-      ),
-    ),
-  parse(output, wants) {
-    const answers = output.split("\n");
-    return wants.map((want, at) => {
-      const sum = answers[at] ?? "";
-      return sum === "none" || sum === sha256(want.secret.reveal()) ? want : { ...want, secret: new Secret(sum) };
-    });
-  },
+  parse: (want, sum = "") =>
+    sum === "none" || sum === sha256(want.secret.reveal()) ? want : { ...want, secret: new Secret(sum) },
   apply: ({ resource, secret }) => [runScript(sh`drbdadm net-options --shared-secret="$(cat)" ${resource}`, secret)],
 });

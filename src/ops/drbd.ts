@@ -4,12 +4,14 @@ import { readShellFunctions } from "../core/node-program.ts";
 import { operation } from "../core/operation.ts";
 import { includeScript, joinScripts, runScript, sh } from "../core/shell.ts";
 import { Path } from "./file.ts";
+import { lineOperation } from "./operation-helpers.ts";
 
 const Name = z.string().regex(/^[a-z][a-z0-9]*$/);
 
 const createMetadata = readShellFunctions("shell/create_drbd_metadata.sh");
 const makeFilesystem = readShellFunctions("shell/make_drbd_filesystem.sh");
 
+/** A replicated disk on this node: prepared and in use by DRBD, whatever its role and connection. */
 const DrbdResource = z.strictObject({
   resource: Name,
   /** The disk below it. */
@@ -17,47 +19,35 @@ const DrbdResource = z.strictObject({
   metadata: z.boolean(),
   up: z.boolean(),
 });
-/** A replicated disk on this node: prepared and in use by DRBD, whatever its role and connection. */
-export type DrbdResource = z.infer<typeof DrbdResource>;
 
 /**
  * Prepares a disk for DRBD and brings it up. Metadata is only ever made on a disk that holds nothing at all: anything
  * that `blkid` recognises, or any byte that is not zero in its first and last MiB, is left alone and reported.
  */
-export const drbdResource = operation<DrbdResource>({
+export const drbdResource = lineOperation({
   name: "replicated disk",
   state: DrbdResource,
   key: (want) => want.resource,
   // After a loss of power drbdadm does not dump metadata; what it says of their generations it says of any.
-  read: (wants) =>
-    joinScripts(
-      wants.map(
-        ({ resource }) => sh`if drbdadm role ${resource} 2>/dev/null | grep -q /; then echo yes yes
+  read: ({ resource }) => sh`if drbdadm role ${resource} 2>/dev/null | grep -q /; then echo yes yes
 elif drbdadm get-gi ${resource} >/dev/null 2>&1; then echo yes no
 else echo no no; fi`,
-      ),
-    ),
-  parse(output, wants) {
-    const answers = output.split("\n");
-    return wants.map((want, index) => {
-      const [metadata, up] = (answers[index] ?? "").split(" ");
-      return { ...want, metadata: metadata === "yes", up: up === "yes" };
-    });
+  parse(want, line = "") {
+    const [metadata, up] = line.split(" ");
+    return { ...want, metadata: metadata === "yes", up: up === "yes" };
   },
-  apply: (want, changes) => [
-    ...(changes.some(({ field }) => field === "metadata")
-      ? [
-          runScript(sh`${includeScript(createMetadata)}
-create_drbd_metadata ${want.resource} ${want.disk}`),
-        ]
-      : []),
-    runScript(sh`set -e
+  apply(want, changes) {
+    const create = runScript(sh`${includeScript(createMetadata)}
+create_drbd_metadata ${want.resource} ${want.disk}`);
+    const bringUp = runScript(sh`set -e
 modprobe drbd
 # Pacemaker, started at boot, may be doing the same.
-drbdadm up ${want.resource} || drbdadm role ${want.resource} | grep -q /`),
-  ],
+drbdadm up ${want.resource} || drbdadm role ${want.resource} | grep -q /`);
+    return changes.some(({ field }) => field === "metadata") ? [create, bringUp] : [bringUp];
+  },
 });
 
+/** The file system on a replicated disk. */
 const Filesystem = z.strictObject({
   resource: Name,
   device: Path,
@@ -66,15 +56,13 @@ const Filesystem = z.strictObject({
   /** Folders it is born with. */
   folders: z.array(z.string().regex(/^[a-z][a-z0-9/_-]*$/)),
 });
-/** The file system on a replicated disk. */
-export type Filesystem = z.infer<typeof Filesystem>;
 
 /**
  * Makes the file system on a replicated disk that never held anything, once both nodes are connected. The first
  * synchronisation of two empty disks is skipped (DRBD's generation identifier is still the one of a new disk on this
  * node, and the peer's disk is as new). Afterwards no node is primary, so that Pacemaker takes over.
  */
-export const filesystem = operation<Filesystem>({
+export const filesystem = operation({
   name: "file system",
   state: Filesystem,
   key: (want) => want.device,
@@ -108,6 +96,7 @@ make_drbd_filesystem ${resource} ${device} ${type} ${folders}`),
   ],
 });
 
+/** How much of its disks a replicated file system uses. */
 const StorageSize = z.strictObject({
   resource: Name,
   device: Path,
@@ -115,8 +104,6 @@ const StorageSize = z.strictObject({
   /** MB of the disks below. */
   storageMb: z.int(),
 });
-/** How much of its disks a replicated file system uses. */
-export type StorageSize = z.infer<typeof StorageSize>;
 
 const mib = 1024 * 1024;
 /** ext4 leaves out a last group that would be too small, and DRBD takes a 32,768th of the disk for its metadata. */
@@ -127,31 +114,22 @@ const unusedBytes = (disk: number): number => 32 * mib + disk / 16_384;
  * nodes need their larger disk before (DRBD's user guide, "Growing on-line"). DRBD moves its metadata to the new end when
  * the disk is attached, and takes the new size as soon as both disks have it.
  */
-export const storageSize = operation<StorageSize>({
+export const storageSize = lineOperation({
   name: "storage size",
   state: StorageSize,
   key: (want) => want.device,
-  read: (wants) =>
-    joinScripts(
-      wants.map(
-        ({
-          disk,
-          device,
-        }) => sh`echo $(blockdev --getsize64 ${disk} ${device} 2>/dev/null) $(dumpe2fs -h ${device} 2>/dev/null |
+  read: ({
+    disk,
+    device,
+  }) => sh`echo $(blockdev --getsize64 ${disk} ${device} 2>/dev/null) $(dumpe2fs -h ${device} 2>/dev/null |
   awk -F: '/^Block (count|size):/ { printf "%d ", $2 }')`,
-      ),
-    ),
-  parse(output, wants) {
-    const answers = output.split("\n");
-    return wants.map((want, index) => {
-      const [disk, device, blocks, blockSize] = (answers[index] ?? "").trim().split(/ +/).map(Number);
-      if (disk === undefined || device === undefined || blocks === undefined || blockSize === undefined)
-        return undefined;
-      const isFull = disk - blocks * blockSize < unusedBytes(disk);
-      // A provider may round the size of a disk.
-      const isWanted = isFull && disk > want.storageMb * mib * 0.99;
-      return { ...want, storageMb: isWanted ? want.storageMb : Math.floor((blocks * blockSize) / mib) };
-    });
+  parse(want, line = "") {
+    const [disk, device, blocks, blockSize] = line.trim().split(/ +/).map(Number);
+    if (disk === undefined || device === undefined || blocks === undefined || blockSize === undefined) return undefined;
+    const isFull = disk - blocks * blockSize < unusedBytes(disk);
+    // A provider may round the size of a disk.
+    const isWanted = isFull && disk > want.storageMb * mib * 0.99;
+    return { ...want, storageMb: isWanted ? want.storageMb : Math.floor((blocks * blockSize) / mib) };
   },
   // DRBD refuses the first command while it synchronizes, which it does with the new space.
   apply: ({ resource, device }) => [

@@ -10,7 +10,7 @@ const FolderInView = z.strictObject({ unit: UnitName, path: Path, seen: z.boolea
  * That a service behind the wall sees a folder as it is now. Which folders it has is settled when it begins, and that may have been before
  * the storage was mounted or the folder made.
  */
-export const folderInView = operation<z.infer<typeof FolderInView>>({
+export const folderInView = operation({
   name: "folder in view",
   state: FolderInView,
   key: ({ unit }) => unit,

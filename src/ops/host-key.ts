@@ -3,6 +3,7 @@ import { operation } from "../core/operation.ts";
 import { Secret } from "../core/secret.ts";
 import { includeScript, runScript, sh, type Script } from "../core/shell.ts";
 
+/** The host key that sshd uses. */
 const HostKey = z.strictObject({
   /** Where sshd listens. */
   port: z.int().min(1).max(65_535),
@@ -10,8 +11,6 @@ const HostKey = z.strictObject({
   publicKey: z.string().regex(/^ssh-ed25519 [A-Za-z0-9+/]+=*$/),
   privateKey: z.instanceof(Secret<string>),
 });
-/** The host key that sshd uses. */
-type HostKey = z.infer<typeof HostKey>;
 
 const path = "/etc/ssh/ssh_host_ed25519_key";
 const owned = { owner: "root", group: "root" } as const;
@@ -20,7 +19,7 @@ const owned = { owner: "root", group: "root" } as const;
 const showKey = (port: number): Script => sh`ssh-keyscan -T 5 -t ed25519 -p ${port} 127.0.0.1 2>/dev/null`;
 
 /** Gives a node another host key. A new connection must work before anything else is done; the one in use stays open. */
-export const hostKey = operation<HostKey>({
+export const hostKey = operation({
   name: "host key",
   state: HostKey,
   key: () => path,

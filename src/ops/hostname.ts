@@ -5,7 +5,7 @@ import { runScript, sh } from "../core/shell.ts";
 const Hostname = z.strictObject({ running: z.string().regex(/^[a-z][a-z0-9-]{0,62}$/), atBoot: z.string() });
 
 /** The name of the node: the one the kernel has, and the one it gets at boot. */
-export const hostname = operation<z.infer<typeof Hostname>>({
+export const hostname = operation({
   name: "hostname",
   state: Hostname,
   key: () => "hostname",

@@ -1,8 +1,9 @@
 import { z } from "zod";
 import { readNodeProgram } from "../core/node-program.ts";
-import { operation, type Change } from "../core/operation.ts";
+import { operation } from "../core/operation.ts";
 import { runScript, sh, type Action } from "../core/shell.ts";
 import { normalizeRules, ipFamilies } from "./facts/firewall.ts";
+import { diffField } from "./operation-helpers.ts";
 
 const Rules = z.string().regex(/^\*filter\n[^]*\nCOMMIT\n$/, "the filter table as iptables-save prints it");
 const Firewall = z.strictObject({
@@ -52,9 +53,7 @@ echo @end`,
     }));
   },
   diff(have, want) {
-    const changes: Change[] = ipFamilies
-      .filter((family) => have?.[family] !== want[family])
-      .map((family) => ({ field: `rules ip${family}`, have: have?.[family] ?? null, want: want[family] }));
+    const changes = ipFamilies.flatMap((family) => diffField(`rules ip${family}`, have?.[family], want[family]));
     if (have?.saved !== want.saved) changes.push({ field: "at boot", have: "other rules", want: "these rules" });
     return changes;
   },

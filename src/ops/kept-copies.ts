@@ -2,6 +2,7 @@ import { z } from "zod";
 import { diffFields, operation } from "../core/operation.ts";
 import { joinScripts, runScript, sh, type Script } from "../core/shell.ts";
 import { writePrivateFile } from "./facts/orphaned-transactions.ts";
+import { nonEmptyLines } from "./facts/unreadable-fact.ts";
 
 /** Where copies of databases are kept, on a node that has none. */
 export const keptFolder = "/var/lib/nonet/databases";
@@ -39,34 +40,30 @@ done
 faults=$(mariadb-check --no-defaults --user=root --socket="$dir/own.sock" --all-databases --silent 2>&1) || true
 [ -z "$faults" ] || { echo "The copy is damaged: $faults" >&2; exit 1; }`;
 
+/** Whole copies of databases that a node keeps. */
 const KeptCopies = z.strictObject({
   /** Names of files: `2026-12-20T21-40-07Z.tar.gz`, ascending. */
   names: z.array(z.string().regex(/^[\w-]+\.tar\.gz$/)),
 });
-/** Whole copies of databases that a node keeps. */
-type KeptCopies = z.infer<typeof KeptCopies>;
 
 /** Gives the copy that was tried its name, and deletes those that are not wanted any more. */
-export const keptCopies = operation<KeptCopies>({
+export const keptCopies = operation({
   name: "kept copies",
   state: KeptCopies,
   key: () => keptFolder,
   read: () => sh`ls ${keptFolder} 2>/dev/null | grep '\.tar\.gz$' || true`,
-  parse: (output, wants) => wants.map(() => ({ names: output.split("\n").filter((name) => name !== "") })),
+  parse: (output, wants) => wants.map(() => ({ names: nonEmptyLines(output) })),
   diff: (have = { names: [] }, want) => diffFields(have, want),
   apply({ names }, _changes, have) {
     const known = have?.names ?? [];
-    return [
-      runScript(
-        joinScripts([
-          sh`set -e`,
-          ...names
-            .filter((name) => !known.includes(name))
-            .map((name) => sh`mv -T ${untriedCopy} ${`${keptFolder}/${name}`}`),
-          ...known.filter((name) => !names.includes(name)).map((name) => sh`rm -f ${`${keptFolder}/${name}`}`),
-          sh`rm -f ${untriedCopy} ${`${untriedCopy}.part`}`,
-        ]),
-      ),
-    ];
+    const added = names.filter((name) => !known.includes(name));
+    const dropped = known.filter((name) => !names.includes(name));
+    const script = joinScripts([
+      sh`set -e`,
+      ...added.map((name) => sh`mv -T ${untriedCopy} ${`${keptFolder}/${name}`}`),
+      ...dropped.map((name) => sh`rm -f ${`${keptFolder}/${name}`}`),
+      sh`rm -f ${untriedCopy} ${`${untriedCopy}.part`}`,
+    ]);
+    return [runScript(script)];
   },
 });

@@ -6,6 +6,7 @@ import { runScript, sh } from "../core/shell.ts";
 import { Mode, Path } from "./file.ts";
 import { pathReader } from "./readers/paths.ts";
 
+/** A file of random bytes, such as Corosync's key. */
 const KeyFile = z.strictObject({
   path: Path,
   /** The bytes in base64 without line breaks. */
@@ -14,8 +15,6 @@ const KeyFile = z.strictObject({
   owner: z.string(),
   group: z.string(),
 });
-/** A file of random bytes, such as Corosync's key. */
-type KeyFile = z.infer<typeof KeyFile>;
 
 const hash = (base64: Secret<string>): string => sha256(Buffer.from(base64.reveal(), "base64"));
 

@@ -15,7 +15,7 @@ const LoadedDatabases = z.strictObject({
 });
 
 /** That the server of a node has all databases of the second one, which came from the backups. */
-export const loadedDatabases = operation<z.infer<typeof LoadedDatabases>>({
+export const loadedDatabases = operation({
   name: "loaded databases",
   state: LoadedDatabases,
   key: ({ id }) => id,

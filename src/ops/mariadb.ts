@@ -1,17 +1,17 @@
 import { z } from "zod";
 import { operation, operationWithReader } from "../core/operation.ts";
 import { Secret } from "../core/secret.ts";
-import { joinScripts, runScript, sh } from "../core/shell.ts";
+import { runScript, sh } from "../core/shell.ts";
 import type { Script } from "../core/shell.ts";
+import { lineOperation } from "./operation-helpers.ts";
 import { mariadbReader } from "./readers/mariadb.ts";
 import { nativePasswordHash, sqlText } from "./sql.ts";
 
 const identifier = z.string().regex(/^[a-z][a-z0-9_]{0,31}$/);
 const hostPattern = z.string().regex(/^(localhost|[0-9.]+(\.%)?)$/);
 
-const Database = z.strictObject({ name: identifier });
 /** A database; only ever created. */
-export type Database = z.infer<typeof Database>;
+const Database = z.strictObject({ name: identifier });
 
 const DatabaseUser = z.strictObject({
   user: identifier,
@@ -40,7 +40,7 @@ const account = ({ user, host }: Pick<DatabaseUser, "user" | "host">): string =>
  * Creates a database on this node only, without writing it to the binary log. Its collation is named, because that of a
  * character set differs between versions of MariaDB.
  */
-export const database = operation<Database>({
+export const database = operation({
   name: "database",
   state: Database,
   key: (want) => want.name,
@@ -131,19 +131,14 @@ const DroppedDatabase = z.strictObject({ name: identifier, host: hostPattern, dr
  * A database and its account of the same name that are gone, with those of a site's versions, which have a number behind that name. The active server writes it to the binary log, behind all that was
  * written there, and the other one follows.
  */
-export const droppedDatabase = operation<z.infer<typeof DroppedDatabase>>({
+export const droppedDatabase = lineOperation({
   name: "dropped database",
   state: DroppedDatabase,
   key: ({ name }) => name,
   // Where the other server has dropped it, the account is still there.
-  read: (wants) =>
-    joinScripts(
-      wants.map(
-        ({ name }) => sh`{ ls -d /var/lib/mysql/${name} /var/lib/mysql/${name}_[0-9]* 2>/dev/null | grep -q . ||
+  read: ({ name }) => sh`{ ls -d /var/lib/mysql/${name} /var/lib/mysql/${name}_[0-9]* 2>/dev/null | grep -q . ||
   [ "$(mariadb --batch --skip-column-names -e ${`SELECT COUNT(*) FROM mysql.user WHERE user = ${sqlText(name)}`})" != 0 ]; } && echo no || echo yes`,
-      ),
-    ),
-  parse: (output, wants) => wants.map((want, at) => ({ ...want, dropped: output.split("\n")[at] === "yes" })),
+  parse: (want, line) => ({ ...want, dropped: line === "yes" }),
   apply: ({ name, host }) => [
     runScript(sh`set -eu
 if [ "$(mariadb --batch --skip-column-names -e 'SELECT @@read_only')" = 0 ]; then

@@ -52,15 +52,14 @@ printf '@file\n%s' "$text"`,
     }));
   },
   apply(want, _changes, have) {
-    const addresses = want.addresses.filter((address) => have?.addresses.includes(address) !== true);
-    const routes = want.routes.filter((route) => have?.routes.includes(route) !== true);
-    const content = { content: want.file, mode: "0644", owner: "root", group: "root" };
+    const additions = [
+      ...want.addresses.filter((address) => have?.addresses.includes(address) !== true).map(addAddress),
+      ...want.routes.filter((route) => have?.routes.includes(route) !== true).map(addRoute),
+    ];
     return [
-      { kind: "write", path: `${path}.nonet`, ...content },
+      { kind: "write", path: `${path}.nonet`, content: want.file, mode: "0644", owner: "root", group: "root" },
       runScript(sh`ifup --no-act --force --all --interfaces=${`${path}.nonet`}`),
-      ...(addresses.length + routes.length === 0
-        ? []
-        : [runScript(joinScripts([sh`set -eu`, ...addresses.map(addAddress), ...routes.map(addRoute)]))]),
+      ...(additions.length === 0 ? [] : [runScript(joinScripts([sh`set -eu`, ...additions]))]),
       { kind: "prove", port: want.provePort },
       runScript(sh`mv -f ${`${path}.nonet`} ${path}`),
     ];
@@ -97,17 +96,12 @@ export function networkOf(nics: readonly Nic[], provePort: number): Network {
 }
 
 function interfaces(nics: readonly Nic[]): string {
-  const blocks = nics.map(({ name, ipv4, ipv6 }) =>
-    [
-      `auto ${name}`,
-      `iface ${name} inet static`,
-      `    address ${ipv4.address}`,
-      ...(ipv4.gateway === null ? [] : [`    gateway ${ipv4.gateway}`]),
-      ...(ipv6 === null
-        ? []
-        : [`iface ${name} inet6 static`, `    address ${ipv6.address}`, `    gateway ${ipv6.gateway}`]),
-      "",
-    ].join("\n"),
-  );
+  const blocks = nics.map(({ name, ipv4, ipv6 }) => {
+    const v4 = stanza(`${name} inet`, ipv4);
+    return `auto ${name}\n${v4}${ipv6 === null ? "" : stanza(`${name} inet6`, ipv6)}`;
+  });
   return ["# Written by nonet; changes are overwritten.\nauto lo\niface lo inet loopback\n", ...blocks].join("\n");
 }
+
+const stanza = (nicAndFamily: string, { address, gateway }: Nic["ipv4"]): string =>
+  `iface ${nicAndFamily} static\n    address ${address}\n${gateway === null ? "" : `    gateway ${gateway}\n`}`;

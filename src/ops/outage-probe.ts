@@ -40,16 +40,11 @@ else case $(systemctl is-active ${unitOf(want?.id ?? "")}) in active|activating|
     return wants.map((want) => (answer === "" ? undefined : { ...want, measuring: answer === "measuring" }));
   },
   diff(have, want) {
-    const begins = have === undefined && want.measuring;
-    const ends = have?.measuring === true && !want.measuring;
-    return begins || ends
-      ? [{ field: "outage", have: begins ? null : "measured", want: describe(want.measuring) }]
-      : [];
+    if (have === undefined && want.measuring) return [{ field: "outage", have: null, want: "measured" }];
+    return have?.measuring === true && !want.measuring ? [{ field: "outage", have: "measured", want: "known" }] : [];
   },
   apply: (want) => (want.measuring ? [runScript(start(want))] : [runScript(sh`systemctl stop ${unitOf(want.id)}`)]),
 });
-
-const describe = (measuring: boolean): string => (measuring ? "measured" : "known");
 
 // It notifies systemd when it has started, so a failed start is an error here. Debian mounts /run without the right to execute. What
 // is older than a day is deleted. One run at a time changes a cluster, so any other measurement is left over from a run
@@ -89,11 +84,9 @@ export function parseProbeMeasurement(output: string): ProbeMeasurement | null {
     .split("\n")
     .map((line) => line.split(" "));
   const fieldsOf = (word: string) => lines.filter(([first]) => first === word).map(([, ...rest]) => rest);
-  const [[begun, ended] = [], [heldUpMs] = [], [written]] = [
-    fieldsOf("measured")[0],
-    fieldsOf("held")[0],
-    fieldsOf("rows"),
-  ];
+  const [begun, ended] = fieldsOf("measured")[0] ?? [];
+  const [heldUpMs] = fieldsOf("held")[0] ?? [];
+  const [written] = fieldsOf("rows");
   if (lines.at(-1)?.[0] !== "end") throw unreadableFactError("The result of the outage probe was cut off.");
   const [from, to] = [number(begun), number(ended)];
   const probes = fieldsOf("probe").map(([name = "", asked, failed, gapCount, open]): Probe => {

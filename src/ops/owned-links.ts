@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { operation } from "../core/operation.ts";
-import { joinScripts, runScript, sh } from "../core/shell.ts";
+import { runScript, sh } from "../core/shell.ts";
 import { Path } from "./file.ts";
+import { lineOperation } from "./operation-helpers.ts";
 
 const marks = "/var/lib/nonet/owned-links";
 
@@ -11,12 +11,12 @@ const OwnedLinks = z.strictObject({ path: Path, owner: z.string(), owned: z.bool
  * That links which operators made among the files of a site belong to the site: from now on, nginx follows only those whose owner also owns
  * what they lead to. Looked for once, where a web server has the storage; none that is new has to.
  */
-export const ownedLinks = operation<z.infer<typeof OwnedLinks>>({
+export const ownedLinks = lineOperation({
   name: "owned links",
   state: OwnedLinks,
   key: ({ path }) => path,
-  read: (wants) => joinScripts(wants.map(({ owner }) => sh`[ -e ${`${marks}-${owner}`} ] && echo yes || echo no`)),
-  parse: (output, wants) => wants.map((want, at) => ({ ...want, owned: output.split("\n")[at] === "yes" })),
+  read: ({ owner }) => sh`[ -e ${`${marks}-${owner}`} ] && echo yes || echo no`,
+  parse: (want, line) => ({ ...want, owned: line === "yes" }),
   apply: ({ path, owner }) => [
     runScript(sh`set -eu
 mkdir -p /var/lib/nonet

@@ -37,7 +37,7 @@ crm_attribute --node ${node} --name maintenance --lifetime forever --delete || t
 };
 
 /** Removes what keeps Pacemaker from using a node. What fails again at once is found right afterwards. */
-const pacemakerObstacles = operation<z.infer<typeof Obstacles>>({
+const pacemakerObstacles = operation({
   name: "pacemaker obstacles",
   state: Obstacles,
   key: ({ node }) => node,

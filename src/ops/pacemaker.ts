@@ -1,11 +1,12 @@
 import { z } from "zod";
-import { desiredItem, operation, type Change, type DesiredItem } from "../core/operation.ts";
-import { joinScripts, runScript, sh } from "../core/shell.ts";
+import { operation, type DesiredItem } from "../core/operation.ts";
+import { joinScripts, runScript, sh, type Action } from "../core/shell.ts";
 import type { Script } from "../core/shell.ts";
 import { constraintsXml, resourcesXml, valuesXml } from "./cib.ts";
 import type { Cib } from "./cib.ts";
 import { fileItem } from "./file.ts";
-import { directory } from "./paths.ts";
+import { diffField } from "./operation-helpers.ts";
+import { directoryItem } from "./paths.ts";
 import { canonicalXml, parseXml } from "./xml.ts";
 import type { Element } from "./xml.ts";
 
@@ -61,20 +62,8 @@ const permanentConstraints = (root: Element, now: number): Element => ({
 /** When a rule ends, in milliseconds since 1970; NaN for one that does not. */
 const endOf = (rule: Element): number => Date.parse(find(rule, "date_expression")?.attributes["end"] ?? "");
 
-function valueChanges(kind: "properties" | "defaults", have: Configuration | undefined, want: Configuration): Change[] {
-  return Object.entries(want[kind]).flatMap(([name, value]) => {
-    const had = have?.[kind][name];
-    return had === value ? [] : [{ field: `${kind}.${name}`, have: had ?? null, want: value }];
-  });
-}
-
-function sectionChange(
-  kind: "resources" | "constraints",
-  have: Configuration | undefined,
-  want: Configuration,
-): Change[] {
-  return have?.[kind] === want[kind] ? [] : [{ field: kind, have: have?.[kind] ?? null, want: want[kind] }];
-}
+const valueChanges = (kind: "properties" | "defaults", have: Configuration | undefined, want: Configuration) =>
+  Object.entries(want[kind]).flatMap(([name, value]) => diffField(`${kind}.${name}`, have?.[kind][name], value));
 
 /** Waits, a minute at most, until the pair has a coordinator that accepts changes. */
 export const waitForPacemakerLeader: Script = sh`tries=0
@@ -83,6 +72,9 @@ until crmadmin -D -t 5 2>/dev/null | grep -q ': '; do
   if [ $tries -ge 30 ]; then echo 'Pacemaker has no coordinator after a minute: are corosync and pacemaker running, and is there quorum?' >&2; exit 1; fi
   sleep 2
 done`;
+
+/** Runs a script that changes Pacemaker, once the pair has a coordinator. */
+export const changePacemaker = (script: Script): Action => runScript(joinScripts([waitForPacemakerLeader, script]));
 
 /**
  * Keeps resources, constraints, properties and defaults of a pair. All of it is put into a copy first, checked there
@@ -112,10 +104,10 @@ case $configuration in *date_expression*) date +'<!-- %s -->' ;; esac`,
   diff: (have, want) => [
     ...valueChanges("properties", have, want),
     ...valueChanges("defaults", have, want),
-    ...sectionChange("resources", have, want),
-    ...sectionChange("constraints", have, want),
+    ...diffField("resources", have?.resources, want.resources),
+    ...diffField("constraints", have?.constraints, want.constraints),
   ],
-  apply: (want) => [runScript(joinScripts([waitForPacemakerLeader, replace(want)]))],
+  apply: (want) => [changePacemaker(replace(want))],
 });
 
 const replace = (want: Configuration): Script => sh`set -e
@@ -141,8 +133,5 @@ cibadmin --replace -o configuration --xml-file "$copy/configuration.xml"`;
 /** A resource agent of Nonet's own where Pacemaker looks for it: `ocf:nonet:NAME`. */
 export function ocfAgentItems(name: string, program: string): DesiredItem[] {
   const folder = "/usr/lib/ocf/resource.d/nonet";
-  return [
-    desiredItem(directory, { path: folder, mode: "0755", owner: "root", group: "root" }),
-    fileItem(`${folder}/${name}`, program, { mode: "0755" }),
-  ];
+  return [directoryItem(folder), fileItem(`${folder}/${name}`, program, { mode: "0755" })];
 }

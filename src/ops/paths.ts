@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { operationWithReader } from "../core/operation.ts";
+import { operationWithReader, desiredItem, type DesiredItem } from "../core/operation.ts";
 import { runScript, sh } from "../core/shell.ts";
 import { Mode, Path } from "./file.ts";
 import { pathReader } from "./readers/paths.ts";
@@ -13,9 +13,7 @@ export const directory = operationWithReader(pathReader, {
   state: Directory,
   key: (want) => want.path,
   query: ({ path }) => ({ path: `${path}/`, sum: null, shown: false }),
-  fromAnswer: (answer, { path }) => {
-    return answer && { path, mode: answer.mode, owner: answer.owner, group: answer.group };
-  },
+  fromAnswer: (answer, { path }) => answer && { path, mode: answer.mode, owner: answer.owner, group: answer.group },
   apply: ({ path, mode, owner, group }) => [
     runScript(sh`set -eu
 mkdir -p -- ${path}
@@ -59,3 +57,9 @@ export const absent = operationWithReader(pathReader, {
   fromAnswer: (answer, { path }) => ({ path, absent: answer === undefined }),
   apply: ({ path }) => [runScript(sh`rm -f -- ${path}`)],
 });
+
+/** A folder of root that everybody may read, unless told otherwise. */
+export const directoryItem = (path: string, more: Partial<Omit<Directory, "path">> = {}): DesiredItem =>
+  desiredItem(directory, { path, mode: "0755", owner: "root", group: "root", ...more });
+
+export const absentItem = (path: string): DesiredItem => desiredItem(absent, { path, absent: true });

@@ -20,7 +20,7 @@ const read = sh`cat /proc/sys/kernel/random/boot_id`;
  * at each start, so no clock is needed, and a repeated request restarts it once. The restart begins a second after the
  * request, so that the reply still arrives; the caller waits until the node answers again.
  */
-export const reboot = operation<z.infer<typeof Reboot>>({
+export const reboot = operation({
   name: "reboot",
   state: Reboot,
   key: () => "machine",

@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { operation } from "../core/operation.ts";
-import { joinScripts, runScript, sh } from "../core/shell.ts";
+import { runScript, sh } from "../core/shell.ts";
+import { lineOperation } from "./operation-helpers.ts";
 
 /** Earlier versions of Nonet had PHP of all previews there. */
 const previews = "nonet-previews.service";
@@ -12,23 +12,18 @@ const RemovedPages = z.strictObject({
 });
 
 /** The units that computed pages of sites which the web server no longer has. */
-export const removedPages = operation<z.infer<typeof RemovedPages>>({
+export const removedPages = lineOperation({
   name: "pages of former sites",
   state: RemovedPages,
   key: () => "all",
-  read: (wants) =>
-    joinScripts(
-      wants.map(
-        ({ sites }) => sh`former=
+  read: ({ sites }) => sh`former=
 [ ! -e ${`/etc/systemd/system/${previews}`} ] || former=yes
 for file in /etc/systemd/system/site-*-pages.service; do
   name=\${file#*/site-} && name=\${name%-pages.service}
   case ${` ${sites.join(" ")} `} in *" $name "*) ;; *) [ ! -e "$file" ] || former=yes ;; esac
 done
 echo "$former"`,
-      ),
-    ),
-  parse: (output, wants) => wants.map((want, at) => ({ ...want, removed: output.split("\n")[at] !== "yes" })),
+  parse: (want, line) => ({ ...want, removed: line !== "yes" }),
   apply: ({ sites }) => [
     runScript(sh`set -eu
 systemctl disable --now ${previews} 2>/dev/null || true

@@ -4,6 +4,7 @@ import { sha256 } from "../core/hash.ts";
 import { diffFields, operationWithReader, type Change } from "../core/operation.ts";
 import { Secret } from "../core/secret.ts";
 import { runScript, sh, type Script } from "../core/shell.ts";
+import { parseVerticalFields } from "./facts/database.ts";
 import { findReplicationRisk, formatGtidRange, type ReplicationRisk, type ReplicationPeer } from "./gtid.ts";
 import { runSql } from "./mariadb.ts";
 import { mariadbReader } from "./readers/mariadb.ts";
@@ -28,13 +29,6 @@ type Replication = z.infer<typeof Replication>;
 
 /** What was found, and why replication must not be started from there; `null` when it may. */
 type Found = Replication & { readonly hazard: ReplicationRisk | null };
-
-/** Reads `Field: value` lines of `SHOW SLAVE STATUS\G`. */
-function fields(output: string): Map<string, string> {
-  return new Map(
-    [...output.matchAll(/^ *([A-Za-z_]+): ?(.*)$/gm)].map(([, name = "", value = ""]) => [name, value] as const),
-  );
-}
 
 function parsePeer(text: string | undefined): ReplicationPeer | null {
   const [, readOnly, written = "", applied = ""] = /^(\d)\|([\d,-]*)\|([\d,-]*)$/.exec(text ?? "") ?? [];
@@ -69,12 +63,10 @@ export const replication = operationWithReader(mariadbReader, {
   key: (want) => want.masterHost,
   query: ({ masterHost }) => ({ sql: "SHOW SLAVE STATUS\\G", more: readMore(masterHost) }),
   fromAnswer(answer, want): Found | undefined {
-    const found = fields(answer);
-    const [own, peer, later] = [
-      parsePeer(found.get("own")),
-      parsePeer(found.get("peer")),
-      parsePeer(found.get("later")),
-    ];
+    const found = parseVerticalFields(answer);
+    const own = parsePeer(found.get("own"));
+    const peer = parsePeer(found.get("peer"));
+    const later = parsePeer(found.get("later"));
     const risk = own === null || later === null ? null : findReplicationRisk(own, peer, later);
     const masterHost = found.get("Master_Host");
     if (masterHost === undefined && risk === null) return undefined;

@@ -3,7 +3,7 @@ import type { Fact } from "../core/fact.ts";
 import { operation } from "../core/operation.ts";
 import { includeScript, runScript, sh, type Script } from "../core/shell.ts";
 import { backupSettings, backupTools } from "./backup-files.ts";
-import { unreadableFactError } from "./facts/unreadable-fact.ts";
+import { parseJsonOutput } from "./facts/unreadable-fact.ts";
 
 /** Where a second server has what came from the backups, beside the data that are in use. */
 export const restoredData = "/var/lib/mysql.restored";
@@ -68,10 +68,8 @@ export const restoredDatabases = operation<RestoredDatabases>({
     });
   },
   diff: (have, want) => {
-    const isSame = have?.running === want.running && (!want.running || have.id === want.id);
-    return isSame
-      ? []
-      : [{ field: "running", have: have?.running === true ? "yes" : "no", want: want.running ? "yes" : "no" }];
+    if (have?.running === want.running && (!want.running || have.id === want.id)) return [];
+    return [{ field: "running", have: have?.running === true ? "yes" : "no", want: want.running ? "yes" : "no" }];
   },
   apply: ({ moment, id, running }) => [
     runScript(running ? sh`${includeScript(program)} ${moment} ${id}` : sh`${includeScript(program)} stop`),
@@ -85,14 +83,8 @@ export const restoredPoint: Fact<RestoredPoint | null> = {
   parse: (output) => (output.trim() === "stopped" ? null : (parsePoint(output) ?? null)),
 };
 
-function parsePoint(output: string): RestoredPoint | undefined {
-  if (output.trim() === "") return undefined;
-  try {
-    return RestoredPoint.parse(JSON.parse(output));
-  } catch {
-    throw unreadableFactError(`“${output.trim().slice(0, 200)}” does not say what was restored.`);
-  }
-}
+const parsePoint = (output: string): RestoredPoint | undefined =>
+  output.trim() === "" ? undefined : parseJsonOutput(RestoredPoint, output, "a restore point");
 
 const dump = sh`dump() { mariadb-dump ${includeScript(client)} --single-transaction --quick --no-tablespaces --hex-blob "$@"; }`;
 

@@ -2,9 +2,10 @@ import { z } from "zod";
 import type { Fact } from "../core/fact.ts";
 import { SiteName, type HostedSite } from "../core/hosted-site.ts";
 import { operation } from "../core/operation.ts";
-import { joinScripts, runScript, sh, type Script } from "../core/shell.ts";
+import { runScript, sh, type Script } from "../core/shell.ts";
 import { backupSettings, backupTools } from "./backup-files.ts";
 import { unreadableFactError } from "./facts/unreadable-fact.ts";
+import { lineOperation } from "./operation-helpers.ts";
 import { onStorage, SiteVersion, versionLink } from "./site-version.ts";
 
 /** `restored-2026-12-22-103200`: what a copy is called that comes from the backups, after the moment that it shows in UTC. */
@@ -29,12 +30,12 @@ const RestoredFiles = z.strictObject({
 });
 
 /** Files of a site from the backups, as a copy beside its others on the storage. */
-export const restoredFiles = operation<z.infer<typeof RestoredFiles>>({
+export const restoredFiles = lineOperation({
   name: "restored files",
   state: RestoredFiles,
   key: ({ site, name }) => `${site} ${name}`,
-  read: (wants) => joinScripts(wants.map(({ site, name }) => restoreFiles("look", site, name))),
-  parse: (output, wants) => wants.map((want, at) => ({ ...want, restored: (output.split("\n")[at] ?? "") !== "" })),
+  read: ({ site, name }) => restoreFiles("look", site, name),
+  parse: (want, line = "") => ({ ...want, restored: line !== "" }),
   apply: ({ site, link, moment, name, folder }) => [
     runScript(restoreFiles("site", String(moment), site, link, name, ...(folder === undefined ? [] : [folder]))),
   ],
@@ -65,7 +66,7 @@ const RestoredStorage = z.strictObject({
 });
 
 /** The files of all sites from the backups, on a storage that has none yet. */
-export const restoredStorage = operation<z.infer<typeof RestoredStorage>>({
+export const restoredStorage = operation({
   name: "restored storage",
   state: RestoredStorage,
   key: () => "storage",

@@ -1,9 +1,10 @@
 import { z } from "zod";
 import type { Fact } from "../core/fact.ts";
 import { SiteName } from "../core/hosted-site.ts";
-import { operation } from "../core/operation.ts";
-import { joinScripts, runScript, sh } from "../core/shell.ts";
+import { runScript, sh } from "../core/shell.ts";
+import { nonEmptyLines } from "./facts/unreadable-fact.ts";
 import { Path } from "./file.ts";
+import { lineOperation } from "./operation-helpers.ts";
 import { siteCopies, siteDisk, siteFiles, sitePrograms, siteStorage } from "./site-folders.ts";
 
 /** For other hosts: the folder that visitors see, and what the site has besides its files and database. */
@@ -22,12 +23,12 @@ const SiteCopy = z.strictObject({
 });
 
 /** A site with its database as one archive on the storage; `.sql.gz` is the database alone. */
-export const siteCopy = operation<z.infer<typeof SiteCopy>>({
+export const siteCopy = lineOperation({
   name: "site copy",
   state: SiteCopy,
   key: ({ path }) => path,
-  read: (wants) => joinScripts(wants.map(({ path }) => sh`[ -e ${path} ] && echo yes || echo no`)),
-  parse: (output, wants) => wants.map((want, at) => (output.split("\n")[at] === "yes" ? want : undefined)),
+  read: ({ path }) => sh`[ -e ${path} ] && echo yes || echo no`,
+  parse: (want, line) => (line === "yes" ? want : undefined),
   apply: ({ site, code, path, forOthers }) => [
     runScript(sh`set -eu
 umask 077
@@ -52,24 +53,19 @@ mv -T "$part" ${path}`),
 export const siteCopyNames = (site: string): Fact<readonly string[]> => ({
   name: "site copies",
   script: sh`ls ${siteCopies({ name: site })} 2>/dev/null | grep -E '\.gz$|^(before|restored)-[0-9-]+$' | sort -r || true`,
-  parse: (output) => output.split("\n").filter((name) => name !== ""),
+  parse: nonEmptyLines,
   query: site,
 });
 
 const RemovedSite = z.strictObject({ site: SiteName, removed: z.boolean() });
 
 /** A site that a web server serves no more; what the storage has of it goes, too, but its copies stay. */
-export const removedSite = operation<z.infer<typeof RemovedSite>>({
+export const removedSite = lineOperation({
   name: "removed site",
   state: RemovedSite,
   key: ({ site }) => site,
-  read: (wants) =>
-    joinScripts(
-      wants.map(
-        ({ site: name }) => sh`[ -e ${siteDisk({ name })} ] || [ -e ${siteStorage({ name })} ] && echo no || echo yes`,
-      ),
-    ),
-  parse: (output, wants) => wants.map((want, at) => ({ ...want, removed: output.split("\n")[at] === "yes" })),
+  read: ({ site: name }) => sh`[ -e ${siteDisk({ name })} ] || [ -e ${siteStorage({ name })} ] && echo no || echo yes`,
+  parse: (want, line) => ({ ...want, removed: line === "yes" }),
   apply: ({ site: name }) => [
     runScript(sh`set -eu
 rm -f ${[`/etc/nonet/sites/${name}`, `/etc/nonet/sftp/site-${name}`]}

@@ -1,9 +1,9 @@
 import { z } from "zod";
 import { GitRef } from "../core/git-source.ts";
 import { SiteName, type HostedSite } from "../core/hosted-site.ts";
-import { operation } from "../core/operation.ts";
 import { Secret } from "../core/secret.ts";
 import { joinScripts, runScript, sh } from "../core/shell.ts";
+import { lineOperation } from "./operation-helpers.ts";
 import { sharedFiles, siteDisk, siteFiles, sitePrograms, sitesStorage, siteStorage } from "./site-folders.ts";
 
 /** Where a web server shows a release that visitors do not get yet, to programs on it that name the release. */
@@ -32,15 +32,14 @@ const BuiltRelease = z.strictObject({
   /** Lines for that file which count where it does not have their names. */
   spare: z.instanceof(Secret<string>),
 });
-type BuiltRelease = z.infer<typeof BuiltRelease>;
 
 /** A release on the storage: fetched and built once, as the site's own user, and packed for all web servers. */
-export const builtRelease = operation<BuiltRelease>({
+export const builtRelease = lineOperation({
   name: "built release",
   state: BuiltRelease,
   key: ({ site, release }) => `${site} ${release}`,
-  read: (wants) => joinScripts(wants.map((want) => sh`[ -e ${archiveOf(want)} ] && echo yes || echo no`)),
-  parse: (output, wants) => wants.map((want, at) => (output.split("\n")[at] === "yes" ? want : undefined)),
+  read: (want) => sh`[ -e ${archiveOf(want)} ] && echo yes || echo no`,
+  parse: (want, line) => (line === "yes" ? want : undefined),
   // Apart from its parts, a release is what it was when it was built.
   diff: (have, { git, ref }) => (have === undefined ? [{ field: "source", have: null, want: `${ref} of ${git}` }] : []),
   apply: ({ site, release, git, ref, build, shared, key, settings, spare }) => [
@@ -56,30 +55,25 @@ export const builtRelease = operation<BuiltRelease>({
 const DeletedRelease = z.strictObject({ site: SiteName, release: ReleaseName, deleted: z.boolean() });
 
 /** A release that failed, which nobody may go back to. Web servers forget it with the next one they serve. */
-export const deletedRelease = operation<z.infer<typeof DeletedRelease>>({
+export const deletedRelease = lineOperation({
   name: "deleted release",
   state: DeletedRelease,
   key: ({ site, release }) => `${site} ${release}`,
-  read: (wants) => joinScripts(wants.map((want) => sh`[ -e ${archiveOf(want)} ] && echo no || echo yes`)),
-  parse: (output, wants) => wants.map((want, at) => ({ ...want, deleted: output.split("\n")[at] === "yes" })),
+  read: (want) => sh`[ -e ${archiveOf(want)} ] && echo no || echo yes`,
+  parse: (want, line) => ({ ...want, deleted: line === "yes" }),
   apply: (want) => [runScript(sh`rm -f ${archiveOf(want)} ${archiveOf(want).replace(/tar\.gz$/, "txt")}`)],
 });
 
 const UnpackedRelease = z.strictObject({ site: SiteName, release: ReleaseName });
 
 /** A release on a web server's own disk, which no visitor gets yet. */
-export const unpackedRelease = operation<z.infer<typeof UnpackedRelease>>({
+export const unpackedRelease = lineOperation({
   name: "unpacked release",
   state: UnpackedRelease,
   key: ({ site, release }) => `${site} ${release}`,
-  read: (wants) =>
-    joinScripts(
-      wants.map(
-        ({ site, release }) =>
-          sh`[ -d ${`${siteDisk({ name: site })}/releases/${release}`}"$(readlink ${sharedFiles({ name: site })})" ] && echo yes || echo no`,
-      ),
-    ),
-  parse: (output, wants) => wants.map((want, at) => (output.split("\n")[at] === "yes" ? want : undefined)),
+  read: ({ site, release }) =>
+    sh`[ -d ${`${siteDisk({ name: site })}/releases/${release}`}"$(readlink ${sharedFiles({ name: site })})" ] && echo yes || echo no`,
+  parse: (want, line) => (line === "yes" ? want : undefined),
   apply: ({ site, release }) => [runScript(sh`${sitePrograms["release.sh"]} unpack ${site} ${release}`)],
 });
 
@@ -94,30 +88,23 @@ const FollowedRelease = z.strictObject({
 });
 
 /** A web server serves the release and the version that the storage says, and has those that wait. */
-export const followedRelease = operation<z.infer<typeof FollowedRelease>>({
+export const followedRelease = lineOperation({
   name: "current release",
   state: FollowedRelease,
   key: ({ site }) => site,
-  read: (wants) =>
-    joinScripts(
-      wants.map(({ site: name }) => {
-        const [storage, disk] = [siteStorage({ name }), siteDisk({ name })];
-        return sh`stat --cached=never -- ${[sitesStorage, storage, siteFiles({ name })]} >/dev/null 2>&1
+  read: ({ site: name }) => {
+    const [storage, disk] = [siteStorage({ name }), siteDisk({ name })];
+    return sh`stat --cached=never -- ${[sitesStorage, storage, siteFiles({ name })]} >/dev/null 2>&1
 { echo $(cat ${currentReleaseFile({ name })})/$(readlink ${sharedFiles({ name })})/$(basename "$(readlink ${`${disk}/current`})")/$(ls ${`${storage}/previews`})/$(ls ${`${disk}/previews`}); } 2>/dev/null`;
-      }),
-    ),
-  parse: (output, wants) =>
-    wants.map((want, at) => {
-      const [chosen = "", version = "", served = "", waiting = "", seen = ""] = (output.split("\n")[at] ?? "").split(
-        "/",
-      );
-      const release = want.release ?? chosen;
-      const hasAll = want.release !== undefined || waiting === seen;
-      return { ...want, follows: release === "" || (release + version === served && hasAll) };
-    }),
-  apply: ({ site, release }) => [
-    runScript(
-      sh`${[sitePrograms["release.sh"], ...(release === undefined ? ["follow", site] : ["serve", site, release])]}`,
-    ),
-  ],
+  },
+  parse(want, line = "") {
+    const [chosen = "", version = "", served = "", waiting = "", seen = ""] = line.split("/");
+    const release = want.release ?? chosen;
+    const hasAll = want.release !== undefined || waiting === seen;
+    return { ...want, follows: release === "" || (release + version === served && hasAll) };
+  },
+  apply({ site, release }) {
+    const task = release === undefined ? ["follow", site] : ["serve", site, release];
+    return [runScript(sh`${sitePrograms["release.sh"]} ${task}`)];
+  },
 });

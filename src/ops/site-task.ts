@@ -1,9 +1,9 @@
 import { z } from "zod";
 import type { Fact } from "../core/fact.ts";
 import { SiteName } from "../core/hosted-site.ts";
-import { operation } from "../core/operation.ts";
-import { includeScript, joinScripts, runScript, sh } from "../core/shell.ts";
+import { includeScript, runScript, sh } from "../core/shell.ts";
 import { Path } from "./file.ts";
+import { lineOperation } from "./operation-helpers.ts";
 import { sitePrograms } from "./site-folders.ts";
 
 const tasks = "/var/lib/nonet/tasks";
@@ -21,15 +21,14 @@ const SiteTask = z.strictObject({
   /** Whether it may begin anew after an interruption. */
   repeatable: z.boolean(),
 });
-type SiteTask = z.infer<typeof SiteTask>;
 
 /** A program that runs once as a site's own user. That it fails is a result, too: `siteTaskResult` tells. */
-export const siteTask = operation<SiteTask>({
+export const siteTask = lineOperation({
   name: "site task",
   state: SiteTask,
   key: ({ id }) => id,
-  read: (wants) => joinScripts(wants.map(({ id }) => sh`[ -e ${`${tasks}/${id}`} ] && echo done || echo`)),
-  parse: (output, wants) => wants.map((want, at) => (output.split("\n")[at] === "done" ? want : undefined)),
+  read: ({ id }) => sh`[ -e ${`${tasks}/${id}`} ] && echo done || echo`,
+  parse: (want, line) => (line === "done" ? want : undefined),
   diff: (have, { run }) => (have === undefined ? [{ field: "run", have: null, want: run.join(" ") }] : []),
   apply: ({ site, id, seconds, folder, run, input, repeatable }) => [
     runScript(sh`set -eu

@@ -1,9 +1,9 @@
 import { z } from "zod";
 import type { Fact } from "../core/fact.ts";
 import { SiteName, siteUser, type HostedSite } from "../core/hosted-site.ts";
-import { operation } from "../core/operation.ts";
-import { includeScript, joinScripts, runScript, sh, type Script } from "../core/shell.ts";
+import { includeScript, runScript, sh, type Script } from "../core/shell.ts";
 import { Path } from "./file.ts";
+import { lineOperation } from "./operation-helpers.ts";
 import { CopyName } from "./site-copy.ts";
 import { copiesBeside, siteFiles, sitePrograms } from "./site-folders.ts";
 
@@ -46,17 +46,9 @@ export const onStorage = {
 /** A web server remembers for some seconds where links led and which folders there were (nfs(5), lookupcache). */
 const lookAnew = includeScript(sh`stat --cached=never . >/dev/null`);
 
-/** Prints `yes` for each that is as wanted, and where the folder is not. */
-export const readEach = <W extends { readonly files: string }>(
-  wants: readonly W[],
-  test: (want: W) => Script,
-): Script =>
-  joinScripts(
-    wants.map(
-      (want) =>
-        sh`(cd ${want.files} 2>/dev/null || exit 0; ${lookAnew}; ${includeScript(test(want))}) && echo yes || echo no`,
-    ),
-  );
+/** Prints `yes` if a test passes in the folder, or if this node does not have the folder. */
+export const testInFolder = (folder: string, test: Script): Script =>
+  sh`(cd ${folder} 2>/dev/null || exit 0; ${lookAnew}; ${includeScript(test)}) && echo yes || echo no`;
 
 const PreparedVersion = z.strictObject({
   ...onStorage,
@@ -74,13 +66,13 @@ const PreparedVersion = z.strictObject({
 });
 
 /** The files of a version, which no visitor gets yet. */
-export const preparedVersion = operation<z.infer<typeof PreparedVersion>>({
+export const preparedVersion = lineOperation({
   name: "prepared version",
   state: PreparedVersion,
   key: ({ site, version }) => `${site} ${version.name}`,
-  read: (wants) =>
-    readEach(wants, ({ version, key }) => sh`[ -d ${versionFolder(version)} ] && [ -L ${`../previews/${key}`} ]`),
-  parse: (output, wants) => wants.map((want, at) => ({ ...want, prepared: output.split("\n")[at] === "yes" })),
+  read: ({ files, version, key }) =>
+    testInFolder(files, sh`[ -d ${versionFolder(version)} ] && [ -L ${`../previews/${key}`} ]`),
+  parse: (want, line) => ({ ...want, prepared: line === "yes" }),
   apply({ site, files, link, version, isCopy, copy = "none", isStaged, whole, key }) {
     const [folder, part, user] = [versionFolder(version), `.part-${version.name}`, siteUser({ name: site }).number];
     const asUser = includeScript(sh`setpriv --reuid=${user} --regid=${user} --clear-groups --no-new-privs`);
@@ -153,12 +145,12 @@ const ServedVersion = z.strictObject({
  * The version that visitors get of a site: one link on the storage, which all web servers see. Files and database change at one moment,
  * as the folder says which database belongs to it. What was there before the first import gets a name by this, too.
  */
-export const servedVersion = operation<z.infer<typeof ServedVersion>>({
+export const servedVersion = lineOperation({
   name: "served version",
   state: ServedVersion,
   key: ({ site }) => site,
-  read: (wants) => readEach(wants, ({ link, version }) => sh`[ "$(readlink ${link})" = ${versionFolder(version)} ]`),
-  parse: (output, wants) => wants.map((want, at) => ({ ...want, served: output.split("\n")[at] === "yes" })),
+  read: ({ files, link, version }) => testInFolder(files, sh`[ "$(readlink ${link})" = ${versionFolder(version)} ]`),
+  parse: (want, line) => ({ ...want, served: line === "yes" }),
   apply({ files, link, version, before }) {
     const [folder, first] = [versionFolder(version), versionFolder({ name: before, database: "0" })];
     return [
@@ -185,18 +177,15 @@ find ../previews -lname ${`*/${folder}`} -delete 2>/dev/null || true`),
 const ContinuedSite = z.strictObject({ site: SiteName, link: VersionLink, continued: z.boolean() });
 
 /** A site that gets a repository, or gives it up, begins with no files of that kind, and goes on with the database that it has. */
-export const continuedSite = operation<z.infer<typeof ContinuedSite>>({
+export const continuedSite = lineOperation({
   name: "continued site",
   state: ContinuedSite,
   key: ({ site }) => site,
-  read: (wants) =>
-    joinScripts(
-      wants.map(({ site: name, link }) => {
-        const other = `${siteFiles({ name })}/${otherLink[link]}`;
-        return sh`[ -e ${`${siteFiles({ name })}/${link}`} ] || case $(readlink ${other}) in '' | *-0) ;; *) false ;; esac && echo yes || echo no`;
-      }),
-    ),
-  parse: (output, wants) => wants.map((want, at) => ({ ...want, continued: output.split("\n")[at] === "yes" })),
+  read: ({ site: name, link }) => {
+    const other = `${siteFiles({ name })}/${otherLink[link]}`;
+    return sh`[ -e ${`${siteFiles({ name })}/${link}`} ] || case $(readlink ${other}) in '' | *-0) ;; *) false ;; esac && echo yes || echo no`;
+  },
+  parse: (want, line) => ({ ...want, continued: line === "yes" }),
   apply: ({ site: name, link }) => [
     runScript(sh`set -eu
 cd ${siteFiles({ name })}
@@ -213,18 +202,13 @@ const ForgottenVersion = z.strictObject({ site: SiteName, version: SiteVersion, 
 const stagedFiles = (site: string): string => `${siteFiles({ name: site })}/import/.staged`;
 
 /** A version that is not served and not wanted any more, for a web server to delete, also when it has only its database yet. */
-export const forgottenVersion = operation<z.infer<typeof ForgottenVersion>>({
+export const forgottenVersion = lineOperation({
   name: "forgotten version",
   state: ForgottenVersion,
   key: ({ site, version }) => `${site} ${version.name}`,
-  read: (wants) =>
-    joinScripts(
-      wants.map(
-        ({ site, version }) =>
-          sh`[ -d ${`${siteFiles({ name: site })}/${versionFolder(version)}`} ] || [ -d ${stagedFiles(site)} ] && echo no || echo yes`,
-      ),
-    ),
-  parse: (output, wants) => wants.map((want, at) => ({ ...want, forgotten: output.split("\n")[at] === "yes" })),
+  read: ({ site, version }) =>
+    sh`[ -d ${`${siteFiles({ name: site })}/${versionFolder(version)}`} ] || [ -d ${stagedFiles(site)} ] && echo no || echo yes`,
+  parse: (want, line) => ({ ...want, forgotten: line === "yes" }),
   apply: ({ site, version }) => [
     runScript(
       sh`${sitePrograms["forget_version.sh"]} ${site} ${versionFolder(version)} && rm -rf ${stagedFiles(site)}`,

@@ -1,6 +1,7 @@
 import { z } from "zod";
-import { desiredItem, operation, type DesiredItem } from "../core/operation.ts";
-import { joinScripts, runScript, sh } from "../core/shell.ts";
+import { desiredItem, type DesiredItem } from "../core/operation.ts";
+import { runScript, sh } from "../core/shell.ts";
+import { lineOperation } from "./operation-helpers.ts";
 
 const Standby = z.strictObject({
   /** The node itself; it says so of itself. */
@@ -13,16 +14,12 @@ const Standby = z.strictObject({
  * when the node leaves its pair, so that an interrupted restart leaves no node in standby.
  * What an administrator set for good is another attribute, and is left alone.
  */
-export const standby = operation<z.infer<typeof Standby>>({
+export const standby = lineOperation({
   name: "standby",
   state: Standby,
   key: (want) => want.node,
-  read: (wants) =>
-    joinScripts(wants.map(({ node }) => sh`crm_attribute --quiet ${attribute(node)} --query 2>/dev/null || echo off`)),
-  parse(output, wants) {
-    const answers = output.split("\n");
-    return wants.map(({ node }, index) => ({ node, standby: answers[index] === "on" }));
-  },
+  read: ({ node }) => sh`crm_attribute --quiet ${attribute(node)} --query 2>/dev/null || echo off`,
+  parse: ({ node }, line) => ({ node, standby: line === "on" }),
   apply: ({ node, standby: on }) => [
     runScript(sh`crm_attribute ${attribute(node)} ${on ? ["--update", "on"] : ["--delete"]}`),
   ],

@@ -1,25 +1,22 @@
 import { z } from "zod";
-import { operation } from "../core/operation.ts";
-import { joinScripts, runScript, sh } from "../core/shell.ts";
+import { runScript, sh } from "../core/shell.ts";
 import { backupSettings } from "./backup-files.ts";
+import { lineOperation } from "./operation-helpers.ts";
 
 const StoppedBackup = z.strictObject({ job: z.string(), kind: z.string(), stopped: z.boolean() });
 
 const unitsOf = (job: string) => ["timer", "service"].map((type) => `/etc/systemd/system/nonet-backup-${job}.${type}`);
 
 /** A job of the backups that a node no longer does, nor could: what opens the repository is gone. */
-export const stoppedBackup = operation<z.infer<typeof StoppedBackup>>({
+export const stoppedBackup = lineOperation({
   name: "stopped backup",
   state: StoppedBackup,
   key: ({ job }) => job,
-  read: (wants) =>
-    joinScripts(
-      wants.map(({ job, kind }) => {
-        const files = [...unitsOf(job), backupSettings(kind)];
-        return sh`[ -z "$(ls -- ${files} 2>/dev/null)" ] && echo yes || echo no`;
-      }),
-    ),
-  parse: (output, wants) => wants.map((want, at) => ({ ...want, stopped: output.split("\n")[at] === "yes" })),
+  read: ({ job, kind }) => {
+    const files = [...unitsOf(job), backupSettings(kind)];
+    return sh`[ -z "$(ls -- ${files} 2>/dev/null)" ] && echo yes || echo no`;
+  },
+  parse: (want, line) => ({ ...want, stopped: line === "yes" }),
   apply: ({ job, kind }) => [
     runScript(sh`set -u
 unit=${`nonet-backup-${job}`}

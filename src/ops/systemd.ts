@@ -1,7 +1,8 @@
 import { z } from "zod";
-import { desiredItem, operationWithReader, type Change, type DesiredItem } from "../core/operation.ts";
+import { desiredItem, operationWithReader, type DesiredItem } from "../core/operation.ts";
 import { joinScripts, includeScript, runScript, sh, type Action, type Script } from "../core/shell.ts";
 import { Path } from "./file.ts";
+import { diffField } from "./operation-helpers.ts";
 import { restartStampPath, unitReader } from "./readers/units.ts";
 
 /** The whole name of a unit. */
@@ -44,12 +45,10 @@ export const unit = operationWithReader(unitReader, {
     return { ...want, running, enabled, fresh: !running || changed <= Math.max(startTime, stamped) };
   },
   diff(have, want) {
-    const changes: Change[] = [];
-    const differs = (field: string, had: string | undefined, wanted: string) => {
-      if (had !== wanted) changes.push({ field, have: had ?? null, want: wanted });
-    };
-    differs("state", have && word(have.running), word(want.running));
-    differs("at boot", have && atBoot(have.enabled), atBoot(want.enabled));
+    const changes = [
+      ...diffField("state", have && word(have.running), word(want.running)),
+      ...diffField("at boot", have && atBoot(have.enabled), atBoot(want.enabled)),
+    ];
     if (want.running && have?.running === true && !have.fresh) {
       changes.push({ field: "configuration", have: "changed since it was read", want: want.onChange });
     }

@@ -8,7 +8,7 @@ const TimeZones = z.strictObject({ loaded: z.literal("as the system knows them")
  * The names of time zones in MariaDB, which has none by itself: `SET time_zone = 'Europe/Berlin'` fails, and CONVERT_TZ is
  * NULL. Loaded without the binary log: each node has its own, and rows are replicated with times in UTC.
  */
-export const timeZones = operation<z.infer<typeof TimeZones>>({
+export const timeZones = operation({
   name: "time zones",
   state: TimeZones,
   key: () => "database",

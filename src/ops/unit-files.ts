@@ -2,7 +2,7 @@ import { z } from "zod";
 import { desiredItem, operationWithReader, type DesiredItem } from "../core/operation.ts";
 import { runScript, sh } from "../core/shell.ts";
 import { fileItem } from "./file.ts";
-import { directory } from "./paths.ts";
+import { directoryItem } from "./paths.ts";
 import { unitReader } from "./readers/units.ts";
 import { UnitName } from "./systemd.ts";
 
@@ -25,11 +25,10 @@ export const unitFiles = operationWithReader(unitReader, {
   apply: () => [runScript(sh`systemctl daemon-reload`)],
 });
 
+export const loadedUnitItem = (unit: string): DesiredItem => desiredItem(unitFiles, { unit, known: true });
+
 /** Settings of a unit that differ from the distribution's; `unitFiles` makes systemd read them in a later stage. */
 export function dropInItems(unit: string, text: string): DesiredItem[] {
   const folder = `/etc/systemd/system/${unit}.d`;
-  return [
-    desiredItem(directory, { path: folder, mode: "0755", owner: "root", group: "root" }),
-    fileItem(`${folder}/nonet.conf`, text),
-  ];
+  return [directoryItem(folder), fileItem(`${folder}/nonet.conf`, text)];
 }

@@ -1,8 +1,8 @@
 import { z } from "zod";
-import { desiredItem, operation, type DesiredItem } from "../core/operation.ts";
-import { runScript, sh, type Script } from "../core/shell.ts";
+import { operationWithReader, type DesiredItem, type StateReader } from "../core/operation.ts";
+import { runScript, sh } from "../core/shell.ts";
 import { fileItem, Path } from "./file.ts";
-import { directory } from "./paths.ts";
+import { directoryItem } from "./paths.ts";
 
 const User = z.strictObject({
   name: z.string().regex(/^[a-z_][a-z0-9_-]{0,30}$/),
@@ -12,39 +12,25 @@ const User = z.strictObject({
   home: Path,
   shell: Path,
 });
-export type User = z.infer<typeof User>;
 
-/** The lines of these users or groups. Their names hold nothing that grep would take for a pattern. */
-const readEntries = (file: string, names: readonly string[]): Script =>
-  sh`grep -E ${`^(${names.join("|")}):`} ${file} || true`;
-
-/** By name, the fields that follow it. */
-const parseEntries = (output: string): ReadonlyMap<string, readonly string[]> =>
-  new Map(
-    output.split("\n").map((line) => {
-      const [name = "", ...fields] = line.split(":");
-      return [name, fields] as const;
-    }),
-  );
+/** The fields that follow a name in /etc/passwd or /etc/group; none without an entry. Names hold nothing that grep would take for a pattern. */
+const entryReader = (name: string, file: string): StateReader<string, readonly string[]> => ({
+  name,
+  read: (names) => sh`grep -E ${`^(${names.join("|")}):`} ${file} || true`,
+  parse(output, names) {
+    const entries = output.split("\n").map((line) => line.split(":"));
+    return names.map((wanted) => entries.findLast(([first]) => first === wanted)?.slice(1) ?? []);
+  },
+});
 
 /** A system user with the same numbers on every node, so that files on shared storage belong to the same one. */
-export const user = operation<User>({
+export const user = operationWithReader(entryReader("user", "/etc/passwd"), {
   name: "user",
   state: User,
   key: (want) => want.name,
-  read: (wants) =>
-    readEntries(
-      "/etc/passwd",
-      wants.map(({ name }) => name),
-    ),
-  parse(output, wants) {
-    const entries = parseEntries(output);
-    return wants.map(({ name }) => {
-      const [, uid, gid, , home, shell] = entries.get(name) ?? [];
-      if (home === undefined || shell === undefined) return undefined;
-      return { name, uid: Number(uid), gid: Number(gid), home, shell };
-    });
-  },
+  query: (want) => want.name,
+  fromAnswer: ([, uid, gid, , home, shell], { name }) =>
+    home === undefined || shell === undefined ? undefined : { name, uid: Number(uid), gid: Number(gid), home, shell },
   apply: ({ name, uid, gid, home, shell }, _changes, have) => [
     runScript(sh`set -eu
 if getent group ${name} >/dev/null; then groupmod --gid ${gid} ${name}; else groupadd --system --gid ${gid} ${name}; fi`),
@@ -59,22 +45,12 @@ if getent group ${name} >/dev/null; then groupmod --gid ${gid} ${name}; else gro
 const GroupMember = z.strictObject({ user: User.shape.name, group: User.shape.name, member: z.boolean() });
 
 /** A user who also has the rights of another group, from the next start or reload of its programs on. */
-export const groupMember = operation<z.infer<typeof GroupMember>>({
+export const groupMember = operationWithReader(entryReader("group member", "/etc/group"), {
   name: "group member",
   state: GroupMember,
   key: ({ user: name, group }) => `${name} ${group}`,
-  read: (wants) =>
-    readEntries(
-      "/etc/group",
-      wants.map(({ group }) => group),
-    ),
-  parse(output, wants) {
-    const entries = parseEntries(output);
-    return wants.map((want) => ({
-      ...want,
-      member: entries.get(want.group)?.[2]?.split(",").includes(want.user) === true,
-    }));
-  },
+  query: (want) => want.group,
+  fromAnswer: ([, , members = ""], want) => ({ ...want, member: members.split(",").includes(want.user) }),
   apply: ({ user: name, group, member }) => [
     runScript(member ? sh`usermod --append --groups ${group} ${name}` : sh`gpasswd --delete ${name} ${group}`),
   ],
@@ -87,7 +63,7 @@ export const groupMember = operation<z.infer<typeof GroupMember>>({
 export function rootKeys(keys: readonly string[]): DesiredItem[] {
   if (keys.length === 0) throw new TypeError("root needs at least one authorized key");
   return [
-    desiredItem(directory, { path: "/root/.ssh", mode: "0700", owner: "root", group: "root" }),
+    directoryItem("/root/.ssh", { mode: "0700" }),
     fileItem("/root/.ssh/authorized_keys", `${keys.join("\n")}\n`, { mode: "0600" }),
   ];
 }

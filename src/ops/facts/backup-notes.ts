@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { Fact } from "../../core/fact.ts";
 import { sh } from "../../core/shell.ts";
 import { backupState } from "../backup-files.ts";
-import { unreadableFactError } from "./unreadable-fact.ts";
+import { unreadableFactError, nonEmptyLines, parseJsonOutput } from "./unreadable-fact.ts";
 
 /** What a node does for the backups by itself. */
 export const backupJobs = ["copies", "logs", "files"] as const;
@@ -28,21 +28,12 @@ export const backupNotes: Fact<BackupNotes> = {
   script: sh`cd ${backupState} 2>/dev/null && for job in ${backupJobs}; do [ ! -e "$job.json" ] || echo "$job $(tr -d '\n' <"$job.json")"; done || true`,
   parse(output) {
     const notes: Partial<Record<BackupJob, BackupNote>> = {};
-    for (const line of output.split("\n").filter((text) => text !== "")) {
+    for (const line of nonEmptyLines(output)) {
       const [, job = "", text = ""] = /^(\w+) (.*)$/.exec(line) ?? [];
       const known = backupJobs.find((name) => name === job);
-      const note = BackupNote.safeParse(parseJson(text));
-      if (known === undefined || !note.success) throw unreadableFactError(`“${line}” is no note of a backup.`);
-      notes[known] = note.data;
+      if (known === undefined) throw unreadableFactError(`Nonet cannot parse “${line}” as the status of a backup job.`);
+      notes[known] = parseJsonOutput(BackupNote, text, "the status of a backup job");
     }
     return notes;
   },
 };
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}

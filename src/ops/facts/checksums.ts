@@ -1,6 +1,6 @@
 import type { Fact } from "../../core/fact.ts";
 import { sh } from "../../core/shell.ts";
-import { unreadableFactError } from "./unreadable-fact.ts";
+import { unreadableFactError, completeLines } from "./unreadable-fact.ts";
 
 /** Checksum by name of the table; `NULL` where MariaDB gives none. */
 export type Checksums = Readonly<Record<string, string>>;
@@ -21,15 +21,12 @@ while IFS= read -r table; do
 done || exit 1
 echo complete`,
     parse(output) {
-      const lines = output.trimEnd().split("\n");
-      if (lines.pop() !== "complete") throw unreadableFactError("The checksums were cut off.");
-      return Object.fromEntries(
-        lines.map((line) => {
-          const [, table, sum] = /^(.+)\t(\d+|NULL)$/.exec(line) ?? [];
-          if (table === undefined || sum === undefined) throw unreadableFactError(`“${line}” is no checksum.`);
-          return [table, sum];
-        }),
-      );
+      const sums = completeLines(output, "CHECKSUM TABLE").map((line) => {
+        const [, table, sum] = /^(.+)\t(\d+|NULL)$/.exec(line) ?? [];
+        if (table === undefined || sum === undefined) throw unreadableFactError(`“${line}” is no checksum.`);
+        return [table, sum] as const;
+      });
+      return Object.fromEntries(sums);
     },
     query: database,
   };

@@ -1,6 +1,6 @@
 import type { Fact } from "../../core/fact.ts";
 import { sh } from "../../core/shell.ts";
-import { unreadableFactError } from "./unreadable-fact.ts";
+import { unreadableFactError, completeLines } from "./unreadable-fact.ts";
 
 /** From where TCP ports of the node are connected to: an address for each established connection, IPv4 in its short form. */
 export function connectedClients(ports: readonly number[]): Fact<readonly string[]> {
@@ -8,9 +8,7 @@ export function connectedClients(ports: readonly number[]): Fact<readonly string
     name: "connections",
     script: sh`ss -Htn state established ${ports.map((port) => `sport = :${port}`).join(" or ")} && echo complete`,
     parse(output) {
-      const lines = output.trimEnd().split("\n");
-      if (lines.pop() !== "complete") throw unreadableFactError("ss did not list the connections to its end.");
-      return lines.map((line) => {
+      return completeLines(output, "ss").map((line) => {
         const peer = /(\S+):\d+$/.exec(line.trim())?.[1];
         if (peer === undefined) throw unreadableFactError(`ss listed a connection as “${line}”.`);
         return peer.replaceAll(/^\[(?:::ffff:)?|\]$/g, "").replace(/%.*$/, "");

@@ -64,7 +64,7 @@ export const databaseState: Fact<DatabaseState | null> = {
     if (/^ERROR 200[23] /m.test(output)) return null;
     const refused = /^ERROR .*$/m.exec(output)?.[0];
     if (refused !== undefined) throw unreadableFactError(refused);
-    const found = fields(output);
+    const found = parseVerticalFields(output);
     const text = (name: string): string => {
       const value = found.get(name);
       if (value === undefined) throw unreadableFactError(`MariaDB did not report ${name}.`);
@@ -95,15 +95,15 @@ export const databaseState: Fact<DatabaseState | null> = {
   },
 };
 
-/** `Field: value` lines of the vertical format; the value of a status variable stands under its name. */
-function fields(output: string): Map<string, string> {
-  const pairs = [...output.matchAll(/^ *([A-Za-z_]+): ?(.*)$/gm)].map(([, name = "", value = ""]) => [name, value]);
-  const status = pairs.flatMap(([name, value], at) =>
-    name === "variable_name" && pairs[at + 1]?.[0] === "variable_value"
-      ? [[value?.toUpperCase() ?? "", pairs[at + 1]?.[1] ?? ""] as const]
-      : [],
-  );
-  return new Map([...pairs.map(([name = "", value = ""]) => [name, value] as const), ...status]);
+/** `Field: value` lines of MariaDB's vertical format; the value of a status variable is stored under its name. */
+export function parseVerticalFields(output: string): Map<string, string> {
+  const fields = new Map<string, string>();
+  let variable: string | undefined;
+  for (const [, name = "", value = ""] of output.matchAll(/^ *([A-Za-z_]+): ?(.*)$/gm)) {
+    fields.set(name === "variable_value" && variable !== undefined ? variable : name, value);
+    variable = name === "variable_name" ? value.toUpperCase() : undefined;
+  }
+  return fields;
 }
 
 function gtids(text: string): string {

@@ -1,10 +1,11 @@
 import type { Fact } from "../../core/fact.ts";
 import { sh } from "../../core/shell.ts";
+import { nonEmptyLines } from "./unreadable-fact.ts";
 
 /** The addresses that visitors get for a domain; none when it has no record. */
 export const domainAddresses = (domain: string): Fact<readonly string[]> => ({
   name: "domain addresses",
   script: sh`getent ahosts ${domain} | cut -d ' ' -f 1 | sort -u || true`,
-  parse: (output) => output.split("\n").filter((line) => line !== ""),
+  parse: nonEmptyLines,
   query: domain,
 });

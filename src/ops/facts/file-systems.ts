@@ -1,6 +1,6 @@
 import type { Fact } from "../../core/fact.ts";
 import { sh } from "../../core/shell.ts";
-import { unreadableFactError } from "./unreadable-fact.ts";
+import { unreadableFactError, completeLines } from "./unreadable-fact.ts";
 
 /** A file system on a disk. */
 export interface FileSystem {
@@ -26,12 +26,10 @@ awk '{ print "mount", $2, $4 }' /proc/self/mounts
 sed 's/#.*//' /etc/fstab 2>/dev/null | awk 'NF >= 4 { print "fstab", $2, $4 }'
 echo complete`,
   parse(output) {
-    const lines = output.trimEnd().split("\n");
-    if (lines.at(-1) !== "complete") throw unreadableFactError("The list of file systems was cut off.");
+    const lines = completeLines(output, "df");
     const options = (kind: string, path: string) =>
       lines
-        .filter((line) => line.startsWith(`${kind} ${path} `))
-        .at(-1)
+        .findLast((line) => line.startsWith(`${kind} ${path} `))
         ?.split(" ")[2]
         ?.split(",") ?? [];
     const found = lines.filter((line) => line.startsWith("df ")).map((line) => fileSystemOf(line, options));

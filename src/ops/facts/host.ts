@@ -1,6 +1,6 @@
 import type { Fact } from "../../core/fact.ts";
 import { sh } from "../../core/shell.ts";
-import { unreadableFactError } from "./unreadable-fact.ts";
+import { unreadableFactError, completeLines } from "./unreadable-fact.ts";
 
 /** Load, memory and failures of a machine. */
 export interface HostState {
@@ -29,10 +29,7 @@ echo "kernel $(uname -r)"
 cat /sys/fs/cgroup/memory.events /proc/vmstat 2>/dev/null | sed -n '/^oom_kill /{p;q}'
 echo complete`,
   parse(output) {
-    const lines = output
-      .trimEnd()
-      .split("\n")
-      .map((line) => line.trim().split(/\s+/));
+    const lines = completeLines(output, "the host check").map((line) => line.trim().split(/\s+/));
     const word = (name: string, at = 1): string => {
       const found = lines.find(([first]) => first === name)?.[at];
       if (found === undefined) throw unreadableFactError(`The node did not report ${name}.`);
@@ -43,14 +40,13 @@ echo complete`,
       if (!Number.isFinite(value)) throw unreadableFactError(`The node reported ${name} as “${word(name, at)}”.`);
       return value;
     };
-    if (lines.at(-1)?.[0] !== "complete") throw unreadableFactError("The state of the machine was cut off.");
-    const linesOf = (name: string) => lines.filter(([first]) => first === name);
+
     return {
       uptimeSeconds: number("uptime"),
       load: number("load"),
       processors: number("load", 2),
       memoryMb: { total: Math.round(number("MemTotal") / 1024), available: Math.round(number("MemAvailable") / 1024) },
-      failed: linesOf("failed").flatMap(([, unit]) => unit ?? []),
+      failed: lines.flatMap(([first, unit]) => (first === "failed" ? (unit ?? []) : [])),
       kernel: word("kernel"),
       outOfMemory: number("oom_kill"),
     };

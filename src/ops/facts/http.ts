@@ -1,6 +1,6 @@
 import type { Fact } from "../../core/fact.ts";
-import { OpsError } from "../../core/errors.ts";
 import { sh } from "../../core/shell.ts";
+import { unreadableFactError } from "./unreadable-fact.ts";
 
 /** One answer: status 0 means that nobody answered. */
 export interface HttpAnswer {
@@ -32,6 +32,6 @@ export function parseAnswers(output: string): readonly HttpAnswer[] {
   for (let at = 0; at + 1 < parts.length; at += 2) {
     answers.push({ body: parts[at] ?? "", status: Number(parts[at + 1]) });
   }
-  if (answers.length === 0) throw new OpsError({ code: "unreadable_fact", message: "curl said nothing at all." });
+  if (answers.length === 0) throw unreadableFactError("curl printed no response.");
   return answers;
 }

@@ -1,7 +1,7 @@
 import type { Fact } from "../../core/fact.ts";
 import { readNodeProgram } from "../../core/node-program.ts";
 import { sh } from "../../core/shell.ts";
-import { unreadableFactError } from "./unreadable-fact.ts";
+import { unreadableFactError, nonEmptyLines } from "./unreadable-fact.ts";
 
 /** A record of the domain name system, all in small letters but for texts. The value of an `MX` is `10 mail.example.org`. */
 export interface DnsRecord {
@@ -17,14 +17,11 @@ export const mailRecords = (domains: readonly string[]): Fact<readonly DnsRecord
   name: "mail records",
   script: sh`RES_OPTIONS='timeout:2 attempts:2' php -r ${program} -- ${domains}`,
   parse: (output) =>
-    output
-      .split("\n")
-      .filter(Boolean)
-      .map((line) => {
-        const [, name, type, value] = /^(\S+) ([A-Z]+) (.+)$/.exec(line) ?? [];
-        if (name === undefined || type === undefined || value === undefined)
-          throw unreadableFactError(`The records of mail have “${line}”.`);
-        return { name: name.toLowerCase(), type, value: type === "TXT" ? value : value.toLowerCase() };
-      }),
+    nonEmptyLines(output).map((line) => {
+      const [, name, type, value] = /^(\S+) ([A-Z]+) (.+)$/.exec(line) ?? [];
+      if (name === undefined || type === undefined || value === undefined)
+        throw unreadableFactError(`The records of mail have “${line}”.`);
+      return { name: name.toLowerCase(), type, value: type === "TXT" ? value : value.toLowerCase() };
+    }),
   query: domains,
 });

@@ -51,8 +51,8 @@ echo complete`,
     if (now === undefined || file === undefined) throw unreadableFactError("Nagios's status file was cut off.");
     if (file === "") return { now: Number(now), written: null, checking: false, checks: [] };
     const blocks = blocksOf(file);
-    const [info] = blocks.flatMap((block) => (block.kind === "info" ? [block] : []));
-    const [program] = blocks.flatMap((block) => (block.kind === "programstatus" ? [block] : []));
+    const info = blocks.find(({ kind }) => kind === "info");
+    const program = blocks.find(({ kind }) => kind === "programstatus");
     if (info === undefined || program === undefined)
       throw unreadableFactError("Nagios's status file has no program status.");
     return {

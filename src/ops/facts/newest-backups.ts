@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { Fact } from "../../core/fact.ts";
 import { sh } from "../../core/shell.ts";
 import { backupSettings, backupTools } from "../backup-files.ts";
-import { unreadableFactError } from "./unreadable-fact.ts";
+import { parseJsonOutput } from "./unreadable-fact.ts";
 
 /** Which moment the newest complete backups show, in seconds since 1970; `null` where there is none. */
 const NewestBackups = z.object({ databases: z.int().nullable(), files: z.int().nullable() });
@@ -22,11 +22,5 @@ except BackupError as error:
 export const newestBackups: Fact<NewestBackups> = {
   name: "newest backups",
   script: sh`PYTHONPATH=${backupTools} python3 -c ${program} ${backupSettings("databases")} ${backupSettings("files")}`,
-  parse(output) {
-    try {
-      return NewestBackups.parse(JSON.parse(output));
-    } catch {
-      throw unreadableFactError(`“${output.trim().slice(0, 200)}” does not say which backups there are.`);
-    }
-  },
+  parse: (output) => parseJsonOutput(NewestBackups, output, "the times of the newest backups"),
 };

@@ -28,9 +28,8 @@ export const openTransactions: Fact<readonly OpenTransaction[]> = {
   script: sh`mariadb --batch --skip-column-names --connect-timeout=3 -e ${question} 2>&1 || true`,
   parse(output) {
     const lines = output.trimEnd().split("\n");
-    if (lines.at(-1) !== "complete")
-      throw unreadableFactError(`MariaDB did not list open transactions: ${lines.at(-1)}`);
-    lines.pop();
+    const last = lines.pop();
+    if (last !== "complete") throw unreadableFactError(`MariaDB did not list open transactions: ${last}`);
     return lines.map((line) => {
       const [kind, user = "", session, seconds, table = ""] = line.split("\t");
       if (kind !== "transaction" && kind !== "table lock") throw unreadableFactError(`“${line}” is nothing open.`);

@@ -45,7 +45,9 @@ echo "statements $(grep -acE ${"^#[0-9]{6} .*GTID [0-9-]+ ddl"} ${path})"`,
   parse: (output) => ({
     rows: [...output.matchAll(/^ *(\d+) ### (INSERT INTO|UPDATE|DELETE FROM) `([^`]+)`\.`([^`]+)`$/gm)].map(
       ([, count, verb = "", database = "", table = ""]) => ({
-        ...{ table: `${database}.${table}`, verb, count: Number(count) },
+        table: `${database}.${table}`,
+        verb,
+        count: Number(count),
       }),
     ),
     statements: Number(/^statements (\d+)$/m.exec(output)?.[1] ?? 0),

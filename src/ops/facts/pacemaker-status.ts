@@ -79,12 +79,7 @@ export const pairStatus: Fact<PairStatus> = {
       failures: findElements(root, "failure").map(failure),
       fencing: options?.attributes["stonith-enabled"] === "true",
       maintenance: options?.attributes["maintenance-mode"] === "true",
-      fenced: findElements(root, "fence_event").map(
-        ({ attributes: { target = "", action = "", status = "", completed, delegate } }) => ({
-          ...{ target, action, status, at: completed ?? "" },
-          ...(delegate === undefined || delegate === "" ? {} : { by: delegate }),
-        }),
-      ),
+      fenced: findElements(root, "fence_event").map(toFencingEvent),
     };
   },
 };
@@ -119,6 +114,11 @@ export function activeNodesOf(resources: readonly Element[]): PairStatus["runnin
     (running[id] ??= []).push(...hosts.map((host) => ({ node: host.attributes["name"] ?? "", role })));
   }
   return running;
+}
+
+function toFencingEvent({ attributes }: Element): FencingEvent {
+  const { target = "", action = "", status = "", completed: at = "", delegate = "" } = attributes;
+  return { target, action, status, at, ...(delegate !== "" && { by: delegate }) };
 }
 
 function failure({ attributes }: Element): FailedAction {

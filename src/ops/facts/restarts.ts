@@ -1,6 +1,6 @@
 import type { Fact } from "../../core/fact.ts";
 import { sh } from "../../core/shell.ts";
-import { unreadableFactError } from "./unreadable-fact.ts";
+import { unreadableFactError, completeLines } from "./unreadable-fact.ts";
 
 /** What still runs as it was before an update. */
 export interface Restarts {
@@ -35,8 +35,7 @@ for maps in $(grep -lsE ' r-xp .* /(usr|lib|opt).* \(deleted\)$' /proc/[0-9]*/ma
 done | sort -u
 echo complete`,
   parse(output) {
-    const lines = output.trimEnd().split("\n");
-    if (lines.pop() !== "complete") throw unreadableFactError("The list of pending restarts was cut off.");
+    const lines = completeLines(output, "the check for pending restarts");
     const words = lines.map((line) => {
       const [, kind = "", value = ""] = /^(running|newest|asked|unit) (\S+)$/.exec(line) ?? [];
       if (value === "") throw unreadableFactError(`“${line.slice(0, 80)}” is no pending restart.`);

@@ -1,7 +1,7 @@
 import type { Fact } from "../../core/fact.ts";
 import { toSingleLine } from "../../core/format.ts";
 import { sh } from "../../core/shell.ts";
-import { unreadableFactError } from "./unreadable-fact.ts";
+import { completeLines } from "./unreadable-fact.ts";
 
 /** A public key that may log in as root. */
 export interface RootKey {
@@ -28,9 +28,5 @@ export const rootKeysFact: Fact<readonly RootKey[]> = {
   if [ -e "$file" ]; then cat "$file" || exit 1; echo; fi
 done
 echo complete`,
-  parse(output) {
-    const lines = output.trimEnd().split("\n");
-    if (lines.pop() !== "complete") throw unreadableFactError("The keys of root were cut off.");
-    return lines.flatMap((line) => parseRootKey(line) ?? []);
-  },
+  parse: (output) => completeLines(output, "cat authorized_keys").flatMap((line) => parseRootKey(line) ?? []),
 };

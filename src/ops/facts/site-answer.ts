@@ -38,29 +38,19 @@ export const siteAnswer = (question: SiteQuestion): Fact<SiteAnswer> => ({
   parse(output) {
     const [answer = "", complaint = ""] = output.split("\n");
     const [status, location = ""] = answer.split(" ");
-    return {
-      ...{ status: Number(status), complaint: complaint === "" ? null : complaint },
-      ...(location !== "" && { location }),
-    };
+    return { status: Number(status), complaint: complaint || null, ...(location !== "" && { location }) };
   },
   query: question,
 });
 
 function ask({ domain, path, at }: SiteQuestion): Script {
-  const limits = [
-    "--silent",
-    "--output",
-    "/dev/null",
-    "--max-time",
-    "25",
-    "--write-out",
-    "%{http_code} %{redirect_url}\\n",
-  ];
+  const limits = "--silent --output /dev/null --max-time 25".split(" ");
+  const options = [...limits, "--write-out", "%{http_code} %{redirect_url}\\n"];
   // The certificate has a check of its own, and may still be on its way.
   const forwarded = "isWebServer" in at ? ["--header", "X-Forwarded-Proto: https"] : [];
   if ("address" in at)
-    return sh`curl ${[...limits, ...forwarded]} --insecure --resolve ${`${domain}:443:${at.address}`} ${`https://${domain}${path}`} || true`;
-  const words = [...limits, "--header", `Host: ${domain}`, "--header", "X-Forwarded-Proto: https", "--header"];
+    return sh`curl ${[...options, ...forwarded]} --insecure --resolve ${`${domain}:443:${at.address}`} ${`https://${domain}${path}`} || true`;
+  const words = [...options, "--header", `Host: ${domain}`, "--header", "X-Forwarded-Proto: https", "--header"];
   // What PHP complained of names a file in the folder of the release or version.
   const [folder, header, address] =
     "preview" in at

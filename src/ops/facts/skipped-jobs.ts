@@ -17,6 +17,8 @@ export const skippedJobs: Fact<readonly SkippedJob[]> = {
   script: sh`cd ${sitesStorage} && find . -path './*/cron/.*.skipped' -mmin -1440 -exec grep -H . {} +; true`,
   parse: (output) =>
     [...output.matchAll(/^\.\/(\w+)\/cron\/\.(\w+)\.skipped:(.+)$/gm)].map(([, site = "", job = "", time = ""]) => ({
-      ...{ site, job, time },
+      site,
+      job,
+      time,
     })),
 };

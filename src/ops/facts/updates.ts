@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { Fact } from "../../core/fact.ts";
 import { sh } from "../../core/shell.ts";
-import { unreadableFactError } from "./unreadable-fact.ts";
+import { unreadableFactError, completeLines, nonEmptyLines } from "./unreadable-fact.ts";
 
 /** An installed package of which its sources have a newer version. */
 export const Update = z.object({
@@ -43,8 +43,7 @@ found=$(nice -n 19 ionice -c 3 apt-get -s -q -o Dir::Cache::pkgcache= -o Dir::Ca
 printf '%s\n' "$found" | grep -E '^Inst |^[0-9]+ upgraded, '
 echo complete`,
   parse(output) {
-    const lines = output.trimEnd().split("\n");
-    if (lines.pop() !== "complete") throw unreadableFactError("What apt-get would do was cut off.");
+    const lines = completeLines(output, "apt-get");
     const counts = lines.map((line) => summary.exec(line)).filter((match) => match !== null);
     const [, upgraded, keptBack] = counts[0] ?? [];
     if (counts.length !== 1 || upgraded === undefined)
@@ -87,5 +86,5 @@ function ageOf(line: string): number {
 export const heldPackages: Fact<readonly string[]> = {
   name: "held packages",
   script: sh`apt-mark showhold`,
-  parse: (output) => output.split("\n").filter((line) => line !== ""),
+  parse: nonEmptyLines,
 };
