@@ -5,11 +5,10 @@ import type { ClusterSecrets } from "../core/secrets.ts";
 import { fileItem } from "../ops/file.ts";
 import { nssDatabase, qnetdDatabase } from "../ops/nss.ts";
 import { unitItem } from "../ops/systemd.ts";
-import { debian } from "./debian.ts";
 import { fencingServiceStages } from "./fencing-service.ts";
-import { checksOf } from "./nrpe.ts";
+import { checksOf, nagiosPlugins } from "./nrpe.ts";
 
-const objects = `${debian.paths.nagios}/nonet.cfg`;
+const objects = "/etc/nagios4/nonet.cfg";
 
 /** Nagios moves its log here every night and deletes none; systemd does once a day. */
 const oldLogs = "/var/log/nagios4/archives";
@@ -53,6 +52,8 @@ const block = (kind: string, fields: Readonly<Record<string, string | number>>):
     .map(([name, value]) => `  ${name} ${value}\n`)
     .join("")}}\n`;
 
+const command = (name: string, line: string): string => block("command", { command_name: name, command_line: line });
+
 const timing = {
   check_period: "always",
   check_interval: 30,
@@ -65,8 +66,8 @@ const timing = {
 
 /** Every node and everything watched on it. A node that is not admin is asked from outside, over its public address. */
 function nagiosObjects(cluster: Cluster): string {
-  const plugins = debian.paths.nagiosPlugins;
-  const day = "00:00-24:00";
+  const days = ["sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday"];
+  const allWeek = Object.fromEntries(days.map((day) => [day, "00:00-24:00"]));
   const hosts = cluster.nodes.map((node) =>
     block("host", {
       use: "nonet-host",
@@ -86,24 +87,11 @@ function nagiosObjects(cluster: Cluster): string {
     ),
   );
   return [
-    block("timeperiod", {
-      timeperiod_name: "always",
-      alias: "always",
-      sunday: day,
-      monday: day,
-      tuesday: day,
-      wednesday: day,
-      thursday: day,
-      friday: day,
-      saturday: day,
-    }),
-    block("command", { command_name: "ask", command_line: `${plugins}/check_nrpe -H $HOSTADDRESS$ -t 40 -c $ARG1$` }),
-    block("command", {
-      command_name: "ping",
-      command_line: `${plugins}/check_ping -H $HOSTADDRESS$ -w 3000,80% -c 5000,100% -p 2`,
-    }),
+    block("timeperiod", { timeperiod_name: "always", alias: "always", ...allWeek }),
+    command("ask", `${nagiosPlugins}/check_nrpe -H $HOSTADDRESS$ -t 40 -c $ARG1$`),
+    command("ping", `${nagiosPlugins}/check_ping -H $HOSTADDRESS$ -w 3000,80% -c 5000,100% -p 2`),
     // Nagios does not start without a contact.
-    block("command", { command_name: "silence", command_line: "/bin/true" }),
+    command("silence", "/bin/true"),
     block("contact", {
       contact_name: "bot",
       host_notification_period: "always",
@@ -120,7 +108,7 @@ function nagiosObjects(cluster: Cluster): string {
 
 /** Nagios, and what it watches. */
 export function monitoringStages(cluster: Cluster): Stage[] {
-  const conf = `${debian.paths.nagios}/nagios.cfg`;
+  const conf = "/etc/nagios4/nagios.cfg";
   return [
     {
       name: "monitoring configuration",
@@ -132,7 +120,7 @@ export function monitoringStages(cluster: Cluster): Stage[] {
     },
     {
       name: "monitoring",
-      items: [unitItem(debian.services.nagios, { watch: [conf, objects], validate: ["nagios4", "-v", conf] })],
+      items: [unitItem("nagios4.service", { watch: [conf, objects], validate: ["nagios4", "-v", conf] })],
     },
   ];
 }
@@ -142,7 +130,7 @@ export function adminStages(cluster: Cluster, _node: Node, secrets: ClusterSecre
   const database = qnetdDatabase(secrets);
   return [
     { name: "quorum server configuration", items: [desiredItem(nssDatabase, database)] },
-    { name: "quorum server", items: [unitItem(debian.services.qnetd, { watch: [database.directory] })] },
+    { name: "quorum server", items: [unitItem("corosync-qnetd.service", { watch: [database.directory] })] },
     ...fencingServiceStages(cluster, secrets),
     ...monitoringStages(cluster),
   ];

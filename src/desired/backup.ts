@@ -10,11 +10,12 @@ import { apt } from "../ops/apt.ts";
 import { backupPrograms, backupSettings, backupState, backupTools } from "../ops/backup-files.ts";
 import { repositoryItem } from "../ops/backup-repository.ts";
 import { fileItem } from "../ops/file.ts";
-import { directory } from "../ops/paths.ts";
+import { directoryItem } from "../ops/paths.ts";
 import { peerFile } from "../ops/replication.ts";
 import { stoppedBackup } from "../ops/stopped-backup.ts";
-import { unitItem } from "../ops/systemd.ts";
+import { toolsFolder } from "./corosync.ts";
 import { exportPath } from "./nfs.ts";
+import { timerItems } from "./units.ts";
 
 /** Also on nodes whose cluster has no backups yet, in the lab's image. */
 export const backupPackages = ["restic"] as const;
@@ -26,62 +27,58 @@ interface Job {
   readonly name: string;
   readonly title: string;
   readonly program: string;
-  /** When it begins, as in systemd.time(7). */
-  readonly schedule: string;
+  /** When it begins, as in systemd.timer(5). */
+  readonly schedule: readonly string[];
   /** Hours after which it is given up. */
   readonly hours: number;
 }
 
+/** What the nodes of a role back up. */
+const kindOfRole: Readonly<Partial<Record<Node["role"], StoredKind>>> = { db: "databases", nfs: "files" };
+
 /** What each node does by itself, also while the bot is away. Of a pair, the node does it whose turn it is. */
-const jobs: Readonly<Partial<Record<Node["role"], { readonly kind: StoredKind; readonly jobs: readonly Job[] }>>> = {
-  db: {
-    kind: "databases",
-    jobs: [
-      {
-        ...{ name: "copies", title: "Copy the databases to the backups", program: "copy_databases.py" },
-        ...{ schedule: "*-*-* 01:30\nRandomizedDelaySec=30m", hours: 20 },
-      },
-      {
-        ...{ name: "logs", title: "Bring the log of the databases to the backups", program: "store_logs.py" },
-        ...{ schedule: "*:0/5", hours: 1 },
-      },
-    ],
-  },
-  nfs: {
-    kind: "files",
-    jobs: [
-      {
-        ...{ name: "files", title: "Bring the files of sites to the backups", program: "store_files.py" },
-        // It begins one every quarter of an hour, or at once where the storage has just come from the other node.
-        ...{ schedule: "*:*:00", hours: 12 },
-      },
-    ],
-  },
+const jobs: Readonly<Record<StoredKind, readonly Job[]>> = {
+  databases: [
+    {
+      name: "copies",
+      title: "Copy the databases to the backups",
+      program: "copy_databases.py",
+      schedule: ["OnCalendar=*-*-* 01:30", "RandomizedDelaySec=30m"],
+      hours: 20,
+    },
+    {
+      name: "logs",
+      title: "Bring the log of the databases to the backups",
+      program: "store_logs.py",
+      schedule: ["OnCalendar=*:0/5"],
+      hours: 1,
+    },
+  ],
+  files: [
+    {
+      name: "files",
+      title: "Bring the files of sites to the backups",
+      program: "store_files.py",
+      // It begins one every quarter of an hour, or at once where the storage has just come from the other node.
+      schedule: ["OnCalendar=*:*:00"],
+      hours: 12,
+    },
+  ],
 };
 
-const serviceConf = ({ title, program, hours }: Job, kind: string): string => `[Unit]
-Description=${title}
-[Service]
-Type=oneshot
-ExecStart=/usr/bin/python3 ${backupTools}/${program} ${backupSettings(kind)}
-TimeoutStartSec=${hours}h
-# Visitors come first.
-Nice=19
-IOSchedulingClass=idle
-CPUWeight=10
-MemoryMax=40%
-LogLevelMax=notice
-`;
+const lowPriority = ["# Visitors come first.", "Nice=19", "IOSchedulingClass=idle", "CPUWeight=10", "MemoryMax=40%"];
 
-const timerConf = ({ title, schedule }: Job): string => `[Unit]
-Description=${title}
-[Timer]
-OnCalendar=${schedule}
-AccuracySec=1s
-Persistent=true
-[Install]
-WantedBy=timers.target
-`;
+const timerOf = ({ name, title, program, schedule, hours }: Job, kind: StoredKind) =>
+  timerItems(`nonet-backup-${name}`, {
+    description: title,
+    Service: [
+      `ExecStart=/usr/bin/python3 ${backupTools}/${program} ${backupSettings(kind)}`,
+      `TimeoutStartSec=${hours}h`,
+      ...lowPriority,
+      "LogLevelMax=notice",
+    ],
+    Timer: [...schedule, "AccuracySec=1s", "Persistent=true"],
+  });
 
 /** The settings of the programs that store and restore what a role has. */
 function settingsOf(cluster: Cluster, node: Node, backup: BackupAccess, kind: StoredKind) {
@@ -104,7 +101,6 @@ export function backupToolStages(
   backup: BackupAccess,
   kinds: readonly StoredKind[],
 ): Stage[] {
-  const root = { owner: "root", group: "root", mode: "0700" } as const;
   const settings = (kind: StoredKind) =>
     new Secret(`${JSON.stringify(settingsOf(cluster, node, backup, kind), null, 2)}\n`);
   return [
@@ -112,8 +108,8 @@ export function backupToolStages(
     {
       name: "backup settings",
       items: [
-        ...["/etc/nonet", "/usr/lib/nonet"].map((path) => desiredItem(directory, { path, ...root, mode: "0755" })),
-        ...[backupTools, backupState, "/etc/nonet/backup"].map((path) => desiredItem(directory, { path, ...root })),
+        ...["/etc/nonet", toolsFolder].map((path) => directoryItem(path)),
+        ...[backupTools, backupState, "/etc/nonet/backup"].map((path) => directoryItem(path, { mode: "0700" })),
         ...backupPrograms.map((file) => fileItem(`${backupTools}/${file}`, readNodeProgram(`backup/${file}`))),
         ...kinds.map((kind) => fileItem(backupSettings(kind), settings(kind), { mode: "0600" })),
       ],
@@ -123,35 +119,25 @@ export function backupToolStages(
 
 /** Has such a node bring nothing any more. What is stored stays. */
 export function stoppedBackupStages({ role }: Node): Stage[] {
-  const own = jobs[role];
-  if (own === undefined) return [];
-  const items = own.jobs.map(({ name: job }) => desiredItem(stoppedBackup, { job, kind: own.kind, stopped: true }));
+  const kind = kindOfRole[role];
+  if (kind === undefined) return [];
+  const items = jobs[kind].map(({ name: job }) => desiredItem(stoppedBackup, { job, kind, stopped: true }));
   return [{ name: "stopped backups", items }];
 }
 
 /** Has a node of the databases or the storage bring what it has to the backups. */
 export function backupStages(cluster: Cluster, node: Node, { backup }: Pick<ClusterSecrets, "backup">): Stage[] {
-  const own = jobs[node.role];
-  if (backup === undefined || own === undefined) return [];
+  const kind = kindOfRole[node.role];
+  if (backup === undefined || kind === undefined) return [];
+  const tools = backupToolStages(cluster, node, backup, [kind]);
   // An empty database would be the newest one there.
-  if (backup.restoring?.until === null) return backupToolStages(cluster, node, backup, [own.kind]);
-  const units = "/etc/systemd/system";
+  if (backup.restoring?.until === null) return tools;
+  const timers = jobs[kind].map((job) => timerOf(job, kind));
   return [
-    ...backupToolStages(cluster, node, backup, [own.kind]),
+    ...tools,
     // Made by two nodes at once, it would have two keys that do not fit.
-    ...(node.index === 1 ? [{ name: "backup repository", items: [repositoryItem(backup, own.kind)] }] : []),
-    {
-      name: "backup jobs",
-      items: own.jobs.flatMap((job) => [
-        fileItem(`${units}/nonet-backup-${job.name}.service`, serviceConf(job, own.kind)),
-        fileItem(`${units}/nonet-backup-${job.name}.timer`, timerConf(job)),
-      ]),
-    },
-    {
-      name: "backup times",
-      items: own.jobs.map(({ name }) =>
-        unitItem(`nonet-backup-${name}.timer`, { watch: [`${units}/nonet-backup-${name}.timer`] }),
-      ),
-    },
+    ...(node.index === 1 ? [{ name: "backup repository", items: [repositoryItem(backup, kind)] }] : []),
+    { name: "backup jobs", items: timers.flatMap(({ files }) => files) },
+    { name: "backup times", items: timers.map(({ running }) => running) },
   ];
 }

@@ -1,8 +1,10 @@
+import { pairRoles } from "../core/blueprint.ts";
 import type { Cluster, Node } from "../core/cluster.ts";
 import type { Stage } from "../core/converge.ts";
 import { desiredItem, type DesiredItem } from "../core/operation.ts";
 import type { KeyPair } from "../core/secrets.ts";
 import { apt } from "../ops/apt.ts";
+import type { FirewallTables } from "../ops/facts/firewall.ts";
 import { fileItem } from "../ops/file.ts";
 import { hostname } from "../ops/hostname.ts";
 import { firewall } from "../ops/iptables.ts";
@@ -11,8 +13,8 @@ import { sshd } from "../ops/sshd.ts";
 import { unitItem } from "../ops/systemd.ts";
 import { rootKeys } from "../ops/user.ts";
 import { normalizeAddress } from "./cidr.ts";
-import { debian, packagesOf, systems } from "./debian.ts";
-import { firewallRules, type Rules } from "./firewall.ts";
+import { packagesOf, systems } from "./debian.ts";
+import { firewallRules } from "./firewall.ts";
 
 /** The port of SSH on every node once it was built. */
 const sshPort = 322;
@@ -24,16 +26,13 @@ const sshPort = 322;
  */
 export function baseStages(cluster: Cluster, node: Node, keys: readonly string[] = []): Stage[] {
   return [
-    {
-      name: "packages",
-      items: [desiredItem(apt, { packages: packagesOf(node) }), fileItem(debian.paths.aptPeriodic, dailyUpdates)],
-    },
+    { name: "packages", items: [desiredItem(apt, { packages: packagesOf(node) }), fileItem(aptConf, dailyUpdates)] },
     {
       name: "names, time and kernel",
       items: [
         desiredItem(hostname, { running: node.name, atBoot: node.name }),
         hostsItem(cluster, node),
-        fileItem(debian.paths.chrony, chrony),
+        fileItem(chronyConf, chrony),
         fileItem(kernelConf, `${kernelSettings}${systems[node.os].kernelSettings}`),
         fileItem("/etc/modprobe.d/nonet.conf", connectionTable),
       ],
@@ -41,7 +40,7 @@ export function baseStages(cluster: Cluster, node: Node, keys: readonly string[]
     {
       name: "clock and kernel",
       items: [
-        unitItem(debian.services.chrony, { watch: [debian.paths.chrony] }),
+        unitItem("chrony.service", { watch: [chronyConf] }),
         // systemd starts it at every boot anyway. Web servers have more settings, and read all of them later.
         ...(node.role === "web" ? [] : [unitItem("systemd-sysctl.service", { enabled: false, watch: [kernelConf] })]),
       ],
@@ -62,10 +61,17 @@ export function baseStages(cluster: Cluster, node: Node, keys: readonly string[]
 export const hostsItem = (cluster: Cluster, node: Node): DesiredItem => fileItem("/etc/hosts", hosts(cluster, node));
 
 /** The declared rules: running, and loaded at boot. */
-export function firewallStage(cluster: Cluster, node: Node, rules: Rules = firewallRules(cluster, node)): Stage {
+export function firewallStage(
+  cluster: Cluster,
+  node: Node,
+  rules: FirewallTables = firewallRules(cluster, node),
+): Stage {
   return {
     name: "firewall",
-    items: [desiredItem(firewall, { ...rules, saved: true, provePort: sshPort }), unitItem(debian.services.firewall)],
+    items: [
+      desiredItem(firewall, { ...rules, saved: true, provePort: sshPort }),
+      unitItem("netfilter-persistent.service"),
+    ],
   };
 }
 
@@ -112,6 +118,8 @@ cmdport 0
  */
 const connectionTable = "options nf_conntrack hashsize=32768\n";
 
+const chronyConf = "/etc/chrony/chrony.conf";
+const aptConf = "/etc/apt/apt.conf.d/60nonet-lists";
 const kernelConf = "/etc/sysctl.d/60-nonet-kernel.conf";
 /** Seconds until a kernel that panicked restarts the machine. By default it stands still until a person resets it. */
 const kernelSettings = "kernel.panic = 10\n";
@@ -119,7 +127,7 @@ const kernelSettings = "kernel.panic = 10\n";
 /** Names of all nodes, at the addresses by which this one reaches them best. */
 function hosts(cluster: Cluster, node: Node): string {
   const inside = node.privateIp !== null;
-  const floating = (["lb", "db", "nfs"] as const)
+  const floating = pairRoles
     .filter((role) => inside || cluster.floating[role].nic === "eth0")
     .map((role) => `${cluster.floating[role].address} ${role}`);
   return [

@@ -1,11 +1,10 @@
 import type { Cluster, Node } from "../core/cluster.ts";
 import type { Stage } from "../core/converge.ts";
 import { readNodeProgram } from "../core/node-program.ts";
-import type { Cib, Primitive } from "../ops/cib.ts";
+import { operationsOf, type Cib, type Primitive } from "../ops/cib.ts";
 import { fileItem } from "../ops/file.ts";
 import { ocfAgentItems } from "../ops/pacemaker.ts";
 import { unitItem } from "../ops/systemd.ts";
-import { debian } from "./debian.ts";
 import { vip } from "./floating.ts";
 import { routeServers } from "./route-servers.ts";
 
@@ -80,8 +79,8 @@ staticd_options="-P 0"
 
 /** FRR on a balancer: it runs on both at all times, and its agent reports to Pacemaker how many sessions it has. */
 export function bgpStages(cluster: Cluster, node: Node): Stage[] {
-  const conf = `${debian.paths.frr}/frr.conf`;
-  const daemonsFile = `${debian.paths.frr}/daemons`;
+  const conf = "/etc/frr/frr.conf";
+  const daemonsFile = "/etc/frr/daemons";
   const frrOwner = { mode: "0640", owner: "frr", group: "frr" };
   return [
     {
@@ -94,7 +93,7 @@ export function bgpStages(cluster: Cluster, node: Node): Stage[] {
     },
     {
       name: "announcement",
-      items: [unitItem(debian.services.frr, { watch: [conf, daemonsFile], validate: ["vtysh", "-C"] })],
+      items: [unitItem("frr.service", { watch: [conf, daemonsFile], validate: ["vtysh", "-C"] })],
     },
   ];
 }
@@ -103,11 +102,7 @@ export function bgpStages(cluster: Cluster, node: Node): Stage[] {
 export const bgpSessions: Primitive = {
   id: "bgp_sessions",
   agent: "ocf:nonet:bgp_sessions",
-  operations: [
-    { name: "start", timeout: "20s" },
-    { name: "stop", timeout: "20s" },
-    { name: "monitor", interval: "5s", timeout: "20s" },
-  ],
+  operations: operationsOf({ start: 20, stop: 20, monitor: 20, interval: 5 }),
 };
 
 /**

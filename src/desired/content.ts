@@ -2,9 +2,10 @@ import type { Blueprint, Cluster, Node } from "../core/cluster.ts";
 import type { Stage } from "../core/converge.ts";
 import { desiredItem, type DesiredItem } from "../core/operation.ts";
 import { fileItem } from "../ops/file.ts";
-import { createdFolder, directory } from "../ops/paths.ts";
+import { createdFolder, directoryItem } from "../ops/paths.ts";
 import { unitItem } from "../ops/systemd.ts";
 import { exportPath } from "./nfs.ts";
+import { serviceFile, unitPath } from "./units.ts";
 
 /** Where a web server mounts the content. */
 export const contentPath = "/srv/www";
@@ -39,24 +40,25 @@ WantedBy=remote-fs.target
  * need longer than that, so a service tries until it is mounted. Nothing waits for it: nginx answers 502 meanwhile. PHP of
  * sites that began before sees the storage when it begins anew.
  */
-const contentConf = `[Unit]
-Description=Mount the content of the site
-After=network-online.target remote-fs.target
-StartLimitIntervalSec=0
-[Service]
-ExecStart=/bin/sh -c "systemctl start ${mountUnit} && systemctl try-restart --no-block 'site-*-pages.service'"
-ExecReload=/usr/bin/mount -o remount,nosuid,nodev ${contentPath}
-RemainAfterExit=yes
-Restart=on-failure
-RestartSec=2
-[Install]
-WantedBy=multi-user.target
-`;
+const contentService = serviceFile(contentUnit, {
+  Unit: [
+    "Description=Mount the content of the site",
+    "After=network-online.target remote-fs.target",
+    "StartLimitIntervalSec=0",
+  ],
+  Service: [
+    `ExecStart=/bin/sh -c "systemctl start ${mountUnit} && systemctl try-restart --no-block 'site-*-pages.service'"`,
+    `ExecReload=/usr/bin/mount -o remount,nosuid,nodev ${contentPath}`,
+    "RemainAfterExit=yes",
+    "Restart=on-failure",
+    "RestartSec=2",
+  ],
+});
 
 /** The units that mount the content, for a web server whose storage may not be up yet. */
 export const mountFiles = (cluster: Cluster): DesiredItem[] => [
-  fileItem(`/etc/systemd/system/${mountUnit}`, mountConf(cluster)),
-  fileItem(`/etc/systemd/system/${contentUnit}`, contentConf),
+  fileItem(unitPath(mountUnit), mountConf(cluster)),
+  contentService,
 ];
 
 /** Mounts the content, once the storage serves its address. */
@@ -65,17 +67,12 @@ export const mountStage: Stage = {
   items: [
     unitItem(mountUnit, { enabled: false }),
     // A mount that is in use cannot be unmounted, and takes up what is about rights alone.
-    unitItem(contentUnit, { watch: [`/etc/systemd/system/${mountUnit}`], onChange: "reload" }),
+    unitItem(contentUnit, { watch: [unitPath(mountUnit)], onChange: "reload" }),
   ],
 };
 
 /** The folder of PHP's sessions, on the storage. */
-export const sessionFolder = desiredItem(directory, {
-  path: sessionPath,
-  mode: "0700",
-  owner: "www-data",
-  group: "www-data",
-});
+export const sessionFolder = directoryItem(sessionPath, { mode: "0700", owner: "www-data", group: "www-data" });
 
 /** The folder of the single site's pages, on the storage. */
 export const pagesFolder = ({ site }: Pick<Blueprint, "site">): DesiredItem =>

@@ -8,9 +8,9 @@ import { fileItem } from "../ops/file.ts";
 import { keyFile } from "../ops/key-file.ts";
 import { nssDatabase, qdeviceDatabase } from "../ops/nss.ts";
 import { ocfAgentItems } from "../ops/pacemaker.ts";
-import { directory } from "../ops/paths.ts";
+import { directoryItem } from "../ops/paths.ts";
 import { unitItem } from "../ops/systemd.ts";
-import { dropInItems, unitFiles } from "../ops/unit-files.ts";
+import { dropInItems, loadedUnitItem } from "../ops/unit-files.ts";
 import { fencingStages, otherPairAddresses } from "./fencing.ts";
 import { floatingAddressAgent } from "./floating.ts";
 
@@ -82,6 +82,7 @@ const pacemaker = "pacemaker.service";
 const pacemakerFirst = "[Service]\nCPUWeight=1000\n";
 
 const corosyncKey = "/etc/corosync/authkey";
+const onlyRoot = { mode: "0400", owner: "root", group: "root" };
 
 /**
  * Corosync's key, in a phase before the one in which Corosync reads it: a reload makes all nodes of a pair read their keys, and
@@ -89,15 +90,7 @@ const corosyncKey = "/etc/corosync/authkey";
  */
 export const corosyncKeyStage = (role: PairRole, secrets: ClusterSecrets): Stage => ({
   name: "cluster key",
-  items: [
-    desiredItem(keyFile, {
-      path: corosyncKey,
-      base64: secrets.corosyncKey[role],
-      mode: "0400",
-      owner: "root",
-      group: "root",
-    }),
-  ],
+  items: [desiredItem(keyFile, { path: corosyncKey, base64: secrets.corosyncKey[role], ...onlyRoot })],
 });
 
 /** Corosync, its quorum device and Pacemaker on one node of a pair; Pacemaker runs at the end and knows no resources yet. */
@@ -108,7 +101,7 @@ export function corosyncStages(cluster: Cluster, role: PairRole, secrets: Cluste
     {
       name: "cluster configuration",
       items: [
-        desiredItem(directory, { path: toolsFolder, mode: "0755", owner: "root", group: "root" }),
+        directoryItem(toolsFolder),
         fileItem(`${toolsFolder}/ask_arp.py`, readNodeProgram("probes/ask_arp.py")),
         fileItem(`${toolsFolder}/hear_vlan`, readNodeProgram("probes/hear_vlan.sh"), { mode: "0755" }),
         fileItem(conf, corosyncConf(cluster, role)),
@@ -129,14 +122,11 @@ export function corosyncStages(cluster: Cluster, role: PairRole, secrets: Cluste
     {
       name: "corosync",
       items: [
-        ...[corosync, pacemaker].map((unit) => desiredItem(unitFiles, { unit, known: true })),
+        ...[corosync, pacemaker].map(loadedUnitItem),
         unitItem(corosync, { watch: [conf, corosyncKey], onChange: "reload", validate: ["corosync", "-t"] }),
       ],
     },
-    {
-      name: "quorum device",
-      items: [unitItem("corosync-qdevice.service", { watch: [conf, qdevice.directory] })],
-    },
+    { name: "quorum device", items: [unitItem("corosync-qdevice.service", { watch: [conf, qdevice.directory] })] },
     ...fencingStages(role, secrets),
     { name: "pacemaker", items: [unitItem(pacemaker)] },
   ];

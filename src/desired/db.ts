@@ -6,7 +6,7 @@ import { desiredItem } from "../core/operation.ts";
 import { Secret } from "../core/secret.ts";
 import { siteDatabase } from "../core/hosted-site.ts";
 import { sitePassword, type ClusterSecrets, type FencingAccess } from "../core/secrets.ts";
-import { clonedService, type Cib } from "../ops/cib.ts";
+import { clonedService, operationsOf, type Cib, type Primitive } from "../ops/cib.ts";
 import { databaseMemory } from "../ops/memory-settings.ts";
 import { fileItem } from "../ops/file.ts";
 import { connectionLimit, database, databaseUser, toGrantPattern } from "../ops/mariadb.ts";
@@ -165,20 +165,16 @@ const havePairTls = (cluster: Cluster): boolean =>
 /** A database server replicates from the other one. */
 export function replicationStage(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage {
   const peer = peerOf(cluster, node);
-  const items =
-    peer === undefined || peer.privateIp === null
-      ? []
-      : [
-          desiredItem(replication, {
-            masterHost: peer.privateIp,
-            user: replicationUser,
-            password: secrets.replicationPassword,
-            verified: havePairTls(cluster),
-            running: true,
-            names: { cluster: cluster.blueprint.name, node: node.name, peer: peer.name },
-          }),
-        ];
-  return { name: "replication", items };
+  if (peer === undefined || peer.privateIp === null) return { name: "replication", items: [] };
+  const item = desiredItem(replication, {
+    masterHost: peer.privateIp,
+    user: replicationUser,
+    password: secrets.replicationPassword,
+    verified: havePairTls(cluster),
+    running: true,
+    names: { cluster: cluster.blueprint.name, node: node.name, peer: peer.name },
+  });
+  return { name: "replication", items: [item] };
 }
 
 /** How a database server reaches the other one; it depends on the systems of both. */
@@ -218,22 +214,16 @@ export function dbStages(cluster: Cluster, node: Node, secrets: ClusterSecrets):
 /** The resources of the databases: servers on both nodes; the active role, and with it the address, on one. */
 export function dbCib(cluster: Cluster, access: FencingAccess | null): Cib {
   const servers = nodesWith(cluster, "db").map(({ privateIp }) => privateIp ?? "");
+  const writer: Primitive = {
+    id: dbWriter,
+    agent: "ocf:nonet:db_writer",
+    parameters: { servers: servers.join(" "), defaults: peerFile },
+    operations: operationsOf({ start: 60, stop: 30, monitor: 20, interval: 5 }),
+  };
   return pairCib(cluster, "db", access, {
     resources: [
       clonedService("mariadb", 120),
-      {
-        kind: "primitive",
-        primitive: {
-          id: dbWriter,
-          agent: "ocf:nonet:db_writer",
-          parameters: { servers: servers.join(" "), defaults: peerFile },
-          operations: [
-            { name: "start", timeout: "60s" },
-            { name: "stop", timeout: "30s" },
-            { name: "monitor", interval: "5s", timeout: "20s" },
-          ],
-        },
-      },
+      { kind: "primitive", primitive: writer },
       { kind: "primitive", primitive: floatingAddress(cluster.floating.db) },
     ],
     follows: [{ resource: dbWriter, after: "mariadb-clone" }],

@@ -41,37 +41,6 @@ const packagesWith = (php: string): Record<"all" | Role, readonly string[]> => (
   admin: ["corosync-qnetd", "libnss3-tools", "nagios4-core", "nagios-nrpe-plugin"],
 });
 
-/** Names that are the same in every Debian that nodes run. */
-export const debian = {
-  paths: {
-    aptPeriodic: "/etc/apt/apt.conf.d/60nonet-lists",
-    chrony: "/etc/chrony/chrony.conf",
-    corosync: "/etc/corosync/corosync.conf",
-    frr: "/etc/frr",
-    mariadb: "/etc/mysql/mariadb.conf.d",
-    nagios: "/etc/nagios4",
-    nagiosPlugins: "/usr/lib/nagios/plugins",
-    nginx: "/etc/nginx",
-    nrpe: "/etc/nagios/nrpe.d",
-  },
-  services: {
-    chrony: "chrony.service",
-    corosync: "corosync.service",
-    drbd: "drbd.service",
-    frr: "frr.service",
-    firewall: "netfilter-persistent.service",
-    mariadb: "mariadb.service",
-    nagios: "nagios4.service",
-    nfsServer: "nfs-server.service",
-    nginx: "nginx.service",
-    nrpe: "nagios-nrpe-server.service",
-    pacemaker: "pacemaker.service",
-    qdevice: "corosync-qdevice.service",
-    qnetd: "corosync-qnetd.service",
-    ssh: "ssh.service",
-  },
-} as const;
-
 /** What differs from one operating system to the next. */
 export interface System {
   /** `Debian 13` */
@@ -131,16 +100,12 @@ export function packagesOf({ os, role }: Pick<Node, "os" | "role">): string[] {
 
 /** What must run on a node. */
 export function requiredUnits({ os, role }: Pick<Node, "os" | "role">): readonly string[] {
-  switch (role) {
-    case "lb":
-      return ["nginx", "frr", "corosync", "pacemaker"];
-    case "web":
-      return ["nginx", systems[os].phpUnit];
-    case "db":
-      return ["mariadb", "corosync", "pacemaker"];
-    case "nfs":
-      return ["corosync", "pacemaker"];
-    case "admin":
-      return ["nagios4", "corosync-qnetd"];
-  }
+  const units: Record<Role, readonly string[]> = {
+    lb: ["nginx", "frr", "corosync", "pacemaker"],
+    web: ["nginx", systems[os].phpUnit],
+    db: ["mariadb", "corosync", "pacemaker"],
+    nfs: ["corosync", "pacemaker"],
+    admin: ["nagios4", "corosync-qnetd"],
+  };
+  return units[role];
 }

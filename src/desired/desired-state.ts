@@ -35,11 +35,11 @@ export function desiredState(cluster: Cluster, node: Node, secrets: ClusterSecre
   const stages: Record<Phase["name"], readonly Stage[]> = {
     base: [...baseStages(cluster, node), ...keyStages(node, secrets)],
     role: [
-      ...roleStages(cluster, node, secrets),
+      ...roleStages[node.role](cluster, node, secrets),
       ...nrpeStages(cluster, node, secrets),
       ...backupStages(cluster, node, secrets),
     ],
-    pair: node.index === 1 ? pairStages(cluster, node, secrets) : [],
+    pair: node.index === 1 ? (pairStages[node.role]?.(cluster, secrets) ?? []) : [],
     content: node.role === "web" ? contentStages(cluster, node, secrets) : [],
   };
   return phases.map(({ name, title }) => ({ name, title, stages: stages[name] }));
@@ -48,31 +48,6 @@ export function desiredState(cluster: Cluster, node: Node, secrets: ClusterSecre
 const keyStages = ({ role }: Node, secrets: ClusterSecrets): Stage[] =>
   role === "web" || role === "admin" ? [] : [corosyncKeyStage(role, secrets)];
 
-function roleStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
-  switch (node.role) {
-    case "lb":
-      return lbStages(cluster, node, secrets);
-    case "web":
-      return webStages(cluster, node, secrets);
-    case "db":
-      return dbStages(cluster, node, secrets);
-    case "nfs":
-      return nfsStages(cluster, node, secrets);
-    case "admin":
-      return adminStages(cluster, node, secrets);
-  }
-}
+const roleStages = { lb: lbStages, web: webStages, db: dbStages, nfs: nfsStages, admin: adminStages };
 
-function pairStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
-  switch (node.role) {
-    case "lb":
-      return lbService(cluster, secrets);
-    case "db":
-      return dbService(cluster, secrets);
-    case "nfs":
-      return nfsService(cluster, secrets);
-    case "web":
-    case "admin":
-      return [];
-  }
-}
+const pairStages = { lb: lbService, web: null, db: dbService, nfs: nfsService, admin: null };

@@ -3,7 +3,7 @@ import type { Stage } from "../core/converge.ts";
 import { deepEqual, desiredItem, type DesiredItem } from "../core/operation.ts";
 import type { ClusterSecrets, KeyPair } from "../core/secrets.ts";
 import { hostKey } from "../ops/host-key.ts";
-import { absent } from "../ops/paths.ts";
+import { absentItem } from "../ops/paths.ts";
 import { rootKeys } from "../ops/user.ts";
 import { desiredState, type Phase } from "./desired-state.ts";
 
@@ -12,10 +12,7 @@ export function loginStages({ blueprint }: Cluster, node: Node, host: KeyPair, b
   return [
     {
       name: "keys of root",
-      items: [
-        ...rootKeys([botKey, ...(blueprint.rootKeys ?? [])]),
-        desiredItem(absent, { path: "/root/.ssh/authorized_keys2", absent: true }),
-      ],
+      items: [...rootKeys([botKey, ...(blueprint.rootKeys ?? [])]), absentItem("/root/.ssh/authorized_keys2")],
     },
     { name: "host key", items: [desiredItem(hostKey, { port: node.sshPort, ...host })] },
   ];

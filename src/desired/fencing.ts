@@ -2,11 +2,10 @@ import { nodesWith, pairRoles, type Blueprint, type Cluster, type Node, type Pai
 import type { Stage } from "../core/converge.ts";
 import { OpsError } from "../core/errors.ts";
 import { readNodeProgram } from "../core/node-program.ts";
-import { desiredItem } from "../core/operation.ts";
 import { listAuthorities, withKey, type ClusterSecrets, type FencingAccess } from "../core/secrets.ts";
-import type { Cib, Primitive } from "../ops/cib.ts";
+import { operationsOf, type Cib, type Primitive } from "../ops/cib.ts";
 import { fileItem } from "../ops/file.ts";
-import { absent } from "../ops/paths.ts";
+import { absentItem } from "../ops/paths.ts";
 
 /** Where Pacemaker looks for the agent `stonith:fence_linode`. */
 export const fenceAgentPath = "/usr/sbin/fence_linode";
@@ -27,7 +26,7 @@ const authorityPath = "/etc/pacemaker/fencing-authority.pem";
 export const fenceAgent = readNodeProgram("pacemaker/fence_linode.py");
 
 /** Earlier versions put the API token on each node. Their agent needs it, and no service on admin1. */
-export const ownToken = desiredItem(absent, { path: "/etc/pacemaker/linode-token", absent: true });
+export const ownToken = absentItem("/etc/pacemaker/linode-token");
 
 /**
  * Addresses on the VLAN of the other pairs' nodes. While one of them answers, a pair can tell a silent node from a VLAN that
@@ -81,10 +80,7 @@ export function fencingStages(role: PairRole, secrets: ClusterSecrets): Stage[] 
         fileItem(authorityPath, listAuthorities(secrets)),
       ],
     },
-    {
-      name: "fencing",
-      items: [fileItem(fenceAgentPath, fenceAgent, { mode: "0755" }), ownToken],
-    },
+    { name: "fencing", items: [fileItem(fenceAgentPath, fenceAgent, { mode: "0755" }), ownToken] },
   ];
 }
 
@@ -119,6 +115,7 @@ export function pairCib(
   }
   fencingAccess(access);
   const nodes = nodesWith(cluster, role);
+  const devices = nodes.map((node) => device(node, otherPairAddresses(cluster, role)));
   return {
     properties: {
       ...common,
@@ -130,12 +127,7 @@ export function pairCib(
     },
     defaults,
     ...services,
-    resources: [
-      ...services.resources,
-      ...nodes.map(
-        (node) => ({ kind: "primitive", primitive: device(node, otherPairAddresses(cluster, role)) }) as const,
-      ),
-    ],
+    resources: [...services.resources, ...devices.map((primitive) => ({ kind: "primitive", primitive }) as const)],
     avoids: nodes.map((node) => ({ resource: fenceDevice(node), node: node.name })),
   };
 }
@@ -154,10 +146,6 @@ function device(node: Node, others: readonly string[]): Primitive {
       pcmk_off_timeout: fencingTimeout,
       pcmk_reboot_timeout: fencingTimeout,
     },
-    operations: [
-      { name: "start", timeout: "60s" },
-      { name: "stop", timeout: "20s" },
-      { name: "monitor", interval: "300s", timeout: "60s" },
-    ],
+    operations: operationsOf({ start: 60, stop: 20, monitor: 60, interval: 300 }),
   };
 }

@@ -1,12 +1,7 @@
 import type { Cluster, Node } from "../core/cluster.ts";
+import type { FirewallTables } from "../ops/facts/firewall.ts";
 import type { Cidr } from "./cidr.ts";
 import { flowMatrix, flowSources, type Flow } from "./flows.ts";
-
-/** The filter tables of a node, in exactly the spelling of iptables-save 1.8. */
-export interface Rules {
-  readonly v4: string;
-  readonly v6: string;
-}
 
 /**
  * Where a machine at Linode reads what it was created with, its private host key included
@@ -18,7 +13,7 @@ export const metadataAddresses = { v4: ["169.254.169.254"], v6: ["fd00:a9fe:a9fe
  * The rules of a node. Incoming and forwarded packets are dropped unless a flow of the matrix lets them in; IPv6 gets
  * neighbour discovery, both families the ICMP errors that path MTU discovery needs (RFC 4890 4.3).
  */
-export function firewallRules(cluster: Cluster, node: Node, flows: readonly Flow[] = flowMatrix): Rules {
+export function firewallRules(cluster: Cluster, node: Node, flows: readonly Flow[] = flowMatrix): FirewallTables {
   return { v4: table("v4", cluster, node, flows), v6: table("v6", cluster, node, flows) };
 }
 
@@ -41,7 +36,7 @@ function table(family: Cidr["family"], cluster: Cluster, node: Node, flows: read
     ...(family === "v4" ? icmp4 : []),
     ...(family === "v4" && node.role === "web" ? [refuseWithoutRoom] : []),
     ...rules,
-    ...(family === "v4" ? refusals(cluster, node) : []),
+    ...(family === "v4" && node.role === "db" ? [refuseDatabase(cluster)] : []),
     ...(family === "v6" && node.role === "lb" ? noRouter : []),
     ...metadataAddresses[family].map((address) => rootOnly(family, address)),
     "COMMIT",
@@ -111,10 +106,5 @@ export const withoutRoom = "no_room";
 const refuseWithoutRoom = `-A INPUT -i eth1 -p tcp -m tcp --dport 443 -m recent --rcheck --seconds 20 --name ${withoutRoom} --mask 255.255.255.255 --rdest${comment("no room on the disk")} -j REJECT --reject-with tcp-reset`;
 
 /** A client of the VLAN without access to this database is refused immediately instead of waiting. */
-function refusals(cluster: Cluster, node: Node): string[] {
-  return node.role === "db"
-    ? [
-        `-A INPUT -s ${cluster.blueprint.network.vlan}.0/24 -i eth1 -p tcp -m tcp --dport 3306${comment("refused at once")} -j REJECT --reject-with tcp-reset`,
-      ]
-    : [];
-}
+const refuseDatabase = ({ blueprint }: Cluster): string =>
+  `-A INPUT -s ${blueprint.network.vlan}.0/24 -i eth1 -p tcp -m tcp --dport 3306${comment("refused at once")} -j REJECT --reject-with tcp-reset`;

@@ -1,6 +1,6 @@
 import { pairRoles, type Cluster, type Floating, type Role } from "../core/cluster.ts";
 import { readNodeProgram } from "../core/node-program.ts";
-import type { Primitive } from "../ops/cib.ts";
+import { operationsOf, type Primitive } from "../ops/cib.ts";
 import type { ArpTarget } from "../ops/facts/arp.ts";
 
 /** Id of the resource that holds the address, in every pair. */
@@ -29,13 +29,9 @@ export function floatingAddress(floating: Floating, connections?: string): Primi
     id: vip,
     agent: "ocf:nonet:floating_address",
     parameters: connections === undefined ? place : { ...place, connections },
-    operations: [
-      // A storage node in the lab took over 20 s once, and Pacemaker moved everything back.
-      { name: "start", timeout: "60s" },
-      { name: "stop", timeout: "60s" },
-      // What happens to whole nodes is noticed by Corosync.
-      { name: "monitor", interval: "15s", timeout: "60s" },
-    ],
+    // A storage node in the lab took over 20 s to start once, and Pacemaker moved everything back. What happens to whole nodes is
+    // noticed by Corosync, so the monitor is not urgent.
+    operations: operationsOf({ start: 60, stop: 60, monitor: 60, interval: 15 }),
   };
 }
 

@@ -3,19 +3,19 @@ import type { Stage } from "../core/converge.ts";
 import { readNodeProgram } from "../core/node-program.ts";
 import { desiredItem } from "../core/operation.ts";
 import type { ClusterSecrets, FencingAccess } from "../core/secrets.ts";
-import type { Cib, Primitive } from "../ops/cib.ts";
+import { operationsOf, type Cib, type Primitive } from "../ops/cib.ts";
 import { drbdResource, filesystem } from "../ops/drbd.ts";
 import { fileItem } from "../ops/file.ts";
 import { ocfAgentItems, pacemakerConfig, pacemaker } from "../ops/pacemaker.ts";
-import { absent, directory } from "../ops/paths.ts";
+import { directoryItem, absentItem } from "../ops/paths.ts";
 import { unitItem } from "../ops/systemd.ts";
-import { dropInItems, unitFiles } from "../ops/unit-files.ts";
+import { dropInItems, loadedUnitItem } from "../ops/unit-files.ts";
 import { corosyncName, corosyncStages, toolsFolder } from "./corosync.ts";
 import { pairCib } from "./fencing.ts";
 import { floatingAddress } from "./floating.ts";
-import { diskVerificationStages } from "./disk-verification.ts";
 import { siteShareStages } from "./site-shares.ts";
-import { fencePeer, replicationStages, storage } from "./replicated-disk.ts";
+import { fencePeer, replicationStages, storage, diskVerificationStages } from "./replicated-disk.ts";
+import { serviceFile, unitPath } from "./units.ts";
 
 const { resource, device, disk } = storage;
 
@@ -76,30 +76,22 @@ ExecStart=/usr/bin/unshare --uts /bin/sh -c 'hostname ${corosyncName(cluster, "n
 const powerOff = `${toolsFolder}/power_off_at_once`;
 const powerOffUnit = "nonet-power-off.service";
 /** It is stopped before Pacemaker, which would wait for what cannot end. */
-const powerOffConf = `[Unit]
-Description=Power off at once if the pair is lost
-After=pacemaker.service corosync.service
-[Service]
-Type=oneshot
-RemainAfterExit=yes
-ExecStart=/bin/true
-ExecStop=${powerOff}
-[Install]
-WantedBy=multi-user.target
-`;
+const powerOffService = serviceFile(powerOffUnit, {
+  Unit: ["Description=Power off at once if the pair is lost", "After=pacemaker.service corosync.service"],
+  Service: ["Type=oneshot", "RemainAfterExit=yes", "ExecStart=/bin/true", `ExecStop=${powerOff}`],
+});
 
 /** A storage node: its replicated disk is up at the end; who is primary is for Pacemaker to say. */
 export function nfsStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
-  const root = { owner: "root", group: "root", mode: "0755" };
   const boot = "/etc/systemd/system/multi-user.target.wants";
   return [
     {
       name: "storage tools",
       items: [
-        desiredItem(directory, { path: toolsFolder, ...root }),
+        directoryItem(toolsFolder),
         fileItem(fencePeer, readNodeProgram("storage/fence_peer.sh"), { mode: "0755" }),
         fileItem(powerOff, readNodeProgram("storage/power_off_at_once.sh"), { mode: "0755" }),
-        fileItem(`/etc/systemd/system/${powerOffUnit}`, powerOffConf),
+        powerOffService,
       ],
     },
     {
@@ -107,15 +99,15 @@ export function nfsStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
       items: [
         fileItem("/etc/drbd.d/global_common.conf", "global {\n  usage-count no;\n}\ncommon {\n}\n"),
         fileItem(modulesConf, "drbd\nnfsd\n"),
-        desiredItem(directory, { path: "/etc/nfs.conf.d", ...root }),
+        directoryItem("/etc/nfs.conf.d"),
         fileItem("/etc/nfs.conf.d/nonet.conf", nfsdConf),
-        desiredItem(directory, { path: mountPoint, ...root }),
+        directoryItem(mountPoint),
         // Pacemaker starts both.
-        desiredItem(absent, { path: `${boot}/nfs-server.service`, absent: true }),
-        desiredItem(absent, { path: `${boot}/drbd.service`, absent: true }),
+        absentItem(`${boot}/nfs-server.service`),
+        absentItem(`${boot}/drbd.service`),
         ...dropInItems(nfsServer, serverScope(cluster)),
         // Version 4 needs none of these, which would only take time when the storage moves. An empty unit is masked.
-        ...maskedUnits.map((unit) => fileItem(`/etc/systemd/system/${unit}`, "")),
+        ...maskedUnits.map((unit) => fileItem(unitPath(unit), "")),
         ...ocfAgentItems("nfs_content", nfsContentAgent),
       ],
     },
@@ -125,14 +117,11 @@ export function nfsStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
       items: [
         // systemd starts it at every boot anyway. A node that takes over must not spend seconds on it.
         unitItem("systemd-modules-load.service", { enabled: false, watch: [modulesConf] }),
-        desiredItem(unitFiles, { unit: nfsServer, known: true }),
+        loadedUnitItem(nfsServer),
       ],
     },
-    {
-      name: "replicated disk",
-      items: [desiredItem(drbdResource, { resource, disk, metadata: true, up: true })],
-    },
-    ...diskVerificationStages(node, resource),
+    { name: "replicated disk", items: [desiredItem(drbdResource, { resource, disk, metadata: true, up: true })] },
+    ...diskVerificationStages(node),
     ...siteShareStages(cluster.blueprint, mountPoint),
     ...corosyncStages(cluster, "nfs", secrets),
     { name: "power off", items: [unitItem(powerOffUnit)] },
@@ -140,7 +129,7 @@ export function nfsStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
 }
 
 /** A small machine under load takes its time; one that is taken for broken too early is switched off by its peer. */
-const monitorTimeout = "60s";
+const monitorSeconds = 60;
 
 const nfsContent = (cluster: Cluster): Primitive => ({
   id: "nfs_content",
@@ -152,11 +141,7 @@ const nfsContent = (cluster: Cluster): Primitive => ({
     clients: `${cluster.blueprint.network.vlan}.0/24`,
     options: "rw,sync,no_subtree_check,no_root_squash,fsid=1",
   },
-  operations: [
-    { name: "start", timeout: "60s" },
-    { name: "stop", timeout: "60s" },
-    { name: "monitor", interval: "10s", timeout: monitorTimeout },
-  ],
+  operations: operationsOf({ start: 60, stop: 60, monitor: monitorSeconds, interval: 10 }),
 });
 
 /** The resources of the storage pair: the disk is primary on one node; file system, server and address are there too. */
@@ -176,8 +161,8 @@ export function nfsCib(cluster: Cluster, access: FencingAccess | null): Cib {
             { name: "stop", timeout: "100s" },
             // Two monitors of one resource must differ in their interval. They begin when a move is through: at once, they
             // would take the time of what is started next.
-            { name: "monitor", interval: "29s", delay: "20s", timeout: monitorTimeout, role: "Promoted" },
-            { name: "monitor", interval: "31s", delay: "20s", timeout: monitorTimeout, role: "Unpromoted" },
+            { name: "monitor", interval: "29s", delay: "20s", timeout: `${monitorSeconds}s`, role: "Promoted" },
+            { name: "monitor", interval: "31s", delay: "20s", timeout: `${monitorSeconds}s`, role: "Unpromoted" },
           ],
         },
         meta: {
@@ -200,10 +185,7 @@ export function nfsService(cluster: Cluster, { fencing }: ClusterSecrets): Stage
   // Folders are born with the file system, so that the export exists before anything is mounted.
   const folders = ["nfsinfo", "www"];
   return [
-    {
-      name: "file system",
-      items: [desiredItem(filesystem, { resource, device, disk, type: "ext4", folders })],
-    },
+    { name: "file system", items: [desiredItem(filesystem, { resource, device, disk, type: "ext4", folders })] },
     { name: "storage resources", items: [desiredItem(pacemaker, pacemakerConfig(nfsCib(cluster, fencing)))] },
   ];
 }

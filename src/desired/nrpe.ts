@@ -3,23 +3,21 @@ import type { Cluster, Node, Role } from "../core/cluster.ts";
 import type { Stage } from "../core/converge.ts";
 import { isWildcard } from "../core/domain.ts";
 import { readNodeProgram } from "../core/node-program.ts";
-import { desiredItem } from "../core/operation.ts";
-import type { DesiredItem } from "../core/operation.ts";
 import { Secret } from "../core/secret.ts";
 import type { ClusterSecrets } from "../core/secrets.ts";
 import { completeSite } from "../core/site-app.ts";
 import { leftOutReport } from "../ops/facts/left-out.ts";
 import { fileItem } from "../ops/file.ts";
-import { directory } from "../ops/paths.ts";
+import { directoryItem } from "../ops/paths.ts";
 import { unitItem } from "../ops/systemd.ts";
 import { monitorUser } from "./db.ts";
-import { debian } from "./debian.ts";
 import { mountPoint } from "./nfs.ts";
 import { servedCode } from "../ops/site-folders.ts";
 import { contentPath } from "./content.ts";
 
 const checksFolder = "/usr/lib/nonet/checks";
-const plugins = debian.paths.nagiosPlugins;
+/** Where Debian has the plugins of Nagios. */
+export const nagiosPlugins = "/usr/lib/nagios/plugins";
 
 /** A monitoring check of a node; Nagios on the admin node asks for it by name. */
 export interface NrpeCheck {
@@ -44,7 +42,7 @@ const script = (name: string, title: string, asRoot?: true): NrpeCheck => ({
 const plugin = (name: string, title: string, line: string): NrpeCheck => ({
   name,
   title,
-  command: `${plugins}/${line}`,
+  command: `${nagiosPlugins}/${line}`,
 });
 
 /** What is watched on every node: among others the disks that these folders are on. */
@@ -111,39 +109,29 @@ export function checksOf({ blueprint }: Cluster, { role }: Node): readonly NrpeC
 
 /** Which commands NRPE runs on a node, and for which addresses. */
 function nrpeConf(cluster: Cluster, node: Node): string {
-  const admins = nodesWith(cluster, "admin").flatMap(({ ipv4, ipv6 }) => [
-    ipv4.address,
-    ...(ipv6 ? [ipv6.address] : []),
-  ]);
-  return `allowed_hosts=${["127.0.0.1", ...admins].join(",")}
-command_timeout=30
-${checksOf(cluster, node)
-  .map(({ name, command }) => `command[${name}]=${command}\n`)
-  .join("")}`;
+  const admins = nodesWith(cluster, "admin").flatMap(({ ipv4, ipv6 }) => (ipv6 ? [ipv4, ipv6] : [ipv4]));
+  const hosts = ["127.0.0.1", ...admins.map(({ address }) => address)];
+  const commands = checksOf(cluster, node).map(({ name, command }) => `command[${name}]=${command}\n`);
+  return `allowed_hosts=${hosts.join(",")}\ncommand_timeout=30\n${commands.join("")}`;
 }
 
 /** The monitoring agent of a node. */
 export function nrpeStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
-  const conf = `${debian.paths.nrpe}/nonet.cfg`;
-  const scripts = checksOf(cluster, node).flatMap(({ name, script, asRoot }) =>
-    script === undefined ? [] : [{ name, script, asRoot }],
-  );
-  const asRoot = scripts.flatMap(({ name, asRoot }) => (asRoot ? [`${checksFolder}/${name}`] : []));
-  const items: DesiredItem[] = [
-    fileItem(conf, nrpeConf(cluster, node)),
-    desiredItem(directory, { path: checksFolder, mode: "0755", owner: "root", group: "root" }),
-    ...scripts.map(({ name, script: text }) => fileItem(`${checksFolder}/${name}`, text, { mode: "0755" })),
-  ];
-  if (asRoot.length > 0)
-    items.push(
-      fileItem("/etc/sudoers.d/nonet-nrpe", `nagios ALL=(root) NOPASSWD: ${asRoot.join(", ")}\n`, { mode: "0440" }),
-    );
+  const conf = "/etc/nagios/nrpe.d/nonet.cfg";
+  const checks = checksOf(cluster, node);
+  const items = [fileItem(conf, nrpeConf(cluster, node)), directoryItem(checksFolder)];
+  for (const { name, script } of checks) {
+    if (script !== undefined) items.push(fileItem(`${checksFolder}/${name}`, script, { mode: "0755" }));
+  }
+  const asRoot = checks.filter((check) => check.asRoot).map(({ name }) => `${checksFolder}/${name}`);
+  const sudoers = `nagios ALL=(root) NOPASSWD: ${asRoot.join(", ")}\n`;
+  if (asRoot.length > 0) items.push(fileItem("/etc/sudoers.d/nonet-nrpe", sudoers, { mode: "0440" }));
   if (node.role === "db") {
     const account = `[client]\nuser = ${monitorUser}\npassword = ${secrets.monitorPassword.reveal()}\nsocket = /run/mysqld/mysqld.sock\n`;
     items.push(fileItem("/etc/nagios/nonet-mysql.cnf", new Secret(account), { mode: "0640", group: "nagios" }));
   }
   return [
     { name: "monitoring agent configuration", items },
-    { name: "monitoring agent", items: [unitItem(debian.services.nrpe, { watch: [conf] })] },
+    { name: "monitoring agent", items: [unitItem("nagios-nrpe-server.service", { watch: [conf] })] },
   ];
 }

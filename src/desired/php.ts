@@ -3,9 +3,9 @@ import type { Stage } from "../core/converge.ts";
 import { desiredItem, type DesiredItem } from "../core/operation.ts";
 import { fileItem } from "../ops/file.ts";
 import { phpWorkers } from "../ops/memory-settings.ts";
-import { absent } from "../ops/paths.ts";
+import { absentItem } from "../ops/paths.ts";
 import { unitItem } from "../ops/systemd.ts";
-import { dropInItems, unitFiles } from "../ops/unit-files.ts";
+import { dropInItems, loadedUnitItem } from "../ops/unit-files.ts";
 import { systems } from "./debian.ts";
 import { uploadMb, webUser } from "./nginx.ts";
 
@@ -61,15 +61,12 @@ export function phpStages(node: Pick<Node, "os">): Stage[] {
       name: "PHP configuration",
       items: [
         fileItem(pool, poolConf),
-        desiredItem(absent, { path: `${phpFolder}/pool.d/zz-sites.conf`, absent: true }),
+        absentItem(`${phpFolder}/pool.d/zz-sites.conf`),
         ...dropInItems(unit, comesBack),
         ...dropInItems("nginx.service", comesBack),
       ],
     },
-    {
-      name: "PHP unit files",
-      items: [unit, "nginx.service"].map((one) => desiredItem(unitFiles, { unit: one, known: true })),
-    },
+    { name: "PHP unit files", items: [unit, "nginx.service"].map(loadedUnitItem) },
     { name: "PHP", items: [unitItem(unit, { watch: [ini, pool, workers], onChange: "reload" })] },
   ];
 }

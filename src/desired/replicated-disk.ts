@@ -1,4 +1,4 @@
-import { nodesWith, type Cluster } from "../core/cluster.ts";
+import { nodesWith, type Cluster, type Node } from "../core/cluster.ts";
 import type { Stage } from "../core/converge.ts";
 import { desiredItem } from "../core/operation.ts";
 import { Secret } from "../core/secret.ts";
@@ -7,6 +7,7 @@ import { drbdLink } from "../ops/drbd-link.ts";
 import { drbdSecret } from "../ops/drbd-secret.ts";
 import { fileItem } from "../ops/file.ts";
 import { toolsFolder } from "./corosync.ts";
+import { timerItems } from "./units.ts";
 
 const resource = "r0";
 const device = "/dev/drbd0";
@@ -65,10 +66,7 @@ export const replicationStages = (cluster: Cluster, secrets: ClusterSecrets): St
     name: "replicated disk configuration",
     items: [fileItem(`/etc/drbd.d/${resource}.res`, drbdConf(cluster, secrets), { mode: "0600" })],
   },
-  {
-    name: "replicated disk secret",
-    items: [desiredItem(drbdSecret, { resource, secret: secrets.drbdSecret })],
-  },
+  { name: "replicated disk secret", items: [desiredItem(drbdSecret, { resource, secret: secrets.drbdSecret })] },
 ];
 
 /** A side that gave up its connection, because the other one had another secret, makes it again. */
@@ -76,3 +74,21 @@ export const connectionStage: Stage = {
   name: "replicated disk connection",
   items: [desiredItem(drbdLink, { resource, linked: true, discard: false })],
 };
+
+/**
+ * Compares both disks once a month, on the first node: DRBD marks blocks that differ as out of sync, and `/inspect drbd` and
+ * the monitoring show them. It sends checksums, not data.
+ */
+export function diskVerificationStages(node: Node): Stage[] {
+  if (node.index !== 1) return [];
+  const { files, loaded, running } = timerItems("nonet-verify-disk", {
+    description: "Compare both disks of the storage",
+    timerDescription: "Compare both disks of the storage every month",
+    Service: [`ExecStart=/usr/sbin/drbdadm verify ${resource}`],
+    Timer: ["OnCalendar=*-*-01 03:00", "RandomizedDelaySec=1h"],
+  });
+  return [
+    { name: "verification settings", items: files },
+    { name: "verification", items: [loaded, running] },
+  ];
+}

@@ -2,33 +2,31 @@ import { nodesWith, type Cluster, type Node } from "../core/cluster.ts";
 import { listFileKeepers } from "../core/file-keeper.ts";
 import type { Stage } from "../core/converge.ts";
 import { siteUser, type HostedSite } from "../core/hosted-site.ts";
-import { desiredItem } from "../core/operation.ts";
 import type { ClusterSecrets } from "../core/secrets.ts";
 import { fileItem } from "../ops/file.ts";
-import { directory } from "../ops/paths.ts";
+import { directoryItem } from "../ops/paths.ts";
 import { siteFiles, sitePrograms } from "../ops/site-folders.ts";
 import { unitItem } from "../ops/systemd.ts";
 import { systems } from "./debian.ts";
 import { sftpPort } from "./flows.ts";
+import { serviceFile } from "./units.ts";
 
 const folder = "/etc/nonet/sftp";
 const [conf, hostKey] = [`${folder}/sshd_config`, `${folder}/host_key`];
 const unit = "nonet-sftp.service";
-const unitConf = `[Unit]
-Description=Files of hosted sites by SFTP
-After=network-online.target nonet-content.service
-[Service]
-ExecStartPre=/usr/bin/mkdir -p /run/sshd
-ExecStart=/usr/sbin/sshd -D -f ${conf}
-ExecReload=/usr/bin/kill -HUP $MAINPID
-KillMode=process
-# What mark_uploads mounts would keep others from unmounting the storage.
-PrivateMounts=yes
-Restart=on-failure
-RestartSec=2
-[Install]
-WantedBy=multi-user.target
-`;
+const service = serviceFile(unit, {
+  Unit: ["Description=Files of hosted sites by SFTP", "After=network-online.target nonet-content.service"],
+  Service: [
+    "ExecStartPre=/usr/bin/mkdir -p /run/sshd",
+    `ExecStart=/usr/sbin/sshd -D -f ${conf}`,
+    "ExecReload=/usr/bin/kill -HUP $MAINPID",
+    "KillMode=process",
+    "# What mark_uploads mounts would keep others from unmounting the storage.",
+    "PrivateMounts=yes",
+    "Restart=on-failure",
+    "RestartSec=2",
+  ],
+});
 
 /**
  * A server of its own beside that of operators: it knows the users of sites only, gives them no shell, and locks each into the folders of
@@ -61,6 +59,7 @@ export function sftpStages(cluster: Cluster, node: Node, { sftp }: ClusterSecret
   if (cluster.blueprint.sites.length === 0) return [];
   const sites = withFiles(cluster);
   const isWanted = sites.length > 0;
+  const validate = ["/usr/sbin/sshd", "-t", "-f", conf];
   const keys = (site: HostedSite) =>
     listFileKeepers(cluster.blueprint, site)
       .map(({ name, key }) => `${key.split(" ", 2).join(" ")} ${name}\n`)
@@ -69,21 +68,16 @@ export function sftpStages(cluster: Cluster, node: Node, { sftp }: ClusterSecret
     {
       name: "SFTP configuration",
       items: [
-        desiredItem(directory, { path: folder, owner: "root", group: "root", mode: "0755" }),
+        directoryItem(folder),
         fileItem(hostKey, sftp.privateKey, { mode: "0600" }),
         ...sites.map((site) => fileItem(`${folder}/${siteUser(site).name}`, keys(site))),
         fileItem(conf, sshdConf(node, sites)),
-        fileItem(`/etc/systemd/system/${unit}`, unitConf),
+        service,
       ],
     },
     {
       name: "SFTP",
-      items: [
-        unitItem(unit, {
-          ...{ running: isWanted, enabled: isWanted, watch: [conf, hostKey] },
-          validate: ["/usr/sbin/sshd", "-t", "-f", conf],
-        }),
-      ],
+      items: [unitItem(unit, { running: isWanted, enabled: isWanted, watch: [conf, hostKey], validate })],
     },
   ];
 }

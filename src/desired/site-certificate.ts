@@ -1,11 +1,11 @@
 import type { Cluster } from "../core/cluster.ts";
 import { isWildcard } from "../core/domain.ts";
-import { desiredItem, type DesiredItem } from "../core/operation.ts";
+import type { DesiredItem } from "../core/operation.ts";
 import type { Certificate } from "../core/certificate.ts";
 import { withKey, type ClusterSecrets } from "../core/secrets.ts";
 import { assignCertificates } from "../core/site-certificates.ts";
 import { fileItem } from "../ops/file.ts";
-import { absent, directory } from "../ops/paths.ts";
+import { absentItem, directoryItem } from "../ops/paths.ts";
 import { unitItem } from "../ops/systemd.ts";
 import { forwardingFile, forwardingItem } from "./forwarding.ts";
 import { listen, longNames } from "./nginx.ts";
@@ -59,8 +59,8 @@ const answers = (thumbprint: string): string => `location ~ ^/\\.well-known/acme
 /** The certificates of sites on a balancer, and the servers that use them. What is read comes before what reads it. */
 export function certificateItems({ blueprint }: Cluster, { site, acme }: ClusterSecrets): DesiredItem[] {
   const ownItem = (own: Certificate) => fileItem(certificate, withKey(own), { mode: "0600" });
-  const gone = (path: string) => desiredItem(absent, { path, absent: true });
-  if (acme === undefined) return [forwardingItem, ownItem(site), ...[httpFile, serverFile].map(gone)];
+
+  if (acme === undefined) return [forwardingItem, ownItem(site), ...[httpFile, serverFile].map(absentItem)];
   const { thumbprint, certificates } = acme;
   const served = [...assignCertificates(blueprint, certificates)].flatMap(([name, domains]) => {
     const one = certificates.get(name);
@@ -68,7 +68,7 @@ export function certificateItems({ blueprint }: Cluster, { site, acme }: Cluster
   });
   return [
     forwardingItem,
-    desiredItem(directory, { path: folder, mode: "0755", owner: "root", group: "root" }),
+    directoryItem(folder),
     ...served.map(({ name, one }) => fileItem(certificateFile(name), withKey(one), { mode: "0600" })),
     fileItem(serverFile, answers(thumbprint)),
     fileItem(httpFile, longNames + served.map(({ name, domains }) => securedServers(name, domains)).join("")),
@@ -76,7 +76,7 @@ export function certificateItems({ blueprint }: Cluster, { site, acme }: Cluster
     ownItem(served[0]?.one ?? site),
     ...[...certificates.keys()]
       .filter((name) => served.every((other) => other.name !== name))
-      .map((name) => gone(certificateFile(name))),
+      .map((name) => absentItem(certificateFile(name))),
   ];
 }
 

@@ -2,45 +2,30 @@ import type { Cluster } from "../core/cluster.ts";
 import type { Stage } from "../core/converge.ts";
 import { quote } from "../core/shell.ts";
 import { completeSite, type WholeSite } from "../core/site-app.ts";
-import { desiredItem } from "../core/operation.ts";
 import { fileItem } from "../ops/file.ts";
-import { absent } from "../ops/paths.ts";
+import { absentItem } from "../ops/paths.ts";
 import { ownFiles, servedCode, sitePrograms } from "../ops/site-folders.ts";
 import { unitItem } from "../ops/systemd.ts";
 
-/** What keeps closed what was closed at another host: people and PHP made by others bring such folders later, too. */
-const closeFolders = (site: WholeSite) =>
-  site.source === undefined
-    ? [
-        {
-          schedule: "*/5 * * * *",
-          run: ["php", sitePrograms["close_folders.php"], `${ownFiles(site)}/${site.documentRoot}`],
-        },
-      ]
-    : [];
-
 /** All jobs of a site, for cron of each web server: a line begins it everywhere, and one of them runs it. */
 function jobsOf(site: WholeSite): string[] {
-  const jobs = [...site.cron.map((job, at) => ({ ...job, id: `job${at + 1}` }))];
-  const own = closeFolders(site).map((job) => ({ ...job, id: "closed" }));
-  return [...jobs, ...own].map(({ schedule, run, id }) =>
-    writeLine(schedule, [sitePrograms["run_once.sh"], site.name, id, servedCode(site), ...run]),
-  );
+  const line = (id: string, schedule: string, run: readonly string[]) =>
+    writeLine(schedule, [sitePrograms["run_once.sh"], site.name, id, servedCode(site), ...run]);
+  const jobs = site.cron.map(({ schedule, run }, at) => line(`job${at + 1}`, schedule, run));
+  if (site.source !== undefined) return jobs;
+  // Keeps closed what was closed at another host: people and PHP made by others bring such folders later, too.
+  const closeFolders = ["php", sitePrograms["close_folders.php"], `${ownFiles(site)}/${site.documentRoot}`];
+  return [...jobs, line("closed", "*/5 * * * *", closeFolders)];
 }
 
 /** What always runs: each minute begins what is not there, also on a web server that is new or was restarted. */
 const workersOf = (site: WholeSite): string[] =>
-  site.workers.flatMap(({ run, count }, at) =>
-    Array.from({ length: count }, (_, index) =>
-      writeLine("* * * * *", [
-        sitePrograms["keep_worker.sh"],
-        site.name,
-        `${at + 1}-${index + 1}`,
-        servedCode(site),
-        ...run,
-      ]),
-    ),
-  );
+  site.workers.flatMap(({ run, count }, at) => {
+    const ids = Array.from({ length: count }, (_, index) => `${at + 1}-${index + 1}`);
+    return ids.map((id) =>
+      writeLine("* * * * *", [sitePrograms["keep_worker.sh"], site.name, id, servedCode(site), ...run]),
+    );
+  });
 
 /** A line for cron, to which a percent sign ends the command. */
 const writeLine = (schedule: string, words: readonly string[]): string =>
@@ -53,8 +38,7 @@ const jobsFile = "/etc/cron.d/nonet-sites";
 
 /** Jobs of hosted sites, on web servers. */
 export function siteJobStages({ blueprint: { sites } }: Cluster): Stage[] {
-  if (sites.length === 0)
-    return [{ name: "jobs of sites", items: [desiredItem(absent, { path: jobsFile, absent: true })] }];
+  if (sites.length === 0) return [{ name: "jobs of sites", items: [absentItem(jobsFile)] }];
   const jobs = sites.map(completeSite).flatMap((site) => [...jobsOf(site), ...workersOf(site)]);
   const text = `# Written by Nonet: jobs of hosted sites\nMAILTO=""\nPATH=/usr/sbin:/usr/bin:/sbin:/bin\n${endUploads}${jobs.join("")}`;
   return [

@@ -4,18 +4,19 @@ import { siteUser, type HostedSite } from "../core/hosted-site.ts";
 import { desiredItem } from "../core/operation.ts";
 import { fileItem } from "../ops/file.ts";
 import { folderInView } from "../ops/folder-in-view.ts";
-import { directory } from "../ops/paths.ts";
+import { directoryItem } from "../ops/paths.ts";
 import { removedPages } from "../ops/removed-pages.ts";
 import { siteDisk, siteStorage } from "../ops/site-folders.ts";
 import { unitItem } from "../ops/systemd.ts";
 import { groupMember } from "../ops/user.ts";
-import { unitFiles } from "../ops/unit-files.ts";
+import { loadedUnitItem } from "../ops/unit-files.ts";
 import { contentPath } from "./content.ts";
 import { systems } from "./debian.ts";
 import { webUser } from "./nginx.ts";
 import { phpFiles, poolLimits } from "./php.ts";
 import { toPhpValue } from "./php-value.ts";
 import { wallItems } from "./site-wall.ts";
+import { unitPath } from "./units.ts";
 
 /** PHP of a site: processes of its own user behind the wall, and a socket that belongs to nginx. */
 interface Pages {
@@ -87,14 +88,28 @@ include = ${workers}
 
 /** PHP for visitors, or for those who see a version that waits. */
 interface Service {
+  readonly pages: Pages;
   readonly name: string;
   readonly socket: string;
   readonly unitLines: string;
   readonly serviceLines: string;
 }
 
+function visitorService(pages: Pages): Service {
+  return { pages, name: `site-${pages.name}-pages`, socket: siteSocket(pages), unitLines: "", serviceLines: "" };
+}
+
+/** Mail, payments and other services would take a site for real that nobody uses yet. It reaches the database, and nothing else. */
+const previewService = (site: HostedSite, database: string): Service => ({
+  pages: hostedPages(site),
+  name: `site-${site.name}-preview`,
+  socket: siteSocket(site, previewSockets),
+  unitLines: `PartOf=site-${site.name}-pages.service\n`,
+  serviceLines: `IPAddressDeny=any\nIPAddressAllow=${database}\n`,
+});
+
 /** Running requests may end before PHP begins anew. */
-const poolConf = ({ name, pool }: Pages, { socket }: Service): string => `[global]
+const poolConf = ({ pages: { name, pool }, socket }: Service): string => `[global]
 error_log = syslog
 process_control_timeout = 30s
 [${name === ownName ? "www" : name}]
@@ -111,7 +126,7 @@ Backlog=4096
 WantedBy=sockets.target
 `;
 
-const serviceConf = (pages: Pages, { name, socket, unitLines, serviceLines }: Service, php: string): string => `[Unit]
+const serviceConf = ({ pages, name, socket, unitLines, serviceLines }: Service, php: string): string => `[Unit]
 After=nonet-content.service
 StartLimitIntervalSec=0
 ${unitLines}[Service]
@@ -155,60 +170,31 @@ export const formerPages = ({ blueprint }: Cluster, node: Node): Stage => ({
   ],
 });
 
-const unitPath = (unit: string): string => `/etc/systemd/system/${unit}`;
-
 /** PHP of all sites on a web server. */
 export function pagesStages({ blueprint, floating }: Cluster, node: Node): Stage[] {
   const { phpProgram } = systems[node.os];
   const { ini, workers } = phpFiles(node);
-  const all = allPages(blueprint, node);
-  const services = all.map((pages) => ({
-    pages,
-    service: {
-      ...{ name: `site-${pages.name}-pages`, socket: siteSocket(pages), unitLines: "", serviceLines: "" },
-    },
-  }));
-  // Mail, payments and other services would take a site for real that nobody uses yet. It reaches the database, and nothing else.
-  const previews = blueprint.sites.map((site) => ({
-    pages: hostedPages(site),
-    service: {
-      ...{ name: `site-${site.name}-preview`, socket: siteSocket(site, previewSockets) },
-      unitLines: `PartOf=site-${site.name}-pages.service\n`,
-      serviceLines: `IPAddressDeny=any\nIPAddressAllow=${floating.db.address}\n`,
-    },
-  }));
+  const services = allPages(blueprint, node).map(visitorService);
+  const previews = blueprint.sites.map((site) => previewService(site, floating.db.address));
   const both = [...services, ...previews];
+  const run = ({ pages, name }: Service) => {
+    const own = pages.name === ownName ? workers : `/etc/nonet/sites/${pages.name}`;
+    return unitItem(`${name}.service`, { watch: [`${folder}/${name}.conf`, unitPath(`${name}.service`), ini, own] });
+  };
   return [
     {
       name: "PHP of sites",
       items: [
         ...wallItems,
-        desiredItem(directory, { path: folder, owner: "root", group: "root", mode: "0755" }),
-        ...both.flatMap(({ pages, service }) => [
-          fileItem(`${folder}/${service.name}.conf`, poolConf(pages, service), { group: pages.user, mode: "0640" }),
+        directoryItem(folder),
+        ...both.flatMap((service) => [
+          fileItem(`${folder}/${service.name}.conf`, poolConf(service), { group: service.pages.user, mode: "0640" }),
           fileItem(unitPath(`${service.name}.socket`), socketConf(service)),
-          fileItem(unitPath(`${service.name}.service`), serviceConf(pages, service, phpProgram)),
+          fileItem(unitPath(`${service.name}.service`), serviceConf(service, phpProgram)),
         ]),
       ],
     },
-    {
-      name: "unit files of sites",
-      items: both.map(({ service: { name } }) => desiredItem(unitFiles, { unit: `${name}.service`, known: true })),
-    },
-    {
-      name: "pages of sites",
-      items: [
-        ...both.map(({ service: { name } }) => unitItem(`${name}.socket`)),
-        ...services.map(({ pages, service: { name } }) =>
-          unitItem(`${name}.service`, {
-            watch: [
-              `${folder}/${name}.conf`,
-              unitPath(`${name}.service`),
-              ...[ini, pages.name === ownName ? workers : `/etc/nonet/sites/${pages.name}`],
-            ],
-          }),
-        ),
-      ],
-    },
+    { name: "unit files of sites", items: both.map(({ name }) => loadedUnitItem(`${name}.service`)) },
+    { name: "pages of sites", items: [...both.map(({ name }) => unitItem(`${name}.socket`)), ...services.map(run)] },
   ];
 }

@@ -8,20 +8,22 @@ import {
   type Node,
 } from "../core/cluster.ts";
 import type { Stage } from "../core/converge.ts";
-import { desiredItem } from "../core/operation.ts";
+import { desiredItem, type DesiredItem } from "../core/operation.ts";
 import type { ClusterSecrets } from "../core/secrets.ts";
 import { apt } from "../ops/apt.ts";
+import type { FirewallTables } from "../ops/facts/firewall.ts";
 import { fileItem } from "../ops/file.ts";
-import { directory } from "../ops/paths.ts";
+import { directoryItem } from "../ops/paths.ts";
 import { unitItem } from "../ops/systemd.ts";
 import { knownTimeZones } from "../ops/time-zones.ts";
-import { dropInItems, unitFiles } from "../ops/unit-files.ts";
+import { dropInItems, loadedUnitItem } from "../ops/unit-files.ts";
 import { backupToolStages } from "./backup.ts";
 import { baseStages, firewallStage } from "./base.ts";
 import { mountUnit } from "./content.ts";
 import { accountStage, siteSettingsStage } from "./db.ts";
-import { firewallRules, type Rules } from "./firewall.ts";
+import { firewallRules } from "./firewall.ts";
 import { exportPath } from "./nfs.ts";
+import { serviceFile, unitPath } from "./units.ts";
 import { webStages } from "./web.ts";
 
 /** What the machine is called on which a restore is tried. It is no node of its cluster. */
@@ -48,7 +50,7 @@ const [ownPages, root, fetcher] = [33, 0, 42];
  * The machine holds everything that people have stored. Operators alone get in. Out gets what fetches packages and backups, and nothing that
  * belongs to a site: it would send mail, take payments, and change what others have, as if it were the living one.
  */
-export function trialRules(cluster: Cluster, node: Node, { endpoint }: Pick<BackupAccess, "endpoint">): Rules {
+export function trialRules(cluster: Cluster, node: Node, { endpoint }: Pick<BackupAccess, "endpoint">): FirewallTables {
   const { protocol, port } = new URL(endpoint);
   const ports = new Set([53, 80, 443, port === "" ? (protocol === "http:" ? 80 : 443) : Number(port)]);
   const close = (rules: string, refusal: string, more: readonly string[] = []) => {
@@ -77,16 +79,11 @@ export function trialRules(cluster: Cluster, node: Node, { endpoint }: Pick<Back
 }
 
 const addressUnit = "nonet-trial-address.service";
-const addressConf = ({ floating }: Cluster): string => `[Unit]
-Description=Address of the databases on this machine
-Before=mariadb.service
-[Service]
-Type=oneshot
-RemainAfterExit=yes
-ExecStart=ip address replace ${floating.db.address}/32 dev lo
-[Install]
-WantedBy=multi-user.target
-`;
+const addressService = ({ floating }: Cluster): DesiredItem =>
+  serviceFile(addressUnit, {
+    Unit: ["Description=Address of the databases on this machine", "Before=mariadb.service"],
+    Service: ["Type=oneshot", "RemainAfterExit=yes", `ExecStart=ip address replace ${floating.db.address}/32 dev lo`],
+  });
 
 /** The storage of the cluster is a folder here. */
 const mountConf = `[Mount]
@@ -126,19 +123,19 @@ export function trialStages(
       {
         name: "own storage",
         items: [
-          desiredItem(directory, { path: exportPath, owner: "root", group: "root", mode: "0755" }),
+          directoryItem(exportPath),
           ...dropInItems(mountUnit, mountConf),
-          fileItem(`/etc/systemd/system/${addressUnit}`, addressConf(cluster)),
+          addressService(cluster),
           fileItem(databaseConf, mariadbConf(cluster)),
         ],
       },
       siteSettingsStage(cluster),
-      { name: "address", items: [unitItem(addressUnit, { watch: [`/etc/systemd/system/${addressUnit}`] })] },
+      { name: "address", items: [unitItem(addressUnit, { watch: [unitPath(addressUnit)] })] },
       { name: "database", items: [unitItem("mariadb.service", { watch: [databaseConf] })] },
       accountStage(cluster, secrets),
       { name: "time zones", items: [knownTimeZones] },
       ...webStages(cluster, node, secrets),
-      { name: "mount of the own storage", items: [desiredItem(unitFiles, { unit: mountUnit, known: true })] },
+      { name: "mount of the own storage", items: [loadedUnitItem(mountUnit)] },
     ],
   };
 }

@@ -4,7 +4,7 @@ import { desiredItem } from "../core/operation.ts";
 import { withKey, type ClusterSecrets } from "../core/secrets.ts";
 import { fileItem } from "../ops/file.ts";
 import { ownedLinks } from "../ops/owned-links.ts";
-import { directory } from "../ops/paths.ts";
+import { directoryItem } from "../ops/paths.ts";
 import { unitItem } from "../ops/systemd.ts";
 import { groupMember, user } from "../ops/user.ts";
 import { contentPath, mountFiles, mountStage, pagesFolder, sessionFolder, sessionPath } from "./content.ts";
@@ -16,6 +16,7 @@ import { sftpStages } from "./sftp.ts";
 import { siteJobStages } from "./site-jobs.ts";
 import { formerPages, pagesInView, pagesStages } from "./site-pages.ts";
 import { statusContent, statusPageFiles } from "./status-page.ts";
+import { serviceFile } from "./units.ts";
 import { certificate, storageConf, webConf } from "./web-conf.ts";
 import { roomFiles, roomUnit } from "./web-room.ts";
 
@@ -28,26 +29,24 @@ const sysctl = "net.netfilter.nf_conntrack_tcp_be_liberal = 1\n";
 
 const storageUnit = "nginx-storage.service";
 const storageFile = "/etc/nginx/storage.conf";
-const storageUnitConf = `[Unit]
-Description=Pages and files of sites on the storage
-After=network.target
-[Service]
-Group=www-data
-RuntimeDirectory=nginx-storage
-RuntimeDirectoryMode=0750
-ExecStart=/usr/sbin/nginx -c ${storageFile} -g 'daemon off;'
-ExecReload=/usr/sbin/nginx -t -q -c ${storageFile}
-ExecReload=/usr/bin/kill -HUP $MAINPID
-Restart=on-failure
-RestartSec=2
-[Install]
-WantedBy=multi-user.target
-`;
+const storageService = serviceFile(storageUnit, {
+  Unit: ["Description=Pages and files of sites on the storage", "After=network.target"],
+  Service: [
+    "Group=www-data",
+    "RuntimeDirectory=nginx-storage",
+    "RuntimeDirectoryMode=0750",
+    `ExecStart=/usr/sbin/nginx -c ${storageFile} -g 'daemon off;'`,
+    `ExecReload=/usr/sbin/nginx -t -q -c ${storageFile}`,
+    "ExecReload=/usr/bin/kill -HUP $MAINPID",
+    "Restart=on-failure",
+    "RestartSec=2",
+  ],
+});
 
 /** What a web server has before database and storage are up. */
 export function webStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
   const conf = "/etc/nginx/nginx.conf";
-  const root = { owner: "root", group: "root", mode: "0755" };
+
   const stored = storageConf(cluster);
   return [
     {
@@ -60,16 +59,14 @@ export function webStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
     },
     {
       name: "web folders",
-      items: ["/etc/nonet", "/usr/share/nonet", toolsFolder].map((path) => desiredItem(directory, { path, ...root })),
+      items: ["/etc/nonet", "/usr/share/nonet", toolsFolder].map((path) => directoryItem(path)),
     },
     ...siteStages(cluster, secrets),
     {
       name: "web configuration",
       items: [
         fileItem(conf, webConf(cluster, node)),
-        ...(stored === null
-          ? []
-          : [fileItem(storageFile, stored), fileItem(`/etc/systemd/system/${storageUnit}`, storageUnitConf)]),
+        ...(stored === null ? [] : [fileItem(storageFile, stored), storageService]),
         fileItem(certificate, withKey(secrets.web), { mode: "0600" }),
         ...statusPageFiles(cluster, node, secrets),
         ...mountFiles(cluster),
