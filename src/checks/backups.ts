@@ -1,5 +1,6 @@
 import { z } from "zod";
 import type { BackupTest } from "../core/backup.ts";
+import type { Role } from "../core/blueprint.ts";
 import type { Blueprint, Cluster, Node } from "../core/cluster.ts";
 import { valueIfKnown, type Observed } from "../core/fact.ts";
 import { formatDateTime, joinWithAnd } from "../core/format.ts";
@@ -70,13 +71,13 @@ export function judgeBackups(
   test: BackupTest | null,
   seen: RecoveryPoints | undefined,
 ): BackupState {
-  const [ofDatabases, ofFiles] = (["db", "nfs"] as const).map((role) => notes.filter(({ node }) => node.role === role));
-  const copies = judgeJob("copies", ofDatabases ?? []);
-  const logs = judgeJob("logs", ofDatabases ?? []);
+  const notesOf = (role: Role) => notes.filter(({ node }) => node.role === role);
+  const copies = judgeJob("copies", notesOf("db"));
+  const logs = judgeJob("logs", notesOf("db"));
   const until = findNewest([logs.until, seen?.databases]);
   // The log waits for the first copy.
   const databases = { ...logs, until, last: logs.until === null ? (copies.last ?? logs.last) : logs.last };
-  const ofStorage = judgeJob("files", ofFiles ?? []);
+  const ofStorage = judgeJob("files", notesOf("nfs"));
   const files = { ...ofStorage, until: findNewest([ofStorage.until, seen?.files]) };
   const sites = backedUpSites(blueprint).map((name) => {
     const { proven = null, problem = null } = test?.sites.find((site) => site.name === name) ?? {};

@@ -3,8 +3,13 @@ import { valueIfKnown } from "../core/fact.ts";
 import { joinWithAnd } from "../core/format.ts";
 import type { DatabaseState, SqlError } from "../ops/facts/database.ts";
 import { countTransactions, difference, formatGtidRange, locallyWritten, positions } from "../ops/gtid.ts";
-import { missingObservations, type NodeObservation } from "./consistency/observation.ts";
-import { createFinding, type Finding } from "./finding.ts";
+import {
+  missingObservations,
+  databaseStates,
+  writableDatabases,
+  type NodeObservation,
+} from "./consistency/observation.ts";
+import { createFinding, degraded, type Finding } from "./finding.ts";
 
 /** What a node tells of its database; the state is `null` when MariaDB does not answer. */
 export type DatabaseObservation = Pick<NodeObservation, "node" | "failure" | "database">;
@@ -23,16 +28,11 @@ export function findDatabaseProblems(
   active: string | undefined,
   earlier: Readonly<Record<string, string>> = {},
 ): Finding[] {
-  const states = observations.flatMap(({ node, database }) => {
-    const state = valueIfKnown(database);
-    return state === undefined || state === null ? [] : [{ node, state }];
-  });
+  const states = databaseStates(observations);
   return [
     ...checkWriters(observations, active),
     ...observations.flatMap(({ node: { name }, database }) =>
-      valueIfKnown(database) === null
-        ? [createFinding("degraded", `MariaDB does not answer on ${name}`, `server ${name}`)]
-        : [],
+      valueIfKnown(database) === null ? [degraded(`MariaDB does not answer on ${name}`, `server ${name}`)] : [],
     ),
     ...states.flatMap(({ node, state }) => [
       ...checkReplication(cluster, node, state),
@@ -44,25 +44,17 @@ export function findDatabaseProblems(
 }
 
 function checkWriters(observations: readonly DatabaseObservation[], active: string | undefined): Finding[] {
-  const writable = observations.flatMap(({ node, database }) =>
-    valueIfKnown(database)?.readOnly === false ? [node.name] : [],
-  );
+  const writable = writableDatabases(observations);
   const [only] = writable;
   if (writable.length > 1) return [createFinding("split", `${joinWithAnd(writable)} both accept writes`, "two")];
-  if (only !== undefined && active !== undefined && only !== active)
-    return [
-      createFinding("split", `${only} accepts writes, but ${active} is the active database in Pacemaker`, "stray"),
-    ];
+  if (only !== undefined && active !== undefined && only !== active) {
+    const message = `${only} accepts writes, but ${active} is the active database in Pacemaker`;
+    return [createFinding("split", message, "stray")];
+  }
   const isComplete = observations.every(({ failure, database }) => failure === null && database?.known === true);
   if (only !== undefined || !isComplete) return [];
   const answers = observations.some(({ node, database }) => node.name === active && valueIfKnown(database) !== null);
-  return [
-    createFinding(
-      "degraded",
-      answers ? `${active} is the active database, but read-only` : "no database accepts writes",
-      "none",
-    ),
-  ];
+  return [degraded(answers ? `${active} is the active database, but read-only` : "no database accepts writes", "none")];
 }
 
 const describeError = (error: SqlError | null): string =>
@@ -72,26 +64,20 @@ const describeError = (error: SqlError | null): string =>
 function checkReplication(cluster: Cluster, node: Node, { source }: DatabaseState): Finding[] {
   const { name } = node;
   const peer = peerOf(cluster, node);
-  const stopped = (reason: string): Finding[] => [
-    { ...createFinding("degraded", `${name} does not replicate`, `replication ${name}`), reason },
-  ];
+  const wrong = (message: string): Finding => degraded(message, `replication ${name}`);
+  const stopped = (reason: string): Finding[] => [{ ...wrong(`${name} does not replicate`), reason }];
   if (source === null) return stopped("it has no source");
-  if (source.receives !== "Yes" || source.applies !== "Yes") {
-    const word = source.receives === "No" ? "" : `, its state is ${source.receives}`;
-    const reasons = [
-      ...(source.receives === "Yes"
-        ? []
-        : [`it does not receive from ${peer?.name}${word}${describeError(source.receiveError)}`]),
-      ...(source.applies === "Yes" ? [] : [`it stopped applying at ${source.at}${describeError(source.applyError)}`]),
-    ];
-    return stopped(reasons.join("; "));
-  }
-  const wrong = (message: string): Finding => createFinding("degraded", message, `replication ${name}`);
+  const reasons: string[] = [];
+  const word = source.receives === "No" ? "" : `, its state is ${source.receives}`;
+  if (source.receives !== "Yes")
+    reasons.push(`it does not receive from ${peer?.name}${word}${describeError(source.receiveError)}`);
+  if (source.applies !== "Yes") reasons.push(`it stopped applying at ${source.at}${describeError(source.applyError)}`);
+  if (reasons.length > 0) return stopped(reasons.join("; "));
   if (source.host !== peer?.privateIp)
     return [wrong(`${name} replicates from ${source.host} instead of ${peer?.name}`)];
   if (!source.byGtid) return [wrong(`${name} does not replicate by GTID`)];
   return source.lag !== null && source.lag > maxLagSeconds
-    ? [createFinding("degraded", `${name} has ${source.lag} s of replication lag`, `lag ${name}`)]
+    ? [degraded(`${name} has ${source.lag} s of replication lag`, `lag ${name}`)]
     : [];
 }
 
@@ -115,7 +101,7 @@ function findOwnWrites(
   const where =
     missing.length > 0 ? `${active} lacks ${countTransactions(missing)} of them` : `${active} has replicated them`;
   const message = `errant transactions: ${name} wrote ${formatGtidRange(worst)}, although ${active} is the active database; ${where}`;
-  return [createFinding("degraded", message, `errant ${name}`)];
+  return [degraded(message, `errant ${name}`)];
 }
 
 function checkSettings({ name, index }: Node, { autoIncrement, serverId, domain, semiSync }: DatabaseState): Finding[] {
@@ -128,7 +114,7 @@ function checkSettings({ name, index }: Node, { autoIncrement, serverId, domain,
       : [`auto-increment in steps of ${step} from ${offset} instead of 2 from ${index}`]),
   ];
   return [
-    ...(wrong.length === 0 ? [] : [createFinding("degraded", `${name} has ${joinWithAnd(wrong)}`, `settings ${name}`)]),
+    ...(wrong.length === 0 ? [] : [degraded(`${name} has ${joinWithAnd(wrong)}`, `settings ${name}`)]),
     // After an outage of the other one this lasts until the next write, which may be hours away.
     ...(semiSync.source.includes("no replica")
       ? [createFinding("note", `no other database acknowledges the writes of ${name} yet`, `acknowledged ${name}`)]

@@ -6,7 +6,7 @@ import { positions } from "../ops/gtid.ts";
 import { findDatabaseProblems, type DatabaseObservation } from "./databases.ts";
 import type { Finding } from "./finding.ts";
 import type { PlannedRoleMove } from "./move-preconditions.ts";
-import { blockingFinding, findStop, type Precondition } from "./precondition.ts";
+import { blockingFinding, findStop, type Precondition, type CheckOutcome } from "./precondition.ts";
 import { findWayOut } from "./ways-out.ts";
 
 /** State of both databases before a failover. */
@@ -33,10 +33,12 @@ interface Pair {
   readonly snapshot: WriterObservation;
 }
 
-type Check = (pair: Pair) => Pick<Precondition, "finding" | "refusal">;
-
 /** In the order in which they are shown. */
-const checks: readonly { readonly name: string; readonly title: string; readonly check: Check }[] = [
+const checks: readonly {
+  readonly name: string;
+  readonly title: string;
+  readonly check: (pair: Pair) => CheckOutcome;
+}[] = [
   { name: "writer", title: "One writable database", check: checkWriter },
   { name: "replication", title: "Replication in both directions", check: checkReplication },
   { name: "lag", title: "Replication lag", check: checkLag },
@@ -53,8 +55,8 @@ export function checkWriterMove(
   snapshot: WriterObservation,
 ): Precondition[] {
   const { name } = cluster.blueprint;
-  const [active, standby] = [from, to].map((node) => requireState(name, node, snapshot.databases));
-  if (active === undefined || standby === undefined) throw new TypeError("a pair has two nodes");
+  const active = requireState(name, from, snapshot.databases);
+  const standby = requireState(name, to, snapshot.databases);
   if ("refusal" in active || "refusal" in standby) {
     const unknown = "refusal" in active ? active : standby;
     return [{ name: "databases", title: "Both databases answer", finding: "", ...unknown }];
@@ -75,31 +77,21 @@ function requireState(cluster: string, node: Node, databases: readonly DatabaseO
 }
 
 function checkWriter({ cluster, from, to, findings }: Pair) {
-  const stray = () =>
-    `Restart ${to.node.name}, which ends its writes: ${findWayOut("stray", cluster, to.node.name).command}.`;
+  const restart = `Restart ${to.node.name}, which ends its writes: ${findWayOut("stray", cluster, to.node.name).command}.`;
+  const compare = `Have Pacemaker compare both: ${findWayOut("unused", cluster, from.node.name).command}.`;
+  const open = `It was made read-only by hand. To accept writes again, run “mariadb -e 'SET GLOBAL read_only=0'” on ${from.node.name}.`;
   const stop = findStop(findings, [
-    ["two", "two_writers", stray],
-    [
-      "stray",
-      "no_writer",
-      () => `Have Pacemaker compare both: ${findWayOut("unused", cluster, from.node.name).command}.`,
-    ],
-    [
-      "none",
-      "no_writer",
-      () =>
-        `It was made read-only by hand. To accept writes again, run “mariadb -e 'SET GLOBAL read_only=0'” on ${from.node.name}.`,
-    ],
+    ["two", "two_writers", () => restart],
+    ["stray", "no_writer", () => compare],
+    ["none", "no_writer", () => open],
   ]);
   return stop ?? { finding: `${from.node.name} accepts writes, ${to.node.name} is read-only.` };
 }
 
 function checkReplication({ cluster, to, findings }: Pair) {
-  const way = () =>
-    `Synchronize both databases: ${findWayOut("unused", cluster, to.node.name).command}. /inspect replication ${cluster} shows the cause.`;
-  return (
-    findStop(findings, [["replication", "not_replicating", way]]) ?? { finding: "All four replication threads run." }
-  );
+  const way = `Synchronize both databases: ${findWayOut("unused", cluster, to.node.name).command}. /inspect replication ${cluster} shows the cause.`;
+  const stop = findStop(findings, [["replication", "not_replicating", () => way]]);
+  return stop ?? { finding: "All four replication threads run." };
 }
 
 function checkLag({ cluster, to }: Pair) {
@@ -124,13 +116,9 @@ function checkSemiSync({ cluster, from, to }: Pair) {
 }
 
 function checkErrant({ cluster, from, to, findings }: Pair) {
-  const way = () =>
-    `To save them and copy the data of ${from.node.name}: ${findWayOut("unused", cluster, to.node.name).command}.`;
-  return (
-    findStop(findings, [["errant", "errant", way]]) ?? {
-      finding: `None: ${from.node.name} has all transactions of ${to.node.name}.`,
-    }
-  );
+  const way = `To save them and copy the data of ${from.node.name}: ${findWayOut("unused", cluster, to.node.name).command}.`;
+  const stop = findStop(findings, [["errant", "errant", () => way]]);
+  return stop ?? { finding: `None: ${from.node.name} has all transactions of ${to.node.name}.` };
 }
 
 function checkWork({ cluster, from, snapshot: { work } }: Pair) {

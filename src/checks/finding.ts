@@ -1,6 +1,8 @@
 import { z } from "zod";
+/** The worst first. */
+const problemLevels = ["split", "degraded", "unknown"] as const;
 /** Severity of a finding. A `note` is no problem. */
-const levels = ["split", "degraded", "unknown", "note"] as const;
+const levels = [...problemLevels, "note"] as const;
 type Level = (typeof levels)[number];
 
 /** A problem, an unknown value or a note, in a few words without a full stop that name the node. */
@@ -23,6 +25,9 @@ export type Finding = Readonly<z.infer<typeof Finding>>;
 export const createFinding = (level: Level, message: string, about?: string): Finding =>
   about === undefined ? { level, message } : { level, message, about };
 
+/** A problem that leaves the cluster running, with less redundancy. */
+export const degraded = (message: string, about?: string): Finding => createFinding("degraded", message, about);
+
 /** Whether there is neither a problem nor an unknown value. */
 export const isFine = (findings: readonly Finding[]): boolean => findings.every(({ level }) => level === "note");
 
@@ -33,15 +38,11 @@ const maxNamed = 5;
 export function remainingFindings(findings: readonly Finding[]): string[] {
   const isCut = new Set(findings.flatMap(({ level, message }) => (level === "note" ? [] : [message]))).size > maxNamed;
   const ordered = findings.toSorted((a, b) => levels.indexOf(a.level) - levels.indexOf(b.level));
-  const lines = ordered.flatMap(({ level, message, reason }) =>
-    level === "note"
-      ? [`note: ${message}`]
-      : reason !== undefined
-        ? [`${message}: ${reason}`]
-        : isCut
-          ? [`${level}: ${message}`]
-          : [],
-  );
+  const lines = ordered.flatMap(({ level, message, reason }) => {
+    if (level === "note") return [`note: ${message}`];
+    if (reason !== undefined) return [`${message}: ${reason}`];
+    return isCut ? [`${level}: ${message}`] : [];
+  });
   return [...new Set(lines)];
 }
 
@@ -51,10 +52,9 @@ export function remainingFindings(findings: readonly Finding[]): string[] {
  */
 export function summarizeFindings(findings: readonly Finding[]): string {
   const of = (level: Level) => [...new Set(findings.flatMap((one) => (one.level === level ? [one.message] : [])))];
-  const [split, degraded, unknown] = [of("split"), of("degraded"), of("unknown")];
-  const list = (all: readonly string[]) =>
-    [...all.slice(0, maxNamed), ...(all.length > maxNamed ? [`and ${all.length - maxNamed} more`] : [])].join("; ");
-  if (split.length > 0) return `split: ${list([...split, ...degraded, ...unknown])}`;
-  if (degraded.length > 0) return `degraded: ${list([...degraded, ...unknown])}`;
-  return unknown.length > 0 ? `unknown: ${list(unknown)}` : "consistent";
+  const worst = problemLevels.find((level) => of(level).length > 0);
+  if (worst === undefined) return "consistent";
+  const all = problemLevels.flatMap(of);
+  const rest = all.length > maxNamed ? [`and ${all.length - maxNamed} more`] : [];
+  return `${worst}: ${[...all.slice(0, maxNamed), ...rest].join("; ")}`;
 }

@@ -1,15 +1,16 @@
 import { z } from "zod";
 import { pairRoles, type Cluster, type Node, type PairRole } from "../core/cluster.ts";
-import type { Observed } from "../core/fact.ts";
+import { notObserved, type Observed } from "../core/fact.ts";
 import { joinWithAnd } from "../core/format.ts";
 import type { DrbdState } from "../ops/facts/drbd.ts";
 import type { PairStatus } from "../ops/facts/pacemaker-status.ts";
 import type { QuorumState } from "../ops/facts/quorum.ts";
 import { hasWholeCopy } from "./disks.ts";
-import { findFencingProblems, findMemberProblems } from "./pairs.ts";
-import { blockingFinding, findStop, Refusal } from "./precondition.ts";
+import { isFine } from "./finding.ts";
+import { findMemberProblems, findPairProblems } from "./pairs.ts";
+import { blockingFinding, findStop, Refusal, pendingFencing } from "./precondition.ts";
 import { currentHolder } from "./readiness.ts";
-import { findWayOut, type Trouble } from "./ways-out.ts";
+import { wayOutCommand, type Trouble } from "./ways-out.ts";
 
 /** Whether a node can be taken out of service. */
 export const LeaveAssessment = z.object({
@@ -39,46 +40,41 @@ const majority = 2;
 
 /** Checks that the peer can be active alone. Does not query the node itself, which may be broken. */
 export function checkPairLeave(cluster: Cluster, node: Node, peer: Node, snapshot: PeerObservation): LeaveAssessment {
-  const { name } = cluster.blueprint;
-  const way = (trouble: Trouble, of: Node) => findWayOut(trouble, name, of.name).command;
+  const way = (trouble: Trouble) => wayOutCommand(cluster, trouble, peer.name);
+  const refuseUnknown = (why: string) => {
+    const hint = `It must be active while ${node.name} is down. Bring it back first: ${snapshot.back ?? way("silent")}.`;
+    return blockingFinding("peer_down", `The state of ${peer.name} is unknown: ${why}`, hint);
+  };
   const { status, quorum, disk } = snapshot;
-  for (const observed of [status, quorum, ...(disk === undefined ? [] : [disk])]) {
-    if (!observed.known) {
-      const recover = `It must be active while ${node.name} is down. Bring it back first: ${snapshot.back ?? way("silent", peer)}.`;
-      return blockingFinding("peer_down", `The state of ${peer.name} is unknown: ${observed.why}`, recover);
-    }
-  }
-  if (!status.known || !quorum.known) throw new TypeError("unknown values were rejected above");
-  const pair = status.value;
-  const serving = currentHolder(pair);
-  const role = requirePairRole(peer);
-  const findings = [
-    ...findFencingProblems(cluster, role, pair),
-    ...findMemberProblems(cluster, role, [{ node: peer, failure: null, pair: status, quorum }]),
-  ];
-  const back = `Return it to service first: ${way("unused", peer)}.`;
+  if (!status.known) return refuseUnknown(status.why);
+  if (!quorum.known) return refuseUnknown(quorum.why);
+  if (disk?.known === false) return refuseUnknown(disk.why);
+  if (!isPair(peer.role)) throw new TypeError(`${peer.name} is not in a pair`);
+
+  const findings = findPairProblems(cluster, peer.role, [{ node: peer, failure: null, pair: status, quorum }]);
+  const back = `Return it to service first: ${way("unused")}.`;
   const stop = findStop(findings, [
     ["maintenance", "set_aside", () => back],
     ["aside", "set_aside", (of) => (of === peer.name ? back : null)],
-    ["pending", "under_way", () => "Wait until it has finished, then run the command again."],
+    pendingFencing,
   ]);
   if (stop !== undefined) return stop;
-  const member = pair.online[node.name] === true;
-  const remaining = (quorum.value?.votes ?? 0) - (member ? 1 : 0);
-  if (quorum.value?.quorate !== true || remaining < majority) {
-    const repair = `To start what is missing of corosync-qnetd on admin1 and corosync-qdevice: ${way("different", peer)}.`;
+
+  // Unlike a failover, this takes a vote away, and may go on while the node itself is missing.
+  const member = status.value.online[node.name] === true;
+  if (quorum.value?.quorate !== true || quorum.value.votes - (member ? 1 : 0) < majority) {
+    const repair = `To start what is missing of corosync-qnetd on admin1 and corosync-qdevice: ${way("different")}.`;
     return blockingFinding("no_quorum", `Without ${node.name}, ${peer.name} would lose quorum.`, repair);
   }
+  const serving = currentHolder(status.value);
   if (serving === node.name)
     return { finding: `${node.name} is active, so ${peer.name} takes over first.`, active: true, member };
-  if (serving !== peer.name)
-    return blockingFinding(
-      "no_holder",
-      `Neither ${node.name} nor ${peer.name} is active.`,
-      `Have Pacemaker try again: ${way("unused", peer)}.`,
-    );
-  if (disk?.known === true && !hasWholeCopy(disk.value)) {
-    const wait = `Wait until the disks are in sync: /inspect drbd ${name}.`;
+  if (serving !== peer.name) {
+    const retry = `Have Pacemaker try again: ${way("unused")}.`;
+    return blockingFinding("no_holder", `Neither ${node.name} nor ${peer.name} is active.`, retry);
+  }
+  if (disk !== undefined && !hasWholeCopy(disk.value)) {
+    const wait = `Wait until the disks are in sync: /inspect drbd ${cluster.blueprint.name}.`;
     return blockingFinding("not_synced", `The disk of ${peer.name} is ${disk.value?.disk ?? "not up"}.`, wait);
   }
   return { finding: `${peer.name} is active and stays active.`, active: false, member };
@@ -114,29 +110,19 @@ export function checkWebLeave(
 
 /** Checks that the pairs keep quorum without the quorum server. @param votes as each node of a pair reports them */
 export function checkAdminLeave(
-  { nodes }: Cluster,
+  cluster: Cluster,
   node: Node,
   votes: Readonly<Record<string, Observed<QuorumState | null>>>,
 ): LeaveAssessment {
-  for (const { name, role } of nodes) {
-    if (!isPair(role)) continue;
-    const observed = votes[name];
-    const value = observed?.known === true ? observed.value : null;
-    if (value === null || value.votes < value.expected) {
-      const hint = `Repair the ${role} pair first: without ${node.name}, it needs both of its nodes for quorum.`;
-      return blockingFinding(
-        "no_quorum",
-        `Without ${node.name}, the ${role} pair could lose its quorum: ${name} does not see all votes.`,
-        hint,
-      );
-    }
+  for (const voter of cluster.nodes) {
+    const { name, role } = voter;
+    const report = { node: voter, failure: null, quorum: votes[name] ?? notObserved("it was not queried") };
+    if (!isPair(role) || isFine(findMemberProblems(cluster, role, [report]))) continue;
+    const finding = `Without ${node.name}, the ${role} pair could lose its quorum: ${name} does not see all votes.`;
+    const hint = `Repair the ${role} pair first: without ${node.name}, it needs both of its nodes for quorum.`;
+    return blockingFinding("no_quorum", finding, hint);
   }
   return { finding: "All pairs are complete and keep quorum without it." };
 }
 
 const isPair = (role: Node["role"]): role is PairRole => pairRoles.some((one) => one === role);
-
-function requirePairRole({ name, role }: Node): PairRole {
-  if (isPair(role)) return role;
-  throw new TypeError(`${name} is not in a pair`);
-}

@@ -1,17 +1,23 @@
 import { activeRoleLabels } from "./movable-resources.ts";
 import { nodesWith, type Cluster, type Node, type PairRole } from "../core/cluster.ts";
-import { notObserved, type Observed } from "../core/fact.ts";
-import { joinWithAnd } from "../core/format.ts";
+import { notObserved, valueIfKnown, type Observed } from "../core/fact.ts";
+import { joinWithAnd, formatDuration } from "../core/format.ts";
 import type { ClockState } from "../ops/facts/clock.ts";
 import type { PairStatus } from "../ops/facts/pacemaker-status.ts";
 import type { QuorumState } from "../ops/facts/quorum.ts";
 import { isFencingEnabled } from "../desired/fencing.ts";
-import { describeClockSkew } from "./clock-skew.ts";
 import type { Finding } from "./finding.ts";
-import { findFailedActions, findFencingProblems, findMemberProblems } from "./pairs.ts";
-import { blockingFinding, findStop, type Precondition, type Stops } from "./precondition.ts";
+import { findFailedActions, findPairProblems } from "./pairs.ts";
+import {
+  blockingFinding,
+  findStop,
+  pendingFencing,
+  type Precondition,
+  type Stops,
+  type CheckOutcome,
+} from "./precondition.ts";
 import { currentHolder } from "./readiness.ts";
-import { findWayOut, troubleOf, type Trouble } from "./ways-out.ts";
+import { troubleOf, wayOutCommand } from "./ways-out.ts";
 
 export interface PairObservation {
   readonly views: readonly {
@@ -34,14 +40,18 @@ export interface PlannedRoleMove {
   readonly to: Node;
 }
 
-type Check = (
-  cluster: Cluster,
-  move: PlannedRoleMove,
-  snapshot: PairObservation,
-) => Omit<Precondition, "name" | "title">;
+/** What the checks look at. */
+interface Move extends PlannedRoleMove, PairObservation {
+  readonly cluster: Cluster;
+  readonly findings: readonly Finding[];
+}
 
 /** In the order in which they are shown. */
-const checks: readonly { readonly name: string; readonly title: string; readonly check: Check }[] = [
+const checks: readonly {
+  readonly name: string;
+  readonly title: string;
+  readonly check: (move: Move) => CheckOutcome;
+}[] = [
   { name: "holder", title: "Active node", check: checkHolder },
   { name: "members", title: "Both nodes online", check: checkMembers },
   { name: "quorum", title: "Quorum", check: checkQuorum },
@@ -50,163 +60,114 @@ const checks: readonly { readonly name: string; readonly title: string; readonly
   { name: "provider", title: "Linode API", check: checkProvider },
 ];
 
-export const checkMovePreconditions = (
+export function checkMovePreconditions(
   cluster: Cluster,
   move: PlannedRoleMove,
   snapshot: PairObservation,
-): Precondition[] => checks.map(({ name, title, check }) => ({ name, title, ...check(cluster, move, snapshot) }));
+): Precondition[] {
+  const reports = snapshot.views.map(({ node, status, quorum }) => ({ node, failure: null, pair: status, quorum }));
+  const findings = findPairProblems(cluster, move.role, reports);
+  return checks.map(({ name, title, check }) => ({
+    name,
+    title,
+    ...check({ ...move, ...snapshot, cluster, findings }),
+  }));
+}
 
-/** What is wrong with a node of the pair that does not answer or take part, by its machine. */
-function findTrouble({ views, machines }: PairObservation, name: string): Trouble {
+/** The command that brings back a node which does not answer or take part, by the state of its machine. */
+function findWayBack({ cluster, views, machines }: Move, name: string): string {
   const id = views.find(({ node }) => node.name === name)?.node.linodeId ?? 0;
-  return troubleOf(machines.known ? (machines.value[id] ?? "gone") : "unknown");
+  return wayOutCommand(cluster, troubleOf(machines.known ? (machines.value[id] ?? "gone") : "unknown"), name);
 }
 
-const nameWayOut = ({ blueprint }: Cluster, trouble: Trouble, node: string): string =>
-  findWayOut(trouble, blueprint.name, node).command;
-
-/** The values that both nodes report, or a failed check when one reports none. */
-function readBoth<T>(
-  cluster: Cluster,
-  snapshot: PairObservation,
-  pick: (view: PairObservation["views"][number]) => Observed<T>,
-) {
-  const all: { readonly node: Node; readonly value: T }[] = [];
-  for (const view of snapshot.views) {
-    const one = pick(view);
-    if (!one.known) return { unread: unknown(cluster, snapshot, view.node, one.why) };
-    all.push({ node: view.node, value: one.value });
+/** A failed check when a node does not report this fact. */
+function refuseUnknown(move: Move, fact: "status" | "quorum" | "idle"): CheckOutcome | undefined {
+  for (const { node, [fact]: observed } of move.views) {
+    if (observed.known) continue;
+    const hint = `A failover needs both nodes. To bring ${node.name} back, while its peer takes over: ${findWayBack(move, node.name)}.`;
+    return blockingFinding("not_known", `The state of ${node.name} is unknown: ${observed.why}`, hint);
   }
-  return { all };
+  return undefined;
 }
 
-function unknown(cluster: Cluster, snapshot: PairObservation, { name }: Node, why: string) {
-  const way = nameWayOut(cluster, findTrouble(snapshot, name), name);
-  const hint = `A failover needs both nodes. To bring ${name} back, while its peer takes over: ${way}.`;
-  return blockingFinding("not_known", `The state of ${name} is unknown: ${why}`, hint);
-}
-
-function checkHolder(cluster: Cluster, { role, from, to }: PlannedRoleMove, snapshot: PairObservation) {
-  const { all, unread } = readBoth(cluster, snapshot, ({ status }) => status);
-  if (unread !== undefined) return unread;
-  const holders = [...new Set(all.map(({ value }) => currentHolder(value)))];
-  if (holders.length === 1 && holders[0] === from.name)
-    return { finding: `${from.name} is active; ${to.name} will take over.` };
-  if (holders.length === 1 && holders[0] === to.name) {
-    return blockingFinding(
-      "is_current",
-      `${to.name} is the active ${activeRoleLabels[role]} already.`,
-      `Choose ${from.name}, or leave out the node to use the standby.`,
-    );
-  }
-  return noHolder(cluster, role, from, holders.length > 1);
-}
-
-/** For a pair without an active node, or one that moves at this moment. */
-function noHolder({ blueprint }: Cluster, role: PairRole, { name }: Pick<Node, "name">, isDisputed: boolean) {
-  const { command } = findWayOut("unused", blueprint.name, name);
-  return blockingFinding(
-    "no_holder",
-    isDisputed
-      ? `The nodes of the ${role} pair disagree which one is active.`
-      : `No node of the ${role} pair is active.`,
-    `Have Pacemaker try again: ${command}. It shows what failed: /inspect pacemaker ${blueprint.name}.`,
+function checkHolder(move: Move): CheckOutcome {
+  const { cluster, role, from, to, views } = move;
+  const unknown = refuseUnknown(move, "status");
+  if (unknown !== undefined) return unknown;
+  const [holder, ...others] = new Set(
+    views.flatMap(({ status }) => (status.known ? [currentHolder(status.value)] : [])),
   );
+  const retry = `Have Pacemaker try again: ${wayOutCommand(cluster, "unused", from.name)}. It shows what failed: /inspect pacemaker ${cluster.blueprint.name}.`;
+  if (others.length > 0)
+    return blockingFinding("no_holder", `The nodes of the ${role} pair disagree which one is active.`, retry);
+  if (holder === from.name) return { finding: `${from.name} is active; ${to.name} will take over.` };
+  if (holder !== to.name) return blockingFinding("no_holder", `No node of the ${role} pair is active.`, retry);
+  const hint = `Choose ${from.name}, or leave out the node to use the standby.`;
+  return blockingFinding("is_current", `${to.name} is the active ${activeRoleLabels[role]} already.`, hint);
 }
 
-/** What the judges of a pair find in what both nodes tell. */
-const findPairProblems = (cluster: Cluster, role: PairRole, { views }: PairObservation): Finding[] => [
-  ...findMemberProblems(
-    cluster,
-    role,
-    views.map(({ node, status, quorum }) => ({ node, failure: null, pair: status, quorum })),
-  ),
-  ...views.flatMap(({ status }) =>
-    status.known ? [...findFencingProblems(cluster, role, status.value), ...findFailedActions(role, status.value)] : [],
-  ),
-];
-
-function checkMembers(cluster: Cluster, { role, to }: PlannedRoleMove, snapshot: PairObservation) {
-  const { unread } = readBoth(cluster, snapshot, ({ status }) => status);
-  if (unread !== undefined) return unread;
-  const back = (node: string) => `Return it to service: ${nameWayOut(cluster, "unused", node)}.`;
+function checkMembers(move: Move): CheckOutcome {
+  const { cluster, role, to, views, findings } = move;
+  const rejoin = (node: string) => wayOutCommand(cluster, "unused", node);
+  const back = (node: string) => `Return it to service: ${rejoin(node)}.`;
   const stops: Stops = [
-    [
-      "unseen",
-      "not_a_member",
-      (node) => `Bring ${node} back into its pair: ${nameWayOut(cluster, findTrouble(snapshot, node), node)}.`,
-    ],
+    ["unseen", "not_a_member", (node) => `Bring ${node} back into its pair: ${findWayBack(move, node)}.`],
     ["aside", "set_aside", back],
-    [
-      "maintenance",
-      "set_aside",
-      () => `When the maintenance is done, end it: ${nameWayOut(cluster, "unused", to.name)}.`,
-    ],
+    ["maintenance", "set_aside", () => `When the maintenance is done, end it: ${rejoin(to.name)}.`],
     ["unscored", "no_score", (node) => (node === to.name ? back(node) : null)],
   ];
-  const stop = findStop(findPairProblems(cluster, role, snapshot), stops);
-  if (stop !== undefined) return stop;
-  const skew = describeClockSkew(snapshot.views);
-  const hint = "Run “chronyc makestep” on the node whose clock is wrong, then run the command again.";
+  const stop = refuseUnknown(move, "status") ?? findStop(findings, stops) ?? refuseClockSkew(views);
   const names = nodesWith(cluster, role).map(({ name }) => name);
-  return skew === null ? { finding: `${joinWithAnd(names)} are online.` } : blockingFinding("wrong_clock", skew, hint);
+  return stop ?? { finding: `${joinWithAnd(names)} are online.` };
 }
 
-function checkQuorum(cluster: Cluster, { role }: PlannedRoleMove, snapshot: PairObservation) {
-  const { all, unread } = readBoth(cluster, snapshot, ({ quorum }) => quorum);
-  if (unread !== undefined) return unread;
-  const repair = `Without one more vote, the pair would stop. To start what is missing: ${nameWayOut(cluster, "different", "")}.`;
-  const stop = findStop(findPairProblems(cluster, role, snapshot), [
-    ["corosync", "no_quorum", () => repair],
-    ["quorum", "no_quorum", () => repair],
-    ["votes", "no_quorum", () => repair],
-  ]);
-  const [first] = all;
-  return (
-    stop ?? {
-      finding: `${first?.value?.votes ?? 0} of ${first?.value?.expected ?? 0} votes, including the quorum server's.`,
-    }
-  );
+/** Moves are constraints that expire after five minutes, by the clock of whichever node decides. */
+const maxSkewMs = 120_000;
+
+function refuseClockSkew(views: PairObservation["views"]): CheckOutcome | undefined {
+  const clocks = views.flatMap(({ node, clock }) => (clock.known ? [{ name: node.name, at: clock.value.at }] : []));
+  const [slow, fast] = clocks.toSorted((a, b) => a.at - b.at);
+  if (slow === undefined || fast === undefined || fast.at - slow.at < maxSkewMs) return undefined;
+  const finding = `The clock of ${fast.name} is ${formatDuration(fast.at - slow.at)} ahead of that of ${slow.name}, so Pacemaker would ignore the move.`;
+  const hint = "Run “chronyc makestep” on the node whose clock is wrong, then run the command again.";
+  return blockingFinding("wrong_clock", finding, hint);
 }
 
-function checkActions(cluster: Cluster, { role, to }: PlannedRoleMove, snapshot: PairObservation) {
-  const { all, unread } = readBoth(cluster, snapshot, ({ status }) => status);
-  if (unread !== undefined) return unread;
-  const again = `Fix the cause, then have Pacemaker try again: ${nameWayOut(cluster, "unused", to.name)}.`;
-  const findings = all.flatMap(({ value }) => findFailedActions(role, value));
-  const stop = findStop(findings, [
+function checkQuorum(move: Move): CheckOutcome {
+  const repair = `Without one more vote, the pair would stop. To start what is missing: ${wayOutCommand(move.cluster, "different", "")}.`;
+  const stops: Stops = ["corosync", "quorum", "votes"].map((kind) => [kind, "no_quorum", () => repair]);
+  const stop = refuseUnknown(move, "quorum") ?? findStop(move.findings, stops);
+  const { votes = 0, expected = 0 } = valueIfKnown(move.views[0]?.quorum) ?? {};
+  return stop ?? { finding: `${votes} of ${expected} votes, including the quorum server's.` };
+}
+
+function checkActions(move: Move): CheckOutcome {
+  const { cluster, role, to, views } = move;
+  const again = `Fix the cause, then have Pacemaker try again: ${wayOutCommand(cluster, "unused", to.name)}.`;
+  const failed = views.flatMap(({ status }) => (status.known ? findFailedActions(role, status.value) : []));
+  const stops: Stops = [
     ["broken", "failed_actions", () => again],
     // Also those that it has recovered from: Pacemaker moves nothing to a node on which it has just failed.
     ["", "failed_actions", (node) => (node === to.name ? again : null)],
-  ]);
+  ];
+  const stop = refuseUnknown(move, "status") ?? findStop(failed, stops) ?? refuseUnknown(move, "idle");
   if (stop !== undefined) return stop;
-  const idle = readBoth(cluster, snapshot, ({ idle }) => idle);
-  if (idle.unread !== undefined) return idle.unread;
-  return idle.all.every(({ value }) => value)
-    ? { finding: `None on ${to.name}; Pacemaker is idle.` }
-    : blockingFinding(
-        "under_way",
-        "Pacemaker is busy with other actions.",
-        "Wait until crm_mon shows no pending actions, then run the command again.",
-      );
+  if (views.every(({ idle }) => valueIfKnown(idle))) return { finding: `None on ${to.name}; Pacemaker is idle.` };
+  const hint = "Wait until crm_mon shows no pending actions, then run the command again.";
+  return blockingFinding("under_way", "Pacemaker is busy with other actions.", hint);
 }
 
-function checkFencing(cluster: Cluster, { role }: PlannedRoleMove, snapshot: PairObservation) {
-  const { blueprint } = cluster;
-  if (!isFencingEnabled(blueprint, role))
-    return { finding: `Not used for ${role}, by the blueprint of ${blueprint.name}.` };
-  const { unread } = readBoth(cluster, snapshot, ({ status }) => status);
-  if (unread !== undefined) return unread;
+function checkFencing(move: Move): CheckOutcome {
+  const { blueprint } = move.cluster;
+  if (!isFencingEnabled(blueprint, move.role))
+    return { finding: `Not used for ${move.role}, by the blueprint of ${blueprint.name}.` };
   const restore = () => `/cluster build ${blueprint.name} restores token, agent and resources.`;
-  const stop = findStop(findPairProblems(cluster, role, snapshot), [
-    ["off", "no_fencing", restore],
-    ["no device", "no_fencing", restore],
-    ["pending", "under_way", () => "Wait until it has finished, then run the command again."],
-  ]);
+  const stops: Stops = [["off", "no_fencing", restore], ["no device", "no_fencing", restore], pendingFencing];
+  const stop = refuseUnknown(move, "status") ?? findStop(move.findings, stops);
   return stop ?? { finding: "Both nodes can fence each other." };
 }
 
-function checkProvider({ blueprint }: Cluster, { role }: PlannedRoleMove, { views, machines }: PairObservation) {
+function checkProvider({ cluster: { blueprint }, role, views, machines }: Move): CheckOutcome {
   if (!isFencingEnabled(blueprint, role)) return { finding: "Not needed without fencing." };
   if (!machines.known) {
     return blockingFinding(

@@ -61,28 +61,21 @@ const maxDepth = 12;
 /** @param after verdict for a packet that reaches the end of the chain */
 function walk(filter: PacketFilter, chain: string, packet: Packet, after: FilterVerdict, depth: number): FilterVerdict {
   if (depth > maxDepth) return "unknown";
+  /** @param rest verdict of the rules that follow */
+  const follow = (target: string, rest: FilterVerdict): FilterVerdict => {
+    if (["ACCEPT", "DROP", "REJECT"].includes(target)) return toVerdict(target);
+    if (target === "RETURN") return after;
+    if (filter.policies[target] !== undefined) return walk(filter, target, packet, rest, depth + 1);
+    // These targets only log or mark. Any other target may do anything.
+    return ["", "LOG", "NFLOG", "MARK", "CONNMARK"].includes(target) ? rest : "unknown";
+  };
   // From the last rule to the first, because an unmatched packet goes on to the next rule.
   return (filter.rules[chain] ?? []).reduceRight((rest, { matches, target }) => {
     const isHit = allMatch(matches, packet);
     if (isHit === false) return rest;
-    const verdict = applyTarget(filter, target, packet, rest, after, depth);
+    const verdict = follow(target, rest);
     return isHit === true || verdict === rest ? verdict : "unknown";
   }, after);
-}
-
-function applyTarget(
-  filter: PacketFilter,
-  target: string,
-  packet: Packet,
-  rest: FilterVerdict,
-  after: FilterVerdict,
-  depth: number,
-): FilterVerdict {
-  if (["ACCEPT", "DROP", "REJECT"].includes(target)) return toVerdict(target);
-  if (target === "RETURN") return after;
-  if (filter.policies[target] !== undefined) return walk(filter, target, packet, rest, depth + 1);
-  // These targets only log or mark. Any other target may do anything.
-  return ["", "LOG", "NFLOG", "MARK", "CONNMARK"].includes(target) ? rest : "unknown";
 }
 
 const toVerdict = (target: string): FilterVerdict =>

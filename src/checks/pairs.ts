@@ -3,9 +3,9 @@ import { valueIfKnown } from "../core/fact.ts";
 import { fenceDevice, isFencingEnabled } from "../desired/fencing.ts";
 import { formatFailure, formatFencing, type FailedAction, type PairStatus } from "../ops/facts/pacemaker-status.ts";
 import type { QuorumState } from "../ops/facts/quorum.ts";
+import { findObstacles } from "../ops/pacemaker-obstacles.ts";
 import { missingObservations, type NodeObservation } from "./consistency/observation.ts";
-import { createFinding, type Finding } from "./finding.ts";
-import { missingPromotionScore } from "./readiness.ts";
+import { createFinding, degraded, type Finding } from "./finding.ts";
 
 /** What a node tells of its pair. */
 export type PairObservation = Pick<NodeObservation, "node" | "failure" | "pair" | "quorum">;
@@ -33,6 +33,19 @@ export function findMemberProblems(
   ];
 }
 
+/** All that is wrong with a pair, by the word of these nodes. Failovers and maintenance are refused by it. */
+export function findPairProblems(
+  cluster: Cluster,
+  role: PairRole,
+  observations: readonly PairObservation[],
+): Finding[] {
+  const views = observations.flatMap(({ pair }) => valueIfKnown(pair) ?? []);
+  return [
+    ...findMemberProblems(cluster, role, observations),
+    ...views.flatMap((status) => [...findFencingProblems(cluster, role, status), ...findFailedActions(role, status)]),
+  ];
+}
+
 /** Why a pair is not complete, by the word of one of its nodes; `undefined` when both are online and have quorum. */
 export function pairNotReady(cluster: Cluster, node: Node, role: PairRole, status: PairStatus): string | undefined {
   const observation = { node, failure: null, pair: { known: true, value: status } } as const;
@@ -42,7 +55,7 @@ export function pairNotReady(cluster: Cluster, node: Node, role: PairRole, statu
 }
 
 function checkQuorum(name: string, quorum: QuorumState | null): Finding[] {
-  const found = (kind: string, message: string) => [createFinding("degraded", message, `${kind} ${name}`)];
+  const found = (kind: string, message: string) => [degraded(message, `${kind} ${name}`)];
   if (quorum === null) return found("corosync", `Corosync does not run on ${name}`);
   if (!quorum.quorate) return found("quorum", `${name} has no quorum`);
   if (quorum.votes >= quorum.expected) return [];
@@ -50,94 +63,52 @@ function checkQuorum(name: string, quorum: QuorumState | null): Finding[] {
 }
 
 function checkView(by: string, status: PairStatus, names: readonly string[]): Finding[] {
-  return names.flatMap((name) => [
-    ...(status.online[name] === true
-      ? []
-      : [
-          createFinding(
-            "degraded",
-            name === by ? `${name} is not online in its pair yet` : `${by} does not see ${name} in its pair`,
-            `unseen ${by} ${name}`,
-          ),
-        ]),
-    ...(status.aside.includes(name)
-      ? [createFinding("degraded", `${name} is in standby or maintenance`, `aside ${name}`)]
-      : []),
-  ]);
+  const findings: Finding[] = [];
+  for (const name of names) {
+    const unseen = name === by ? `${name} is not online in its pair yet` : `${by} does not see ${name} in its pair`;
+    if (status.online[name] !== true) findings.push(degraded(unseen, `unseen ${by} ${name}`));
+    if (status.aside.includes(name)) findings.push(degraded(`${name} is in standby or maintenance`, `aside ${name}`));
+  }
+  return findings;
 }
 
 /** Nodes that are online, but that Pacemaker would not promote. */
 const checkPromotion = (status: PairStatus, names: readonly string[]): Finding[] =>
-  names.flatMap((name) =>
-    status.promotable.length === 0 || status.promotable.includes(name) || status.online[name] !== true
-      ? []
-      : [
-          createFinding(
-            "degraded",
-            `Pacemaker would not promote ${name}: ${missingPromotionScore}`,
-            `unscored ${name}`,
-          ),
-        ],
-  );
+  names
+    .filter((name) => findObstacles(status, name).includes("no promotion score"))
+    .map((name) => degraded(`Pacemaker would not promote ${name}: it has no promotion score`, `unscored ${name}`));
 
 /** Whether the nodes of a pair can be fenced as declared, and Pacemaker acts at all. */
 export function findFencingProblems(cluster: Cluster, role: PairRole, status: PairStatus): Finding[] {
-  const { fencing, maintenance, fenced } = status;
-  const isAsDeclared = fencing === isFencingEnabled(cluster.blueprint, role);
-  return [
-    ...(isAsDeclared
-      ? findMissingDevices(cluster, role, status)
-      : [
-          createFinding(
-            "degraded",
-            `fencing of the ${role} pair is ${fencing ? "enabled" : "disabled"}, unlike in the blueprint`,
-            `off ${role}`,
-          ),
-        ]),
-    ...(maintenance
-      ? [
-          createFinding(
-            "degraded",
-            `the ${role} pair is in maintenance mode, so Pacemaker takes no action`,
-            `maintenance ${role}`,
-          ),
-        ]
-      : []),
-    ...fenced
-      .filter((event) => event.status !== "success")
-      .map((event) =>
-        createFinding(
-          "degraded",
-          formatFencing(event),
-          `${event.status === "pending" ? "pending" : "failed"} ${event.target}`,
-        ),
-      ),
-  ];
+  const findings: Finding[] = [];
+  if (status.fencing !== isFencingEnabled(cluster.blueprint, role)) {
+    const state = status.fencing ? "enabled" : "disabled";
+    findings.push(degraded(`fencing of the ${role} pair is ${state}, unlike in the blueprint`, `off ${role}`));
+  } else if (status.fencing) findings.push(...findMissingDevices(nodesWith(cluster, role), status));
+  if (status.maintenance) {
+    const message = `the ${role} pair is in maintenance mode, so Pacemaker takes no action`;
+    findings.push(degraded(message, `maintenance ${role}`));
+  }
+  for (const event of status.fenced.filter((one) => one.status !== "success")) {
+    const kind = event.status === "pending" ? "pending" : "failed";
+    findings.push(degraded(formatFencing(event), `${kind} ${event.target}`));
+  }
+  return findings;
 }
 
 /** Nodes that cannot be fenced, although their peer is online. */
-function findMissingDevices(cluster: Cluster, role: PairRole, status: PairStatus): Finding[] {
-  const nodes = status.fencing ? nodesWith(cluster, role) : [];
-  return nodes.flatMap((node) =>
-    (status.running[fenceDevice(node)] ?? []).length > 0 ||
-    !nodes.some(({ name }) => name !== node.name && status.online[name] === true)
-      ? []
-      : [
-          createFinding(
-            "degraded",
-            `${node.name} cannot be fenced: ${fenceDevice(node)} does not run`,
-            `no device ${node.name}`,
-          ),
-        ],
-  );
-}
+const findMissingDevices = (nodes: readonly Node[], { running, online }: PairStatus): Finding[] =>
+  nodes
+    .filter((node) => (running[fenceDevice(node)] ?? []).length === 0)
+    .filter((node) => nodes.some(({ name }) => name !== node.name && online[name] === true))
+    .map((node) =>
+      degraded(`${node.name} cannot be fenced: ${fenceDevice(node)} does not run`, `no device ${node.name}`),
+    );
 
 /** Actions of Pacemaker that failed. Those that it has recovered from are notes. */
 export function findFailedActions(role: PairRole, status: PairStatus): Finding[] {
   return [
-    ...status.broken.map((id) =>
-      createFinding("degraded", `${id} of the ${role} pair is failed or blocked`, `broken ${role} ${id}`),
-    ),
+    ...status.broken.map((id) => degraded(`${id} of the ${role} pair is failed or blocked`, `broken ${role} ${id}`)),
     ...status.failures.map((failure) =>
       createFinding(
         isRecovered(failure, status) ? "note" : "degraded",

@@ -12,6 +12,9 @@ export const Precondition = z.object({
 });
 export type Precondition = Readonly<z.infer<typeof Precondition>>;
 
+/** What one check finds. */
+export type CheckOutcome = Pick<Precondition, "finding" | "refusal">;
+
 /** A failed check. @param hint what to do */
 export const blockingFinding = (code: string, finding: string, hint: string) => ({ finding, refusal: { code, hint } });
 
@@ -20,6 +23,13 @@ export const blockingFinding = (code: string, finding: string, hint: string) => 
  * `null` for nodes that do not matter.
  */
 export type Stops = readonly (readonly [prefix: string, code: string, hint: (node: string) => string | null])[];
+
+/** Nothing may move or leave while Pacemaker fences a node. */
+export const pendingFencing: Stops[number] = [
+  "pending",
+  "under_way",
+  () => "Wait until it has finished, then run the command again.",
+];
 
 /** The first of these reasons that is among the findings, as a failed check. */
 export function findStop(findings: readonly Finding[], stops: Stops): ReturnType<typeof blockingFinding> | undefined {

@@ -1,3 +1,4 @@
+import { pairRoles } from "../core/blueprint.ts";
 import type { Cluster, Node } from "../core/cluster.ts";
 import { cidrContains } from "../desired/cidr.ts";
 import { flowMatrix, flowSources, lastResortPort, type Flow } from "../desired/flows.ts";
@@ -41,7 +42,7 @@ export function expectedPorts(cluster: Cluster, from: Origin, flows: readonly Fl
 }
 
 function floatingPorts(cluster: Cluster, from: Origin, vlan: boolean, flows: readonly Flow[]): ExpectedPorts[] {
-  return (["lb", "db", "nfs"] as const).flatMap((role) => {
+  return pairRoles.flatMap((role) => {
     const { address, nic } = cluster.floating[role];
     const to = cluster.nodes.find((node) => node.role === role);
     if (to === undefined || (from !== "internet" && from.role === role) || (nic === "eth1" && !vlan)) return [];

@@ -3,9 +3,6 @@ import { formatFailure, type PairStatus } from "../ops/facts/pacemaker-status.ts
 import { dbWriter } from "../desired/db.ts";
 import { vip } from "../desired/floating.ts";
 
-/** Why Pacemaker does not promote a node that is online. A crash of one of its daemons can lose the score. */
-export const missingPromotionScore = "it has no promotion score";
-
 /** Why something is not ready yet, without a full stop; `undefined` when it is. */
 type NotReadyReason = string | undefined;
 

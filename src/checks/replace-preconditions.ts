@@ -6,7 +6,6 @@ import type { DatabaseState } from "../ops/facts/database.ts";
 import type { DrbdState } from "../ops/facts/drbd.ts";
 import type { Updates } from "../ops/facts/updates.ts";
 import { difference, holdings, countTransactions, formatGtidRange } from "../ops/gtid.ts";
-import { blockingFinding } from "./precondition.ts";
 
 export interface DataLoss {
   readonly finding: string;
@@ -20,7 +19,8 @@ const noLoss = (finding: string): DataLoss => ({ finding, risk: "outage" });
 const unknownLoss = (finding: string): DataLoss => ({ finding, risk: "dataloss" });
 const refuse = (code: string, finding: string, hint: string): DataLoss => ({
   risk: "dataloss",
-  ...blockingFinding(code, finding, hint),
+  finding,
+  refusal: { code, hint },
 });
 
 /** For a node without data of the site. */

@@ -3,6 +3,7 @@ import { valueIfKnown } from "../core/fact.ts";
 import type { Table } from "../core/cards/table.ts";
 import { formatAgo } from "../core/format.ts";
 import type { DatabaseState } from "../ops/facts/database.ts";
+import { databaseStates } from "./consistency/observation.ts";
 import type { DatabaseObservation } from "./databases.ts";
 import type { Finding } from "./finding.ts";
 import { difference, positions, countTransactions, formatGtidRange } from "../ops/gtid.ts";
@@ -19,10 +20,7 @@ export interface ReplicationSnapshot {
 
 /** Transactions that each database lacks of the other one. A working replica is always slightly behind. */
 export function describeMissing(observations: readonly DatabaseObservation[]): Finding[] {
-  const states = observations.flatMap(({ node, database }) => {
-    const state = valueIfKnown(database);
-    return state === undefined || state === null ? [] : [{ node, state }];
-  });
+  const states = databaseStates(observations);
   return states.flatMap(({ node, state }) => {
     const other = states.find((one) => one.node.name !== node.name);
     const missing = difference(positions(other?.state.written ?? ""), positions(state.written));

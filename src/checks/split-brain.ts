@@ -1,4 +1,5 @@
 import { z } from "zod";
+import type { Table } from "../core/cards/table.ts";
 import { DiskUse, DrbdState } from "../ops/facts/drbd.ts";
 import { hasWholeCopy } from "./disks.ts";
 
@@ -42,10 +43,7 @@ export function whyNotDiscard(victim: DiskSide, survivor: DiskSide): string | un
 }
 
 /** Both sides in a table, as evidence for an approval. */
-export function sidesTable(sides: readonly DiskSide[]): {
-  columns: readonly string[];
-  rows: readonly (readonly string[])[];
-} {
+export function sidesTable(sides: readonly DiskSide[]): Table {
   const row = (what: string, of: (side: DiskSide) => string) => [what, ...sides.map((side) => of(side) || "unknown")];
   return {
     columns: ["what", ...sides.map(({ name }) => name)],

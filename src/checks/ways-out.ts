@@ -1,4 +1,5 @@
 import type { SuggestedCommand } from "../core/action.ts";
+import type { Cluster } from "../core/cluster.ts";
 
 /**
  * The command that leads out of each bad state of a machine. Alerts offer it, and commands that cannot help name it, so that no
@@ -34,3 +35,7 @@ export function findWayOut(trouble: Trouble, cluster: string, node: string): Sug
 /** The trouble of a machine that does not answer, by what Linode says of it: `gone` when there is none, `unknown` without an answer. */
 export const troubleOf = (machine: string): Trouble =>
   machine === "gone" ? "deleted" : ["running", "unknown"].includes(machine) ? "silent" : "off";
+
+/** The command alone, for hints. */
+export const wayOutCommand = ({ blueprint }: Pick<Cluster, "blueprint">, trouble: Trouble, node: string): string =>
+  findWayOut(trouble, blueprint.name, node).command;

@@ -40,9 +40,9 @@ export interface DetailedCheckResult extends CheckResult {
   readonly unknownReasons: readonly string[];
 }
 
-/** The result of a completed check. */
-export const passed = (alerts: readonly Alert[] = []): DetailedCheckResult => ({
-  alerts,
+/** The result of a completed check; `null` stands for a problem that was not found. */
+export const checkResult = (...alerts: readonly (Alert | null)[]): DetailedCheckResult => ({
+  alerts: alerts.filter((alert) => alert !== null),
   unknown: [],
   unknownReasons: [],
 });
@@ -54,14 +54,15 @@ export const notChecked = (prefix: string, why: string): DetailedCheckResult => 
   unknownReasons: [why],
 });
 
-/** Checks a value if it is known. @param prefix first words of the keys of this check */
+/** Checks a value if it is known. @param prefixes first words of the keys of this check */
 export function checkObserved<T>(
   observed: Observed<T>,
   name: string,
-  prefix: string,
+  prefixes: string | readonly string[],
   check: (value: T) => DetailedCheckResult,
 ): DetailedCheckResult {
-  return observed.known ? check(observed.value) : notChecked(prefix, `${name}: ${observed.why}`);
+  if (observed.known) return check(observed.value);
+  return { alerts: [], unknown: [prefixes].flat(), unknownReasons: [`${name}: ${observed.why}`] };
 }
 
 export const mergeDetailedResults = (...parts: readonly DetailedCheckResult[]): DetailedCheckResult => ({

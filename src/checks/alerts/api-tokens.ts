@@ -3,7 +3,7 @@ import type { Observed } from "../../core/fact.ts";
 import { pluralize } from "../../core/format.ts";
 import type { Severity } from "../../core/notice.ts";
 import type { FencingAccess } from "../../core/secrets.ts";
-import { type Alert, checkObserved, passed, type DetailedCheckResult } from "./alert.ts";
+import { checkObserved, checkResult, type Alert, type DetailedCheckResult } from "./alert.ts";
 import { dayOf } from "./certificates.ts";
 
 /** The API tokens in use; `null` for one that is missing, or of which Linode tells nothing. */
@@ -49,24 +49,22 @@ const descriptions = {
 /** Finds the tokens that end within four weeks. Keys are `token bot` and `token fencing`. @param now milliseconds since 1970 */
 export function checkApiTokens(cluster: string, observed: Observed<ApiTokens>, now: number): DetailedCheckResult {
   return checkObserved(observed, "Linode", "token", (tokens) =>
-    passed((["bot", "fencing"] as const).flatMap((use) => checkToken(use, tokens[use], cluster, now))),
+    checkResult(...(["bot", "fencing"] as const).map((use) => checkToken(use, tokens[use], cluster, now))),
   );
 }
 
-function checkToken(use: keyof ApiTokens, token: CloudToken | null, cluster: string, now: number): Alert[] {
+function checkToken(use: keyof ApiTokens, token: CloudToken | null, cluster: string, now: number): Alert | null {
   const endsAt = token?.endsAt ?? null;
-  if (endsAt === null) return [];
+  if (endsAt === null) return null;
   const left = (endsAt - now) / dayMs;
   const limit = limits.find(({ days }) => left <= days);
-  if (limit === undefined) return [];
+  if (limit === undefined) return null;
   const { title, impact, replace } = descriptions[use];
-  return [
-    {
-      key: `token ${use}`,
-      severity: limit.severity,
-      title: `${title} ${left < 0 ? "has ended" : `ends in ${pluralize(Math.floor(left), "day")}`}`,
-      text: `${impact} ${replace(cluster)}`,
-      facts: [["ends", dayOf(endsAt)]],
-    },
-  ];
+  return {
+    key: `token ${use}`,
+    severity: limit.severity,
+    title: `${title} ${left < 0 ? "has ended" : `ends in ${pluralize(Math.floor(left), "day")}`}`,
+    text: `${impact} ${replace(cluster)}`,
+    facts: [["ends", dayOf(endsAt)]],
+  };
 }

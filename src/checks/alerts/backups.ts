@@ -3,7 +3,7 @@ import type { SuggestedCommand } from "../../core/action.ts";
 import { formatDateTime, formatDuration, joinWithAnd } from "../../core/format.ts";
 import type { Severity } from "../../core/notice.ts";
 import { summarizeBackups, type BackupState, type JobState } from "../backups.ts";
-import { mergeDetailedResults, notChecked, passed, type Alert, type DetailedCheckResult } from "./alert.ts";
+import { mergeDetailedResults, notChecked, checkResult, type Alert, type DetailedCheckResult } from "./alert.ts";
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
@@ -37,18 +37,16 @@ export const unprotectedAdvice =
   "A wrong command, a bad update or a break-in can destroy both copies of a site, because each change is replicated at once.";
 
 /** Says once that a cluster has sites, and no backups of them. */
-export const checkUnprotected = (cluster: string, sites: readonly string[]): DetailedCheckResult =>
-  passed(
-    sites.length === 0
-      ? []
-      : [
-          {
-            ...{ key: "backup none", severity: "info", title: "its sites have no backups" },
-            text: unprotectedAdvice,
-            next: enableCommand(cluster),
-          },
-        ],
-  );
+export function checkUnprotected(cluster: string, sites: readonly string[]): DetailedCheckResult {
+  if (sites.length === 0) return checkResult();
+  return checkResult({
+    key: "backup none",
+    severity: "info",
+    title: "its sites have no backups",
+    text: unprotectedAdvice,
+    next: enableCommand(cluster),
+  });
+}
 
 /** Turns backups on. */
 export const enableCommand = (cluster: string): SuggestedCommand => ({
@@ -70,7 +68,7 @@ export const checkBackups = (backups: WatchedBackups): DetailedCheckResult =>
     checkAge(backups, "databases"),
     checkAge(backups, "files"),
     checkCopies(backups),
-    passed([...checkStored(backups), ...checkCare(backups), ...checkTrials(backups), ...checkSheet(backups)]),
+    checkResult(...[checkDeletions, checkDamage, checkCare, checkTrials, checkSheet].map((check) => check(backups))),
   );
 
 function checkAge({ cluster, state, now, watchedMs }: WatchedBackups, kind: keyof typeof lateMs): DetailedCheckResult {
@@ -79,24 +77,22 @@ function checkAge({ cluster, state, now, watchedMs }: WatchedBackups, kind: keyo
   const ageMs = until === null ? null : now - until;
   // The first backup of large sites takes hours.
   const isLate = ageMs === null ? (last?.problem ?? null) !== null || watchedMs > dayMs : ageMs > lateMs[kind];
-  if (!isLate) return passed();
+  if (!isLate) return checkResult();
   if (isUnsure(state[kind], now - lateMs[kind])) return notTold(key, kind, silent);
   const reason = last?.problem ?? null;
   const lost =
     until === null
       ? "If the cluster is lost, they are."
       : `What was written after ${formatDateTime(until)} is only in the cluster.`;
-  return passed([
-    {
-      key,
-      severity: ageMs === null || ageMs > neglectedMs ? "warning" : "info",
-      title: until === null ? `there is no backup of the ${kind} yet` : `the backup of the ${kind} is late`,
-      text: reason === null ? lost : `${lost} ${last?.node} noted: ${reason}`,
-      next: statusCommand(cluster),
-      // Machines that were off go on within minutes.
-      confirmations: 2,
-    },
-  ]);
+  return checkResult({
+    key,
+    severity: ageMs === null || ageMs > neglectedMs ? "warning" : "info",
+    title: until === null ? `there is no backup of the ${kind} yet` : `the backup of the ${kind} is late`,
+    text: reason === null ? lost : `${lost} ${last?.node} noted: ${reason}`,
+    next: statusCommand(cluster),
+    // Machines that were off go on within minutes.
+    confirmations: 2,
+  });
 }
 
 /** Whether all is well, and one line without a full stop: what is wrong or unknown, and what can be restored. */
@@ -120,49 +116,48 @@ function checkCopies({ cluster, state: { copies }, now }: WatchedBackups): Detai
   const { until, last, silent } = copies;
   const key = "backup copies";
   const ageMs = now - (until ?? now);
-  if (until === null || last === null || (last.problem === null && ageMs < 2 * dayMs)) return passed();
+  if (until === null || last === null || (last.problem === null && ageMs < 2 * dayMs)) return checkResult();
   if (isUnsure(copies, now - dayMs)) return notTold(key, "databases", silent);
   const reason = last.problem === null ? "" : ` ${last.node} noted: ${last.problem}`;
-  return passed([
-    {
-      ...{ key, severity: ageMs > 3 * dayMs ? "warning" : "info", next: statusCommand(cluster) },
-      title: "the databases were not copied in the last night",
-      text: `Restores begin with the copy of ${formatDateTime(until)}, and take longer each day.${reason}`,
-    },
-  ]);
+  return checkResult({
+    key,
+    severity: ageMs > 3 * dayMs ? "warning" : "info",
+    next: statusCommand(cluster),
+    title: "the databases were not copied in the last night",
+    text: `Restores begin with the copy of ${formatDateTime(until)}, and take longer each day.${reason}`,
+  });
 }
 
 /** What somebody did to the buckets. */
-function checkStored({ cluster, care }: WatchedBackups): Alert[] {
-  const { deletions = [], damage = [] } = care ?? {};
-  return [
-    ...(deletions.length === 0
-      ? []
-      : [
-          {
-            ...{ key: "backup deletions", severity: "critical" as const, title: "somebody deletes backups" },
-            text: deletions.join(" "),
-            next: { command: `/cluster rekey ${cluster}`, label: "Exchange all keys" },
-            always: true as const,
-          },
-        ]),
-    ...(damage.length === 0
-      ? []
-      : [
-          {
-            ...{ key: "backup damage", severity: "warning" as const, title: "backups are damaged" },
-            text: `${damage.join(" ")} /backup settle ${cluster} ends this alarm.`,
-            ...{ next: testCommand(cluster), always: true as const },
-          },
-        ]),
-  ];
+function checkDeletions({ cluster, care }: WatchedBackups): Alert | null {
+  if (care === null || care.deletions.length === 0) return null;
+  return {
+    key: "backup deletions",
+    severity: "critical",
+    title: "somebody deletes backups",
+    text: care.deletions.join(" "),
+    next: { command: `/cluster rekey ${cluster}`, label: "Exchange all keys" },
+    always: true,
+  };
+}
+
+function checkDamage({ cluster, care }: WatchedBackups): Alert | null {
+  if (care === null || care.damage.length === 0) return null;
+  return {
+    key: "backup damage",
+    severity: "warning",
+    title: "backups are damaged",
+    text: `${care.damage.join(" ")} /backup settle ${cluster} ends this alarm.`,
+    next: testCommand(cluster),
+    always: true,
+  };
 }
 
 /** The bot's own work: without it, the locks of the history end. */
-function checkCare({ cluster, care, now, watchedMs }: WatchedBackups): Alert[] {
+function checkCare({ cluster, care, now, watchedMs }: WatchedBackups): Alert | null {
   const isLate = watchedMs > 2 * dayMs && (care === null || now - care.at * 1000 > 2 * dayMs);
   const problem = care?.problem ?? (isLate ? "It has not even begun for two days." : null);
-  if (problem === null) return [];
+  if (problem === null) return null;
   const lockedMs = care?.locked === null || care === null ? null : lockDays * dayMs - (now - care.locked * 1000);
   const severity: Severity =
     lockedMs === null || lockedMs > 7 * dayMs ? "info" : lockedMs > dayMs ? "warning" : "critical";
@@ -173,33 +168,33 @@ function checkCare({ cluster, care, now, watchedMs }: WatchedBackups): Alert[] {
         ? ` Their locks last for ${formatDuration(lockedMs)} more; then whoever has a node can delete them.`
         : " Their locks have ended: whoever has a node can delete them.";
   const title = "Nonet cannot look after the backups";
-  return [{ key: "backup care", severity, title, text: `${problem}${until}`, next: statusCommand(cluster) }];
+  return { key: "backup care", severity, title, text: `${problem}${until}`, next: statusCommand(cluster) };
 }
 
-function checkTrials({ cluster, state: { sites }, test, now, watchedMs }: WatchedBackups): Alert[] {
+function checkTrials({ cluster, state: { sites }, test, now, watchedMs }: WatchedBackups): Alert | null {
   const failed = sites.filter(({ problem }) => problem !== null);
   const [key, severity, next] = ["backup test", "warning", testCommand(cluster)] as const;
   if (failed.length > 0) {
     const title = `${joinWithAnd(failed.map(({ name }) => name))} did not come back whole from the backups`;
-    return [{ key, severity, title, text: failed.map(({ name, problem }) => `${name}: ${problem}`).join(" "), next }];
+    return { key, severity, title, text: failed.map(({ name, problem }) => `${name}: ${problem}`).join(" "), next };
   }
   const proven = sites.flatMap((site) => site.proven ?? []);
   const last = proven.length > 0 ? Math.min(...proven) : test?.problem === null ? test.at * 1000 : now - watchedMs;
   // While the bot was off, nobody could try.
-  if (sites.length === 0 || watchedMs < dayMs || now - last < unprovenMs) return [];
+  if (sites.length === 0 || watchedMs < dayMs || now - last < unprovenMs) return null;
   const text = `Only that shows whether the backups are whole. ${test?.problem ?? "Nonet should try it each week."}`;
-  return [{ key, severity, title: "no restore has succeeded for two weeks", text, next }];
+  return { key, severity, title: "no restore has succeeded for two weeks", text, next };
 }
 
-function checkSheet({ cluster, sheet, watchedMs, state: { recoveryPoint } }: WatchedBackups): Alert[] {
-  if (sheet !== null || watchedMs < dayMs || recoveryPoint === null) return [];
-  return [
-    {
-      ...{ key: "backup sheet", severity: "warning", title: "nobody has kept the recovery sheet" },
-      text: adviseSheet(cluster),
-      next: statusCommand(cluster),
-    },
-  ];
+function checkSheet({ cluster, sheet, watchedMs, state: { recoveryPoint } }: WatchedBackups): Alert | null {
+  if (sheet !== null || watchedMs < dayMs || recoveryPoint === null) return null;
+  return {
+    key: "backup sheet",
+    severity: "warning",
+    title: "nobody has kept the recovery sheet",
+    text: adviseSheet(cluster),
+    next: statusCommand(cluster),
+  };
 }
 
 /** What the sheet is for, and how to get it. */

@@ -1,4 +1,4 @@
-import { parseCertificateValidity, type Validity } from "../../core/certificate.ts";
+import { parseCertificateValidity, type Validity, type Certificate } from "../../core/certificate.ts";
 import type { Blueprint, Cluster, Role } from "../../core/cluster.ts";
 import { toFailure } from "../../core/errors.ts";
 import { notObserved, type Observed } from "../../core/fact.ts";
@@ -16,7 +16,7 @@ import type { CertificatePlace, Certificates } from "../../ops/facts/certificate
 import { authorityNickname, qdeviceStore, qnetdStore } from "../../ops/nss.ts";
 import { certificate as siteCertificate, certificateFile } from "../../desired/site-certificate.ts";
 import { certificate as webCertificate } from "../../desired/web-conf.ts";
-import { type Alert, mergeDetailedResults, checkObserved, passed, type DetailedCheckResult } from "./alert.ts";
+import { mergeDetailedResults, checkObserved, checkResult, type Alert, type DetailedCheckResult } from "./alert.ts";
 
 const site: CertificatePlace = { what: "site", file: siteCertificate };
 const web: CertificatePlace = { what: "web", file: webCertificate };
@@ -74,14 +74,14 @@ interface Holder {
  */
 export function checkCertificates(holder: Holder, observed: Observed<Certificates>, now: number): DetailedCheckResult {
   return checkObserved(observed, holder.name, `certificate ${holder.name}`, (found) =>
-    passed(Object.entries(found).flatMap(([what, chain]) => checkChain(holder, what, chain, now))),
+    checkResult(...Object.entries(found).map(([what, chain]) => checkChain(holder, what, chain, now))),
   );
 }
 
-function checkChain({ name, clock }: Holder, what: string, chain: readonly Validity[], now: number): Alert[] {
+function checkChain({ name, clock }: Holder, what: string, chain: readonly Validity[], now: number): Alert | null {
   const isOfSite = what.startsWith(ofSite);
   // People hear elsewhere why a site has none yet.
-  if (isOfSite && chain.length === 0) return [];
+  if (isOfSite && chain.length === 0) return null;
   const [title, impact] = descriptions[isOfSite ? "site" : what] ?? [what, ""];
   const days = Math.min(...chain.map((one) => one.until - one.from)) / dayMs;
   // Its own are valid for ten years, those that browsers trust for months or days.
@@ -93,19 +93,19 @@ function checkChain({ name, clock }: Holder, what: string, chain: readonly Valid
     text: `${impact} ${isOwn ? "Nonet does not renew it automatically." : "Nonet renews it by itself; something keeps it from that."}`,
     facts: dates,
   });
-  if (chain.length === 0) return [alert("critical", "is missing")];
+  if (chain.length === 0) return alert("critical", "is missing");
   const from = Math.max(...chain.map((one) => one.from));
   const until = Math.min(...chain.map((one) => one.until));
   const dates = [["valid", `${dayOf(from)} to ${dayOf(until)}`]] as const;
   const left = (until - now) / dayMs;
-  if (left < 0) return [alert("critical", `expired ${pluralize(Math.ceil(-left), "day")} ago`, dates)];
-  if (now < from) return [alert("critical", `is not valid before ${dayOf(from)}`, dates)];
+  if (left < 0) return alert("critical", `expired ${pluralize(Math.ceil(-left), "day")} ago`, dates);
+  if (now < from) return alert("critical", `is not valid before ${dayOf(from)}`, dates);
   if (clock !== undefined && (clock < from || clock > until)) {
-    return [alert("critical", "is not valid by the node's clock, which is wrong", dates)];
+    return alert("critical", "is not valid by the node's clock, which is wrong", dates);
   }
   // One for 90 days is renewed after 60.
   const limit = limits.find((one) => left < (isOwn ? one.days : Math.min(one.days, (days * one.days) / 120)));
-  return limit === undefined ? [] : [alert(limit.severity, `expires in ${pluralize(Math.floor(left), "day")}`, dates)];
+  return limit === undefined ? null : alert(limit.severity, `expires in ${pluralize(Math.floor(left), "day")}`, dates);
 }
 
 /** Certificates of sites, and what keeps them from being ordered or renewed; by name. */
@@ -119,26 +119,23 @@ export function checkSiteCertificates(
   blueprint: Pick<Blueprint, "site" | "sites" | "certificates">,
   observed: Observed<SiteCertificateStates>,
 ): DetailedCheckResult {
-  if (!observed.known) return { ...passed([]), unknown: ["site-certificate"] };
+  if (!observed.known) return { ...checkResult(), unknown: ["site-certificate"] };
   const { certificates: stored, problems } = observed.value;
   const groups = groupDomains(blueprint);
-  return passed(
-    [...problems].map(([name, problem]) => {
-      const domains = (name === sharedName ? groups : groups.filter((group) => group.name === name)).flatMap(
-        (group) => group.domains,
-      );
-      const own = stored.get(name);
-      const missing = domains.filter((domain) => own === undefined || !isCovered(own.domains, domain));
-      const title =
-        name === sharedName
-          ? `The certificate for ${joinWithAnd(domains)} needs you`
-          : own === undefined || missing.length > 0
-            ? `Nonet cannot get a certificate for ${joinWithAnd(missing)}`
-            : `Nonet cannot renew the certificate for ${joinWithAnd(domains)}, which ends on ${dayOf(own.until)}`;
-      const key = name === sharedName ? "site-certificate" : `site-certificate ${name}`;
-      return { key, severity: "warning", title, text: endSentence(problem) };
-    }),
-  );
+  const alerts = [...problems].map(([name, problem]): Alert => {
+    const domains = groups.flatMap((group) => (name === sharedName || group.name === name ? group.domains : []));
+    const own = stored.get(name);
+    const missing = domains.filter((domain) => own === undefined || !isCovered(own.domains, domain));
+    const title =
+      name === sharedName
+        ? `The certificate for ${joinWithAnd(domains)} needs you`
+        : own === undefined || missing.length > 0
+          ? `Nonet cannot get a certificate for ${joinWithAnd(missing)}`
+          : `Nonet cannot renew the certificate for ${joinWithAnd(domains)}, which ends on ${dayOf(own.until)}`;
+    const key = name === sharedName ? "site-certificate" : `site-certificate ${name}`;
+    return { key, severity: "warning", title, text: endSentence(problem) };
+  });
+  return checkResult(...alerts);
 }
 
 /** Checks the cluster's certificates in the bot's store, which a build installs on nodes. */
@@ -157,23 +154,15 @@ export function checkStoredCertificates(
     quorum: [qnetd, ...Object.values(qdevice)],
     "quorum-authority": [authority],
   };
-  return mergeDetailedResults(
-    ...Object.entries(stored).map(([what, certificates]) =>
-      checkCertificates(
-        { name: "store" },
-        parseValidity(
-          what,
-          certificates.map((one) => one.certificate),
-        ),
-        now,
-      ),
-    ),
+  const results = Object.entries(stored).map(([what, all]) =>
+    checkCertificates({ name: "store" }, parseValidity(what, all), now),
   );
+  return mergeDetailedResults(...results);
 }
 
-function parseValidity(what: string, pems: readonly string[]): Observed<Certificates> {
+function parseValidity(what: string, all: readonly Pick<Certificate, "certificate">[]): Observed<Certificates> {
   try {
-    return { known: true, value: { [what]: pems.flatMap(parseCertificateValidity) } };
+    return { known: true, value: { [what]: all.flatMap((one) => parseCertificateValidity(one.certificate)) } };
   } catch (error) {
     return notObserved(toFailure(error).message);
   }

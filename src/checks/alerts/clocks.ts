@@ -1,6 +1,6 @@
 import type { Observed } from "../../core/fact.ts";
 import type { ClockState } from "../../ops/facts/clock.ts";
-import { type Alert, mergeDetailedResults, checkObserved, passed, type DetailedCheckResult } from "./alert.ts";
+import { mergeDetailedResults, checkObserved, checkResult, type Alert, type DetailedCheckResult } from "./alert.ts";
 
 /** The clock of a node, and when the bot asked and got the answer, in milliseconds since 1970. */
 export interface ClockObservation {
@@ -26,14 +26,13 @@ export function checkClocks(observations: readonly ClockObservation[]): Detailed
   );
   const botOffset = findBotOffset(offsets);
   return mergeDetailedResults(
-    passed(botOffset === 0 ? [] : [skewAlert("bot", "the bot's clock", -botOffset)]),
+    checkResult(botOffset === 0 ? null : skewAlert("bot", "the bot's clock", -botOffset)),
     ...observations.map((observation) =>
       checkObserved(observation.observed, observation.name, `clock ${observation.name}`, (state) => {
         const off = minimumSkew(offsetOf(state.at - botOffset, observation));
-        return passed([
-          ...(Math.abs(off) > maxSkewMs ? [skewAlert(observation.name, `the clock of ${observation.name}`, off)] : []),
-          ...checkChrony(observation.name, state),
-        ]);
+        const { name } = observation;
+        const skew = Math.abs(off) > maxSkewMs ? skewAlert(name, `the clock of ${name}`, off) : null;
+        return checkResult(skew, checkChrony(name, state));
       }),
     ),
   );
@@ -69,7 +68,7 @@ function skewAlert(who: string, what: string, off: number): Alert {
   };
 }
 
-function checkChrony(name: string, { at, kept, follows }: ClockState): Alert[] {
+function checkChrony(name: string, { at, kept, follows }: ClockState): Alert | null {
   const alert = (severity: Alert["severity"], title: string): Alert => ({
     key: `clock ${name} chrony`,
     severity,
@@ -79,12 +78,12 @@ function checkChrony(name: string, { at, kept, follows }: ClockState): Alert[] {
     // Synchronization takes some minutes after a boot.
     confirmations: 3,
   });
-  if (!kept) return [alert("warning", `chrony is not running on ${name}`)];
-  if (follows === null) return [alert("info", `chrony on ${name} has no time source`)];
+  if (!kept) return alert("warning", `chrony is not running on ${name}`);
+  if (follows === null) return alert("info", `chrony on ${name} has no time source`);
   if (follows.seconds * 1000 > maxSkewMs) {
-    return [alert("warning", `the clock of ${name} differs from its time source by ${follows.seconds.toFixed(1)} s`)];
+    return alert("warning", `the clock of ${name} differs from its time source by ${follows.seconds.toFixed(1)} s`);
   }
   if (at - follows.heardAt > maxSilenceMs)
-    return [alert("info", `chrony on ${name} has had no reply from its time source for a day`)];
-  return [];
+    return alert("info", `chrony on ${name} has had no reply from its time source for a day`);
+  return null;
 }

@@ -5,6 +5,7 @@ import { createFinding, type Finding } from "../finding.ts";
 import { clusterConsistency } from "../consistency/rows.ts";
 import {
   emptyCell,
+  createRow,
   type NodeObservation,
   type ClusterObservation,
   type ConsistencyRow,
@@ -19,25 +20,18 @@ import { checkUnreachable } from "./unreachable.ts";
 export function checkConsistency(observation: ClusterObservation): CheckResult {
   const unreachable = checkUnreachable(observation);
   const unreachableNodes = observation.observations.filter(({ failure }) => failure !== null);
-  const rows = clusterConsistency(observation);
-  return {
-    alerts: [
-      ...unreachable.alerts,
-      ...rows.flatMap((row) =>
-        row.findings.flatMap((finding) => {
-          const key = alertKeyOf(row, finding);
-          if (key === undefined || finding.level === "unknown" || finding.level === "note") return [];
-          return unreachableNodes.some((down) => followsFrom(observation, down, key))
-            ? []
-            : [toAlert(observation, row, finding, key)];
-        }),
-      ),
-    ],
-    unknown: [
-      ...unreachable.unknown,
-      ...rows.flatMap(({ key, findings }) => (findings.some(({ level }) => level === "unknown") ? [key] : [])),
-    ],
-  };
+  const alerts = [...unreachable.alerts];
+  const unknown = [...unreachable.unknown];
+  for (const row of clusterConsistency(observation)) {
+    if (row.findings.some(({ level }) => level === "unknown")) unknown.push(row.key);
+    for (const finding of row.findings) {
+      const key = alertKeyOf(row, finding);
+      if (key === undefined || finding.level === "unknown" || finding.level === "note") continue;
+      if (unreachableNodes.some((down) => followsFrom(observation, down, key))) continue;
+      alerts.push(toAlert(observation, row, finding, key));
+    }
+  }
+  return { alerts, unknown };
 }
 
 /** The alert key of a finding; `undefined` when it raises no alert. */
@@ -88,11 +82,12 @@ export const checkObservedDisks = ({ cluster, observations }: ClusterObservation
 export const diskSpaceRows = (observation: ClusterObservation): ConsistencyRow[] =>
   checkObservedDisks(observation).alerts.map(({ key, severity, title, facts = [] }) => {
     const [, node = "", ...path] = key.split(" ");
-    return {
-      ...{ key: `disk ${node}`, what: `disk of ${node}`, provider: emptyCell, pacemaker: emptyCell, wire: emptyCell },
+    return createRow({
+      key: `disk ${node}`,
+      what: `disk of ${node}`,
       node: facts.map(([name, value]) => `${name} ${value}`).join(", ") || emptyCell,
       findings: [createFinding(severity === "critical" ? "degraded" : "note", title, path.join(" "))],
-    };
+    });
   });
 
 /** Commands offered for the problems of one cluster. */

@@ -1,5 +1,4 @@
 import type { Observed } from "../../core/fact.ts";
-import type { Severity } from "../../core/notice.ts";
 import type { FileSystem } from "../../ops/facts/file-systems.ts";
 import { formatSize } from "../../core/format.ts";
 import type { SuggestedCommand } from "../../core/action.ts";
@@ -7,7 +6,7 @@ import type { Cluster, Node } from "../../core/cluster.ts";
 import { findLargerPlan, formatStorage } from "../../core/wanted-size.ts";
 import { mountPoint } from "../../desired/nfs.ts";
 import { findWayOut } from "../ways-out.ts";
-import { type Alert, checkObserved, mergeDetailedResults, passed, type DetailedCheckResult } from "./alert.ts";
+import { checkObserved, mergeDetailedResults, checkResult, type Alert, type DetailedCheckResult } from "./alert.ts";
 
 const gib = 2 ** 30;
 /**
@@ -38,12 +37,10 @@ export const checkClusterDisks = (cluster: Cluster, readings: readonly DiskReadi
   mergeDetailedResults(
     ...readings.map(({ node, observed, series }) => {
       const found = checkDisks(node.name, observed, series);
-      return {
-        ...found,
-        alerts: found.alerts.map((alert) =>
-          alert.severity === "critical" ? { ...alert, next: findRoom(cluster, node, alert, readings) } : alert,
-        ),
-      };
+      const alerts = found.alerts.map((alert) =>
+        alert.severity === "critical" ? { ...alert, next: findRoom(cluster, node, alert, readings) } : alert,
+      );
+      return { ...found, alerts };
     }),
   );
 
@@ -77,70 +74,65 @@ export function checkDisks(
   observed: Observed<readonly FileSystem[]>,
   series: DiskSeries = {},
 ): DetailedCheckResult {
-  return checkObserved(observed, name, `disk ${name}`, (fileSystems) =>
-    passed(
-      fileSystems.flatMap((one) => [
-        ...checkWritable(name, one),
-        ...checkSpace(name, one, series[one.path] ?? []),
-        ...checkInodes(name, one),
-      ]),
-    ),
-  );
-}
-
-function checkWritable(name: string, { path, device, writable }: FileSystem): Alert[] {
-  if (writable !== "lost") return [];
-  return [
-    {
-      key: `disk ${name} ${path} read-only`,
-      severity: "critical",
-      title: `${path} on ${name} is read-only`,
-      text: "The kernel remounts a file system read-only after disk errors. Check “dmesg” on the node first.",
-      facts: [["device", device]],
-    },
+  const check = (one: FileSystem) => [
+    checkWritable(name, one),
+    checkSpace(name, one, series[one.path] ?? []),
+    checkInodes(name, one),
   ];
+  return checkObserved(observed, name, `disk ${name}`, (fileSystems) => checkResult(...fileSystems.flatMap(check)));
 }
 
-function checkSpace(name: string, { path, device, bytes, writable }: FileSystem, samples: readonly Sample[]): Alert[] {
-  if (writable === "no") return [];
+function checkWritable(name: string, { path, device, writable }: FileSystem): Alert | null {
+  if (writable !== "lost") return null;
+  return {
+    key: `disk ${name} ${path} read-only`,
+    severity: "critical",
+    title: `${path} on ${name} is read-only`,
+    text: "The kernel remounts a file system read-only after disk errors. Check “dmesg” on the node first.",
+    facts: [["device", device]],
+  };
+}
+
+function checkSpace(
+  name: string,
+  { path, device, bytes, writable }: FileSystem,
+  samples: readonly Sample[],
+): Alert | null {
+  if (writable === "no") return null;
   const hours = hoursLeft(samples);
   const spaceSeverity = limits.find((limit) => bytes.free < Math.min(bytes.total * limit.share, limit.bytes))?.severity;
   const trendSeverity = hours === null ? undefined : trendLimits.find((limit) => hours < limit.hours)?.severity;
   const severity = [spaceSeverity, trendSeverity].includes("critical") ? "critical" : (spaceSeverity ?? trendSeverity);
-  if (severity === undefined) return [];
+  if (severity === undefined) return null;
   const when = hours === null || trendSeverity === undefined ? "" : `, full in about ${formatHours(hours)}`;
-  return [
-    {
-      key: `disk ${name} ${path}`,
-      severity,
-      title: `${path} on ${name} is ${percent(bytes)} % full${when}`,
-      text: "When it is full, databases stop and logs are lost. Find what grows with “du”, or get a larger disk with /cluster scale.",
-      facts: [
-        ["free", `${formatSize(bytes.free)} of ${formatSize(bytes.total)}`],
-        ["device", device],
-      ],
-      // A temporary large file is no trend.
-      ...(spaceSeverity === undefined && { confirmations: 2 }),
-    },
-  ];
+  return {
+    key: `disk ${name} ${path}`,
+    severity,
+    title: `${path} on ${name} is ${percent(bytes)} % full${when}`,
+    text: "When it is full, databases stop and logs are lost. Find what grows with “du”, or get a larger disk with /cluster scale.",
+    facts: [
+      ["free", `${formatSize(bytes.free)} of ${formatSize(bytes.total)}`],
+      ["device", device],
+    ],
+    // A temporary large file is no trend.
+    ...(spaceSeverity === undefined && { confirmations: 2 }),
+  };
 }
 
-function checkInodes(name: string, { path, device, inodes: all, writable }: FileSystem): Alert[] {
-  const severity: Severity | undefined =
-    all === null || writable === "no" ? undefined : limits.find(({ share }) => all.free < all.total * share)?.severity;
-  if (all === null || severity === undefined) return [];
-  return [
-    {
-      key: `disk ${name} ${path} inodes`,
-      severity,
-      title: `${path} on ${name} has ${percent(all)} % of its inodes in use`,
-      text: "Without free inodes, no file can be created. Find directories with very many small files.",
-      facts: [
-        ["free", `${all.free} of ${all.total}`],
-        ["device", device],
-      ],
-    },
-  ];
+function checkInodes(name: string, { path, device, inodes: all, writable }: FileSystem): Alert | null {
+  if (all === null || writable === "no") return null;
+  const severity = limits.find(({ share }) => all.free < all.total * share)?.severity;
+  if (severity === undefined) return null;
+  return {
+    key: `disk ${name} ${path} inodes`,
+    severity,
+    title: `${path} on ${name} has ${percent(all)} % of its inodes in use`,
+    text: "Without free inodes, no file can be created. Find directories with very many small files.",
+    facts: [
+      ["free", `${all.free} of ${all.total}`],
+      ["device", device],
+    ],
+  };
 }
 
 /** Percentage in use, rounded up like `df`; 100 only when full. */

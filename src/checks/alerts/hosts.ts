@@ -1,6 +1,6 @@
 import type { Observed } from "../../core/fact.ts";
 import type { HostState } from "../../ops/facts/host.ts";
-import { type Alert, checkObserved, passed, type DetailedCheckResult } from "./alert.ts";
+import { checkObserved, checkResult, type Alert, type DetailedCheckResult } from "./alert.ts";
 
 /** Minimum percentage of available memory. */
 const minMemoryPercent = 5;
@@ -19,57 +19,43 @@ export function checkHost(
   observed: Observed<HostState>,
   before: PreviousHostState | null = null,
 ): DetailedCheckResult {
-  const found = checkObserved(observed, name, `memory ${name}`, (host) =>
-    passed([...checkUnits(name, host), ...checkMemory(name, host, before)]),
+  const prefixes = ["memory", "oom", "units"].map((word) => `${word} ${name}`);
+  return checkObserved(observed, name, prefixes, (host) =>
+    checkResult(checkUnits(name, host), checkKills(name, host, before), checkMemory(name, host)),
   );
-  return found.unknown.length === 0
-    ? found
-    : { ...found, unknown: ["memory", "oom", "units"].map((word) => `${word} ${name}`) };
 }
 
-function checkUnits(name: string, { failed }: HostState): Alert[] {
-  if (failed.length === 0) return [];
-  return [
-    {
-      key: `units ${name}`,
-      severity: "warning",
-      title: `failed systemd units on ${name}: ${failed.join(", ")}`,
-      text: "See the cause with “journalctl -u UNIT”. After the repair, “systemctl reset-failed” clears this alert.",
-    },
-  ];
+function checkUnits(name: string, { failed }: HostState): Alert | null {
+  if (failed.length === 0) return null;
+  return {
+    key: `units ${name}`,
+    severity: "warning",
+    title: `failed systemd units on ${name}: ${failed.join(", ")}`,
+    text: "See the cause with “journalctl -u UNIT”. After the repair, “systemctl reset-failed” clears this alert.",
+  };
 }
 
-function checkMemory(
-  name: string,
-  { memoryMb, outOfMemory, uptimeSeconds }: HostState,
-  before: PreviousHostState | null,
-): Alert[] {
-  const { total, available } = memoryMb;
-  const same = before !== null && uptimeSeconds >= before.uptimeSeconds;
-  const killed = before === null ? 0 : outOfMemory - (same ? before.outOfMemory : 0);
-  const left = [`${available} of ${total} MB`] as const;
-  return [
-    ...(killed <= 0
-      ? []
-      : [
-          {
-            key: `oom ${name}`,
-            severity: "warning",
-            title: `${name} ran out of memory; the kernel killed ${killed === 1 ? "a process" : `${killed} processes`}`,
-            text: "A service may have stopped or restarted. Find what used the memory with “journalctl -k”, or resize the machine.",
-            facts: [["available", ...left]],
-          } as const,
-        ]),
-    ...(available * 100 >= total * minMemoryPercent
-      ? []
-      : [
-          {
-            key: `memory ${name}`,
-            severity: "warning",
-            title: `${name} has ${left[0]} of memory available`,
-            text: "The kernel will soon start killing processes. Find what uses the memory with “top”.",
-            confirmations: 2,
-          } as const,
-        ]),
-  ];
+function checkKills(name: string, host: HostState, before: PreviousHostState | null): Alert | null {
+  if (before === null) return null;
+  const isSameBoot = host.uptimeSeconds >= before.uptimeSeconds;
+  const killed = host.outOfMemory - (isSameBoot ? before.outOfMemory : 0);
+  if (killed <= 0) return null;
+  return {
+    key: `oom ${name}`,
+    severity: "warning",
+    title: `${name} ran out of memory; the kernel killed ${killed === 1 ? "a process" : `${killed} processes`}`,
+    text: "A service may have stopped or restarted. Find what used the memory with “journalctl -k”, or resize the machine.",
+    facts: [["available", `${host.memoryMb.available} of ${host.memoryMb.total} MB`]],
+  };
+}
+
+function checkMemory(name: string, { memoryMb: { total, available } }: HostState): Alert | null {
+  if (available * 100 >= total * minMemoryPercent) return null;
+  return {
+    key: `memory ${name}`,
+    severity: "warning",
+    title: `${name} has ${available} of ${total} MB of memory available`,
+    text: "The kernel will soon start killing processes. Find what uses the memory with “top”.",
+    confirmations: 2,
+  };
 }

@@ -1,8 +1,9 @@
+import { pairRoles, type PairRole } from "../../core/blueprint.ts";
 import type { CloudAnnouncements, CloudMaintenance, CloudNotification } from "../../core/cloud.ts";
 import type { Cluster, Node } from "../../core/cluster.ts";
 import type { Observed } from "../../core/fact.ts";
 import { formatDateTime, joinWithAnd, toSingleLine } from "../../core/format.ts";
-import { type Alert, checkObserved, passed, type DetailedCheckResult } from "./alert.ts";
+import { checkObserved, checkResult, type Alert, type DetailedCheckResult } from "./alert.ts";
 
 const hourMs = 3_600_000;
 /** Maintenance that begins sooner is a warning. */
@@ -20,20 +21,18 @@ export function checkMaintenance(
   observed: Observed<CloudAnnouncements>,
   now: number,
 ): DetailedCheckResult {
-  const found = checkObserved(observed, "Linode", "maintenance", ({ maintenance, notifications }) => {
+  return checkObserved(observed, "Linode", ["maintenance", "provider"], ({ maintenance, notifications }) => {
     const planned = cluster.nodes.flatMap((node) => {
       const [first] = maintenance.filter((one) => one.nodeId === node.linodeId).toSorted(soonest);
       return first === undefined ? [] : [{ node, maintenance: first }];
     });
-    return passed([
-      ...checkPairs(planned),
+    const reported = new Set(planned.map(({ node }) => node.linodeId));
+    return checkResult(
+      ...pairRoles.map((role) => checkPair(role, planned)),
       ...planned.map(({ node, maintenance: work }) => toAlert(node, work, now)),
-      ...notifications.flatMap((one) =>
-        checkNotification(cluster, one, new Set(planned.map(({ node }) => node.linodeId)), now),
-      ),
-    ]);
+      ...notifications.map((one) => checkNotification(cluster, one, reported, now)),
+    );
   });
-  return observed.known ? found : { ...found, unknown: ["maintenance", "provider"] };
 }
 
 interface PlannedMaintenance {
@@ -66,25 +65,21 @@ function toAlert({ name, role }: Node, { type, started, at, reason }: CloudMaint
   };
 }
 
-function checkPairs(planned: readonly PlannedMaintenance[]): Alert[] {
-  return (["lb", "db", "nfs"] as const).flatMap((role) => {
-    const both = planned.filter(({ node, maintenance }) => node.role === role && maintenance.type !== "live_migration");
-    const [one, two] = both;
-    if (one === undefined || two === undefined) return [];
-    const apart = Math.abs((one.maintenance.at ?? 0) - (two.maintenance.at ?? 0));
-    if (apart >= apartMs) return [];
-    return [
-      {
-        key: `maintenance pair ${role}`,
-        severity: "critical",
-        title: `Linode maintains ${joinWithAnd(both.map(({ node }) => node.name))} at about the same time`,
-        text: "No node could take over. Ask Linode support for another time, or migrate one of them before.",
-        facts: both.flatMap(({ node, maintenance }) =>
-          maintenance.at === null ? [] : [[node.name, formatDateTime(maintenance.at)] as const],
-        ),
-      },
-    ];
-  });
+function checkPair(role: PairRole, planned: readonly PlannedMaintenance[]): Alert | null {
+  const both = planned.filter(({ node, maintenance }) => node.role === role && maintenance.type !== "live_migration");
+  const [one, two] = both;
+  if (one === undefined || two === undefined) return null;
+  const apart = Math.abs((one.maintenance.at ?? 0) - (two.maintenance.at ?? 0));
+  if (apart >= apartMs) return null;
+  return {
+    key: `maintenance pair ${role}`,
+    severity: "critical",
+    title: `Linode maintains ${joinWithAnd(both.map(({ node }) => node.name))} at about the same time`,
+    text: "No node could take over. Ask Linode support for another time, or migrate one of them before.",
+    facts: both.flatMap(({ node, maintenance }) =>
+      maintenance.at === null ? [] : [[node.name, formatDateTime(maintenance.at)] as const],
+    ),
+  };
 }
 
 const severities = { critical: "critical", major: "warning", minor: "info" } as const;
@@ -95,22 +90,20 @@ function checkNotification(
   { type, severity, message, nodeId, region, at }: CloudNotification,
   reported: ReadonlySet<number>,
   now: number,
-): Alert[] {
+): Alert | null {
   const node = cluster.nodes.find(({ linodeId }) => linodeId === nodeId);
-  if (type === "promotion" || (nodeId !== null && (node === undefined || reported.has(nodeId)))) return [];
+  if (type === "promotion" || (nodeId !== null && (node === undefined || reported.has(nodeId)))) return null;
   const { regions } = cluster.blueprint;
-  if (region !== null && !Object.values(regions).includes(region)) return [];
+  if (region !== null && !Object.values(regions).includes(region)) return null;
   const about = node?.name ?? region;
-  return [
-    {
-      // Notifications of one type differ only by their text.
-      key: ["provider", about ?? "account", toSingleLine(type), toSingleLine(message, 80)].join(" "),
-      severity: severities[severity],
-      title: `Linode announces${about === null ? "" : ` for ${about}`}: ${toSingleLine(message)}`,
-      text: "See details in Linode's Cloud Manager.",
-      facts: at === null ? [] : [["when", `${formatDateTime(at)}, ${formatTimeUntil(at, now)}`]],
-    },
-  ];
+  return {
+    // Notifications of one type differ only by their text.
+    key: ["provider", about ?? "account", toSingleLine(type), toSingleLine(message, 80)].join(" "),
+    severity: severities[severity],
+    title: `Linode announces${about === null ? "" : ` for ${about}`}: ${toSingleLine(message)}`,
+    text: "See details in Linode's Cloud Manager.",
+    facts: at === null ? [] : [["when", `${formatDateTime(at)}, ${formatTimeUntil(at, now)}`]],
+  };
 }
 
 /** `in about 2 h`, `in about 3 days`. */

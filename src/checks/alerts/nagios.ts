@@ -3,11 +3,11 @@ import type { Observed } from "../../core/fact.ts";
 import { formatAgo } from "../../core/format.ts";
 import { checkName, type NagiosCheck, type NagiosState } from "../../ops/facts/nagios.ts";
 import {
-  type Alert,
   mergeDetailedResults,
   notChecked,
   checkObserved,
-  passed,
+  checkResult,
+  type Alert,
   type DetailedCheckResult,
 } from "./alert.ts";
 
@@ -21,16 +21,15 @@ const maxCheckAge = 900;
  * @param nodes that Nagios should monitor
  */
 export function checkNagios(admin: Node, nodes: readonly Node[], observed: Observed<NagiosState>): DetailedCheckResult {
-  const found = checkObserved(observed, admin.name, "monitoring", (state) => {
+  return checkObserved(observed, admin.name, ["monitoring", "nagios"], (state) => {
     const failure = findNagiosFailure(state);
     if (failure !== null) return nagiosDown(admin, failure);
     const down = new Set(state.checks.flatMap((one) => (one.service === null && one.state !== "ok" ? [one.host] : [])));
     return mergeDetailedResults(
-      passed(nodes.flatMap((node) => checkMonitored(node, state))),
+      checkResult(...nodes.map((node) => checkMonitored(node, state))),
       ...state.checks.map((check) => checkService(check, state.now, down)),
     );
   });
-  return observed.known ? found : { ...found, unknown: ["monitoring", "nagios"] };
 }
 
 /** Why Nagios knows nothing now; `null` when it does. */
@@ -55,16 +54,14 @@ const nagiosDown = ({ name }: Node, why: string): DetailedCheckResult => ({
   ],
 });
 
-function checkMonitored({ name }: Node, { checks }: NagiosState): Alert[] {
-  if (checks.some(({ host, service }) => host === name && service === null)) return [];
-  return [
-    {
-      key: `monitoring ${name}`,
-      severity: "warning",
-      title: `Nagios does not monitor ${name}`,
-      text: "/cluster build restores its configuration.",
-    },
-  ];
+function checkMonitored({ name }: Node, { checks }: NagiosState): Alert | null {
+  if (checks.some(({ host, service }) => host === name && service === null)) return null;
+  return {
+    key: `monitoring ${name}`,
+    severity: "warning",
+    title: `Nagios does not monitor ${name}`,
+    text: "/cluster build restores its configuration.",
+  };
 }
 
 const isProblem = ({ checked, hard, state, flapping }: NagiosCheck): boolean =>
@@ -78,17 +75,15 @@ function checkService(check: NagiosCheck, now: number, down: ReadonlySet<string>
     return notChecked(key, `Nagios last checked ${name} ${formatAgo((now - check.last) * 1000)}`);
   // The state of services on a host that is down is unknown.
   if (check.service !== null && down.has(check.host)) return { alerts: [], unknown: [key], unknownReasons: [] };
-  if (check.silenced || !isProblem(check)) return passed();
+  if (check.silenced || !isProblem(check)) return checkResult();
   const since = check.since === 0 ? [] : ([["since", formatAgo((now - check.since) * 1000)]] as const);
-  return passed([
-    {
-      key,
-      severity: check.state === "critical" && !check.flapping ? "critical" : "warning",
-      title: check.flapping
-        ? `${name} is flapping in Nagios`
-        : `${name}: ${check.message || "problem without a message"}`,
-      text: "Found by Nagios. Acknowledge it or schedule a downtime there to silence it here, too.",
-      facts: [["message", check.message || "none"], ...since],
-    },
-  ]);
+  return checkResult({
+    key,
+    severity: check.state === "critical" && !check.flapping ? "critical" : "warning",
+    title: check.flapping
+      ? `${name} is flapping in Nagios`
+      : `${name}: ${check.message || "problem without a message"}`,
+    text: "Found by Nagios. Acknowledge it or schedule a downtime there to silence it here, too.",
+    facts: [["message", check.message || "none"], ...since],
+  });
 }

@@ -2,10 +2,15 @@ import type { SuggestedCommand } from "../../core/action.ts";
 import { pairRoles, type Role } from "../../core/cluster.ts";
 import { valueIfKnown } from "../../core/fact.ts";
 import { matchesKeyPrefix } from "../../core/monitoring.ts";
-import { observationsOfRole, type ClusterObservation } from "../consistency/observation.ts";
+import {
+  observationsOfRole,
+  providerMachine,
+  writableDatabases,
+  primaryDisks,
+  type ClusterObservation,
+} from "../consistency/observation.ts";
 import { currentHolder } from "../readiness.ts";
 import { findWayOut, troubleOf, type Trouble } from "../ways-out.ts";
-import { providerMachine } from "./recovery.ts";
 import { findRule } from "./rules.ts";
 
 /** The inspection for alerts, by the first words of their keys. */
@@ -34,10 +39,8 @@ export function findNextCommand(observation: ClusterObservation, key: string): S
 /** The active node of a pair: by its data, unless that is on a node which only Pacemaker can tell to be the wrong one. */
 function findActive(observation: ClusterObservation, role: Role, trouble: Trouble): string | undefined {
   const observations = observationsOfRole(observation, role);
-  const [own, ...others] = observations.filter(
-    ({ database, drbd }) => valueIfKnown(database)?.readOnly === false || valueIfKnown(drbd)?.role === "Primary",
-  );
-  if (own !== undefined && others.length === 0 && trouble !== "stray") return own.node.name;
+  const [own, ...others] = [...writableDatabases(observations), ...primaryDisks(observations)];
+  if (own !== undefined && others.length === 0 && trouble !== "stray") return own;
   return observations.flatMap(({ pair }) => {
     const status = valueIfKnown(pair);
     return status === undefined ? [] : (currentHolder(status) ?? []);

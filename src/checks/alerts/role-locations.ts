@@ -1,12 +1,21 @@
+import type { DatabaseState } from "../../ops/facts/database.ts";
 import { activeRoleLabels } from "../movable-resources.ts";
-import { pairRoles, type PairRole } from "../../core/cluster.ts";
+import { pairRoles, peerOf, type PairRole, type Node } from "../../core/cluster.ts";
 import { valueIfKnown } from "../../core/fact.ts";
 import type { ChangingRun } from "../../core/monitoring.ts";
 import { formatDuration, formatUtcTime } from "../../core/format.ts";
 import { formatFencing } from "../../ops/facts/pacemaker-status.ts";
-import { observationsOfRole, type NodeObservation, type ClusterObservation } from "../consistency/observation.ts";
+import {
+  observationsOfRole,
+  providerMachine,
+  addressHolders,
+  writableDatabases,
+  primaryDisks,
+  databaseStates,
+  type ClusterObservation,
+} from "../consistency/observation.ts";
+import { findWayOut } from "../ways-out.ts";
 import { canMoveRole, canSwitchOff } from "./moving-runs.ts";
-import { rejoinCommand, isOff, providerMachine, stoppedReplica } from "./recovery.ts";
 import type { Alert, CheckResult } from "./alert.ts";
 import { inspectCommand } from "./next-command.ts";
 
@@ -31,22 +40,12 @@ export interface PlannedMove {
   readonly by: readonly string[];
 }
 
-/** Whether a node is active, by its own report; `undefined` when unknown. */
-function isActive(
-  { cluster }: ClusterObservation,
-  { node, interfaces, database, drbd }: NodeObservation,
-): boolean | undefined {
-  if (node.role === "lb") {
-    return valueIfKnown(interfaces)?.addresses.some(({ address }) => address === cluster.floating.lb.address);
-  }
-  if (node.role === "db") return database?.known === true ? database.value?.readOnly === false : undefined;
-  return drbd?.known === true ? drbd.value?.role === "Primary" : undefined;
-}
-
 /** The active node of a pair; `undefined` unless exactly one is known. */
 export function roleHolder(observation: ClusterObservation, role: PairRole): string | undefined {
-  const holders = observationsOfRole(observation, role).filter((one) => isActive(observation, one) === true);
-  return holders.length === 1 ? holders[0]?.node.name : undefined;
+  const pair = observationsOfRole(observation, role);
+  const balancers = addressHolders(pair, observation.cluster.floating.lb.address);
+  const holders = { lb: balancers, db: writableDatabases(pair), nfs: primaryDisks(pair) }[role];
+  return holders.length === 1 ? holders[0] : undefined;
 }
 
 /**
@@ -149,7 +148,7 @@ function failoverAlert(
       ...(fenced === undefined ? [] : [["fencing", formatFencing(fenced)] as const]),
       ...(node === undefined ? [] : [["Linode", `${from} is ${providerMachine(observation, node)}`] as const]),
     ],
-    next: canRejoin ? rejoinCommand(observation, from) : inspectCommand(observation, key),
+    next: canRejoin ? findWayOut("off", observation.cluster.blueprint.name, from) : inspectCommand(observation, key),
   };
 }
 
@@ -166,8 +165,23 @@ export const movedTitle = ({ role, from, to }: Omit<PlannedMove, "by">): string 
   `the active ${activeRoleLabels[role]} changed from ${from} to ${to}`;
 
 function describeLocation(observation: ClusterObservation, role: PairRole, address: string): string {
-  const names = observationsOfRole(observation, role).flatMap(({ node, interfaces }) =>
-    valueIfKnown(interfaces)?.addresses.some((held) => held.address === address) === true ? [node.name] : [],
-  );
+  const names = addressHolders(observationsOfRole(observation, role), address);
   return names.length === 0 ? "on no node that answers" : `on ${names.join(" and ")}`;
+}
+
+/** Whether the machine exists and is off, so that it can be booted. */
+const isOff = (observation: ClusterObservation, node: Node): boolean =>
+  !["running", "gone", "unknown"].includes(providerMachine(observation, node));
+
+/** Whether replication is stopped without an error, as after a failover or restart. */
+const isStopped = ({ source }: DatabaseState): boolean =>
+  source !== null && source.receives === "No" && source.applies === "No" && !source.receiveError && !source.applyError;
+
+/** The standby database, when replication is stopped without an error. */
+function stoppedReplica(observation: ClusterObservation): string | undefined {
+  const databases = databaseStates(observation.observations);
+  const writable = databases.filter(({ state }) => !state.readOnly);
+  const [active] = writable;
+  if (active === undefined || writable.length > 1 || !databases.some(({ state }) => isStopped(state))) return undefined;
+  return peerOf(observation.cluster, active.node)?.name;
 }

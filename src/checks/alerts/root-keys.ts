@@ -2,7 +2,7 @@ import type { Blueprint } from "../../core/blueprint.ts";
 import type { Observed } from "../../core/fact.ts";
 import { pluralize } from "../../core/format.ts";
 import { parseRootKey, type RootKey } from "../../ops/facts/root-keys.ts";
-import { checkObserved, passed, type DetailedCheckResult } from "./alert.ts";
+import { checkObserved, checkResult, type DetailedCheckResult } from "./alert.ts";
 
 /** Finds keys that may log in as root and are neither Nonet's own nor named in the blueprint. The key is `root-key NODE`. */
 export function checkRootKeys(
@@ -15,15 +15,13 @@ export function checkRootKeys(
   const prefix = `root-key ${name}`;
   return checkObserved(observed, name, prefix, (keys) => {
     const foreign = keys.filter(({ key }) => !known.has(key));
-    if (foreign.length === 0) return passed();
-    return passed([
-      {
-        key: prefix,
-        severity: "warning",
-        title: `${pluralize(foreign.length, "key")} that Nonet does not know may log in to ${name} as root`,
-        text: "Remove it from /root/.ssh on the node, or add it to `rootKeys` of the cluster in nonet.yaml.",
-        facts: foreign.map(({ key, comment }) => [comment || "no comment", `${key.split(" ")[0]} …${key.slice(-16)}`]),
-      },
-    ]);
+    if (foreign.length === 0) return checkResult();
+    return checkResult({
+      key: prefix,
+      severity: "warning",
+      title: `${pluralize(foreign.length, "key")} that Nonet does not know may log in to ${name} as root`,
+      text: "Remove it from /root/.ssh on the node, or add it to `rootKeys` of the cluster in nonet.yaml.",
+      facts: foreign.map(({ key, comment }) => [comment || "no comment", `${key.split(" ")[0]} …${key.slice(-16)}`]),
+    });
   });
 }

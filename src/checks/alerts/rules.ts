@@ -18,56 +18,63 @@ interface AlertRule {
   readonly always?: true;
 }
 
+/** Rules that several keys share. */
+const twoActive = { severity: "critical", trouble: "stray", of: "standby", confirmations: 1, always: true } as const;
+const addressAtRisk = {
+  severity: "warning",
+  text: "Clients may not reach this address now or after a failover.",
+} as const;
+const noRedundancy = { severity: "warning", text: "The pair may not survive another failure." } as const;
+const disagreement = { severity: "warning", text: "The nodes of the pair report different states." } as const;
+const awaitsFencing = {
+  severity: "critical",
+  text: "Pacemaker does not fail over before it knows that the node is off.",
+  trouble: "silent",
+} as const;
+
 /** By the first words of alert keys, where `*` stands for one word. The first match counts. See `Alert` for the rest. */
 const alertRules: Readonly<Record<string, AlertRule>> = {
-  "* * two": {
-    severity: "critical",
-    text: "Two nodes are active at the same time (split-brain). Stop one of them now.",
-    ...{ trouble: "stray", of: "standby", confirmations: 1, always: true },
-  },
+  "* * two": { ...twoActive, text: "Two nodes are active at the same time (split-brain). Stop one of them now." },
   "* two": {
-    severity: "critical",
+    ...twoActive,
     text: "Two nodes are active at the same time (split-brain), and their data diverges. Stop one of them now.",
-    ...{ trouble: "stray", of: "standby", confirmations: 1, always: true },
   },
   "database stray": {
     severity: "critical",
     text: "Writes go to a database that is not the active one in Pacemaker. A failover would lose them.",
-    ...{ trouble: "stray", of: "standby", always: true },
+    trouble: "stray",
+    of: "standby",
+    always: true,
   },
   "address * none": { severity: "critical", text: "No client can reach this address.", trouble: "unused" },
   "address * answers": {
-    ...{ severity: "critical", text: "Clients reach different nodes.", trouble: "stray", of: "standby" },
+    severity: "critical",
+    text: "Clients reach different nodes.",
+    trouble: "stray",
+    of: "standby",
   },
   "address * stranger": {
-    ...{ severity: "critical", text: "Clients reach the wrong node.", trouble: "stray", of: "standby" },
+    severity: "critical",
+    text: "Clients reach the wrong node.",
+    trouble: "stray",
+    of: "standby",
   },
-  "address * route": {
-    severity: "warning",
-    text: "Clients may not reach this address now or after a failover.",
-    trouble: "different",
-  },
-  "address * unrouted": {
-    severity: "warning",
-    text: "Clients may not reach this address now or after a failover.",
-    trouble: "different",
-  },
-  "address *": {
-    severity: "warning",
-    text: "Clients may not reach this address now or after a failover.",
-    trouble: "unused",
-  },
+  "address * route": { ...addressAtRisk, trouble: "different" },
+  "address * unrouted": { ...addressAtRisk, trouble: "different" },
+  "address *": { ...addressAtRisk, trouble: "unused" },
   "database none": { severity: "critical", text: "The site cannot save anything.", trouble: "unused" },
   "database server": { severity: "critical", text: "A database server is down.", trouble: "unused" },
   "database replication": {
     severity: "critical",
     text: "A failover now would lose transactions that are not replicated.",
-    ...{ trouble: "unused", of: "standby" },
+    trouble: "unused",
+    of: "standby",
   },
   "database errant": {
     severity: "warning",
     text: "They were written past the active database. No failover is possible until both are compared.",
-    ...{ trouble: "unused", of: "standby" },
+    trouble: "unused",
+    of: "standby",
   },
   // One long transaction causes lag until it is applied.
   "database lag": { severity: "warning", text: "A failover is not possible until it has caught up." },
@@ -76,12 +83,13 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
     text: "Rows written on both databases could get the same numbers.",
     trouble: "different",
   },
-  database: { severity: "warning", text: "The nodes of the pair report different states." },
+  database: disagreement,
   "storage none": { severity: "critical", text: "The content of the site is not available.", trouble: "unused" },
   "storage apart": {
     severity: "critical",
     text: "Both disks may hold changes that the other one lacks. Rejoining the standby asks which to keep.",
-    ...{ trouble: "unused", of: "standby" },
+    trouble: "unused",
+    of: "standby",
   },
   "storage disk": {
     severity: "warning",
@@ -93,7 +101,7 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
     severity: "warning",
     text: "The monthly comparison found blocks that both disks hold differently.",
   },
-  storage: { severity: "warning", text: "The nodes of the pair report different states." },
+  storage: disagreement,
   "pair * quorum": {
     severity: "critical",
     text: "Without quorum, the pair stops its resources and starts none. If the other node is dead, /node confirm-dead lets this one go on.",
@@ -104,24 +112,16 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
     text: "The node is not online in its pair and cannot take over.",
     trouble: "different",
   },
-  "pair * votes": { severity: "warning", text: "The pair may not survive another failure.", trouble: "different" },
-  "pair * unseen": { severity: "warning", text: "The pair may not survive another failure.", trouble: "silent" },
+  "pair * votes": { ...noRedundancy, trouble: "different" },
+  "pair * unseen": { ...noRedundancy, trouble: "silent" },
   "pair * aside": {
     severity: "warning",
     text: "The pair may not survive another failure. Once the work on it is done, return it to service.",
     trouble: "unused",
   },
-  pair: { severity: "warning", text: "The pair may not survive another failure.", trouble: "unused" },
-  "fencing failed": {
-    severity: "critical",
-    text: "Pacemaker does not fail over before it knows that the node is off.",
-    ...{ trouble: "silent", confirmations: 1, always: true },
-  },
-  "fencing pending": {
-    severity: "critical",
-    text: "Pacemaker does not fail over before it knows that the node is off.",
-    trouble: "silent",
-  },
+  pair: { ...noRedundancy, trouble: "unused" },
+  "fencing failed": { ...awaitsFencing, confirmations: 1, always: true },
+  "fencing pending": awaitsFencing,
   "fencing maintenance": {
     severity: "warning",
     text: "The pair does not recover from a failure. Once the work on it is done, return a node to service.",

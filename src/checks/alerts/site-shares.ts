@@ -1,27 +1,25 @@
 import type { Observed } from "../../core/fact.ts";
 import { formatSize } from "../../core/format.ts";
 import type { SiteShare } from "../../ops/facts/site-shares.ts";
-import { checkObserved, passed, type DetailedCheckResult } from "./alert.ts";
+import { checkObserved, checkResult, type DetailedCheckResult, type Alert } from "./alert.ts";
 
 /** Finds sites that have taken nearly all that they may take of the storage. Keys begin with `share NODE`. */
 export const checkSiteShares = (name: string, observed: Observed<readonly SiteShare[]>): DetailedCheckResult =>
   checkObserved(observed, name, `share ${name}`, (shares) =>
-    passed(
-      shares.flatMap(({ site, usedMb, limitMb }) => {
-        if (limitMb === null || usedMb < limitMb * 0.9) return [];
-        const isFull = usedMb >= limitMb * 0.99;
-        const [used, limit] = [usedMb, limitMb].map((mb) => formatSize(mb * 2 ** 20));
-        return [
-          {
-            key: `share ${name} ${site}`,
-            severity: isFull ? "critical" : "warning",
-            title: isFull
-              ? `${site} has filled its part of the storage, and can store nothing more`
-              : `${site} has nearly filled its part of the storage`,
-            text: `Other sites go on. Delete what it does not need, give it more with \`storageMb\` of the site in nonet.yaml, or enlarge the storage with /cluster scale.`,
-            facts: [["takes", `${used} of ${limit}`]],
-          },
-        ];
-      }),
-    ),
+    checkResult(...shares.map((one) => checkShare(name, one))),
   );
+
+function checkShare(node: string, { site, usedMb, limitMb }: SiteShare): Alert | null {
+  if (limitMb === null || usedMb < limitMb * 0.9) return null;
+  const isFull = usedMb >= limitMb * 0.99;
+  const [used, limit] = [usedMb, limitMb].map((mb) => formatSize(mb * 2 ** 20));
+  return {
+    key: `share ${node} ${site}`,
+    severity: isFull ? "critical" : "warning",
+    title: isFull
+      ? `${site} has filled its part of the storage, and can store nothing more`
+      : `${site} has nearly filled its part of the storage`,
+    text: "Other sites go on. Delete what it does not need, give it more with `storageMb` of the site in nonet.yaml, or enlarge the storage with /cluster scale.",
+    facts: [["takes", `${used} of ${limit}`]],
+  };
+}

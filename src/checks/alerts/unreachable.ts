@@ -1,6 +1,6 @@
 import { peerOf } from "../../core/cluster.ts";
 import { valueIfKnown } from "../../core/fact.ts";
-import type { NodeObservation, ClusterObservation } from "../consistency/observation.ts";
+import { providerMachine, type NodeObservation, type ClusterObservation } from "../consistency/observation.ts";
 import { findWayOut, troubleOf } from "../ways-out.ts";
 import type { Alert, CheckResult } from "./alert.ts";
 
@@ -41,7 +41,7 @@ function queryWitnesses({ cluster, provider, observations }: ClusterObservation,
   // Pacemaker counts it as online for some seconds after its last message.
   const isHeard = valueIfKnown(view?.heard)?.includes(node.index);
   const isSeen = isMember === false || isHeard === false ? false : (isMember ?? isHeard);
-  const machine = provider.known ? (provider.value.machines[node.linodeId] ?? "gone") : "unknown";
+  const machine = providerMachine({ provider }, node);
   const isOff = provider.known && machine !== "running";
   return { peer, isSeen, machine, isOff, isIsolated: !isOff && isSeen === false };
 }

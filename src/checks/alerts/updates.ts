@@ -3,7 +3,7 @@ import type { Observed } from "../../core/fact.ts";
 import { joinWithAnd, pluralize } from "../../core/format.ts";
 import type { Restarts } from "../../ops/facts/restarts.ts";
 import type { Update, Updates } from "../../ops/facts/updates.ts";
-import { notChecked, checkObserved, passed, type DetailedCheckResult } from "./alert.ts";
+import { notChecked, checkObserved, checkResult, type DetailedCheckResult } from "./alert.ts";
 
 /** Maximum age of package lists in days. */
 const maxListAgeDays = 3;
@@ -18,17 +18,15 @@ export function checkUpdates(name: string, observed: Observed<Updates>): Detaile
     // Old lists may hide newer updates, but those they name are missing in any case.
     if (security.length === 0) {
       const why = findObstacle(ageSeconds, keptBack);
-      return why === null ? passed() : notChecked(key, `unknown whether ${name} needs security updates: ${why}`);
+      return why === null ? checkResult() : notChecked(key, `unknown whether ${name} needs security updates: ${why}`);
     }
-    return passed([
-      {
-        key,
-        severity: "warning",
-        title: `${name} needs ${pluralize(security.length, "security update")}`,
-        text: "Install them with /cluster upgrade, one node at a time.",
-        facts: evidence(security),
-      },
-    ]);
+    return checkResult({
+      key,
+      severity: "warning",
+      title: `${name} needs ${pluralize(security.length, "security update")}`,
+      text: "Install them with /cluster upgrade, one node at a time.",
+      facts: evidence(security),
+    });
   });
 }
 
@@ -51,17 +49,15 @@ export function checkPendingRestarts(name: string, observed: Observed<Restarts>)
   return checkObserved(observed, name, `restart ${name}`, (restarts) => {
     const { kernel } = restarts;
     const { machine, services } = findDueRestarts(restarts);
-    if (machine.length + services.length === 0) return passed();
+    if (machine.length + services.length === 0) return checkResult();
     const what = machine.length > 0 ? name : `${pluralize(services.length, "service")} of ${name}`;
-    return passed([
-      {
-        key: `restart ${name}`,
-        severity: "info",
-        title: `${what} ${machine.length > 0 || services.length === 1 ? "needs" : "need"} a restart after updates`,
-        text: `Old code is still running: ${joinWithAnd([...machine, ...services])}. /cluster upgrade restarts it.`,
-        facts: kernel === null ? [] : [["kernel", `${kernel.running} runs, ${kernel.newest} is installed`]],
-      },
-    ]);
+    return checkResult({
+      key: `restart ${name}`,
+      severity: "info",
+      title: `${what} ${machine.length > 0 || services.length === 1 ? "needs" : "need"} a restart after updates`,
+      text: `Old code is still running: ${joinWithAnd([...machine, ...services])}. /cluster upgrade restarts it.`,
+      facts: kernel === null ? [] : [["kernel", `${kernel.running} runs, ${kernel.newest} is installed`]],
+    });
   });
 }
 

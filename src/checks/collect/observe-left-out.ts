@@ -1,8 +1,8 @@
 import { nodesWith, type Cluster } from "../../core/cluster.ts";
 import type { PlanContext } from "../../core/playbook.ts";
 import { leftOut } from "../../ops/facts/left-out.ts";
-import { emptyCell, type ConsistencyRow } from "../consistency/observation.ts";
-import { createFinding } from "../finding.ts";
+import { createRow, type ConsistencyRow } from "../consistency/observation.ts";
+import { degraded } from "../finding.ts";
 import { queryNode } from "./query-node.ts";
 
 /** Web servers that load balancers leave out, and why; a row for each. */
@@ -15,12 +15,7 @@ export async function findLeftOut(
   );
   return replies.flatMap(({ node: { name }, observed: [why] }) => {
     if (!why.known || why.value === null) return [];
-    const message = `load balancers leave ${name} out: ${why.value}`;
-    return [
-      {
-        ...{ web: name, key: `use ${name}`, what: `use of ${name}`, provider: emptyCell, pacemaker: emptyCell },
-        ...{ node: why.value, wire: emptyCell, findings: [createFinding("degraded", message)] },
-      },
-    ];
+    const findings = [degraded(`load balancers leave ${name} out: ${why.value}`)];
+    return { web: name, ...createRow({ key: `use ${name}`, what: `use of ${name}`, node: why.value, findings }) };
   });
 }

@@ -1,10 +1,10 @@
 import { nodesWith, type Cluster } from "../../core/cluster.ts";
 import type { PlanContext } from "../../core/playbook.ts";
 import { siteCheck } from "../../desired/nrpe.ts";
-import { nagiosState, type NagiosState } from "../../ops/facts/nagios.ts";
+import { nagiosState, type NagiosCheck } from "../../ops/facts/nagios.ts";
 import { findNagiosFailure } from "../alerts/nagios.ts";
-import { emptyCell, type ConsistencyRow } from "../consistency/observation.ts";
-import { createFinding } from "../finding.ts";
+import { createRow, type ConsistencyRow } from "../consistency/observation.ts";
+import { degraded } from "../finding.ts";
 import { queryNode } from "./query-node.ts";
 
 /**
@@ -20,14 +20,10 @@ export async function findFailingSites(context: PlanContext, cluster: Cluster): 
   return state.known && findNagiosFailure(state.value) === null ? state.value.checks.flatMap(toRow) : [];
 }
 
-function toRow({ host, service, state, hard, silenced, message }: NagiosState["checks"][number]): ConsistencyRow[] {
+function toRow({ host, service, state, hard, silenced, message }: NagiosCheck): ConsistencyRow[] {
   // What begins otherwise is about the way to the server, not about its pages.
   const [, why] = /^CRITICAL: (.+)$/.exec(message) ?? [];
   if (service !== siteCheck || state !== "critical" || !hard || silenced || why === undefined) return [];
-  return [
-    {
-      ...{ key: `nagios ${host}`, what: `sites on ${host}`, provider: emptyCell, pacemaker: emptyCell },
-      ...{ node: why, wire: emptyCell, findings: [createFinding("degraded", `${host}: ${why}`, siteCheck)] },
-    },
-  ];
+  const findings = [degraded(`${host}: ${why}`, siteCheck)];
+  return [createRow({ key: `nagios ${host}`, what: `sites on ${host}`, node: why, findings })];
 }

@@ -1,7 +1,7 @@
 import type { PairRole } from "../../core/cluster.ts";
 import { valueIfKnown, type Observed } from "../../core/fact.ts";
 import { joinWithAnd } from "../../core/format.ts";
-import { createFinding, type Finding } from "../finding.ts";
+import { createFinding, degraded, type Finding } from "../finding.ts";
 import { vip } from "../../desired/floating.ts";
 import {
   nodeNamesCell,
@@ -11,6 +11,7 @@ import {
   observationsOfRole,
   resourceLocations,
   unknownCell,
+  addressHolders,
   type NodeObservation,
   type ProviderObservation,
   type ClusterObservation,
@@ -22,21 +23,19 @@ export function addressRow(observation: ClusterObservation, role: PairRole): Con
   const { cluster, provider } = observation;
   const { address } = cluster.floating[role];
   const observations = observationsOfRole(observation, role);
-  const holders = observations.flatMap(({ node, interfaces }) =>
-    valueIfKnown(interfaces)?.addresses.some((held) => held.address === address) ? [node.name] : [],
-  );
+  const holders = addressHolders(observations, address);
   const resource = resourceLocations(observations, vip);
   const arp = checkArp(observation, role, holders);
-  const route = checkRouting(provider, role, address, holders);
+  // Linode does not know addresses on the VLAN.
+  const route = role === "lb" ? checkRouting(provider, address, holders) : { text: emptyCell, findings: [] };
   const findings = missingObservations(observations, ({ interfaces }) => interfaces);
   const isComplete = findings.length === 0;
   if (holders.length > 1)
     findings.push({ level: "split", message: `${joinWithAnd(holders)} both have ${address}`, about: "two" });
-  if (holders.length === 0 && isComplete)
-    findings.push({ level: "degraded", message: `no ${role} node has ${address}`, about: "none" });
+  if (holders.length === 0 && isComplete) findings.push(degraded(`no ${role} node has ${address}`, "none"));
   if (resource.names.length === 1 && isComplete && holders.length < 2 && holders.join() !== resource.names.join()) {
     const message = `Pacemaker has ${address} on ${nodeNamesCell(resource.names)}, but it is on ${nodeNamesCell(holders)}`;
-    findings.push({ level: "degraded", message, about: "pacemaker" });
+    findings.push(degraded(message, "pacemaker"));
   }
   return {
     key: `address ${role}`,
@@ -62,20 +61,17 @@ function checkArp({ cluster, observations }: ClusterObservation, role: PairRole,
     const who = valueIfKnown(wire)?.[address];
     return who === undefined ? [] : [who];
   });
-  if (replies.length === 0) {
+  if (replies.length === 0)
     return {
       text: unknownCell,
-      findings: [{ level: "unknown", message: `no node could send ARP requests for ${address}` } as const],
+      findings: [createFinding("unknown", `no node could send ARP requests for ${address}`)],
     };
-  }
-  const names = [
-    ...new Set(replies.flat().map((who) => findOwner(observations, who) ?? `an unknown device (${who})`)),
-  ].toSorted();
+  const owners = replies.flat().map((who) => findOwner(observations, who) ?? `an unknown device (${who})`);
+  const names = [...new Set(owners)].toSorted();
   const findings: Finding[] = [];
   if (names.length > 1)
     findings.push(createFinding("split", `${joinWithAnd(names)} both answer ARP requests for ${address}`, "answers"));
-  else if (names.length === 0)
-    findings.push({ level: "degraded", message: `no device answers ARP requests for ${address}`, about: "silent" });
+  else if (names.length === 0) findings.push(degraded(`no device answers ARP requests for ${address}`, "silent"));
   else if (holders.length === 1 && names[0] !== holders[0]) {
     const message = `${address} is on ${holders[0]}, but ${names[0]} answers ARP requests for it`;
     findings.push({ level: "split", message, about: "stranger" });
@@ -88,29 +84,15 @@ const findOwner = (observations: readonly NodeObservation[], who: string): strin
   observations.find(({ node, interfaces }) => node.name === who || valueIfKnown(interfaces)?.macs.includes(who))?.node
     .name;
 
-function checkRouting(
-  provider: Observed<ProviderObservation>,
-  role: PairRole,
-  address: string,
-  holders: readonly string[],
-) {
-  // Linode does not know addresses on the VLAN.
-  if (role !== "lb") return { text: emptyCell, findings: [] };
+function checkRouting(provider: Observed<ProviderObservation>, address: string, holders: readonly string[]) {
   if (!provider.known) return { text: unknownCell, findings: [] };
   const all = Object.entries(provider.value.addresses);
-  const [own, shared] = (["own", "shared"] as const).map((kind) =>
-    all.flatMap(([name, has]) => (has[kind].includes(address) ? [name] : [])),
-  ) as [string[], string[]];
-  const allowed = new Set([...own, ...shared]);
-  const unrouted = holders.filter((holder) => !allowed.has(holder));
-  const findings: Finding[] = unrouted.map((name) =>
-    createFinding("degraded", `${name} has ${address}, but Linode does not route it there`, `route ${name}`),
-  );
-  if (own.length === 0) {
-    findings.push(createFinding("degraded", `Linode routes ${address} to neither load balancer`, "unrouted"));
-  }
-  return {
-    text: shared.length === 0 ? nodeNamesCell(own) : `${nodeNamesCell(own)}, shared with ${joinWithAnd(shared)}`,
-    findings,
-  };
+  const own = all.flatMap(([name, has]) => (has.own.includes(address) ? [name] : []));
+  const shared = all.flatMap(([name, has]) => (has.shared.includes(address) ? [name] : []));
+  const findings = holders
+    .filter((name) => !own.includes(name) && !shared.includes(name))
+    .map((name) => degraded(`${name} has ${address}, but Linode does not route it there`, `route ${name}`));
+  if (own.length === 0) findings.push(degraded(`Linode routes ${address} to neither load balancer`, "unrouted"));
+  const sharing = shared.length === 0 ? "" : `, shared with ${joinWithAnd(shared)}`;
+  return { text: `${nodeNamesCell(own)}${sharing}`, findings };
 }

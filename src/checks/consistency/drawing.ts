@@ -1,4 +1,4 @@
-import { pairRoles, type PairRole } from "../../core/cluster.ts";
+import { pairRoles } from "../../core/cluster.ts";
 import type {
   HealthState,
   RoleAssignment,
@@ -6,11 +6,14 @@ import type {
   TopologyFlow,
   TopologyNode,
 } from "../../core/cards/drawing.ts";
-import { valueIfKnown } from "../../core/fact.ts";
 import { isFine, summarizeFindings, type Finding } from "../finding.ts";
 import { flowMatrix, isUsed, portWords, type Flow } from "../../desired/flows.ts";
 import {
   observationsOfRole,
+  providerMachine,
+  addressHolders,
+  writableDatabases,
+  primaryDisks,
   type NodeObservation,
   type ClusterObservation,
   type ConsistencyRow,
@@ -31,10 +34,7 @@ export function topologyDrawing(
     verdict: summarizeFindings(findings),
     condition: toHealthState(findings),
     nodes: observations.map((one) => toTopologyNode(one, observation, rows)),
-    duties: [
-      ...pairRoles.map((role) => addressAssignment(observation, rows, role)),
-      ...roleAssignments(observation, rows),
-    ],
+    duties: listAssignments(observation, rows),
     flows: toTopologyFlows(flowMatrix.filter((flow) => isUsed(observation.cluster, flow))),
   };
 }
@@ -47,7 +47,7 @@ function toHealthState(findings: readonly Finding[]): HealthState {
 /** A node with the worst health of all findings that name it. */
 function toTopologyNode(
   { node, failure }: NodeObservation,
-  { provider }: ClusterObservation,
+  observation: ClusterObservation,
   rows: readonly ConsistencyRow[],
 ): TopologyNode {
   const { name, role, region } = node;
@@ -56,46 +56,26 @@ function toTopologyNode(
     findings.filter(({ message }) => what === name || named.test(message)),
   );
   const problems = ofNode.filter(({ level }) => level !== "note").map(({ message }) => message);
-  const isOff = provider.known && (provider.value.machines[node.linodeId] ?? "gone") !== "running";
+  const isOff = observation.provider.known && providerMachine(observation, node) !== "running";
   const condition = failure === null ? toHealthState(ofNode) : isOff ? "down" : "unknown";
   return { name, role, place: region, condition, says: [...new Set(problems)] };
 }
 
-function addressAssignment(
-  observation: ClusterObservation,
-  rows: readonly ConsistencyRow[],
-  role: PairRole,
-): RoleAssignment {
-  const { address } = observation.cluster.floating[role];
-  const holders = observationsOfRole(observation, role).flatMap(({ node, interfaces }) =>
-    valueIfKnown(interfaces)?.addresses.some((held) => held.address === address) ? [node.name] : [],
-  );
-  const what = `address ${address}`;
-  return { role, what, badge: address, holders, ...assignmentHealth(rows, `${role} ${what}`) };
-}
-
-function roleAssignments(observation: ClusterObservation, rows: readonly ConsistencyRow[]): RoleAssignment[] {
-  const writers = observationsOfRole(observation, "db").flatMap(({ node, database }) =>
-    valueIfKnown(database)?.readOnly === false ? [node.name] : [],
-  );
-  const primaries = observationsOfRole(observation, "nfs").flatMap(({ node, drbd }) =>
-    valueIfKnown(drbd)?.role === "Primary" ? [node.name] : [],
-  );
+/** Who has each floating address, the active database and the primary disk. */
+function listAssignments(observation: ClusterObservation, rows: readonly ConsistencyRow[]): RoleAssignment[] {
+  const addresses = pairRoles.map((role) => {
+    const { address } = observation.cluster.floating[role];
+    const holders = addressHolders(observationsOfRole(observation, role), address);
+    const what = `address ${address}`;
+    return { role, what, badge: address, holders, ...assignmentHealth(rows, `${role} ${what}`) };
+  });
+  const writers = writableDatabases(observation.observations);
+  const primaries = primaryDisks(observation.observations);
+  const [database, disk] = [assignmentHealth(rows, "active database"), assignmentHealth(rows, "storage primary")];
   return [
-    {
-      role: "db",
-      what: "active database",
-      badge: "active",
-      holders: writers,
-      ...assignmentHealth(rows, "active database"),
-    },
-    {
-      role: "nfs",
-      what: "DRBD primary",
-      badge: "DRBD primary",
-      holders: primaries,
-      ...assignmentHealth(rows, "storage primary"),
-    },
+    ...addresses,
+    { role: "db", what: "active database", badge: "active", holders: writers, ...database },
+    { role: "nfs", what: "DRBD primary", badge: "DRBD primary", holders: primaries, ...disk },
   ];
 }
 

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import type { Role } from "../../core/blueprint.ts";
 import type { Cluster, Node } from "../../core/cluster.ts";
 import { valueIfKnown, type Observed } from "../../core/fact.ts";
 import { joinWithAnd } from "../../core/format.ts";
@@ -61,13 +62,46 @@ export type ConsistencyRow = Readonly<z.infer<typeof ConsistencyRow>>;
 export const unknownCell = "unknown";
 export const emptyCell = "–";
 
+/** A row in which the sources that are left out do not apply. */
+export function createRow(
+  row: Pick<ConsistencyRow, "key" | "what" | "findings"> & Partial<ConsistencyRow>,
+): ConsistencyRow {
+  const { key, what, provider = emptyCell, pacemaker = emptyCell, node = emptyCell, wire = emptyCell, findings } = row;
+  return { key, what, provider, pacemaker, node, wire, findings };
+}
+
 /** Names of nodes in a cell: `lb1`, `lb1 and lb2`, `none`. */
 export const nodeNamesCell = (names: readonly string[]): string => (names.length === 0 ? "none" : joinWithAnd(names));
 
-export const observationsOfRole = (
-  { observations }: ClusterObservation,
-  role: NodeObservation["node"]["role"],
-): NodeObservation[] => observations.filter(({ node }) => node.role === role);
+export const observationsOfRole = ({ observations }: ClusterObservation, role: Role): NodeObservation[] =>
+  observations.filter(({ node }) => node.role === role);
+
+type Reports<K extends keyof NodeObservation> = readonly Pick<NodeObservation, "node" | K>[];
+
+/** Names of the nodes that have an address, by their own word. */
+export const addressHolders = (observations: Reports<"interfaces">, address: string): string[] =>
+  observations.flatMap(({ node, interfaces }) =>
+    valueIfKnown(interfaces)?.addresses.some((held) => held.address === address) ? [node.name] : [],
+  );
+
+/** Names of the nodes whose database accepts writes. */
+export const writableDatabases = (observations: Reports<"database">): string[] =>
+  observations.flatMap(({ node, database }) => (valueIfKnown(database)?.readOnly === false ? [node.name] : []));
+
+/** Names of the nodes whose replicated disk is primary. */
+export const primaryDisks = (observations: Reports<"drbd">): string[] =>
+  observations.flatMap(({ node, drbd }) => (valueIfKnown(drbd)?.role === "Primary" ? [node.name] : []));
+
+/** The databases that answer, with their state. */
+export const databaseStates = (observations: Reports<"database">) =>
+  observations.flatMap(({ node, database }) => {
+    const state = valueIfKnown(database);
+    return state ? [{ node, state }] : [];
+  });
+
+/** State of a machine at Linode; `unknown` without an answer, `gone` when it is deleted. */
+export const providerMachine = ({ provider }: Pick<ClusterObservation, "provider">, { linodeId }: Node): string =>
+  provider.known ? (provider.value.machines[linodeId] ?? "gone") : "unknown";
 
 /** What is not known of nodes, and why. */
 export function missingObservations<O extends Pick<NodeObservation, "node" | "failure">>(

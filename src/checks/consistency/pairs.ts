@@ -10,6 +10,7 @@ import {
   emptyCell,
   observationsOfRole,
   unknownCell,
+  createRow,
   type ClusterObservation,
   type ConsistencyRow,
 } from "./observation.ts";
@@ -27,15 +28,13 @@ export function pairRow(observation: ClusterObservation, role: PairRole): Consis
   const online = [
     ...new Set(views.map((status) => `${nodeNamesCell(names.filter((name) => status.online[name] === true))} online`)),
   ];
-  return {
+  return createRow({
     key: `pair ${role}`,
     what: `${role} pair`,
-    provider: emptyCell,
     pacemaker: online.length === 0 ? unknownCell : online.join("; "),
     node: [...new Set(votes.map((text) => text.replace(/^\S+ (\d)/, "$1")))].join(", "),
-    wire: emptyCell,
     findings: findMemberProblems(observation.cluster, role, observations),
-  };
+  });
 }
 
 /** Status of each pair, from the first node that reports one. */
@@ -62,39 +61,32 @@ export function fencingRow(observation: ClusterObservation): ConsistencyRow {
   const texts = views.map(
     ([role, status]) => `${role} ${status === undefined ? unknownCell : describeDevices(observation, role, status)}`,
   );
-  const past = views.flatMap(([, status]) => status?.fenced ?? []).map((event) => formatFencing(event));
-  return {
+  const past = views.flatMap(([, status]) => status?.fenced ?? []).map(formatFencing);
+  return createRow({
     key: "fencing",
     what: "fencing",
-    provider: emptyCell,
     pacemaker: texts.join(", "),
     node: past.length === 0 ? emptyCell : past.join("; "),
-    wire: emptyCell,
     findings: findInViews(observation, (role, status) => findFencingProblems(observation.cluster, role, status)),
-  };
+  });
 }
 
 /** `on (db1 by db2, db2 by db1)`: which node fences which. */
 function describeDevices({ cluster }: ClusterObservation, role: PairRole, status: PairStatus): string {
   if (!status.fencing) return "off";
   const fencedBy = (node: Node) => (status.running[fenceDevice(node)] ?? []).map((location) => location.node);
-  return `on (${nodesWith(cluster, role)
-    .map((node) => `${node.name} by ${nodeNamesCell(fencedBy(node))}`)
-    .join(", ")})`;
+  const devices = nodesWith(cluster, role).map((node) => `${node.name} by ${nodeNamesCell(fencedBy(node))}`);
+  return `on (${devices.join(", ")})`;
 }
 
 /** The row of failed actions. */
 export function failuresRow(observation: ClusterObservation): ConsistencyRow {
   const views = pairViews(observation).flatMap(([, status]) => status ?? []);
   const failures = views.flatMap((status) => status.failures);
-  return {
+  return createRow({
     key: "actions",
     what: "failed actions",
-    provider: emptyCell,
-    pacemaker:
-      views.length === 0 ? unknownCell : failures.map((failure) => formatFailure(failure)).join("; ") || "none",
-    node: emptyCell,
-    wire: emptyCell,
+    pacemaker: views.length === 0 ? unknownCell : failures.map(formatFailure).join("; ") || "none",
     findings: findInViews(observation, findFailedActions),
-  };
+  });
 }

@@ -4,7 +4,7 @@ import { addressRow } from "./addresses.ts";
 import { nodeRow } from "./nodes.ts";
 import { failuresRow, fencingRow, pairRow } from "./pairs.ts";
 import { diskRow, writerRow } from "./roles.ts";
-import { unknownCell, type ClusterObservation, type ConsistencyRow } from "./observation.ts";
+import { unknownCell, observationsOfRole, type ClusterObservation, type ConsistencyRow } from "./observation.ts";
 
 /** Rows about the pairs, from Pacemaker and Corosync. */
 export const pairConsistency = (observation: ClusterObservation): ConsistencyRow[] => [
@@ -14,13 +14,13 @@ export const pairConsistency = (observation: ClusterObservation): ConsistencyRow
 ];
 
 export function clusterConsistency(observation: ClusterObservation): ConsistencyRow[] {
-  const { cluster, provider } = observation;
+  const { provider } = observation;
   const rows = [
     ...pairRoles.map((role) => addressRow(observation, role)),
     writerRow(observation),
     diskRow(observation),
     ...pairConsistency(observation),
-    ...observation.observations.map((observation) => nodeRow(cluster, observation, provider)),
+    ...observation.observations.map((one) => nodeRow(observation, one)),
   ];
   if (provider.known) return rows;
   const finding: Finding = { level: "unknown", message: `Linode does not answer (${provider.why})` };
@@ -29,28 +29,18 @@ export function clusterConsistency(observation: ClusterObservation): Consistency
 
 /** Consistency rows about a node and its pair; for admin, about all pairs, which need its vote. */
 export function nodeConsistency(observation: ClusterObservation, { role }: Node): ConsistencyRow[] {
-  const nodes = observation.observations
-    .filter(({ node }) => node.role === role)
-    .map((one) => nodeRow(observation.cluster, one, observation.provider));
-  switch (role) {
-    case "web":
-      return nodes;
-    case "admin":
-      return [...pairRoles.map((one) => pairRow(observation, one)), ...nodes];
-    case "lb":
-    case "db":
-    case "nfs": {
-      const roleRows = role === "db" ? [writerRow(observation)] : role === "nfs" ? [diskRow(observation)] : [];
-      const { observations } = observation;
-      const pair = { ...observation, observations: observations.filter(({ node }) => node.role === role) };
-      return [
-        addressRow(observation, role),
-        ...roleRows,
-        pairRow(observation, role),
-        fencingRow(pair),
-        failuresRow(pair),
-        ...nodes,
-      ];
-    }
-  }
+  const observations = observationsOfRole(observation, role);
+  const nodes = observations.map((one) => nodeRow(observation, one));
+  if (role === "web") return nodes;
+  if (role === "admin") return [...pairRoles.map((one) => pairRow(observation, one)), ...nodes];
+  const roleRows = role === "db" ? [writerRow(observation)] : role === "nfs" ? [diskRow(observation)] : [];
+  const pair = { ...observation, observations };
+  return [
+    addressRow(observation, role),
+    ...roleRows,
+    pairRow(observation, role),
+    fencingRow(pair),
+    failuresRow(pair),
+    ...nodes,
+  ];
 }
