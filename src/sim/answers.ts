@@ -13,18 +13,26 @@ import type { RestoredPoint } from "../ops/restored-databases.ts";
 import { systems } from "../desired/debian.ts";
 import { statusSettings } from "../desired/status-page.ts";
 import { trialName } from "../desired/trial-machine.ts";
+import { machineFacts } from "./machine-facts.ts";
 import { listeningOn, probePort, scanPorts, sourceFor, type ScanTarget } from "./ports.ts";
 import { backupFacts } from "./backups.ts";
-import { machineFacts, clusterFacts, type SimulatedFact } from "./cluster-facts.ts";
-import { activeNodeOf, isRunning, nodeAt, statesOf, textOf, type SimulatedCluster } from "./cluster-state.ts";
+import { clusterFacts, type SimulatedFact } from "./cluster-facts.ts";
+import {
+  activeNodeOf,
+  isRunning,
+  nodeAt,
+  statesOf,
+  textOf,
+  statesOfRole,
+  type SimulatedCluster,
+} from "./cluster-state.ts";
 import { copiesOf, readArchive, releaseAnswer, releasesOf, taskResult, versionsOf } from "./sites.ts";
 
 const secondsNow = (): number => Math.floor(Date.now() / 1000);
 
 /** All facts that simulated nodes support, by name. */
 export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
-  ...clusterFacts,
-  ...machineFacts,
+  ...Object.fromEntries([...clusterFacts, ...machineFacts]),
   ...backupFacts,
   together: (simulated, node, query) =>
     (query as readonly BatchQuery[]).map(({ name, query: own }) => {
@@ -91,7 +99,7 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
   "open work": () => [],
   "position reached": () => true,
   "database canary": (simulated) => {
-    const rows = nodesWith(simulated.cluster, "web").flatMap(({ name }) => statesOf(simulated, name, "database row"));
+    const rows = statesOfRole(simulated, "web", "database row");
     // The last web server writes it; rows of others are from before a scaling.
     return rows.findLast(({ row }) => row === "canary")?.["text"] ?? "";
   },
@@ -107,19 +115,12 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
     ),
   outage: (simulated, node, query) => outageAt(simulated, node, String(query)),
   "nagios checks": (simulated): NagiosState => {
-    const now = Math.floor(Date.now() / 1000);
-    const [admin] = nodesWith(simulated.cluster, "admin");
-    if (!isRunning(simulated, admin?.name ?? "", "nagios4")) return { now, written: null, checking: false, checks: [] };
+    const now = secondsNow();
+    if (!isRunning(simulated, "admin1", "nagios4")) return { now, written: null, checking: false, checks: [] };
     const well = { service: null, checked: true, state: "ok", hard: true, silenced: false, flapping: false } as const;
-    const watched = textOf(simulated, admin?.name ?? "", "/etc/nagios4/nonet.cfg");
+    const watched = textOf(simulated, "admin1", "/etc/nagios4/nonet.cfg");
     const hosts = [...watched.matchAll(/^define host \{\n[^}]*? host_name (\S+)/gm)].map(([, host = ""]) => host);
-    const checks = hosts.map((host) => ({
-      host,
-      ...well,
-      message: "simulated",
-      since: 0,
-      last: now,
-    }));
+    const checks = hosts.map((host) => ({ host, ...well, message: "simulated", since: 0, last: now }));
     return { now, written: now, checking: true, checks };
   },
 };
@@ -177,7 +178,8 @@ function pageOf(simulated: SimulatedCluster, web: Node) {
   const { db, nfs } = simulated.cluster.floating;
   const reached = (address: string, target: number) =>
     probePort(simulated, web.privateIp ?? "", address, target) === "open";
-  const row = reached(db.address, 3306) && someRow(simulated) && mayLogIn(simulated, web) ? "row" : null;
+  const hasRow = statesOfRole(simulated, "web", "database row").some(({ row }) => row === "status");
+  const row = reached(db.address, 3306) && hasRow && mayLogIn(simulated, web) ? "row" : null;
   const file = reached(nfs.address, 2049) ? "file" : null;
   const ok = row !== null && file !== null;
   return { status: ok ? 200 : 502, body: JSON.stringify({ ok, server: web.name, row, file }) };
@@ -192,10 +194,4 @@ function mayLogIn(simulated: SimulatedCluster, web: Node): boolean {
     const passwords = [account["password"], account["alsoValid"]] as (MaybeSecret | undefined)[];
     return account["user"] === user && passwords.some((one) => one && settings.includes(`'${reveal(one)}'`));
   });
-}
-
-function someRow(simulated: SimulatedCluster): boolean {
-  return nodesWith(simulated.cluster, "web").some(({ name }) =>
-    statesOf(simulated, name, "database row").some(({ row }) => row === "status"),
-  );
 }

@@ -1,32 +1,36 @@
 import { nodesWith, pairRoles, peerOf, type Node } from "../core/cluster.ts";
-import type { Interfaces } from "../ops/facts/address.ts";
-import type { Certificates } from "../ops/facts/certificates.ts";
-import type { ClockState } from "../ops/facts/clock.ts";
-import type { DatabaseState } from "../ops/facts/database.ts";
-import type { DatabaseSize } from "../ops/facts/database-size.ts";
-import type { DiskUse, DrbdState } from "../ops/facts/drbd.ts";
-import type { FirewallState, FirewallTables } from "../ops/facts/firewall.ts";
-import type { FileSystem } from "../ops/facts/file-systems.ts";
-import type { HostState } from "../ops/facts/host.ts";
-import type { AffectedTables } from "../ops/facts/orphaned-transactions.ts";
-import type { PairStatus } from "../ops/facts/pacemaker-status.ts";
-import type { QuorumState } from "../ops/facts/quorum.ts";
-import type { Restarts } from "../ops/facts/restarts.ts";
-import type { Transition } from "../ops/facts/simulated-failover.ts";
-import type { ArpTarget, ArpReplies } from "../ops/facts/arp.ts";
-import type { Updates } from "../ops/facts/updates.ts";
+import type { Fact } from "../core/fact.ts";
+import { interfaces } from "../ops/facts/address.ts";
+import { reachableCorosyncPeers } from "../ops/facts/corosync-peers.ts";
+import { databaseState } from "../ops/facts/database.ts";
+import { drbdState } from "../ops/facts/drbd.ts";
+import { fenceTrial, newAgentTrial } from "../ops/facts/fence-trial.ts";
+import { firewallState, type FirewallTables } from "../ops/facts/firewall.ts";
+import { isPacemakerIdle } from "../ops/facts/pacemaker-idle.ts";
+import { pairStatus, type PairStatus } from "../ops/facts/pacemaker-status.ts";
+import { quorumState } from "../ops/facts/quorum.ts";
+import { simulateNodeFailure } from "../ops/facts/simulated-failover.ts";
+import { arpReplies, type ArpTarget } from "../ops/facts/arp.ts";
 import { normalizeRules } from "../ops/facts/firewall.ts";
-import { fenceDevice, isFencingEnabled } from "../desired/fencing.ts";
+import { fenceDevice, isFencingEnabled, ownToken } from "../desired/fencing.ts";
 import { isBgpRouted, vip } from "../desired/floating.ts";
-import { activeNodeOf, grownStorage, isRunning, statesOf, type SimulatedCluster } from "./cluster-state.ts";
-import { fencingFacts } from "./fencing-facts.ts";
+import { activeNodeOf, isRunning, statesOf, type SimulatedCluster } from "./cluster-state.ts";
 
 /** Computes the value of a fact from the states of a simulated cluster. */
 export type SimulatedFact = (simulated: SimulatedCluster, node: Node, query: unknown) => unknown;
 
-/** Facts about the cluster, by name. */
-export const clusterFacts: Readonly<Record<string, SimulatedFact>> = {
-  interfaces: (simulated, node): Interfaces => {
+/**
+ * The answer to a fact, of the type that the fact has. One with parameters is made with any: only its name counts, and `tell` gets
+ * those of each question as `query`.
+ */
+export const answer = <T>(
+  { name }: Fact<T>,
+  tell: (simulated: SimulatedCluster, node: Node, query: never) => NoInfer<T>,
+) => [name, tell as SimulatedFact] as const;
+
+/** Facts about the cluster. */
+export const clusterFacts = [
+  answer(interfaces, (simulated, node) => {
     const own = [
       { nic: "eth0", address: node.ipv4.address },
       ...(node.privateIp === null ? [] : [{ nic: "eth1", address: node.privateIp }]),
@@ -36,12 +40,11 @@ export const clusterFacts: Readonly<Record<string, SimulatedFact>> = {
       .map((role) => simulated.cluster.floating[role])
       .map((one) => ({ nic: isBgpRouted(one) ? "lo" : one.nic, address: one.address }));
     return { addresses: [...own, ...floating], macs: [macOf(node)] };
-  },
-  wire: (simulated, node, query): ArpReplies =>
-    Object.fromEntries(
-      (query as readonly ArpTarget[]).map((asked) => [asked.address, arpRepliesFor(simulated, node, asked)]),
-    ),
-  "database state": (simulated, node): DatabaseState | null => {
+  }),
+  answer(arpReplies([]), (simulated, node, targets: readonly ArpTarget[]) =>
+    Object.fromEntries(targets.map((asked) => [asked.address, arpRepliesFor(simulated, node, asked)])),
+  ),
+  answer(databaseState, (simulated, node) => {
     if (!isRunning(simulated, node.name, "mariadb")) return null;
     const peer = peerOf(simulated.cluster, node);
     return {
@@ -64,18 +67,21 @@ export const clusterFacts: Readonly<Record<string, SimulatedFact>> = {
         at: "binlog.000001:4",
       },
     };
-  },
-  "drbd state": (simulated, node): DrbdState | null =>
+  }),
+  answer(drbdState, (simulated, node) =>
     node.role === "nfs" ? { connection: "Connected", ...disks(simulated, node), outOfSyncKib: 0, synced: null } : null,
-  "quorum state": (simulated, node): QuorumState | null =>
+  ),
+  answer(quorumState, (simulated, node) =>
     isRunning(simulated, node.name, "corosync") ? { quorate: true, votes: 3, expected: 3 } : null,
-  "corosync links": (simulated, node): readonly number[] | null =>
+  ),
+  answer(reachableCorosyncPeers, (simulated, node) =>
     isRunning(simulated, node.name, "corosync")
       ? nodesWith(simulated.cluster, node.role).flatMap(({ name, index }) =>
           name !== node.name && isRunning(simulated, name, "corosync") ? [index] : [],
         )
       : null,
-  "pacemaker status": (simulated, node): PairStatus => ({
+  ),
+  answer(pairStatus, (simulated, node) => ({
     quorate: true,
     online: Object.fromEntries(
       nodesWith(simulated.cluster, node.role).map(({ name }) => [name, isRunning(simulated, name, "pacemaker")]),
@@ -88,11 +94,11 @@ export const clusterFacts: Readonly<Record<string, SimulatedFact>> = {
     fencing: devices(simulated, node).length > 0,
     maintenance: false,
     fenced: [],
-  }),
-  "controller states": () => true,
-  ...fencingFacts,
-  transition: (simulated, node, query): Transition => {
-    const { node: dead } = query as { readonly node: string };
+  })),
+  answer(isPacemakerIdle([]), () => true),
+  answer(fenceTrial("", ""), (simulated, node) => (hasOwnToken(simulated, node) ? null : askService(simulated))),
+  answer(newAgentTrial("", 0), askService),
+  answer(simulateNodeFailure("", true), (simulated, node, { node: dead }: { readonly node: string }) => {
     const before = runningOn(simulated, node);
     const successor = nodesWith(simulated.cluster, node.role).find(({ name }) => name !== dead)?.name ?? "";
     const move = (locations: PairStatus["running"][string], id: string) =>
@@ -116,74 +122,14 @@ export const clusterFacts: Readonly<Record<string, SimulatedFact>> = {
         ),
       ],
     };
-  },
-  "packet filter": (simulated, node, query): FirewallState => {
+  }),
+  answer(firewallState({ v4: "", v6: "" }), (simulated, node, declared: FirewallTables) => {
     const [held = {}] = statesOf(simulated, node.name, "firewall");
     const { v4 = "", v6 = "" } = held as Partial<FirewallTables>;
     const tables = { v4: normalizeRules(v4), v6: normalizeRules(v6) };
-    return { declared: query as FirewallTables, running: tables, saved: tables, others: [] };
-  },
-};
-
-/** Facts about a single machine, by name. */
-export const machineFacts: Readonly<Record<string, SimulatedFact>> = {
-  "host state": (): HostState => ({
-    uptimeSeconds: performance.now() / 1000,
-    load: 0,
-    processors: 1,
-    memoryMb: { total: 1024, available: 1024 },
-    failed: [],
-    kernel: "simulated",
-    outOfMemory: 0,
+    return { declared, running: tables, saved: tables, others: [] };
   }),
-  clock: (): ClockState => ({
-    at: Date.now(),
-    kept: true,
-    follows: { source: "simulated", seconds: 0, heardAt: Date.now() },
-  }),
-  "file systems": (simulated, node): FileSystem[] => {
-    const on = (path: string, device: string, total = 20e9): FileSystem => ({
-      ...{ path, device, writable: "yes" },
-      bytes: { total, free: total * 0.9 },
-      inodes: { total: 1e6, free: 9e5 },
-    });
-    const storageMb = Number(grownStorage(simulated)?.["storageMb"] ?? simulated.cluster.blueprint.storageMb);
-    return [
-      on("/", "/dev/sda"),
-      ...(activeNodeOf(simulated, "nfs") === node.name ? [on("/srv/nfs", "/dev/drbd0", storageMb * 1024 * 1024)] : []),
-    ];
-  },
-  updates: (): Updates => ({ ageSeconds: 0, updates: [], keptBack: 0 }),
-  "held packages": (): readonly string[] => [],
-  // After a restart, any other id than the stored one will do.
-  "boot id": (simulated, node): string => {
-    const [restart] = statesOf(simulated, node.name, "reboot");
-    const number = restart === undefined ? 0 : Number(String(restart["before"]).slice(-12)) + 1;
-    return `00000000-0000-4000-8000-${String(number).padStart(12, "0")}`;
-  },
-  // Simulated nodes let nobody log in.
-  "root keys": () => [],
-  "site shares": () => [],
-  restarts: (): Restarts => ({ kernel: null, asked: [], units: [] }),
-  certificates: (_world, _node, query): Certificates => {
-    const day = 86_400_000;
-    const validity = { from: Date.now() - day, until: Date.now() + 3650 * day };
-    return Object.fromEntries((query as readonly string[]).map((what) => [what, [validity]]));
-  },
-  logs: () => ["Simulated nodes write no logs."],
-  "table checksums": () => ({}),
-  "database copy": (_simulated, { os }): DatabaseSize => {
-    const version = os === "debian12" ? "10.11.19" : "11.8.9";
-    return { server: version, tool: version, usedKib: 120_000, freeKib: 1_000_000, start: "" };
-  },
-  "seed position": () => null,
-  orphans: (): AffectedTables => ({ rows: [], statements: 0 }),
-  "disk use": (simulated, node): DiskUse => ({
-    mounted: activeNodeOf(simulated, "nfs") === node.name,
-    lastWrite: "",
-    lastMount: "",
-  }),
-};
+];
 
 /** A unique MAC address per machine. */
 const macOf = ({ linodeId }: Node): string =>
@@ -241,4 +187,14 @@ function disks(simulated: SimulatedCluster, node: Node) {
   const primary = activeNodeOf(simulated, "nfs") === node.name;
   const [role, peerRole] = primary ? ["Primary", "Secondary"] : ["Secondary", formatted ? "Primary" : "Secondary"];
   return { role, peerRole, disk: state, peerDisk: state };
+}
+
+/** Whether a node fences as earlier versions set it up, without admin1. */
+const hasOwnToken = (simulated: SimulatedCluster, { name }: Node): boolean =>
+  statesOf(simulated, name, "no file").some(({ path, absent }) => path === ownToken.key && absent === false);
+
+/** Why no pair can fence by way of admin1; `null` when each can. */
+function askService(simulated: SimulatedCluster): string | null {
+  const isServing = isRunning(simulated, "admin1", "nonet-fencing");
+  return isServing ? null : "the fencing service at https://admin1:8443 cannot be reached: Connection refused";
 }

@@ -1,3 +1,4 @@
+import { pairRoles, type Role } from "../core/blueprint.ts";
 import { nodesWith, type Cluster, type Node, type PairRole } from "../core/cluster.ts";
 import { reveal, type MaybeSecret } from "../core/secret.ts";
 
@@ -22,6 +23,10 @@ export function statesOf(simulated: SimulatedCluster, node: string, operation: s
   }
   return found;
 }
+
+/** The states of one operation on all nodes of a role. */
+export const statesOfRole = (simulated: SimulatedCluster, role: Role, operation: string): Record<string, unknown>[] =>
+  nodesWith(simulated.cluster, role).flatMap(({ name }) => statesOf(simulated, name, operation));
 
 /** The content of a file; empty if it does not exist. */
 export function textOf(simulated: SimulatedCluster, node: string, path: string): string {
@@ -49,7 +54,7 @@ export function activeNodeOf(simulated: SimulatedCluster, role: PairRole): strin
 
 /** How far the file system on the replicated disk was grown: both nodes of the pair see what one of them did. */
 export function grownStorage(simulated: SimulatedCluster): Record<string, unknown> | undefined {
-  const states = nodesWith(simulated.cluster, "nfs").flatMap(({ name }) => statesOf(simulated, name, "storage size"));
+  const states = statesOfRole(simulated, "nfs", "storage size");
   return states.toSorted((a, b) => Number(b["storageMb"]) - Number(a["storageMb"]))[0];
 }
 
@@ -61,7 +66,7 @@ export function isRunning(simulated: SimulatedCluster, node: string, unit: strin
     activeNodeOf(simulated, "db") !== undefined &&
     isRunning(simulated, node, "pacemaker")
   ) {
-    const bans = nodesWith(simulated.cluster, "db").flatMap((one) => statesOf(simulated, one.name, "resource ban"));
+    const bans = statesOfRole(simulated, "db", "resource ban");
     return !bans.some((ban) => ban["resource"] === "mariadb-clone" && ban["node"] === node && ban["banned"] === true);
   }
   return statesOf(simulated, node, "systemd unit").some((state) => state["unit"] === name && state["running"] === true);
@@ -69,7 +74,7 @@ export function isRunning(simulated: SimulatedCluster, node: string, unit: strin
 
 /** The node with an address, which may be a floating one, and the address's network interface. */
 export function nodeAt(simulated: SimulatedCluster, address: string): { node: Node; nic: "eth0" | "eth1" } | undefined {
-  for (const role of ["lb", "db", "nfs"] as const) {
+  for (const role of pairRoles) {
     const floating = simulated.cluster.floating[role];
     if (floating.address !== address) continue;
     const node = simulated.cluster.nodes.find(({ name }) => name === activeNodeOf(simulated, role));

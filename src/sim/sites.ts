@@ -5,16 +5,20 @@ import type { SiteReleases } from "../ops/facts/site-releases.ts";
 import type { SiteTaskResult } from "../ops/site-task.ts";
 import { currentReleaseFile } from "../ops/site-release.ts";
 import { SiteVersion, type SiteVersions } from "../ops/site-version.ts";
-import { statesOf, textOf, type SimulatedCluster } from "./cluster-state.ts";
+import { statesOf, textOf, statesOfRole, type SimulatedCluster } from "./cluster-state.ts";
 
 /** What a branch or tag must be called for its pages to fail: at once, or only for visitors. */
 const brokenRefs = { always: "broken", outside: "broken-outside" } as const;
 
+/** The states of one operation on the files of a site: any node may have made them, and all see the storage. */
+const statesOfSite = (simulated: SimulatedCluster, site: string, operation: string) =>
+  simulated.cluster.nodes
+    .flatMap(({ name }) => statesOf(simulated, name, operation))
+    .filter((state) => state["site"] === site);
+
 function listBuilt(simulated: SimulatedCluster) {
-  const statesOfWebs = (operation: string) =>
-    nodesWith(simulated.cluster, "web").flatMap(({ name }) => statesOf(simulated, name, operation));
-  const deleted = new Set(statesOfWebs("deleted release").map(({ release }) => release));
-  return statesOfWebs("built release").filter(({ release }) => !deleted.has(release));
+  const deleted = new Set(statesOfRole(simulated, "web", "deleted release").map(({ release }) => release));
+  return statesOfRole(simulated, "web", "built release").filter(({ release }) => !deleted.has(release));
 }
 
 /** Releases of a site: any web server may have built them, and all read what one wrote on the storage. */
@@ -33,29 +37,20 @@ export function releasesOf(simulated: SimulatedCluster, site: string): SiteRelea
 
 /** Copies of a site, which all web servers see. */
 export function copiesOf(simulated: SimulatedCluster, site: string): string[] {
-  const find = (operation: string) =>
-    simulated.cluster.nodes
-      .flatMap(({ name }) => statesOf(simulated, name, operation))
-      .filter((copy) => copy["site"] === site);
+  const find = (operation: string) => statesOfSite(simulated, site, operation);
   const files = find("copied files").map(({ name }) => String(name));
   const packed = find("site copy").map(({ path }) => String(path).replace(/^.*\//, ""));
   return [...new Set([...files, ...packed])].toSorted((a, b) => b.localeCompare(a));
 }
 
-/** Versions of a site: any node may have prepared them, and all see the storage. */
+/** Versions of a site. */
 export function versionsOf(simulated: SimulatedCluster, site: string): SiteVersions {
   const find = (operation: string) =>
-    simulated.cluster.nodes.flatMap(({ name }) =>
-      statesOf(simulated, name, operation).flatMap((state) =>
-        state["site"] === site ? [SiteVersion.parse(state["version"])] : [],
-      ),
-    );
+    statesOfSite(simulated, site, operation).map(({ version }) => SiteVersion.parse(version));
   const [served = null] = find("served version");
   const prepared = new Map(find("prepared version").map((version) => [version.name, version]));
   // What was there before the first import has a name since then.
-  const first = simulated.cluster.nodes
-    .flatMap(({ name }) => statesOf(simulated, name, "served version"))
-    .find((state) => state["site"] === site)?.["before"];
+  const first = statesOfSite(simulated, site, "served version")[0]?.["before"];
   if (typeof first === "string" && !prepared.has(first)) prepared.set(first, { name: first, database: "0" });
   return { served, kept: [...prepared.values()].toSorted((a, b) => a.name.localeCompare(b.name)) };
 }

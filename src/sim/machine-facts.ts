@@ -1,0 +1,77 @@
+import { storage } from "../desired/replicated-disk.ts";
+import { certificates } from "../ops/facts/certificates.ts";
+import { tableChecksums } from "../ops/facts/checksums.ts";
+import { clockState } from "../ops/facts/clock.ts";
+import { databaseSize, copyPosition } from "../ops/facts/database-size.ts";
+import { diskUse } from "../ops/facts/drbd.ts";
+import { fileSystems, type FileSystem } from "../ops/facts/file-systems.ts";
+import { hostState } from "../ops/facts/host.ts";
+import { lastLogs } from "../ops/facts/logs.ts";
+import { affectedTables } from "../ops/facts/orphaned-transactions.ts";
+import { restarts } from "../ops/facts/restarts.ts";
+import { rootKeysFact } from "../ops/facts/root-keys.ts";
+import { siteShares } from "../ops/facts/site-shares.ts";
+import { updates, heldPackages } from "../ops/facts/updates.ts";
+import { bootId } from "../ops/reboot.ts";
+import { answer } from "./cluster-facts.ts";
+import { grownStorage, activeNodeOf, statesOf } from "./cluster-state.ts";
+
+/** Facts about a single machine. */
+export const machineFacts = [
+  answer(hostState, () => ({
+    uptimeSeconds: performance.now() / 1000,
+    load: 0,
+    processors: 1,
+    memoryMb: { total: 1024, available: 1024 },
+    failed: [],
+    kernel: "simulated",
+    outOfMemory: 0,
+  })),
+  answer(clockState, () => ({
+    at: Date.now(),
+    kept: true,
+    follows: { source: "simulated", seconds: 0, heardAt: Date.now() },
+  })),
+  answer(fileSystems, (simulated, node) => {
+    const on = (path: string, device: string, total = 20e9): FileSystem => ({
+      ...{ path, device, writable: "yes" },
+      bytes: { total, free: total * 0.9 },
+      inodes: { total: 1e6, free: 9e5 },
+    });
+    const storageMb = Number(grownStorage(simulated)?.["storageMb"] ?? simulated.cluster.blueprint.storageMb);
+    return [
+      on("/", "/dev/sda"),
+      ...(activeNodeOf(simulated, "nfs") === node.name ? [on("/srv/nfs", "/dev/drbd0", storageMb * 1024 * 1024)] : []),
+    ];
+  }),
+  answer(updates, () => ({ ageSeconds: 0, updates: [], keptBack: 0 })),
+  answer(heldPackages, () => []),
+  // After a restart, any other id than the stored one will do.
+  answer(bootId, (simulated, node) => {
+    const [restart] = statesOf(simulated, node.name, "reboot");
+    const number = restart === undefined ? 0 : Number(String(restart["before"]).slice(-12)) + 1;
+    return `00000000-0000-4000-8000-${String(number).padStart(12, "0")}`;
+  }),
+  // Simulated nodes let nobody log in.
+  answer(rootKeysFact, () => []),
+  answer(siteShares, () => []),
+  answer(restarts, () => ({ kernel: null, asked: [], units: [] })),
+  answer(certificates([]), (_simulated, _node, places: readonly string[]) => {
+    const day = 86_400_000;
+    const validity = { from: Date.now() - day, until: Date.now() + 3650 * day };
+    return Object.fromEntries(places.map((what) => [what, [validity]]));
+  }),
+  answer(lastLogs(undefined), () => ["Simulated nodes write no logs."]),
+  answer(tableChecksums(""), () => ({})),
+  answer(databaseSize, (_simulated, { os }) => {
+    const version = os === "debian12" ? "10.11.19" : "11.8.9";
+    return { server: version, tool: version, usedKib: 120_000, freeKib: 1_000_000, start: "" };
+  }),
+  answer(copyPosition, () => null),
+  answer(affectedTables(""), () => ({ rows: [], statements: 0 })),
+  answer(diskUse(storage), (simulated, node) => ({
+    mounted: activeNodeOf(simulated, "nfs") === node.name,
+    lastWrite: "",
+    lastMount: "",
+  })),
+];
