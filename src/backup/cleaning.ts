@@ -17,11 +17,8 @@ export async function beginCleaning({ cluster, memory, startCleaning }: Care): P
 }
 
 /** Which deletions of the last cleaning are the bot's own; `null` before the first. */
-export async function readCleaning({
-  services,
-  cluster,
-  memory,
-}: Pick<Care, "services" | "cluster" | "memory">): Promise<Cleaning | null> {
+export async function readCleaning(care: Pick<Care, "services" | "cluster" | "memory">): Promise<Cleaning | null> {
+  const { services, cluster, memory } = care;
   const stored = await services.snapshots.last(cluster, backupCleaningSnapshot);
   if (stored === undefined) return null;
   const { run, from, databases, files } = BackupCleaning.parse(stored.facts);

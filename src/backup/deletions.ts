@@ -1,3 +1,4 @@
+import type { CareMemory, Repository } from "./memory.ts";
 import { isPassword, type StoredObject } from "./stored-objects.ts";
 
 /** When the bot had backups deleted, and which. Times are milliseconds since 1970. */
@@ -9,14 +10,7 @@ export interface Cleaning {
 }
 
 /** What somebody else has hidden or replaced. */
-export interface Deletions {
-  readonly count: number;
-  /** Of a few. */
-  readonly names: string[];
-  /** When the first and the last of them happened, in milliseconds since 1970. */
-  readonly first: number;
-  readonly last: number;
-}
+export type Deletions = Omit<NonNullable<CareMemory["deletions"][Repository]>, "foundAt">;
 
 /** The storage refuses clocks that are further apart. */
 const skewMs = 15 * 60_000;

@@ -4,7 +4,7 @@ import type { Services } from "../core/services.ts";
 import type { BackupTask, CareMemory, Repository } from "./memory.ts";
 
 /** Damaged data, and the files that need them. Times are in ISO 8601. */
-interface Damage {
+export interface Damage {
   readonly said: string;
   readonly affected: readonly { readonly path: string; readonly from: string; readonly to: string }[];
 }

@@ -1,16 +1,16 @@
-import { formatUtcTime, pluralize } from "../core/format.ts";
-import type { CareMemory, Repository } from "./memory.ts";
-
-const formatMoment = (at: number): string => `${new Date(at).toISOString().slice(0, 10)} ${formatUtcTime(at)}`;
+import { pluralize, formatDateTime } from "../core/format.ts";
+import type { Deletions } from "./deletions.ts";
+import type { Damage } from "./keeper-parts.ts";
+import type { Repository } from "./memory.ts";
 
 /** What somebody must know who hears at night that backups are being deleted. */
 export function describeDeletions(
   cluster: string,
   repository: Repository,
-  { count, first, last, names }: NonNullable<CareMemory["deletions"][Repository]>,
+  { count, first, last, names }: Deletions,
 ): string {
   const when =
-    last - first < 60_000 ? `at ${formatMoment(first)}` : `from ${formatMoment(first)} to ${formatMoment(last)}`;
+    last - first < 60_000 ? `at ${formatDateTime(first)}` : `from ${formatDateTime(first)} to ${formatDateTime(last)}`;
   // A second before, because the storage counts whole ones.
   const before = `${new Date(first - 1000).toISOString().slice(0, 19)}Z`;
   return [
@@ -23,21 +23,13 @@ export function describeDeletions(
 /** Names of files as the sites have them, as far as they are told apart from the rest. */
 const shownPaths = 3;
 
-export function describeDamage(
-  repository: Repository,
-  {
-    said,
-    affected,
-  }: { readonly said: string; readonly affected: readonly { path: string; from: string; to: string }[] },
-): string {
+export function describeDamage(repository: Repository, { said, affected }: Damage): string {
   const [first] = affected.map(({ from }) => from).toSorted();
-  const last = affected
-    .map(({ to }) => to)
-    .toSorted()
-    .at(-1);
+  const ends = affected.map(({ to }) => to).toSorted();
+  const last = ends.at(-1);
   if (first === undefined || last === undefined) return `Backups of the ${repository} are damaged: ${said}`;
   const names = affected.slice(0, shownPaths).map(({ path }) => path);
   const more = affected.length > shownPaths ? ` and ${pluralize(affected.length - shownPaths, "more file")}` : "";
-  const span = `${formatMoment(Date.parse(first))} to ${formatMoment(Date.parse(last))}`;
+  const span = `${formatDateTime(Date.parse(first))} to ${formatDateTime(Date.parse(last))}`;
   return `Backups of the ${repository} from ${span} are damaged: ${names.join(", ")}${more} cannot be restored from them.`;
 }

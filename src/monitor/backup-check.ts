@@ -26,11 +26,11 @@ export const backupCheck = periodicCheck({
   evaluate: (readings, { cluster, now, before, external }) => {
     // Only this check writes it.
     const last = before as BackupWatch | null;
-    if (!external.known) return { result: { alerts: [], unknown: ["backup"] }, keep: last };
+    if (!external.known) return { results: [{ alerts: [], unknown: ["backup"] }], keep: last };
     const { name: of } = cluster.blueprint;
     const records = external.value;
     if (records === null) {
-      return { result: checkUnprotected(of, backedUpSites(cluster.blueprint)), keep: { at: now, backups: null } };
+      return { results: [checkUnprotected(of, backedUpSites(cluster.blueprint))], keep: { at: now, backups: null } };
     }
     const known = last !== null && now - last.at < pauseMs ? last.backups : null;
     const since = known?.since ?? now;
@@ -38,14 +38,10 @@ export const backupCheck = periodicCheck({
     const state = judgeBackups(cluster, notes, records.test, known?.recoveryPoints);
     const result = checkBackups({ ...records, cluster: of, state, now, watchedMs: now - since });
     const { databases, files, proven } = state;
-    const recoveryPoints = {
-      ...{ databases: databases.until, files: files.until },
-      bot: records.care?.until ? records.care.until * 1000 : null,
-    };
-    const backups: BackupSummary = {
-      ...{ since, ...summarizeCheck(result, state), recoveryPoints, proven },
-    };
-    return { result, keep: { at: now, backups } satisfies BackupWatch };
+    const bot = records.care?.until ? records.care.until * 1000 : null;
+    const recoveryPoints = { databases: databases.until, files: files.until, bot };
+    const backups: BackupSummary = { since, ...summarizeCheck(result, state), recoveryPoints, proven };
+    return { results: [result], keep: { at: now, backups } satisfies BackupWatch };
   },
 });
 

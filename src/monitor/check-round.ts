@@ -28,9 +28,9 @@ import { isConfirmedDown } from "../checks/alerts/unreachable.ts";
 import { checkConsistency } from "../checks/alerts/consistency.ts";
 import { queryNodes, queryOtherSources, type NodeAnswer } from "./query-nodes.ts";
 import type { PeriodicCheck, CheckStates } from "./periodic-check.ts";
-import { nextDueChecks, markAllDue, evaluateChecks } from "./evaluate-checks.ts";
-import { nodesToSkip, backOff, type ResponseTimes } from "./node-timeouts.ts";
-import type { MonitorState, CheckRoundContext } from "./monitor-state.ts";
+import { markAllDue, evaluateChecks, nextDueCheck } from "./evaluate-checks.ts";
+import { nodesToSkip, backOff } from "./node-timeouts.ts";
+import type { MonitorState, CheckRoundContext, ResponseTimes } from "./monitor-state.ts";
 import { findBackupSummary } from "./backup-check.ts";
 import { alertResolution, moveNotice, alertNotice } from "./alert-notices.ts";
 
@@ -57,14 +57,14 @@ export async function runCheckRound(
   const wasUnsure = before.isUnsure || suspected.length > before.silent.length;
   const skipped = nodesToSkip(cluster, { ...before, silent: suspected, isUnsure: wasUnsure }, began);
   // Periodic checks query all nodes, or none.
-  const asked = skipped.size === 0 ? nextDueChecks(context.schedules, last, began) : [];
+  const asked = skipped.size === 0 ? nextDueCheck(context.schedules, last, began) : undefined;
   const [earlyReply, external, replies] = await Promise.all([
     provider.ask(cluster, signal, suspected.length > 0),
     queryOtherSources(context, cluster, asked),
     queryNodes(context, cluster, { resting: skipped, suspected, due: asked, before }),
   ]);
   const isComplete = replies.every(({ tookMs }) => tookMs !== null);
-  const due = isComplete ? asked : [];
+  const due = isComplete ? asked : undefined;
   const observations = replies.map(({ observation }) => observation);
   const silent = observations.flatMap(({ node, failure }) => (failure === null ? [] : [node.name]));
   const isNew = silent.some((name) => !before.silent.includes(name));

@@ -1,49 +1,39 @@
 import type { Cluster } from "../core/cluster.ts";
-import { notObserved, type Observed } from "../core/fact.ts";
+import type { Observed } from "../core/fact.ts";
 import type { MetricSample } from "../core/metric-history.ts";
 import { matchesKeyPrefix } from "../core/monitoring.ts";
 import { mergeResults, type CheckResult } from "../checks/alerts/alert.ts";
 import type { NodeAnswer } from "./query-nodes.ts";
 import type { PeriodicCheck, CheckStates } from "./periodic-check.ts";
 
-/** Evaluates the due checks. The results of other checks, and of unreachable nodes, are unknown. */
+interface CheckRoundInput {
+  readonly cluster: Cluster;
+  readonly now: number;
+  readonly last: CheckStates;
+  /** What `readExternal` of the due check returned. */
+  readonly external: Observed<unknown>;
+  /** Nodes that do not answer now, or did not in the last round. */
+  readonly unreachable: readonly string[];
+}
+
+/** Evaluates the check that is due, if any. The results of other checks, and of unreachable nodes, are unknown. */
 export function evaluateChecks(
   all: readonly PeriodicCheck[],
-  due: readonly PeriodicCheck[],
+  due: PeriodicCheck | undefined,
   replies: readonly NodeAnswer[],
-  round: {
-    readonly cluster: Cluster;
-    readonly now: number;
-    readonly last: CheckStates;
-    readonly external: ReadonlyMap<PeriodicCheck, Observed<unknown>>;
-    /** Nodes that do not answer now, or did not in the last round. */
-    readonly unreachable: readonly string[];
-  },
+  { cluster, now, last, external, unreachable }: CheckRoundInput,
 ): { readonly result: CheckResult; readonly samples: readonly MetricSample[]; readonly schedules: CheckStates } {
-  const { cluster, now, last: states, external, unreachable } = round;
-  const results = all.map((check) => {
-    const { name, keyPrefixes } = check;
-    const last = states[name];
-    if (!due.includes(check)) return { name, state: last, outcome: { alerts: [], unknown: keyPrefixes }, samples: [] };
-    const readings = replies.flatMap(({ schedules: checks }) => checks.get(check) ?? []);
-    const {
-      result,
-      samples = [],
-      keep = null,
-    } = check.evaluate(readings, {
-      ...{ cluster, now, before: last?.keep ?? null },
-      external: external.get(check) ?? notObserved("not queried"),
-    });
-    const hidden = [...new Set(unreachable)].flatMap((node) => keyPrefixes.map((prefix) => `${prefix} ${node}`));
-    const alerts = result.alerts.filter(({ key }) => !hidden.some((prefix) => matchesKeyPrefix(prefix, key)));
-    const unknown = [...result.unknown, ...hidden];
-    return { name, state: { at: now, keep }, outcome: { alerts, unknown }, samples };
-  });
-  return {
-    result: mergeResults(...results.map((result) => result.outcome)),
-    samples: results.flatMap(({ samples }) => samples),
-    schedules: Object.fromEntries(results.flatMap(({ name, state }) => (state === undefined ? [] : [[name, state]]))),
-  };
+  const notDue = all.flatMap((check) => (check === due ? [] : check.keyPrefixes));
+  const schedules = Object.fromEntries(Object.entries(last).filter(([key]) => all.some(({ name }) => name === key)));
+  if (due === undefined) return { result: { alerts: [], unknown: notDue }, samples: [], schedules };
+  const readings = replies.flatMap(({ reading }) => reading ?? []);
+  const before = last[due.name]?.keep ?? null;
+  const { results, samples = [], keep = null } = due.evaluate(readings, { cluster, now, before, external });
+  const found = mergeResults(...results);
+  const hidden = unreachable.flatMap((node) => due.keyPrefixes.map((prefix) => `${prefix} ${node}`));
+  const alerts = found.alerts.filter(({ key }) => !hidden.some((prefix) => matchesKeyPrefix(prefix, key)));
+  const unknown = [...notDue, ...found.unknown, ...hidden];
+  return { result: { alerts, unknown }, samples, schedules: { ...schedules, [due.name]: { at: now, keep } } };
 }
 
 /** Makes all checks due, and keeps what they stored. */
@@ -54,10 +44,11 @@ export const markAllDue = (checks: CheckStates): CheckStates =>
  * The periodic check to add to this round: the most overdue one. Several at once would load a small machine, and the others
  * can wait for the next round. `now` in milliseconds since 1970.
  */
-export function nextDueChecks(checks: readonly PeriodicCheck[], last: CheckStates, now: number): PeriodicCheck[] {
+export function nextDueCheck(
+  checks: readonly PeriodicCheck[],
+  last: CheckStates,
+  now: number,
+): PeriodicCheck | undefined {
   const overdue = ({ name, everyMs }: PeriodicCheck) => (now - (last[name]?.at ?? 0)) / everyMs;
-  return checks
-    .filter((check) => overdue(check) >= 1)
-    .toSorted((a, b) => overdue(b) - overdue(a))
-    .slice(0, 1);
+  return checks.filter((check) => overdue(check) >= 1).toSorted((a, b) => overdue(b) - overdue(a))[0];
 }

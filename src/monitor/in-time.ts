@@ -1,5 +1,5 @@
-import { toFailure } from "../core/errors.ts";
-import { notObserved, type Observed } from "../core/fact.ts";
+import { observeValue } from "../checks/collect/query-node.ts";
+import type { Observed } from "../core/fact.ts";
 import type { StepContext } from "../core/playbook.ts";
 
 /** The result of `work` within so many milliseconds, or why there is none. @throws when `signal` is aborted */
@@ -8,14 +8,7 @@ export async function observeWithin<T>(
   milliseconds: number,
   work: (context: StepContext) => Promise<T>,
 ): Promise<Observed<T>> {
-  const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(milliseconds)]);
-  try {
-    return {
-      known: true,
-      value: await work({ signal: timeoutSignal, shutdownSignal: timeoutSignal, report: () => undefined }),
-    };
-  } catch (error) {
-    signal.throwIfAborted();
-    return notObserved(toFailure(error).message);
-  }
+  const limited = AbortSignal.any([signal, AbortSignal.timeout(milliseconds)]);
+  const context = { signal: limited, shutdownSignal: limited, report: () => undefined };
+  return observeValue({ ...context, signal }, () => work(context));
 }

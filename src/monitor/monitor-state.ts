@@ -4,8 +4,9 @@ import type { ChangingRun, Mute, ClusterSnapshot } from "../core/monitoring.ts";
 import type { AlertStates } from "../checks/alerts/alert-state.ts";
 import type { RoleLocations } from "../checks/alerts/role-locations.ts";
 import type { PeriodicCheck, CheckStates } from "./periodic-check.ts";
-import type { ResponseTimes } from "./node-timeouts.ts";
 import type { ProviderCache } from "./provider-cache.ts";
+
+export type ResponseTimes = Readonly<Record<string, number>>;
 
 /** What the next check round needs to know; plain JSON, stored. */
 export interface MonitorState {

@@ -1,6 +1,7 @@
 import type { Cluster } from "../core/cluster.ts";
 import { unresponsiveMs } from "../core/target.ts";
 import type { QueryTimeouts } from "../checks/collect/query-node.ts";
+import type { MonitorState } from "./monitor-state.ts";
 
 /** Minimum timeout in milliseconds. */
 const minMs = 3500;
@@ -9,18 +10,6 @@ const maxMs = 10_000;
 const heavyMs = 2500;
 /** Timeout as a multiple of the last response time. */
 const timeoutFactor = 3;
-
-export type ResponseTimes = Readonly<Record<string, number>>;
-
-interface LastRound {
-  readonly pace: ResponseTimes;
-  /** When each node was last queried, by name; milliseconds since 1970. */
-  readonly asked: ResponseTimes;
-  /** Names of nodes that did not answer. */
-  readonly silent: readonly string[];
-  /** A node does not answer, and the cause is not confirmed. */
-  readonly isUnsure: boolean;
-}
 
 /**
  * Timeouts for a round trip to a node: longer for slow nodes, which would otherwise look dead, and the maximum for new ones.
@@ -50,7 +39,7 @@ const longestMs = 30_000;
  */
 export function nodesToSkip(
   { nodes }: Cluster,
-  { pace, asked, silent, isUnsure }: LastRound,
+  { pace, asked, silent, isUnsure }: Pick<MonitorState, "pace" | "asked" | "silent" | "isUnsure">,
   now: number,
 ): ReadonlySet<string> {
   const skipped = nodes.filter(({ name }) => {

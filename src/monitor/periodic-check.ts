@@ -25,7 +25,7 @@ interface CheckInput {
 }
 
 interface PeriodicCheckResult {
-  readonly result: CheckResult;
+  readonly results: readonly CheckResult[];
   readonly samples?: readonly MetricSample[];
   /** What to store for the next time; plain JSON. */
   readonly keep?: unknown;
@@ -52,7 +52,7 @@ export interface PeriodicCheck {
 export function periodicCheck<const F extends readonly Fact<unknown>[], B = null>(
   parts: Omit<PeriodicCheck, "facts" | "evaluate" | "readExternal"> & {
     readonly readExternal?: (services: Services, cluster: Cluster, context: StepContext) => Promise<B>;
-    readonly facts: (cluster: Cluster, node: Node) => F | null;
+    readonly facts?: (cluster: Cluster, node: Node) => F | null;
     readonly evaluate: (
       readings: readonly CheckReading<ObservedAll<F>>[],
       look: Omit<CheckInput, "external"> & { readonly external: Observed<B> },
@@ -62,7 +62,7 @@ export function periodicCheck<const F extends readonly Fact<unknown>[], B = null
   const { facts, evaluate } = parts;
   return {
     ...parts,
-    facts: (...of) => facts(...of) ?? [],
+    facts: (...of) => facts?.(...of) ?? [],
     // Readings have the types of the facts.
     evaluate: (readings, input) =>
       evaluate(readings as unknown as readonly CheckReading<ObservedAll<F>>[], input as never),

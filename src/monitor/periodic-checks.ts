@@ -1,3 +1,4 @@
+import { valueIfKnown } from "../core/fact.ts";
 import type { MetricSample } from "../core/metric-history.ts";
 import { certificates } from "../ops/facts/certificates.ts";
 import { clockState } from "../ops/facts/clock.ts";
@@ -18,7 +19,6 @@ import {
 } from "../checks/alerts/certificates.ts";
 import { checkApiTokens, findApiTokens } from "../checks/alerts/api-tokens.ts";
 import { checkClocks } from "../checks/alerts/clocks.ts";
-import { mergeResults } from "../checks/alerts/alert.ts";
 import { checkClusterDisks, percent } from "../checks/alerts/disks.ts";
 import { checkFirewall } from "../checks/alerts/firewall.ts";
 import { checkHost, type PreviousHostState } from "../checks/alerts/hosts.ts";
@@ -41,7 +41,7 @@ const firewall = periodicCheck({
   everyMs: 5 * minuteMs,
   facts: (cluster, node) => [firewallState(firewallRules(cluster, node))],
   evaluate: (readings, { cluster }) => ({
-    result: mergeResults(...readings.map(({ node, observed: [filter] }) => checkFirewall(cluster, node, filter))),
+    results: readings.map(({ node, observed: [filter] }) => checkFirewall(cluster, node, filter)),
   }),
 });
 
@@ -53,13 +53,9 @@ const rootKeys = periodicCheck({
   readExternal: ({ vault }, { blueprint }) => vault.botPublicKeys(blueprint.name),
   facts: () => [rootKeysFact],
   evaluate: (readings, { cluster: { blueprint }, external }) => ({
-    result: external.known
-      ? mergeResults(
-          ...readings.map(({ node: { name }, observed: [keys] }) =>
-            checkRootKeys(name, keys, external.value, blueprint),
-          ),
-        )
-      : { alerts: [], unknown: ["root-key"] },
+    results: external.known
+      ? readings.map(({ node, observed: [keys] }) => checkRootKeys(node.name, keys, external.value, blueprint))
+      : [{ alerts: [], unknown: ["root-key"] }],
   }),
 });
 
@@ -80,15 +76,13 @@ const disks = periodicCheck({
       ...readings.map(({ node: { name }, observed: [, shares] }) => checkSiteShares(name, shares)),
     ];
     const samples = readings.flatMap(({ node, observed: [found] }): MetricSample[] =>
-      found.known
-        ? found.value.map(({ path, bytes }) => ({
-            node: node.name,
-            metric: `disk used % ${path}`,
-            value: percent(bytes),
-          }))
-        : [],
+      (valueIfKnown(found) ?? []).map(({ path, bytes }) => ({
+        node: node.name,
+        metric: `disk used % ${path}`,
+        value: percent(bytes),
+      })),
     );
-    return { result: mergeResults(...results), samples, keep: free };
+    return { results, samples, keep: free };
   },
 });
 
@@ -106,7 +100,7 @@ const hosts = periodicCheck({
     );
     const seen = known.map(({ name, uptimeSeconds, outOfMemory }) => [name, { uptimeSeconds, outOfMemory }] as const);
     return {
-      result: mergeResults(...results),
+      results,
       samples: known.map(({ name: node, load: value }) => ({ node, metric: "load", value })),
       keep: { ...last, ...Object.fromEntries(seen) },
     };
@@ -118,11 +112,10 @@ const clocks = periodicCheck({
   keyPrefixes: ["clock"],
   everyMs: 5 * minuteMs,
   facts: () => [clockState],
-  evaluate: (readings) => ({
-    result: checkClocks(
-      readings.map(({ node: { name }, observed: [observed], ...times }) => ({ name, observed, ...times })),
-    ),
-  }),
+  evaluate: (readings) => {
+    const all = readings.map(({ node: { name }, observed: [observed], ...times }) => ({ name, observed, ...times }));
+    return { results: [checkClocks(all)] };
+  },
 });
 
 /** Nagios runs its checks every 30 s. */
@@ -132,7 +125,7 @@ const nagios = periodicCheck({
   everyMs: minuteMs,
   facts: (_cluster, { role }) => (role === "admin" ? [nagiosState] : null),
   evaluate: (readings, { cluster }) => ({
-    result: mergeResults(...readings.map(({ node, observed: [state] }) => checkNagios(node, cluster.nodes, state))),
+    results: readings.map(({ node, observed: [state] }) => checkNagios(node, cluster.nodes, state)),
   }),
 });
 
@@ -143,12 +136,10 @@ const packages = periodicCheck({
   everyMs: 6 * hourMs,
   facts: () => [updates, restarts],
   evaluate: (readings) => ({
-    result: mergeResults(
-      ...readings.flatMap(({ node: { name }, observed: [pending, outdated] }) => [
-        checkUpdates(name, pending),
-        checkPendingRestarts(name, outdated),
-      ]),
-    ),
+    results: readings.flatMap(({ node: { name }, observed: [pending, outdated] }) => [
+      checkUpdates(name, pending),
+      checkPendingRestarts(name, outdated),
+    ]),
   }),
 });
 
@@ -160,14 +151,14 @@ const certificateExpiry = periodicCheck({
   readExternal: async ({ vault }, { blueprint }) => vault.secrets(blueprint.name),
   facts: (cluster, { role }) => [certificates(watchedCertificates(cluster, role)), clockState],
   evaluate: (readings, { cluster, now, external }) => ({
-    result: mergeResults(
+    results: [
       ...readings.map(({ node: { name }, observed: [held, clock] }) =>
         checkCertificates({ name, clock: clock.known ? clock.value.at : undefined }, held, now),
       ),
       external.known
         ? checkStoredCertificates(cluster.blueprint, external.value, now)
         : { alerts: [], unknown: ["certificate store"] },
-    ),
+    ],
   }),
 });
 
@@ -181,8 +172,7 @@ const siteCertificate = periodicCheck({
     const [certificates, problems] = await Promise.all([sites.list(name), sites.problems(name)]);
     return { certificates, problems };
   },
-  facts: () => null,
-  evaluate: (_answers, { cluster, external }) => ({ result: checkSiteCertificates(cluster.blueprint, external) }),
+  evaluate: (_answers, { cluster, external }) => ({ results: [checkSiteCertificates(cluster.blueprint, external)] }),
 });
 
 /** Linode announces maintenance days ahead, except in emergencies. */
@@ -191,8 +181,7 @@ const maintenance = periodicCheck({
   keyPrefixes: ["maintenance", "provider"],
   everyMs: 15 * minuteMs,
   readExternal: ({ cloud }, _cluster, context) => cloud.maintenance(context),
-  facts: () => null,
-  evaluate: (_answers, { cluster, now, external }) => ({ result: checkMaintenance(cluster, external, now) }),
+  evaluate: (_answers, { cluster, now, external }) => ({ results: [checkMaintenance(cluster, external, now)] }),
 });
 
 /** Linode's API tokens end after six months, unless their owner chose otherwise. */
@@ -201,9 +190,8 @@ const apiTokens = periodicCheck({
   keyPrefixes: ["token"],
   everyMs: 6 * hourMs,
   readExternal: async ({ cloud, vault }, _cluster, context) => findApiTokens(cloud, vault.fencing(), context),
-  facts: () => null,
   evaluate: (_answers, { cluster, now, external }) => ({
-    result: checkApiTokens(cluster.blueprint.name, external, now),
+    results: [checkApiTokens(cluster.blueprint.name, external, now)],
   }),
 });
 

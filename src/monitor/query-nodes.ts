@@ -12,8 +12,8 @@ import type { MonitorState, CheckRoundContext } from "./monitor-state.ts";
 
 export interface NodeAnswer {
   readonly observation: NodeObservation;
-  /** Readings by periodic check. */
-  readonly schedules: ReadonlyMap<PeriodicCheck, CheckReading>;
+  /** For the periodic check that is due, if that applies to the node. */
+  readonly reading: CheckReading | null;
   /** When it was last queried; milliseconds since 1970. */
   readonly askedAt: number;
   /** `null` for a node that was skipped. */
@@ -24,12 +24,8 @@ export interface NodeAnswer {
 function skippedReply(cluster: Cluster, node: Node, { asked }: MonitorState): NodeAnswer {
   const facts = statusFacts(cluster, node);
   const observed = Object.keys(facts).map(() => notObserved("not queried in this round"));
-  return {
-    observation: toNodeObservation(node, facts, null, observed),
-    schedules: new Map(),
-    askedAt: asked[node.name] ?? 0,
-    tookMs: null,
-  };
+  const observation = toNodeObservation(node, facts, null, observed);
+  return { observation, reading: null, askedAt: asked[node.name] ?? 0, tookMs: null };
 }
 
 interface QueryPlan {
@@ -37,7 +33,7 @@ interface QueryPlan {
   readonly resting: ReadonlySet<string>;
   /** Names of nodes that may be down. */
   readonly suspected: readonly string[];
-  readonly due: readonly PeriodicCheck[];
+  readonly due: PeriodicCheck | undefined;
   readonly before: MonitorState;
 }
 
@@ -64,7 +60,7 @@ export async function queryNodes(context: CheckRoundContext, cluster: Cluster, p
   );
 }
 
-/** Reads the status facts of a node, and those of the due periodic checks, in one round trip. */
+/** Reads the status facts of a node, and those of the periodic check that is due, in one round trip. */
 async function queryOne(
   { services, slots, signal }: CheckRoundContext,
   cluster: Cluster,
@@ -78,20 +74,16 @@ async function queryOne(
     const parts = { ...statusFacts(cluster, node), ...(withCorosyncPeers ? { heard: reachableCorosyncPeers } : {}) };
     const status: readonly Fact<unknown>[] = Object.values(parts);
     // A node that may be down is queried for its status only.
-    const additional = mayBeDown ? [] : due.map((check) => ({ check, facts: check.facts(cluster, node) }));
-    const facts = [...status, ...additional.flatMap((one) => one.facts)];
+    const additional = mayBeDown || due === undefined ? [] : due.facts(cluster, node);
+    const facts = [...status, ...additional];
     const asked = services.clock.now();
-    const timeouts = timeoutsFor(before.pace[node.name], facts.length > status.length);
+    const timeouts = timeoutsFor(before.pace[node.name], additional.length > 0);
     const { failure, observed } = await queryNode({ services, signal }, cluster, node, facts, timeouts);
     const answered = services.clock.now();
-    let at = status.length;
-    const checks = additional.flatMap(({ check, facts: own }) => {
-      const of = observed.slice(at, (at += own.length));
-      return own.length === 0 ? [] : [[check, { node, observed: of, asked, answered }] as const];
-    });
+
     return {
       observation: toNodeObservation(node, parts, failure, observed),
-      schedules: new Map(checks),
+      reading: additional.length === 0 ? null : { node, observed: observed.slice(status.length), asked, answered },
       askedAt: asked,
       tookMs: answered - asked,
     };
@@ -103,21 +95,13 @@ async function queryOne(
 /** Timeout in milliseconds for sources other than the nodes. */
 const externalMs = 3500;
 
-/** Queries the sources of due checks that are not nodes. */
+/** Queries what a check needs besides the nodes. */
 export async function queryOtherSources(
   { services, signal }: CheckRoundContext,
   cluster: Cluster,
-  due: readonly PeriodicCheck[],
-): Promise<ReadonlyMap<PeriodicCheck, Observed<unknown>>> {
-  const asked = due.map(async (check) => {
-    const { readExternal } = check;
-    const none: Observed<unknown> = { known: true, value: null };
-    return [
-      check,
-      readExternal === undefined
-        ? none
-        : await observeWithin(signal, externalMs, (context) => readExternal(services, cluster, context)),
-    ] as const;
-  });
-  return new Map(await Promise.all(asked));
+  due: PeriodicCheck | undefined,
+): Promise<Observed<unknown>> {
+  const readExternal = due?.readExternal;
+  if (readExternal === undefined) return { known: true, value: null };
+  return observeWithin(signal, externalMs, (context) => readExternal(services, cluster, context));
 }
