@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { z } from "zod";
 import { toFailure } from "../core/errors.ts";
 import type { Secret } from "../core/secret.ts";
-import { thumbprintOf } from "./account.ts";
+import { thumbprintOf } from "./account-key.ts";
 import { CertificateRefused, poll, type Session } from "./session.ts";
 
 const Authorization = z.object({
@@ -60,13 +60,13 @@ async function authorize(session: Session, url: string, proofs: Proofs, signal: 
   const finish = ({ status, challenges: looks }: z.infer<typeof Authorization>): void => {
     if (status === "valid") return;
     const reason = looks.find(({ error }) => error !== undefined)?.error?.detail ?? "no reason was given";
-    throw new CertificateRefused(`The authority could not verify ${domain}: ${reason}`, [domain]);
+    throw new CertificateRefused(`The certificate authority could not verify ${domain}: ${reason}`, [domain]);
   };
   if (first.status !== "pending") return finish(first);
   const wanted = wildcard === true ? "dns-01" : "http-01";
   const challenge = challenges.find(({ type }) => type === wanted);
   if (challenge === undefined)
-    throw new CertificateRefused(`The authority does not look at ${domain} by ${wanted}.`, [domain]);
+    throw new CertificateRefused(`The certificate authority offers no ${wanted} challenge for ${domain}.`, [domain]);
   const look = async (): Promise<void> => {
     await session.post(challenge.url, {});
     const readEnd = (text: string) => {

@@ -19,7 +19,7 @@ export function openDomainTexts(
       await cloud.addDomainRecord(name, { type: "TXT", value }, context(signal));
       for (let waited = 0; !(await isVisible(name, value)); waited += pauseMs) {
         if (waited >= patienceMs) {
-          const message = `The name servers of ${name} do not have its new TXT record after half an hour.`;
+          const message = `The name servers of ${name} still do not serve the new TXT record after 30 minutes.`;
           throw new OpsError({ code: "certificate_refused", message });
         }
         await setTimeout(pauseMs, undefined, { signal });

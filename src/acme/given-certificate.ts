@@ -32,7 +32,7 @@ function readGivenCertificate(file: string, text: Secret<string>): GivenCertific
   const read = chain.map((part) => new X509Certificate(part));
   const key = createPrivateKey(pemKey);
   const own = read.find((one) => one.checkPrivateKey(key));
-  if (own === undefined) throw refuse(file, "its key belongs to none of its certificates");
+  if (own === undefined) throw refuse(file, "its key matches none of its certificates");
   const others = read.filter((one) => one !== own);
   return {
     certificate: [own, ...others].map((one) => one.toString()).join(""),
@@ -54,7 +54,8 @@ export async function keepGivenCertificate(
   install: () => Promise<void>,
 ): Promise<string | null> {
   const text = readFile(blueprint.name);
-  if (text === null) return `${file} cannot be read. Put it beside nonet.yaml, readable for Nonet, and reload Nonet.`;
+  if (text === null)
+    return `${file} cannot be read. Put it next to nonet.yaml, make it readable for Nonet, and reload Nonet.`;
   const { covers, ...given } = readGivenCertificate(file, text);
   const wanted = groupDomains(blueprint).flatMap(({ domains }) => domains);
   const domains = wanted.filter(covers);
@@ -65,8 +66,8 @@ export async function keepGivenCertificate(
     await install();
   }
   const others = wanted.filter((domain) => !covers(domain));
-  if (others.length > 0) return `The certificate in ${file} is not for ${joinWithAnd(others)}.`;
+  if (others.length > 0) return `The certificate in ${file} does not cover ${joinWithAnd(others)}.`;
   if (given.until - clock.now() > noticeMs) return null;
   const day = new Date(given.until).toISOString().slice(0, 10);
-  return `The certificate in ${file} ends on ${day}. Put a new one in its place and reload Nonet.`;
+  return `The certificate in ${file} expires on ${day}. Replace it and reload Nonet.`;
 }

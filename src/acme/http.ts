@@ -31,7 +31,7 @@ export async function readPublic(
 ): Promise<Pick<Response, "headers"> & { body: unknown }> {
   const { status, text, headers } = await askAuthority(url, signal);
   if (status < 500) return { body: readJson(text), headers };
-  const message = `${new URL(url).host} is closed for now: it answers with status ${status}.`;
+  const message = `${new URL(url).host} is temporarily unavailable: it answers with status ${status}.`;
   throw new OpsError({ code: "authority_unreachable", message });
 }
 

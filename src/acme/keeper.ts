@@ -1,6 +1,6 @@
 import type { Cluster } from "../core/cluster.ts";
 import { groupDomains, sharedName, type AuthorityAccount, type CertificateGroup } from "../core/site-certificates.ts";
-import { newAccountKey, thumbprintOf } from "./account.ts";
+import { newAccountKey, thumbprintOf } from "./account-key.ts";
 import { createAttempts } from "./attempts.ts";
 import { keepGivenCertificate } from "./given-certificate.ts";
 import type { KeeperParts } from "./keeper-parts.ts";

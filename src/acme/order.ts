@@ -49,7 +49,7 @@ export async function orderCertificate(order: CertificateOrder, signal: AbortSig
       // An authority may answer with an earlier order for these domains, whose key is lost.
       if (isFor(chain, order.request)) return chain;
     }
-    throw new CertificateRefused(`${new URL(order.directory).host} sends certificates for another key.`);
+    throw new CertificateRefused(`${new URL(order.directory).host} keeps returning certificates for a different key.`);
   } catch (error) {
     if (!(error instanceof CertificateRefused)) throw error;
     const refused = await findRefusedDomains(error, domains, (some) => placeOrder(session, some));

@@ -2,7 +2,7 @@ import { setTimeout } from "node:timers/promises";
 import { z } from "zod";
 import { OpsError } from "../core/errors.ts";
 import type { Secret } from "../core/secret.ts";
-import { publicKeyOf, signRequest } from "./account.ts";
+import { publicKeyOf, signRequest } from "./account-key.ts";
 import { askAuthority, readJson, readPublic, readRetryAfter } from "./http.ts";
 
 const Directory = z.object({
@@ -58,7 +58,7 @@ export async function openSession({ directory, email, key, ...choice }: Login, s
   if (urls === undefined) throw new CertificateRefused(`${directory} is not the directory of an ACME authority.`);
   if (urls.meta?.externalAccountRequired === true && choice.onlyReturnExisting !== true)
     throw new CertificateRefused(
-      `${new URL(directory).host} takes orders only from accounts that were made on its own pages, which Nonet cannot use. Set \`directory\` under \`certificates\` to https://acme-v02.api.letsencrypt.org/directory, or name a certificate of your own as \`file\`.`,
+      `${new URL(directory).host} requires external account binding, which Nonet does not support. Set \`directory\` under \`certificates\` to https://acme-v02.api.letsencrypt.org/directory, or provide your own certificate as \`file\`.`,
     );
   // Each counts once, and requests are sent side by side.
   let nonces: (string | null)[] = [];
@@ -146,5 +146,5 @@ export async function poll<T>(
     const pause = Math.max(answer?.retryAfterMs ?? 0, Math.min(100 * 2 ** tries, 5000));
     await setTimeout(Math.min(pause, 30_000), undefined, { signal });
   }
-  throw new CertificateRefused(`${new URL(url).host} did not come to an end with the order.`);
+  throw new CertificateRefused(`${new URL(url).host} did not complete the order in time.`);
 }

@@ -135,7 +135,7 @@ async function refreshRenewal(
 /** What people have to do about domains without a certificate; `null` without any. */
 function describeLost(cluster: Cluster, lost: readonly string[], refused: Refusals): string | null {
   const [wildcards, names] = [lost.filter(isWildcard), lost.filter((domain) => !isWildcard(domain))];
-  const zones = `${joinWithAnd(wildcards)} gets a certificate only where Linode has the zone and LINODE_TOKEN the scope domains:read_write. For others, name a certificate of your own as \`file\` under \`certificates\`.`;
+  const zones = `${joinWithAnd(wildcards)} can only get a certificate if Linode hosts the DNS zone and LINODE_TOKEN has the scope domains:read_write. Otherwise, provide your own certificate as \`file\` under \`certificates\`.`;
   const texts = [
     ...new Set([...refused.values()].flatMap(({ problem }) => problem ?? [])),
     ...(names.length === 0 ? [] : [describeNames(cluster, names)]),
@@ -146,7 +146,7 @@ function describeLost(cluster: Cluster, lost: readonly string[], refused: Refusa
 
 function describeNames({ blueprint: { name }, floating }: Cluster, lost: readonly string[]): string {
   const record = `an A record with ${floating.lb.address}, and no AAAA record`;
-  return `${joinWithAnd(lost)} ${lost.length === 1 ? "does" : "do"} not lead to this cluster yet: it takes ${record}. The certificate follows by itself. If the record is right, run /cluster build ${name} once, so that the balancers can answer the authority.`;
+  return `${joinWithAnd(lost)} ${lost.length === 1 ? "does" : "do"} not point to this cluster yet: DNS needs ${record}. Nonet then orders the certificate automatically. If the record is correct, run /cluster build ${name} once, so that the load balancers can answer the ACME challenge.`;
 }
 
 /** Domains that do not lead to a balancer of this cluster, or whose zone is elsewhere: their failures would count at the authority. */

@@ -37,7 +37,7 @@ export async function followCleaning({ services, cluster, memory, signal, save, 
   try {
     outcome = await findOutcome(cluster, cleaning.run);
     if (outcome === null && now > task.triedAt + longestMs)
-      throw new OpsError({ code: "cleaning_lost", message: "The cleaning of the backups did not end within a day." });
+      throw new OpsError({ code: "cleaning_lost", message: "The backup cleanup did not finish within a day." });
   } catch (error) {
     signal.throwIfAborted();
     outcome = { problem: toFailure(error).message, damage: { databases: null, files: null } };

@@ -17,8 +17,8 @@ export async function storeBot(care: Care, storeState: string): Promise<void> {
   if ((await storage.load(bucket, name, context)) !== text)
     throw new OpsError({
       code: "storage_unexpected_answer",
-      message: `The copy of the bot's store in the bucket ${bucket} is not what was stored there.`,
-      hint: "Nonet stores it again by itself.",
+      message: `The copy of the bot's store in the bucket ${bucket} differs from what Nonet uploaded.`,
+      hint: "Nonet uploads it again automatically.",
     });
   memory.storeState = storeState;
   // Copies that are no longer locked go. What this misses goes next time.

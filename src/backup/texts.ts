@@ -14,9 +14,9 @@ export function describeDeletions(
   // A second before, because the storage counts whole ones.
   const before = `${new Date(first - 1000).toISOString().slice(0, 19)}Z`;
   return [
-    `Somebody with the key of a node deleted or replaced ${pluralize(count, "object")} of the backups of the ${repository} ${when}, such as ${names[0] ?? ""}.`,
-    `/backup undelete ${cluster} brings them back; rclone copy --s3-version-at ${before} copies the bucket as it was.`,
-    `Nonet deletes no old backups until then, or until /backup settle ${cluster} says that it was meant.`,
+    `Someone with a node's access key deleted or replaced ${pluralize(count, "object")} of the backups of the ${repository} ${when}, such as ${names[0] ?? ""}.`,
+    `/backup undelete ${cluster} restores them; rclone copy --s3-version-at ${before} copies the bucket as it was.`,
+    `Nonet deletes no old backups until then, or until /backup settle ${cluster} confirms that the deletion was intended.`,
   ].join(" ");
 }
 

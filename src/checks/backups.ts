@@ -117,13 +117,13 @@ const findOldest = (moments: readonly (number | null)[]): number | null =>
 
 /** What can be restored, and what is known to come back: one line without a full stop. */
 export function summarizeBackups({ recoveryPoint, sites, proven }: BackupState): string {
-  if (recoveryPoint === null) return "the first backup has not ended yet";
+  if (recoveryPoint === null) return "the first backup has not finished yet";
   const untried = sites.filter((site) => site.proven === null).map(({ name }) => name);
   const trial =
     proven !== null
-      ? `, proven by the restore of ${formatDateTime(proven)}`
+      ? `, verified by a test restore as of ${formatDateTime(proven)}`
       : sites.length === 0
         ? ""
-        : `, no restore was tried yet${untried.length === sites.length ? "" : ` of ${joinWithAnd(untried)}`}`;
+        : `, no restore was tested yet${untried.length === sites.length ? "" : ` for ${joinWithAnd(untried)}`}`;
   return `everything up to ${formatDateTime(recoveryPoint)} can be restored${trial}`;
 }

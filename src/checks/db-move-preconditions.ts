@@ -67,7 +67,7 @@ export function checkWriterMove(
 }
 
 function requireState(cluster: string, node: Node, databases: readonly DatabaseObservation[]) {
-  const { database = notObserved("it was not asked") } = databases.find((one) => one.node.name === node.name) ?? {};
+  const { database = notObserved("it was not queried") } = databases.find((one) => one.node.name === node.name) ?? {};
   if (database.known && database.value !== null) return { node, state: database.value };
   return blockingFinding(
     "not_known",
@@ -77,7 +77,7 @@ function requireState(cluster: string, node: Node, databases: readonly DatabaseO
 }
 
 function checkWriter({ cluster, from, to, findings }: Pair) {
-  const restart = `Restart ${to.node.name}, which ends its writes: ${findWayOut("stray", cluster, to.node.name).command}.`;
+  const restart = `Restart ${to.node.name}, which stops its writes: ${findWayOut("stray", cluster, to.node.name).command}.`;
   const compare = `Have Pacemaker compare both: ${findWayOut("unused", cluster, from.node.name).command}.`;
   const open = `It was made read-only by hand. To accept writes again, run “mariadb -e 'SET GLOBAL read_only=0'” on ${from.node.name}.`;
   const stop = findStop(findings, [

@@ -109,7 +109,7 @@ const fixed: readonly (readonly [RegExp, string])[] = [
   [/--ctstate INVALID -j DROP$/, "Packets that belong to no connection are dropped."],
   [/^-A OUTPUT .*--icmpv6-type 134 .*-j DROP$/, "The node sends no router advertisements."],
   [/^-A OUTPUT .*! --uid-owner 0 .*-j REJECT/, "Only root reads the metadata, which hold the node's private host key."],
-  [/ --name no_room .*-j REJECT/, "Load balancers are refused while the disk has no room, and ask another web server."],
+  [/ --name no_room .*-j REJECT/, "Load balancers are refused while the disk is full, and use another web server."],
   [/^:INPUT DROP/, "All other incoming packets are dropped."],
   [/^:FORWARD DROP/, "The node forwards no packets."],
   [/^:OUTPUT ACCEPT/, "All outgoing connections are allowed."],

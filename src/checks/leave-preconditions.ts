@@ -63,7 +63,7 @@ export function checkPairLeave(cluster: Cluster, node: Node, peer: Node, snapsho
   // Unlike a failover, this takes a vote away, and may go on while the node itself is missing.
   const member = status.value.online[node.name] === true;
   if (quorum.value?.quorate !== true || quorum.value.votes - (member ? 1 : 0) < majority) {
-    const repair = `To start what is missing of corosync-qnetd on admin1 and corosync-qdevice: ${way("different")}.`;
+    const repair = `To start corosync-qnetd on admin1 and corosync-qdevice on the pair: ${way("different")}.`;
     return blockingFinding("no_quorum", `Without ${node.name}, ${peer.name} would lose quorum.`, repair);
   }
   const serving = currentHolder(status.value);

@@ -97,7 +97,7 @@ function checkHolder(move: Move): CheckOutcome {
   const [holder, ...others] = new Set(
     views.flatMap(({ status }) => (status.known ? [currentHolder(status.value)] : [])),
   );
-  const retry = `Have Pacemaker try again: ${wayOutCommand(cluster, "unused", from.name)}. It shows what failed: /inspect pacemaker ${cluster.blueprint.name}.`;
+  const retry = `Have Pacemaker try again: ${wayOutCommand(cluster, "unused", from.name)}. To see what failed: /inspect pacemaker ${cluster.blueprint.name}.`;
   if (others.length > 0)
     return blockingFinding("no_holder", `The nodes of the ${role} pair disagree which one is active.`, retry);
   if (holder === from.name) return { finding: `${from.name} is active; ${to.name} will take over.` };
@@ -128,13 +128,13 @@ function refuseClockSkew(views: PairObservation["views"]): CheckOutcome | undefi
   const clocks = views.flatMap(({ node, clock }) => (clock.known ? [{ name: node.name, at: clock.value.at }] : []));
   const [slow, fast] = clocks.toSorted((a, b) => a.at - b.at);
   if (slow === undefined || fast === undefined || fast.at - slow.at < maxSkewMs) return undefined;
-  const finding = `The clock of ${fast.name} is ${formatDuration(fast.at - slow.at)} ahead of that of ${slow.name}, so Pacemaker would ignore the move.`;
+  const finding = `The clock of ${fast.name} is ${formatDuration(fast.at - slow.at)} ahead of ${slow.name}'s, so Pacemaker would ignore the move.`;
   const hint = "Run “chronyc makestep” on the node whose clock is wrong, then run the command again.";
   return blockingFinding("wrong_clock", finding, hint);
 }
 
 function checkQuorum(move: Move): CheckOutcome {
-  const repair = `Without one more vote, the pair would stop. To start what is missing: ${wayOutCommand(move.cluster, "different", "")}.`;
+  const repair = `If it lost one more vote, the pair would stop. To start the missing services: ${wayOutCommand(move.cluster, "different", "")}.`;
   const stops: Stops = ["corosync", "quorum", "votes"].map((kind) => [kind, "no_quorum", () => repair]);
   const stop = refuseUnknown(move, "quorum") ?? findStop(move.findings, stops);
   const { votes = 0, expected = 0 } = valueIfKnown(move.views[0]?.quorum) ?? {};
@@ -160,7 +160,7 @@ function checkActions(move: Move): CheckOutcome {
 function checkFencing(move: Move): CheckOutcome {
   const { blueprint } = move.cluster;
   if (!isFencingEnabled(blueprint, move.role))
-    return { finding: `Not used for ${move.role}, by the blueprint of ${blueprint.name}.` };
+    return { finding: `Disabled for ${move.role} in the blueprint of ${blueprint.name}.` };
   const restore = () => `/cluster build ${blueprint.name} restores token, agent and resources.`;
   const stops: Stops = [["off", "no_fencing", restore], ["no device", "no_fencing", restore], pendingFencing];
   const stop = refuseUnknown(move, "status") ?? findStop(move.findings, stops);

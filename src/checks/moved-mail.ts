@@ -65,7 +65,7 @@ export function findMovedMail(records: readonly DnsRecord[], domains: readonly s
 /** In sentences; empty when mail has nothing to do with it. */
 export function describeMovedMail({ records, there, addresses }: MovedMail, domains: readonly string[]): string {
   if (addresses.length === 0) return "";
-  const write = `Before ${joinWithAnd(domains)} ${domains.length === 1 ? "leads" : "lead"} here, write these records in place of today's, or mail may break: ${records.join("; ")}.`;
-  const stay = `Mail of ${joinWithAnd(there)} stays on ${joinWithAnd(addresses)}: keep that server until its mailboxes have moved, too.`;
+  const write = `Before you point ${joinWithAnd(domains)} to this cluster, replace the current DNS records with these, or mail may break: ${records.join("; ")}.`;
+  const stay = `Mail for ${joinWithAnd(there)} stays on ${joinWithAnd(addresses)}: keep that server until its mailboxes have moved, too.`;
   return [...(records.length === 0 ? [] : [write]), ...(there.length === 0 ? [] : [stay])].join(" ");
 }

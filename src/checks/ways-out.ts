@@ -7,14 +7,14 @@ import type { Cluster } from "../core/cluster.ts";
  */
 const ways = {
   /** Linode no longer has it. */
-  deleted: { command: "/cluster build CLUSTER", label: "Create NODE anew" },
+  deleted: { command: "/cluster build CLUSTER", label: "Recreate NODE" },
   off: { command: "/node rejoin CLUSTER NODE", label: "Rejoin NODE" },
   /** It runs, and does not answer: it hangs, is far too slow, or is cut off. */
   silent: { command: "/node reboot CLUSTER NODE", label: "Restart NODE" },
   /** It answers, but Pacemaker does not use it, or its data is not that of its peer. */
   unused: { command: "/node rejoin CLUSTER NODE", label: "Rejoin NODE" },
   /** It is gone for longer than its peer can wait. */
-  lost: { command: "/node confirm-dead CLUSTER NODE", label: "Go on without NODE" },
+  lost: { command: "/node confirm-dead CLUSTER NODE", label: "Continue without NODE" },
   /** It does what only its peer may do. */
   stray: { command: "/node reboot CLUSTER NODE", label: "Restart NODE" },
   /** Its disk is full or broken. */

@@ -54,17 +54,17 @@ export function fencingAccess(access: FencingAccess | null): FencingAccess {
   if (access === null) {
     throw new OpsError({
       code: "no_fencing",
-      message: "Databases and storage need fencing, and there is no token to fence with.",
+      message: "Databases and storage need fencing, but no fencing token is configured.",
       state: "Nothing was changed.",
-      hint: "Make a token with the scope linodes:read_write and nothing else, put it into LINODE_FENCE_TOKEN (or the systemd credential linode-fence-token) and start Nonet again.",
+      hint: "Create a token with only the scope linodes:read_write, set LINODE_FENCE_TOKEN (or the systemd credential linode-fence-token) to it, and restart Nonet.",
     });
   }
   if (localHost.test(new URL(access.url).hostname)) {
     throw new OpsError({
       code: "no_fencing",
-      message: `The nodes cannot fence one another: ${access.url} is a local address, and admin1 would ask itself.`,
+      message: `The nodes cannot fence one another: ${access.url} is a local address, so admin1 would connect to itself.`,
       state: "Nothing was changed.",
-      hint: "Put the address at which admin1 reaches the API into LINODE_FENCE_URL (in the lab: what `npm run lab -- up` says) and start Nonet again.",
+      hint: "Set LINODE_FENCE_URL to the address at which admin1 reaches the API (in the lab, `npm run lab -- up` prints it), and restart Nonet.",
     });
   }
   return access;

@@ -106,7 +106,7 @@ export const findHugeNetworks = ({ operators }: Pick<Blueprint, "operators">) =>
     if (prefix >= (family === "v4" ? 8 : 16)) return [];
     const who = prefix === 0 ? "everybody on the internet" : "a large part of the internet";
     return [
-      { index, message: `${text} lets ${who} reach SSH of all nodes; name the networks of the bot and its team` },
+      { index, message: `${text} lets ${who} reach SSH on all nodes; list only the networks of the bot and its team` },
     ];
   });
 

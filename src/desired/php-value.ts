@@ -52,13 +52,13 @@ export function toPhpValue(name: string, value: PhpValue): PhpValue {
 export function findPhpProblem(name: string, value: PhpValue): string | null {
   const meant = toPhpValue(name, value);
   if (name === "error_reporting")
-    return typeof meant === "string" ? "PHP knows no such level; write E_ALL & ~E_NOTICE, or a number" : null;
+    return typeof meant === "string" ? "PHP has no such error level; write E_ALL & ~E_NOTICE, or a number" : null;
   const [, size, unit = ""] = /^(\d+)([KMG]?)$/i.exec(String(meant)) ?? [];
   const bytes = Number(size) * 1024 ** " KMG".indexOf(unit.toUpperCase() || " ");
   if (/^(?:upload_max_filesize|post_max_size)$/.test(name) && bytes > uploadMb * 1024 ** 2)
-    return `web servers take ${uploadMb}M at most; write ${uploadMb}M`;
+    return `web servers accept at most ${uploadMb}M; write ${uploadMb}M`;
   if (meant === value) return null;
   return /^\d+$/.test(String(value))
-    ? `PHP takes ${value} for bytes; write ${meant}`
-    : `PHP knows no ${value}; write ${meant}`;
+    ? `PHP reads ${value} as bytes; write ${meant}`
+    : `PHP does not understand ${value}; write ${meant}`;
 }

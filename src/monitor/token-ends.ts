@@ -15,15 +15,15 @@ export async function describeTokenEnds(
     const tokens = await findApiTokens(cloud, fencing, context);
     const { alerts } = checkApiTokens("NAME", { known: true, value: tokens }, now);
     return [
-      `· ends of tokens: LINODE_TOKEN ${describeEnd(tokens.bot)}${fencing === null ? "" : `, LINODE_FENCE_TOKEN ${describeEnd(tokens.fencing)}`}`,
+      `· token expiry: LINODE_TOKEN ${describeEnd(tokens.bot)}${fencing === null ? "" : `, LINODE_FENCE_TOKEN ${describeEnd(tokens.fencing)}`}`,
       ...alerts.map(({ title, text }) => `! ${title}. ${text}`),
     ];
   } catch (error) {
-    return [`· ends of tokens: unknown. ${describeFailure(toFailure(error))}`];
+    return [`· token expiry: unknown. ${describeFailure(toFailure(error))}`];
   }
 }
 
 function describeEnd(token: CloudToken | null): string {
-  if (token === null) return "unknown (it is another user's; see API Tokens there)";
+  if (token === null) return "unknown (it belongs to another Linode user; see that user's API Tokens)";
   return token.endsAt === null ? "never" : dayOf(token.endsAt);
 }

@@ -85,7 +85,7 @@ export const cleaningNote: Fact<CleaningNote | null> = {
   parse(output) {
     if (output.trim() === "") return null;
     const note = parseJsonOutput(CleaningNote, output, "the result of a cleanup");
-    return note.done ? note : { ...note, done: true, problem: "The cleaning was interrupted." };
+    return note.done ? note : { ...note, done: true, problem: "The backup cleanup was interrupted." };
   },
   simulate: () => "",
 };

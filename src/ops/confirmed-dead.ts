@@ -42,7 +42,7 @@ case $(${includeScript(waitForAllStatus)}) in *'= 1') corosync-cmapctl -s quorum
 tries=0
 while crm_mon -1 --output-as=xml | grep -q ${`<node name="${node}" .*unclean="true"`} || ! corosync-quorumtool -s | grep -q '^Quorate: *Yes'; do
   tries=$((tries + 1))
-  if [ $tries -ge 30 ]; then echo 'The pair still waits for the node, or has no quorum: does it reach the quorum server?' >&2; exit 1; fi
+  if [ $tries -ge 30 ]; then echo 'The pair is still waiting for the node, or has no quorum. Check that it can reach the quorum server.' >&2; exit 1; fi
   sleep 1
 done`),
   ],

@@ -64,8 +64,8 @@ export const seededData = operation({
   parse: (output, wants) => wants.map(() => (output.trim() === "" ? undefined : { seed: output.trim() })),
   apply: ({ seed }) => [
     runScript(sh`set -e
-[ "$(cat ${`${newData}/${seedFile}`})" = ${seed} ] || { echo 'There is no whole copy of this run.' >&2; exit 1; }
-! grep -qsx mariadbd /proc/[0-9]*/comm || { echo 'MariaDB still runs; its data were not touched.' >&2; exit 1; }
+[ "$(cat ${`${newData}/${seedFile}`})" = ${seed} ] || { echo 'This node has not received a complete database copy from this run.' >&2; exit 1; }
+! grep -qsx mariadbd /proc/[0-9]*/comm || { echo 'MariaDB is still running; its data was not touched.' >&2; exit 1; }
 # What the package leaves beside the data, so that it knows them. It upgrades the tables where it finds no version.
 known='debian-*.flag'
 if [ ! -e ${`${newData}/${completeFile}`} ]; then

@@ -34,14 +34,14 @@ export const downtime = lineOperation({
   },
   apply: ({ host, comment, scheduled, seconds }) => [
     runScript(sh`set -u
-[ -p ${commandFile} ] || { echo 'Nagios takes no commands: it does not run.' >&2; exit 1; }
+[ -p ${commandFile} ] || { echo 'Nagios is not running, so it accepts no commands.' >&2; exit 1; }
 now=$(date +%s) host=${host} words=${comment}
 tell() { printf "[$now] %s\n" "$@" | timeout 10 tee -a ${commandFile} >/dev/null; }
-if ! { ${{ script: scheduled ? schedule(seconds) : lift }}; }; then echo 'Nagios does not read its commands.' >&2; exit 1; fi
+if ! { ${{ script: scheduled ? schedule(seconds) : lift }}; }; then echo 'Nagios is not reading its command file.' >&2; exit 1; fi
 tries=0
 until ${{ script: scheduled ? isScheduled(host, comment) : sh`! ${{ script: isScheduled(host, comment) }}` }}; do
   tries=$((tries + 1))
-  if [ "$tries" -ge 60 ]; then echo 'Nagios took the command and does not show what it asks for.' >&2; exit 1; fi
+  if [ "$tries" -ge 60 ]; then echo 'Nagios accepted the command, but its status did not change within 30 s.' >&2; exit 1; fi
   sleep 0.5
 done`),
   ],

@@ -85,8 +85,8 @@ wipefs --noheadings --output TYPE ${disk} 2>/dev/null || true; echo "#"`,
       throw new OpsError({
         code: "foreign_data",
         message: `${want.disk} holds ${foreign}, which Nonet did not put there.`,
-        state: "Nothing was changed on it.",
-        hint: "Save what is on it and wipe it, or give the node another disk.",
+        state: "The disk was not changed.",
+        hint: "Back up its data and wipe it, or attach another disk to the node.",
       });
     });
   },

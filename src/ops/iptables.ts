@@ -93,7 +93,7 @@ iptables-restore new.v4 && ip6tables-restore new.v6 || { sh ./revert; exit 1; }`
     runScript(sh`set -eu
 cd ${folder}
 systemctl stop ${`${timer}.timer`} 2>/dev/null || true
-[ -e old.v4 ] || { echo "the node took its old rules back before the new ones were confirmed (${options} s)" >&2; exit 1; }
+[ -e old.v4 ] || { echo "the node reverted to its old rules before the new ones were confirmed (${options} s)" >&2; exit 1; }
 rm -f old.v4 old.v6`),
   ];
 }

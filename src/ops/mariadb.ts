@@ -151,7 +151,7 @@ for _ in $(seq 100); do
   ls -d /var/lib/mysql/${name} /var/lib/mysql/${name}_[0-9]* 2>/dev/null | grep -q . || exit 0
   sleep 0.2
 done
-echo 'The active database has not dropped it.' >&2
+echo 'The database still exists here: the active database has not dropped it, or replication is behind.' >&2
 exit 1`),
   ],
 });

@@ -87,7 +87,7 @@ export function parseProbeMeasurement(output: string): ProbeMeasurement | null {
   const [begun, ended] = fieldsOf("measured")[0] ?? [];
   const [heldUpMs] = fieldsOf("held")[0] ?? [];
   const [written] = fieldsOf("rows");
-  if (lines.at(-1)?.[0] !== "end") throw unreadableFactError("The result of the outage probe was cut off.");
+  if (lines.at(-1)?.[0] !== "end") throw unreadableFactError("The result of the outage probe was truncated.");
   const [from, to] = [number(begun), number(ended)];
   const probes = fieldsOf("probe").map(([name = "", asked, failed, gapCount, open]): Probe => {
     const gaps = fieldsOf("gap").flatMap(([of, start, length]): OutageGap[] =>
@@ -125,6 +125,6 @@ function probeName(word: string): ProbeName {
 
 function number(word: string | undefined): number {
   if (word === undefined || !/^\d+$/.test(word))
-    throw unreadableFactError(`The outage probe wrote “${word}” for a number.`);
+    throw unreadableFactError(`The outage probe wrote “${word}” instead of a number.`);
   return Number(word);
 }

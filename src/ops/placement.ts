@@ -70,7 +70,7 @@ case $at in
 ${want.from}) ;;
 ${want.node}) clear; exit ;;
 *)
-  echo ${`${want.last} is not on ${want.from} any more; nothing was moved. It is on:`} "$at" >&2
+  echo ${`${want.last} is no longer on ${want.from}; nothing was moved. It runs on:`} "$at" >&2
   exit 1 ;;
 esac
 trap clear EXIT

@@ -44,6 +44,6 @@ export const bootId: Fact<string> = { name: "boot id", script: read, parse: pars
 
 function parseBootId(output: string): string {
   const id = BootId.safeParse(output.trim());
-  if (!id.success) throw unreadableFactError("The kernel did not report which boot this is.");
+  if (!id.success) throw unreadableFactError("The kernel did not report a boot id.");
   return id.data;
 }

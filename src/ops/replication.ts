@@ -123,7 +123,7 @@ function divergedError({ names: { cluster, node: name } }: Replication, { words,
     code: "diverged",
     node: name,
     message: `Replication was not started: ${words}.`,
-    state: "Both databases are as they were.",
-    hint: `/node rejoin ${cluster} ${node} compares both, shows what only one of them has, and brings them together.`,
+    state: "Neither database was changed.",
+    hint: `/node rejoin ${cluster} ${node} compares both databases, shows the transactions that differ, and resynchronizes them.`,
   });
 }

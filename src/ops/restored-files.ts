@@ -24,7 +24,7 @@ const RestoredFiles = z.strictObject({
   /** The copy has the files of today, and only this folder of them as it was: `wp-content/uploads`. */
   folder: z
     .string()
-    .regex(/^(?!\/)(?!.*(?:^|\/)\.{0,2}(?:\/|$))[^\0\r\n]+$/, "a folder is named like wp-content/uploads")
+    .regex(/^(?!\/)(?!.*(?:^|\/)\.{0,2}(?:\/|$))[^\0\r\n]+$/, "expected a folder such as wp-content/uploads")
     .optional(),
   restored: z.boolean(),
 });
@@ -53,7 +53,7 @@ export const databaseThen = (
   script: restoreFiles("version", String(moment), site.name, versionLink(site)),
   parse(output) {
     const { data } = SiteVersion.shape.database.safeParse(output.trim());
-    if (data === undefined) throw unreadableFactError(`“${output.trim()}” is no database of ${site.name}.`);
+    if (data === undefined) throw unreadableFactError(`“${output.trim()}” is not a database of ${site.name}.`);
     return data;
   },
   query: site.name,

@@ -12,7 +12,7 @@ export const checkedRelease = { address: "127.0.0.1:8081", header: "X-Nonet-Rele
 /** `2026-12-21-083112`: when it was begun, in UTC. */
 export const ReleaseName = z
   .string()
-  .regex(/^\d{4}-\d\d-\d\d-\d{6}$/, "a release is called like 2026-12-21-083112: /site status lists them")
+  .regex(/^\d{4}-\d\d-\d\d-\d{6}$/, "expected a release such as 2026-12-21-083112; /site status lists them")
   .describe("name of a release in /site status");
 
 const archiveOf = ({ site, release }: { readonly site: string; readonly release: string }): string =>

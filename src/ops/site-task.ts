@@ -38,7 +38,7 @@ result=${`${tasks}/${id}`}
 # Another connection may have ended it meanwhile.
 [ ! -e "$result" ] || exit 0
 if [ -e "$result.log" ] && ! ${includeScript(repeatable ? sh`true` : sh`false`)}; then
-  echo 'It was interrupted, and may have done part of its work.' >>"$result.log"
+  echo 'The command was interrupted and may have run only in part.' >>"$result.log"
   echo 1 >"$result"
   exit 0
 fi

@@ -8,7 +8,7 @@ import { CopyName } from "./site-copy.ts";
 import { copiesBeside, siteFiles, sitePrograms } from "./site-folders.ts";
 
 /** `20261222041530`: when it was begun, in UTC. */
-const Time = z.string().regex(/^\d{14}$/, "a version is called like 20261222041530");
+const Time = z.string().regex(/^\d{14}$/, "expected a version such as 20261222041530");
 
 /**
  * Files and database of a site, beside those that visitors get or in their place. Of a site with a repository, the files are those that its
@@ -86,7 +86,7 @@ export const preparedVersion = lineOperation({
 cd ${files}
 ${lookAnew}
 if [ ! -d ${folder} ]; then
-  [ -n ${sources.join("")} ] || { echo 'That version is not there any more.' >&2; exit 1; }
+  [ -n ${sources.join("")} ] || { echo 'That version of the site no longer exists.' >&2; exit 1; }
   # Also what an interrupted import has left: one at a time works here.
   rm -rf .part-*
   install -d -o ${user} -g www-data -m 0750 ${part}
@@ -101,7 +101,7 @@ shift
 check_room() {
   need=$(du -sb "$1" | cut -f 1) free=$(df -B1 --output=avail . | tail -n1)
   [ "$free" -lt "$need" ] || return 0
-  echo "There is no room on the storage: the files take $((need >> 20)) MB, and $((free >> 20)) MB are free." >&2
+  echo "Not enough space on the storage: the files need $((need >> 20)) MB, and $((free >> 20)) MB are free." >&2
   exit 1
 }
 copy_missing() {
@@ -161,9 +161,9 @@ if [ ! -L ${link} ]; then
   find . -maxdepth 1 -name '.site-*' -type l -delete
   # Folder and link change places in one system call, renameat2 with RENAME_EXCHANGE: there is no moment without a site.
   ln -sfn ${first} ${first}
-  perl -e 'syscall(316, -100, $ARGV[0], -100, $ARGV[1], 2) == 0 or die "The folder of the site could not be exchanged: $!\n"' ${first} ${link} || { rm -f ${first}; exit 1; }
+  perl -e 'syscall(316, -100, $ARGV[0], -100, $ARGV[1], 2) == 0 or die "Could not swap the folder of the site: $!\n"' ${first} ${link} || { rm -f ${first}; exit 1; }
 fi
-[ -d ${folder} ] || { echo 'That version is not there any more.' >&2; exit 1; }
+[ -d ${folder} ] || { echo 'That version of the site no longer exists.' >&2; exit 1; }
 # It is kept for 30 days from now on.
 touch -a ${folder} ${link}/.
 ln -sfn ${folder} .next

@@ -37,7 +37,7 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
   together: (simulated, node, query) =>
     (query as readonly BatchQuery[]).map(({ name, query: own }) => {
       const answer = simulatedAnswers[name];
-      if (answer === undefined) return notObserved(`simulated nodes cannot tell ${name}`);
+      if (answer === undefined) return notObserved(`simulated nodes do not support ${name}`);
       return { known: true, value: answer(simulated, node, own) };
     }),
   ready: () => true,

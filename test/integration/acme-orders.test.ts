@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { newAccountKey } from "../../src/acme/account.ts";
+import { newAccountKey } from "../../src/acme/account-key.ts";
 import { deactivateAccount } from "../../src/acme/deactivation.ts";
 import { findRenewal } from "../../src/acme/renewal.ts";
 import { startAcmeClient } from "../support/acme-client.ts";

@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import tls from "node:tls";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { newAccountKey } from "../../src/acme/account.ts";
+import { newAccountKey } from "../../src/acme/account-key.ts";
 import { startAcmeClient } from "../support/acme-client.ts";
 import { present } from "../support/rendered-files.ts";
 

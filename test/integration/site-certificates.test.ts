@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import tls from "node:tls";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { newAccountKey, thumbprintOf } from "../../src/acme/account.ts";
+import { newAccountKey, thumbprintOf } from "../../src/acme/account-key.ts";
 import { deactivateAccount } from "../../src/acme/deactivation.ts";
 import { keepCertificates } from "../../src/acme/keeper.ts";
 import { orderCertificate } from "../../src/acme/order.ts";

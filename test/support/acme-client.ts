@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { newAccountKey, thumbprintOf } from "../../src/acme/account.ts";
+import { newAccountKey, thumbprintOf } from "../../src/acme/account-key.ts";
 import { orderCertificate, type CertificateOrder } from "../../src/acme/order.ts";
 import { createCertificateRequest, readSignedCertificate } from "../../src/store/pki.ts";
 import { startAuthority } from "../../packages/fake-authority/src/authority.ts";

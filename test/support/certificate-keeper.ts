@@ -1,4 +1,4 @@
-import { newAccountKey, thumbprintOf } from "../../src/acme/account.ts";
+import { newAccountKey, thumbprintOf } from "../../src/acme/account-key.ts";
 import { keepCertificates } from "../../src/acme/keeper.ts";
 import type { KeeperParts } from "../../src/acme/keeper-parts.ts";
 import { CertificateRefused } from "../../src/acme/session.ts";

@@ -27,7 +27,7 @@ copy_site_files() {
   need=$(comm -z -23 "$work/now" "$work/then" | tr '\0\n' '\n ' | awk '{ sum += $1 + 4096 } END { printf "%d", sum / 1048576 }')
   free=$(df -BM --output=avail,size "$copies" | awk 'END { printf "%d", $1 - $2 / 10 }')
   if [ "$need" -ge "$free" ]; then
-    echo "There is no room on the storage for a copy of its files: it takes $need MB, and $((free > 0 ? free : 0)) MB are free beside the tenth that others need." >&2
+    echo "Not enough space on the storage to copy the site's files: the copy needs $need MB, and $((free > 0 ? free : 0)) MB are free above the 10 % reserve for other sites." >&2
     exit 1
   fi
   [ ! -s "$work/same" ] || (cd "$last" && xargs -0 cp -al --parents -t "$work/files" <"$work/same")

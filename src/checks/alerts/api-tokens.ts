@@ -33,16 +33,16 @@ const dayMs = 86_400_000;
 /** What each token is, what fails without it, and how to replace it. */
 const descriptions = {
   bot: {
-    title: "Nonet's token for Linode",
+    title: "Nonet's Linode API token",
     impact: "Without it, Nonet can neither build nor replace machines.",
     replace: () =>
-      "Create a new one with the same rights in Linode's Cloud Manager, under API Tokens, set LINODE_TOKEN to it and restart Nonet.",
+      "Create a new one with the same scopes in Linode's Cloud Manager, under API Tokens, set LINODE_TOKEN to it and restart Nonet.",
   },
   fencing: {
     title: "The fencing token",
-    impact: "Without it, nothing takes over from a dead database or storage node.",
+    impact: "Without it, a dead database or storage node cannot fail over.",
     replace: (cluster: string) =>
-      `Create a new one with Linodes Read/Write and nothing else, set LINODE_FENCE_TOKEN to it, restart Nonet, and take it to admin1 with /cluster build ${cluster}.`,
+      `Create a new one with Linodes Read/Write and nothing else, set LINODE_FENCE_TOKEN to it, restart Nonet, and install it on admin1 with /cluster build ${cluster}.`,
   },
 } as const;
 
@@ -63,8 +63,8 @@ function checkToken(use: keyof ApiTokens, token: CloudToken | null, cluster: str
   return {
     key: `token ${use}`,
     severity: limit.severity,
-    title: `${title} ${left < 0 ? "has ended" : `ends in ${pluralize(Math.floor(left), "day")}`}`,
+    title: `${title} ${left < 0 ? "has expired" : `expires in ${pluralize(Math.floor(left), "day")}`}`,
     text: `${impact} ${replace(cluster)}`,
-    facts: [["ends", dayOf(endsAt)]],
+    facts: [["expires", dayOf(endsAt)]],
   };
 }

@@ -51,7 +51,7 @@ export function checkUnprotected(cluster: string, sites: readonly string[]): Det
 /** Turns backups on. */
 export const enableCommand = (cluster: string): SuggestedCommand => ({
   command: `/backup enable ${cluster}`,
-  label: "Turn backups on",
+  label: "Enable backups",
 });
 const statusCommand = (cluster: string): SuggestedCommand => ({
   command: `/backup status ${cluster}`,
@@ -59,7 +59,7 @@ const statusCommand = (cluster: string): SuggestedCommand => ({
 });
 export const testCommand = (cluster: string): SuggestedCommand => ({
   command: `/backup test ${cluster}`,
-  label: "Try a restore now",
+  label: "Test a restore now",
 });
 
 /** Finds backups that are late, fail, were deleted or damaged, or are not proven. Keys begin with `backup`. */
@@ -82,13 +82,13 @@ function checkAge({ cluster, state, now, watchedMs }: WatchedBackups, kind: keyo
   const reason = last?.problem ?? null;
   const lost =
     until === null
-      ? "If the cluster is lost, they are."
-      : `What was written after ${formatDateTime(until)} is only in the cluster.`;
+      ? "If the cluster is lost, they cannot be restored."
+      : `Changes since ${formatDateTime(until)} are not backed up.`;
   return checkResult({
     key,
     severity: ageMs === null || ageMs > neglectedMs ? "warning" : "info",
     title: until === null ? `there is no backup of the ${kind} yet` : `the backup of the ${kind} is late`,
-    text: reason === null ? lost : `${lost} ${last?.node} noted: ${reason}`,
+    text: reason === null ? lost : `${lost} ${last?.node} reported: ${reason}`,
     next: statusCommand(cluster),
     // Machines that were off go on within minutes.
     confirmations: 2,
@@ -109,7 +109,7 @@ const isUnsure = ({ silent, last }: JobState, since: number): boolean =>
   silent.length > 0 && (last === null || last.problem === null || last.at < since);
 
 const notTold = (key: string, kind: string, silent: readonly string[]): DetailedCheckResult =>
-  notChecked(key, `unknown how old the backup of the ${kind} is: ${joinWithAnd(silent)} did not answer`);
+  notChecked(key, `the age of the backup of the ${kind} is unknown: ${joinWithAnd(silent)} did not answer`);
 
 /** The log goes on from the last copy, so a copy that fails costs nothing but time, for some days. */
 function checkCopies({ cluster, state: { copies }, now }: WatchedBackups): DetailedCheckResult {
@@ -118,13 +118,13 @@ function checkCopies({ cluster, state: { copies }, now }: WatchedBackups): Detai
   const ageMs = now - (until ?? now);
   if (until === null || last === null || (last.problem === null && ageMs < 2 * dayMs)) return checkResult();
   if (isUnsure(copies, now - dayMs)) return notTold(key, "databases", silent);
-  const reason = last.problem === null ? "" : ` ${last.node} noted: ${last.problem}`;
+  const reason = last.problem === null ? "" : ` ${last.node} reported: ${last.problem}`;
   return checkResult({
     key,
     severity: ageMs > 3 * dayMs ? "warning" : "info",
     next: statusCommand(cluster),
-    title: "the databases were not copied in the last night",
-    text: `Restores begin with the copy of ${formatDateTime(until)}, and take longer each day.${reason}`,
+    title: "last night's full backup of the databases is missing",
+    text: `Restores start from the full backup of ${formatDateTime(until)} and take longer each day.${reason}`,
   });
 }
 
@@ -134,9 +134,9 @@ function checkDeletions({ cluster, care }: WatchedBackups): Alert | null {
   return {
     key: "backup deletions",
     severity: "critical",
-    title: "somebody deletes backups",
+    title: "someone is deleting backups",
     text: care.deletions.join(" "),
-    next: { command: `/cluster rekey ${cluster}`, label: "Exchange all keys" },
+    next: { command: `/cluster rekey ${cluster}`, label: "Rotate all keys" },
     always: true,
   };
 }
@@ -147,7 +147,7 @@ function checkDamage({ cluster, care }: WatchedBackups): Alert | null {
     key: "backup damage",
     severity: "warning",
     title: "backups are damaged",
-    text: `${care.damage.join(" ")} /backup settle ${cluster} ends this alarm.`,
+    text: `${care.damage.join(" ")} /backup settle ${cluster} clears this alert.`,
     next: testCommand(cluster),
     always: true,
   };
@@ -156,7 +156,7 @@ function checkDamage({ cluster, care }: WatchedBackups): Alert | null {
 /** The bot's own work: without it, the locks of the history end. */
 function checkCare({ cluster, care, now, watchedMs }: WatchedBackups): Alert | null {
   const isLate = watchedMs > 2 * dayMs && (care === null || now - care.at * 1000 > 2 * dayMs);
-  const problem = care?.problem ?? (isLate ? "It has not even begun for two days." : null);
+  const problem = care?.problem ?? (isLate ? "Backup maintenance has not run for two days." : null);
   if (problem === null) return null;
   const lockedMs = care?.locked === null || care === null ? null : lockDays * dayMs - (now - care.locked * 1000);
   const severity: Severity =
@@ -165,9 +165,9 @@ function checkCare({ cluster, care, now, watchedMs }: WatchedBackups): Alert | n
     lockedMs === null
       ? ""
       : lockedMs > 0
-        ? ` Their locks last for ${formatDuration(lockedMs)} more; then whoever has a node can delete them.`
-        : " Their locks have ended: whoever has a node can delete them.";
-  const title = "Nonet cannot look after the backups";
+        ? ` The object locks expire in ${formatDuration(lockedMs)}; after that, anyone with access to a node can delete the backups.`
+        : " The object locks have expired: anyone with access to a node can delete the backups.";
+  const title = "Nonet cannot maintain the backups";
   return { key: "backup care", severity, title, text: `${problem}${until}`, next: statusCommand(cluster) };
 }
 
@@ -175,14 +175,14 @@ function checkTrials({ cluster, state: { sites }, test, now, watchedMs }: Watche
   const failed = sites.filter(({ problem }) => problem !== null);
   const [key, severity, next] = ["backup test", "warning", testCommand(cluster)] as const;
   if (failed.length > 0) {
-    const title = `${joinWithAnd(failed.map(({ name }) => name))} did not come back whole from the backups`;
+    const title = `${joinWithAnd(failed.map(({ name }) => name))} failed the restore test`;
     return { key, severity, title, text: failed.map(({ name, problem }) => `${name}: ${problem}`).join(" "), next };
   }
   const proven = sites.flatMap((site) => site.proven ?? []);
   const last = proven.length > 0 ? Math.min(...proven) : test?.problem === null ? test.at * 1000 : now - watchedMs;
   // While the bot was off, nobody could try.
   if (sites.length === 0 || watchedMs < dayMs || now - last < unprovenMs) return null;
-  const text = `Only that shows whether the backups are whole. ${test?.problem ?? "Nonet should try it each week."}`;
+  const text = `Only a restore proves that the backups are complete. ${test?.problem ?? "Nonet normally tests one every week."}`;
   return { key, severity, title: "no restore has succeeded for two weeks", text, next };
 }
 
@@ -191,7 +191,7 @@ function checkSheet({ cluster, sheet, watchedMs, state: { recoveryPoint } }: Wat
   return {
     key: "backup sheet",
     severity: "warning",
-    title: "nobody has kept the recovery sheet",
+    title: "nobody has confirmed saving the recovery sheet",
     text: adviseSheet(cluster),
     next: statusCommand(cluster),
   };
@@ -199,4 +199,4 @@ function checkSheet({ cluster, sheet, watchedMs, state: { recoveryPoint } }: Wat
 
 /** What the sheet is for, and how to get it. */
 export const adviseSheet = (cluster: string): string =>
-  `Without it, nobody can open the backups once the bot's machine is lost. There, nonet recovery-sheet ${cluster} prints it. Keep it elsewhere, then type /backup sheet ${cluster} and the word that stands on it.`;
+  `Without it, nobody can decrypt the backups if the bot's machine is lost. Print it on that machine with nonet recovery-sheet ${cluster}. Store it elsewhere, then run /backup sheet ${cluster} with the confirmation word on the sheet.`;

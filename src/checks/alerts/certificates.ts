@@ -40,7 +40,7 @@ export function watchedCertificates({ blueprint }: Cluster, role: Role): readonl
 /** What each certificate is, and what fails without it. */
 const descriptions: Readonly<Record<string, readonly [name: string, impact: string]>> = {
   site: ["the TLS certificate of the site", "When it expires, browsers reject the site."],
-  web: ["the TLS certificate of the web servers", "When it expires, the load balancers can reach no web server."],
+  web: ["the TLS certificate of the web servers", "When it expires, the load balancers cannot reach any web server."],
   quorum: [
     "the certificate of the quorum device",
     "When it expires, the pair loses its third vote and cannot fail over.",
@@ -90,7 +90,7 @@ function checkChain({ name, clock }: Holder, what: string, chain: readonly Valid
     key: `certificate ${name} ${what}`,
     severity,
     title: `${title}${isOfSite ? ` ${what.slice(ofSite.length)}` : ""} ${name === "store" ? "in the bot's store" : `on ${name}`} ${message}`,
-    text: `${impact} ${isOwn ? "Nonet does not renew it automatically." : "Nonet renews it by itself; something keeps it from that."}`,
+    text: `${impact} ${isOwn ? "Nonet does not renew it automatically." : "Nonet normally renews it automatically, but the renewal has not succeeded."}`,
     facts: dates,
   });
   if (chain.length === 0) return alert("critical", "is missing");
@@ -128,10 +128,10 @@ export function checkSiteCertificates(
     const missing = domains.filter((domain) => own === undefined || !isCovered(own.domains, domain));
     const title =
       name === sharedName
-        ? `The certificate for ${joinWithAnd(domains)} needs you`
+        ? `The certificate for ${joinWithAnd(domains)} needs attention`
         : own === undefined || missing.length > 0
           ? `Nonet cannot get a certificate for ${joinWithAnd(missing)}`
-          : `Nonet cannot renew the certificate for ${joinWithAnd(domains)}, which ends on ${dayOf(own.until)}`;
+          : `Nonet cannot renew the certificate for ${joinWithAnd(domains)}, which expires on ${dayOf(own.until)}`;
     const key = name === sharedName ? "site-certificate" : `site-certificate ${name}`;
     return { key, severity: "warning", title, text: endSentence(problem) };
   });

@@ -73,7 +73,7 @@ function checkChrony(name: string, { at, kept, follows }: ClockState): Alert | n
     key: `clock ${name} chrony`,
     severity,
     title,
-    text: "The clock is not synchronized and drifts by a second in some days. Check that UDP port 123 is open to NTP servers.",
+    text: "The clock is not synchronized and drifts by about a second every few days. Check that UDP port 123 is open to NTP servers.",
     facts: follows === null ? [] : [["source", follows.source]],
     // Synchronization takes some minutes after a boot.
     confirmations: 3,

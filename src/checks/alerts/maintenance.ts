@@ -59,8 +59,8 @@ function toAlert({ name, role }: Node, { type, started, at, reason }: CloudMaint
     title: `Linode ${what} ${name} ${when}`,
     text:
       role === "web" || role === "admin"
-        ? "It is down meanwhile; the cluster runs without it."
-        : `If it is active then, its peer takes over. To avoid the interruption, run /failover ${role} before.`,
+        ? "It is down during the maintenance; the cluster runs without it."
+        : `If it is active then, its peer takes over. To avoid the interruption, run /failover ${role} beforehand.`,
     facts: [...(at === null ? [] : [["when", formatDateTime(at)] as const]), ["reason", toSingleLine(reason)]],
   };
 }
@@ -74,8 +74,8 @@ function checkPair(role: PairRole, planned: readonly PlannedMaintenance[]): Aler
   return {
     key: `maintenance pair ${role}`,
     severity: "critical",
-    title: `Linode maintains ${joinWithAnd(both.map(({ node }) => node.name))} at about the same time`,
-    text: "No node could take over. Ask Linode support for another time, or migrate one of them before.",
+    title: `Linode has scheduled maintenance on ${joinWithAnd(both.map(({ node }) => node.name))} at about the same time`,
+    text: "No node could take over. Ask Linode support for another time, or migrate one of them beforehand.",
     facts: both.flatMap(({ node, maintenance }) =>
       maintenance.at === null ? [] : [[node.name, formatDateTime(maintenance.at)] as const],
     ),

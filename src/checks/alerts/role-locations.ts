@@ -155,8 +155,8 @@ function failoverAlert(
 function describeFailover(from: string, to: string, { off, fenced }: { off: boolean; fenced: boolean }): string {
   const why = fenced
     ? `Pacemaker lost contact with ${from}, fenced it, and made ${to} active.`
-    : "No run of Nonet caused it.";
-  const next = off ? `${from} is not on again yet; you can boot it by rejoining it.` : `Find out why ${from} failed.`;
+    : "Nonet did not cause this failover.";
+  const next = off ? `${from} is still powered off; rejoin it to boot it.` : `Find out why ${from} failed.`;
   return `${why} ${next}`;
 }
 

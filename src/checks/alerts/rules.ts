@@ -72,7 +72,7 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
   },
   "database errant": {
     severity: "warning",
-    text: "They were written past the active database. No failover is possible until both are compared.",
+    text: "These transactions bypassed the active database. No failover is possible until both are compared.",
     trouble: "unused",
     of: "standby",
   },
@@ -80,7 +80,7 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
   "database lag": { severity: "warning", text: "A failover is not possible until it has caught up." },
   "database settings": {
     severity: "warning",
-    text: "Rows written on both databases could get the same numbers.",
+    text: "Rows written on both databases could get the same auto-increment ids.",
     trouble: "different",
   },
   database: disagreement,
@@ -99,12 +99,12 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
   },
   "storage differs": {
     severity: "warning",
-    text: "The monthly comparison found blocks that both disks hold differently.",
+    text: "The monthly comparison found blocks that differ between the two disks.",
   },
   storage: disagreement,
   "pair * quorum": {
     severity: "critical",
-    text: "Without quorum, the pair stops its resources and starts none. If the other node is dead, /node confirm-dead lets this one go on.",
+    text: "Without quorum, the pair stops its resources and starts none. If the other node is dead, /node confirm-dead lets this one continue alone.",
     trouble: "different",
   },
   "pair * corosync": {

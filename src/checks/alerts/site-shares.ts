@@ -17,9 +17,9 @@ function checkShare(node: string, { site, usedMb, limitMb }: SiteShare): Alert |
     key: `share ${node} ${site}`,
     severity: isFull ? "critical" : "warning",
     title: isFull
-      ? `${site} has filled its part of the storage, and can store nothing more`
-      : `${site} has nearly filled its part of the storage`,
-    text: "Other sites go on. Delete what it does not need, give it more with `storageMb` of the site in nonet.yaml, or enlarge the storage with /cluster scale.",
-    facts: [["takes", `${used} of ${limit}`]],
+      ? `${site} has reached its storage quota and cannot write any more files`
+      : `${site} has nearly reached its storage quota`,
+    text: "Other sites are not affected. Delete files that it does not need, raise the site's `storageMb` in nonet.yaml, or enlarge the storage with /cluster scale.",
+    facts: [["used", `${used} of ${limit}`]],
   };
 }

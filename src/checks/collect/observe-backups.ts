@@ -45,7 +45,7 @@ export async function describeBackups(context: NodeContext, cluster: Cluster): P
   if (backups !== null) return [`Backups: ${summarizeCheck(checkBackups(backups), backups.state).text}.`];
   const { blueprint } = cluster;
   if (backedUpSites(blueprint).length === 0) return [];
-  return [`Backups: none. /backup enable ${blueprint.name} turns them on.`];
+  return [`Backups: none. /backup enable ${blueprint.name} enables them.`];
 }
 
 /** Asks the nodes and the bot's store; `null` for a cluster without backups. */

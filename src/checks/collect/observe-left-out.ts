@@ -15,7 +15,7 @@ export async function findLeftOut(
   );
   return replies.flatMap(({ node: { name }, observed: [why] }) => {
     if (!why.known || why.value === null) return [];
-    const findings = [degraded(`load balancers leave ${name} out: ${why.value}`)];
+    const findings = [degraded(`the load balancers took ${name} out of rotation: ${why.value}`)];
     return { web: name, ...createRow({ key: `use ${name}`, what: `use of ${name}`, node: why.value, findings }) };
   });
 }

@@ -30,7 +30,7 @@ echo complete`,
     const macs = lines.flatMap((line) => /link\/ether ((?:[0-9a-f]{2}:){5}[0-9a-f]{2}) /.exec(line)?.[1] ?? []);
     // A node that answered has at least the address it answered from.
     if (lines.at(-1) !== "complete" || addresses.length === 0 || macs.length === 0) {
-      throw unreadableFactError("ip did not list addresses and cards.");
+      throw unreadableFactError("ip did not list the addresses and network interfaces.");
     }
     return { addresses, macs };
   },

@@ -88,16 +88,16 @@ function partOf(texts: readonly string[], at: number): Part | undefined {
 }
 
 function toldBy<T>(fact: Fact<T>, part: Part | undefined, seconds: number): Observed<T> {
-  if (part === undefined) return notObserved(`the answer about ${fact.name} was cut off`);
+  if (part === undefined) return notObserved(`the output for ${fact.name} was truncated`);
   const { status, why, output } = part;
-  if (status === null) return notObserved(`${fact.name} was not told within ${seconds} s`);
-  if (status === 153) return notObserved(`the answer about ${fact.name} is longer than ${maxBytes / 2} KiB`);
+  if (status === null) return notObserved(`${fact.name} timed out after ${seconds} s`);
+  if (status === 153) return notObserved(`the output for ${fact.name} exceeds ${maxBytes / 2} KiB`);
   if (status !== 0)
     return notObserved(`${fact.name} cannot be read: ${lastLine(why) || lastLine(output) || `exit ${status}`}`);
   try {
     return { known: true, value: fact.parse(output) };
   } catch (error) {
-    const message = error instanceof OpsError ? error.message : "its tool printed something else than expected";
+    const message = error instanceof OpsError ? error.message : "unexpected output";
     return notObserved(`${fact.name} cannot be read: ${lastLine(message)}`);
   }
 }

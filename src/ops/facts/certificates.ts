@@ -34,7 +34,7 @@ fi`;
         locations.map(({ what }, at) => {
           const end = at + 1 < locations.length ? `@${at + 1}` : "complete";
           const part = new RegExp(`^@${at}\n([^@]*?)^${end}$`, "m").exec(text)?.[1];
-          if (part === undefined) throw unreadableFactError(`What lies at ${what} was cut off.`);
+          if (part === undefined) throw unreadableFactError(`The output for the certificate ${what} was truncated.`);
           return [what, parseCertificateValidity(part)];
         }),
       );

@@ -23,7 +23,7 @@ echo complete`,
     parse(output) {
       const sums = completeLines(output, "CHECKSUM TABLE").map((line) => {
         const [, table, sum] = /^(.+)\t(\d+|NULL)$/.exec(line) ?? [];
-        if (table === undefined || sum === undefined) throw unreadableFactError(`“${line}” is no checksum.`);
+        if (table === undefined || sum === undefined) throw unreadableFactError(`“${line}” is not a checksum.`);
         return [table, sum] as const;
       });
       return Object.fromEntries(sums);

@@ -3,7 +3,7 @@ import { sh } from "../../core/shell.ts";
 import { unreadableFactError } from "./unreadable-fact.ts";
 
 /** What is needed to copy a database server, or to be copied to. */
-export interface DatabaseSize {
+interface DatabaseSize {
   /** `10.11.19-MariaDB-0+deb12u1` of the server and of the tool that copies it. */
   readonly server: string;
   readonly tool: string;
@@ -30,7 +30,7 @@ echo end`,
     const [, server, tool, used, free, start] =
       /^server ?(.*)\ntool ?([\d.]*)\nused (\d+)\nfree (\d+)\nstart ?([\d,-]*)\nend\n$/.exec(output) ?? [];
     if (server === undefined || tool === undefined || start === undefined) {
-      throw unreadableFactError("The size of the database cannot be told.");
+      throw unreadableFactError("The node did not report the size of the database.");
     }
     return { server, tool, usedKib: Number(used), freeKib: Number(free), start };
   },
@@ -44,7 +44,7 @@ export const copyPosition: Fact<string | null> = {
     const position = output.trim();
     if (position === "none") return null;
     if (!/^(\d+-\d+-\d+(,\d+-\d+-\d+)*)?$/.test(position))
-      throw unreadableFactError(`“${position}” is no GTID position.`);
+      throw unreadableFactError(`“${position}” is not a GTID position.`);
     return position;
   },
 };

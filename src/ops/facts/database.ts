@@ -108,7 +108,7 @@ export function parseVerticalFields(output: string): Map<string, string> {
 
 function gtids(text: string): string {
   if (text !== "" && !/^\d+-\d+-\d+(,\d+-\d+-\d+)*$/.test(text))
-    throw unreadableFactError(`“${text}” is no GTID position.`);
+    throw unreadableFactError(`“${text}” is not a GTID position.`);
   return text;
 }
 

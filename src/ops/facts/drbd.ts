@@ -43,7 +43,7 @@ echo complete`,
   parse(output) {
     const mounted = /^mounted (\d+)$/m.exec(output)?.[1];
     if (mounted === undefined || !output.trimEnd().endsWith("complete"))
-      throw unreadableFactError("The use of the disk was cut off.");
+      throw unreadableFactError("The output of the disk usage check was truncated.");
     const usedAt = (what: string) => new RegExp(`^Last ${what} time: +(.+)$`, "m").exec(output)?.[1] ?? "";
     return { mounted: mounted !== "0", lastWrite: usedAt("write"), lastMount: usedAt("mount") };
   },

@@ -62,10 +62,10 @@ function parseFilter(output: string, intended: FirewallTables): FirewallState {
   const parts = new Map(
     output.split(/^@/m).map((part) => [part.slice(0, part.indexOf("\n")), part.slice(part.indexOf("\n") + 1)] as const),
   );
-  if (!parts.has("end")) throw unreadableFactError("The rules were cut off.");
+  if (!parts.has("end")) throw unreadableFactError("The output of iptables-save was truncated.");
   const part = (name: string): string => {
     const text = parts.get(name);
-    if (text === undefined) throw unreadableFactError(`The rules lack the part “${name}”.`);
+    if (text === undefined) throw unreadableFactError(`The firewall output lacks the section “${name}”.`);
     return text;
   };
   const whole = (name: string): string => normalizeRules(part(name));
@@ -76,7 +76,7 @@ function parseFilter(output: string, intended: FirewallTables): FirewallState {
   const declared = tables("declared");
   for (const family of ipFamilies) {
     if (ruleCount(declared[family]) !== ruleCount(intended[family]))
-      throw unreadableFactError("The node reads other rules than it was given.");
+      throw unreadableFactError("iptables on the node loaded a different number of rules than Nonet sent.");
   }
   return {
     declared,
@@ -96,7 +96,7 @@ function filterOf(text: string): string {
     if (at === 0) return line === "*filter";
     return at === lines.length - 1 ? line === "COMMIT" : /^(:\S+ (ACCEPT|DROP|-) \[0:0\]|-A \S+ .*)$/.test(line);
   });
-  if (!isComplete) throw unreadableFactError("iptables-save did not print a whole filter table.");
+  if (!isComplete) throw unreadableFactError("iptables-save did not print a complete filter table.");
   return text;
 }
 

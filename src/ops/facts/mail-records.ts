@@ -20,7 +20,7 @@ export const mailRecords = (domains: readonly string[]): Fact<readonly DnsRecord
     nonEmptyLines(output).map((line) => {
       const [, name, type, value] = /^(\S+) ([A-Z]+) (.+)$/.exec(line) ?? [];
       if (name === undefined || type === undefined || value === undefined)
-        throw unreadableFactError(`The records of mail have “${line}”.`);
+        throw unreadableFactError(`Nonet cannot parse “${line}” as a DNS record.`);
       return { name: name.toLowerCase(), type, value: type === "TXT" ? value : value.toLowerCase() };
     }),
   query: domains,

@@ -48,7 +48,7 @@ cat /var/lib/nagios4/status.dat 2>/dev/null || true
 echo complete`,
   parse(output) {
     const [, now, file] = /^(\d{9,11})\n([\s\S]*)complete\n$/.exec(output) ?? [];
-    if (now === undefined || file === undefined) throw unreadableFactError("Nagios's status file was cut off.");
+    if (now === undefined || file === undefined) throw unreadableFactError("Nagios's status file was truncated.");
     if (file === "") return { now: Number(now), written: null, checking: false, checks: [] };
     const blocks = blocksOf(file);
     const info = blocks.find(({ kind }) => kind === "info");
@@ -82,7 +82,7 @@ function blocksOf(file: string): Block[] {
       open = null;
     } else if (name !== undefined && open !== null && !open.fields.has(name)) open.fields.set(name, value);
     else if (line !== "" && !line.startsWith("#"))
-      throw unreadableFactError("Nagios's status file has a line of no block.");
+      throw unreadableFactError("Nagios's status file has a line outside of any block.");
   }
   if (open !== null) throw unreadableFactError("Nagios's status file ends within a block.");
   return blocks;
@@ -97,7 +97,7 @@ function text({ kind, fields }: Block, name: string): string {
 function number(block: Block, name: string): number {
   const value = text(block, name);
   if (!/^\d{1,11}$/.test(value))
-    throw unreadableFactError(`Nagios's status file has for ${name} “${value.slice(0, 40)}”.`);
+    throw unreadableFactError(`Nagios's status file has “${value.slice(0, 40)}” as ${name}.`);
   return Number(value);
 }
 

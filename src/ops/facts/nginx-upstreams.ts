@@ -8,7 +8,7 @@ export const activeUpstreams: Fact<readonly string[]> = {
   script: sh`cat /etc/nginx/nginx.conf`,
   parse(output) {
     const servers = /^\s*upstream web \{\n([^}]*)\}/m.exec(output)?.[1];
-    if (servers === undefined) throw unreadableFactError("nginx.conf names no web servers.");
+    if (servers === undefined) throw unreadableFactError("nginx.conf lists no web servers.");
     // Each is named twice: the second time for when all of them have failed.
     return [...new Set([...servers.matchAll(/^\s*server (\S+):(?:80|443)[ ;]/gm)].map(([, address = ""]) => address))];
   },

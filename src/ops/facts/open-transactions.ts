@@ -32,7 +32,8 @@ export const openTransactions: Fact<readonly OpenTransaction[]> = {
     if (last !== "complete") throw unreadableFactError(`MariaDB did not list open transactions: ${last}`);
     return lines.map((line) => {
       const [kind, user = "", session, seconds, table = ""] = line.split("\t");
-      if (kind !== "transaction" && kind !== "table lock") throw unreadableFactError(`“${line}” is nothing open.`);
+      if (kind !== "transaction" && kind !== "table lock")
+        throw unreadableFactError(`“${line}” is neither a transaction nor a table lock.`);
       return { kind, user, session: Number(session), seconds: Number(seconds), table };
     });
   },

@@ -137,7 +137,7 @@ function failure({ attributes }: Element): FailedAction {
 const verbs: Readonly<Record<string, string>> = {
   start: "did not start",
   stop: "did not stop",
-  monitor: "was found broken",
+  monitor: "failed its health check",
   promote: "was not promoted",
   demote: "was not demoted",
 };

@@ -38,7 +38,7 @@ echo complete`,
     const lines = completeLines(output, "the check for pending restarts");
     const words = lines.map((line) => {
       const [, kind = "", value = ""] = /^(running|newest|asked|unit) (\S+)$/.exec(line) ?? [];
-      if (value === "") throw unreadableFactError(`“${line.slice(0, 80)}” is no pending restart.`);
+      if (value === "") throw unreadableFactError(`“${line.slice(0, 80)}” is not a pending restart.`);
       return { kind, value };
     });
     const of = (kind: string) => words.flatMap((word) => (word.kind === kind ? [word.value] : []));

@@ -47,11 +47,11 @@ echo complete`,
     const counts = lines.map((line) => summary.exec(line)).filter((match) => match !== null);
     const [, upgraded, keptBack] = counts[0] ?? [];
     if (counts.length !== 1 || upgraded === undefined)
-      throw unreadableFactError("apt-get did not count what it would do.");
+      throw unreadableFactError("apt-get printed no summary of the upgrade.");
     const found = lines.filter((line) => line.startsWith("Inst ")).flatMap(updateOf);
     // The count must be its own list's; one that is missing could be the one that matters.
     if (found.length !== Number(upgraded)) {
-      throw unreadableFactError(`apt-get would upgrade ${upgraded} packages and names ${found.length}.`);
+      throw unreadableFactError(`apt-get would upgrade ${upgraded} packages but lists ${found.length}.`);
     }
     const ages = lines.filter((line) => line.startsWith("list ")).map(ageOf);
     return { ageSeconds: ages.length === 0 ? null : Math.max(...ages), updates: found, keptBack: Number(keptBack) };
@@ -68,7 +68,7 @@ function updateOf(line: string): Update[] {
       line,
     ) ?? [];
   if (name === undefined || candidate === undefined || sources === undefined) {
-    throw unreadableFactError(`apt-get would do “${line}”.`);
+    throw unreadableFactError(`Nonet cannot parse this line of apt-get: “${line}”.`);
   }
   if (installed === undefined) return [];
   return [
@@ -78,7 +78,7 @@ function updateOf(line: string): Update[] {
 
 function ageOf(line: string): number {
   const [, now, made, came] = /^list (\d{9,11}) (\d{9,11}) (\d{9,11})$/.exec(line) ?? [];
-  if (now === undefined) throw unreadableFactError(`“${line}” is no age of a list.`);
+  if (now === undefined) throw unreadableFactError(`“${line}” is not the age of a package list.`);
   return Number(now) - Math.max(Number(made), Number(came));
 }
 

@@ -120,7 +120,7 @@ test("the fencing token is on admin1 alone", () => {
 });
 
 test("there is no pair of databases without fencing", () => {
-  expect(() => dbCib(cluster, null)).toThrow("there is no token to fence with");
+  expect(() => dbCib(cluster, null)).toThrow("no fencing token is configured");
   const local = { url: "http://127.0.0.1:8518", token: new Secret("t") };
   expect(() => nfsCib(cluster, local)).toThrow("is a local address");
 });
@@ -216,7 +216,7 @@ ${script}`);
     test("stay where they are when they are not where they were expected, or do not arrive in time", () => {
       const { want, where, script } = moving(`${role}2`, `${role}1`);
       const stray = script.replace(`\n${role}2) ;;`, "\nnobody) ;;");
-      expect(() => inBoth(stray)).toThrow(`nothing was moved. It is on: ${role}2`);
+      expect(() => inBoth(stray)).toThrow(`nothing was moved. It runs on: ${role}2`);
       writeFileSync(`${both}.clock`, "0");
       const late = `sleep() { :; }; date() { echo $(($(cat ${both}.clock) + 1000)) | tee ${both}.clock; }\n${script}`;
       expect(() => inBoth(late)).toThrow(`${movableResources[role].last} did not come up on ${role}1.`);

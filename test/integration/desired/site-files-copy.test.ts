@@ -89,7 +89,7 @@ describe.runIf(process.getuid?.() === 0)("files of a site", () => {
     mkdirSync(programs);
     writeFileSync(join(programs, "df"), "#!/bin/sh\necho 'Avail Size'\necho '100M 1000M'\n", { mode: 0o755 });
     expect(() => copyAt("2026-12-21-083112", { PATH: `${programs}:${process.env["PATH"]}` })).toThrow(
-      /There is no room on the storage for a copy of its files: it takes 0 MB, and 0 MB are free/,
+      /Not enough space on the storage to copy the site's files: the copy needs 0 MB, and 0 MB are free/,
     );
     expect(readdirSync(copies())).toEqual([]);
   });

@@ -60,7 +60,7 @@ test("sites without backups are a quiet notice, and each status says what to do"
   });
   expect(await shop.result("/cluster status demo")).toMatchObject({
     ok: true,
-    text: "Backups: none. /backup enable demo turns them on.",
+    text: "Backups: none. /backup enable demo enables them.",
   });
   const undelete = await shop.result("/backup undelete demo");
   expect(undelete).toMatchObject({ ok: true, verdict: "Nobody has deleted backups of demo" });
@@ -90,7 +90,7 @@ test("says up to when sites can be restored, and what is wrong once a pair falls
         ["Nonet itself", "–", ""],
       ],
     },
-    text: expect.stringContaining("Nobody has kept the recovery sheet."),
+    text: expect.stringContaining("Nobody has confirmed saving the recovery sheet."),
     data: { enabled: true, recoverySheet: null, sites: [{ name: "shop", problem: null }], problems: [] },
   });
   expect(await shop.result("/site status demo")).toMatchObject({
@@ -111,7 +111,7 @@ test("says up to when sites can be restored, and what is wrong once a pair falls
   const late = await shop.result("/backup status demo");
   expect(late).toMatchObject({
     ok: false,
-    text: expect.stringContaining("nfs1 noted: The bucket is full."),
+    text: expect.stringContaining("nfs1 reported: The bucket is full."),
     next: [{ command: "/backup enable demo" }, { command: "/backup test demo" }],
   });
   expect((await shop.api.getLastStatus("demo", carol))?.backups).toMatchObject({

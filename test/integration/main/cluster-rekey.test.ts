@@ -193,5 +193,5 @@ it("finds a key that somebody left in root's file", async () => {
   const left = { key: "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAITWFs", comment: "mallory" };
   Object.assign(harness.script(), { factsByNode: { db1: { "root keys": [{ key: own, comment: "" }, left] } } });
   const { result } = await harness.type("/inspect node demo db1");
-  expect(`${result.verdict} ${result.text}`).toContain("1 key that Nonet does not know may log in to db1 as root");
+  expect(`${result.verdict} ${result.text}`).toContain("1 unknown SSH key can log in to db1 as root");
 });

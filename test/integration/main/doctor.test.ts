@@ -74,10 +74,10 @@ it("says when the tokens end, and weeks before what to do", { timeout }, async (
   onTestFinished(() => faultApi(linode.apiDir, {}));
   const tokens = `LINODE_TOKEN=${linode.token}\nLINODE_FENCE_TOKEN=token-of-another-user\nLINODE_FENCE_URL=http://198.18.254.1`;
   const report = await examine({ "nonet.yaml": clusterWith(""), ".env": tokens });
-  expect(report).toMatch(/^· ends of tokens: LINODE_TOKEN 20\d\d-\d\d-\d\d, LINODE_FENCE_TOKEN unknown/m);
+  expect(report).toMatch(/^· token expiry: LINODE_TOKEN 20\d\d-\d\d-\d\d, LINODE_FENCE_TOKEN unknown/m);
   expect(report).toMatch(/^✗ fencing token: Linode does not accept LINODE_FENCE_TOKEN: .* with \/cluster build\.$/m);
   expect(report).toMatch(
-    /^! Nonet's token for Linode ends in 20 days\. .* set LINODE_TOKEN to it and restart Nonet\.$/m,
+    /^! Nonet's Linode API token expires in 20 days\. .* set LINODE_TOKEN to it and restart Nonet\.$/m,
   );
 });
 

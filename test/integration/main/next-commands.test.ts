@@ -59,7 +59,8 @@ test("the status says why no visitor comes to a web server, and what helps", asy
   const watched = await openWatched(location());
   watched.nodes.tell("web1", leftOut.name, () => "its disk cannot be written to: Read-only file system");
   expect(await watched.result("/cluster status demo")).toMatchObject({
-    verdict: "degraded: load balancers leave web1 out: its disk cannot be written to: Read-only file system",
+    verdict:
+      "degraded: the load balancers took web1 out of rotation: its disk cannot be written to: Read-only file system",
     next: [{ command: "/node replace demo web1" }],
   });
 });

@@ -53,7 +53,7 @@ it("of existing nodes is changed by no build, and the plan says so", async () =>
 
 it("that everybody can reach is told in the plan", async () => {
   operators = ["198.18.254.2/32", "::/0"];
-  expect(await planWith(undefined)).toContain(" Careful: ::/0 lets everybody on the internet reach SSH of all nodes;");
+  expect(await planWith(undefined)).toContain(" Careful: ::/0 lets everybody on the internet reach SSH on all nodes;");
   operators = ["198.18.254.2/32"];
   expect(await planWith(undefined)).not.toContain("Careful");
 });

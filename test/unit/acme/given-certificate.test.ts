@@ -31,20 +31,22 @@ describe("a certificate of one's own", () => {
     expect(saved?.certificate.startsWith(certificate.trimEnd())).toBe(true);
     world.now = (saved?.until ?? 0) - 20 * day;
     await keep(brought);
-    expect((await problems())["all-sites"]).toMatch(/own\.pem ends on \d{4}-\d\d-\d\d\. Put a new one in its place/);
+    expect((await problems())["all-sites"]).toMatch(
+      /own\.pem expires on \d{4}-\d\d-\d\d\. Replace it and reload Nonet/,
+    );
   });
 
   test.each([
     [
       "is for other domains",
       async () => Object.values(await sign(["shop.example.org"])).join(""),
-      "is not for www.shop.example.org",
+      "does not cover www.shop.example.org",
     ],
     ["has no key", async () => (await sign(domains)).certificate, "it has no private key"],
     [
       "has another key",
       async () => (await sign(domains)).key + (await sign(domains)).certificate,
-      "its key belongs to none",
+      "its key matches none",
     ],
     ["cannot be read", () => Promise.resolve(null), "own.pem cannot be read"],
   ])("that %s is named", async (_what, make, reason) => {

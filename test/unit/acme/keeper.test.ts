@@ -64,7 +64,7 @@ describe("the certificate of a site", () => {
     const { keep, orders, problems } = aKeeper({ ask: () => Promise.resolve("parked") });
     await keep(cluster);
     expect(await problems()).toMatchObject({
-      [own]: expect.stringContaining("shop.example.org and www.shop.example.org do not lead to this cluster yet"),
+      [own]: expect.stringContaining("shop.example.org and www.shop.example.org do not point to this cluster yet"),
     });
     expect(orders).toEqual([]);
   });
@@ -73,7 +73,7 @@ describe("the certificate of a site", () => {
     const wild = aCluster({ site: { domains: ["shop.example.org", "*.shop.example.org"] }, certificates: settings });
     const elsewhere = aKeeper();
     await elsewhere.keep(wild);
-    expect((await elsewhere.problems())[own]).toMatch(/^\*\.shop\.example\.org gets a certificate only where Linode/);
+    expect((await elsewhere.problems())[own]).toMatch(/^\*\.shop\.example\.org can only get a certificate if Linode/);
     expect(elsewhere.signed()).toEqual({ [own]: ["shop.example.org"] });
     const here = aKeeper({ hasZone: (zone) => Promise.resolve(zone === "shop.example.org") });
     await here.keep(wild);

@@ -125,7 +125,7 @@ describe("cleaning and trials", () => {
   });
 });
 
-describe("while somebody deletes backups", () => {
+describe("while someone is deleting backups", () => {
   test("nothing is cleaned, and people are told what to do, until they have settled it", async () => {
     const keeper = await openKeeper();
     for (const name of ["data/ab/1", "snapshots/1"]) keeper.store(name);

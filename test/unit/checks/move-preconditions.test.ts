@@ -79,7 +79,7 @@ describe("a role does not move", () => {
     [
       "between nodes whose clocks differ",
       { skewMs: 5 * 3_600_000 },
-      "members: The clock of nfs2 is 5 h ahead of that of nfs1, so Pacemaker would ignore the move.",
+      "members: The clock of nfs2 is 5 h ahead of nfs1's, so Pacemaker would ignore the move.",
     ],
     [
       "to the node that has it",

@@ -68,7 +68,7 @@ test("mail of the domain above stays where only its pages move", () => {
 
 test("people read what to write, and which server to keep", () => {
   expect(describeMovedMail(move(`example.org MX 5 example.org\n${here}`, "example.org"), ["example.org"])).toBe(
-    "Before example.org leads here, write these records in place of today's, or mail may break: mail.example.org A 203.0.113.5; example.org MX 5 mail.example.org. Mail of example.org stays on 203.0.113.5: keep that server until its mailboxes have moved, too.",
+    "Before you point example.org to this cluster, replace the current DNS records with these, or mail may break: mail.example.org A 203.0.113.5; example.org MX 5 mail.example.org. Mail for example.org stays on 203.0.113.5: keep that server until its mailboxes have moved, too.",
   );
   expect(describeMovedMail(move("example.org MX 5 example.org", "example.org"), ["example.org"])).toBe("");
 });

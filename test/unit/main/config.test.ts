@@ -224,8 +224,8 @@ clusters:
 `);
   const { warnings } = await config;
   expect(warnings.map((warning) => warning.replace(/^.*nonet\.yaml, /, ""))).toEqual([
-    "cluster prod, line 4: `operators`: 0.0.0.0/0 lets everybody on the internet reach SSH of all nodes; name the networks of the bot and its team",
-    "cluster prod, line 4: `operators`: ::/1 lets a large part of the internet reach SSH of all nodes; name the networks of the bot and its team",
+    "cluster prod, line 4: `operators`: 0.0.0.0/0 lets everybody on the internet reach SSH on all nodes; list only the networks of the bot and its team",
+    "cluster prod, line 4: `operators`: ::/1 lets a large part of the internet reach SSH on all nodes; list only the networks of the bot and its team",
   ]);
 });
 

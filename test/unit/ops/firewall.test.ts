@@ -60,7 +60,7 @@ describe.skipIf(why !== "")(`firewall${why}`, () => {
   test("a confirmation that comes after the node took its rules back fails and saves nothing", () => {
     const result = after(before, "sh /run/nonet/firewall/revert", tryOut(confirmed));
     expect(result).toMatchObject({ v4: old, saved: "" });
-    expect(result.stderr).toMatch(/took its old rules back/);
+    expect(result.stderr).toMatch(/reverted to its old rules/);
     expect(result.stderr).not.toMatch(/unexpected/);
   });
 

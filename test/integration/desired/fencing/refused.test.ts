@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => bench.close());
 
-const without = { fencing: null, message: "there is no token to fence with" };
+const without = { fencing: null, message: "no fencing token is configured" };
 const local = { url: "http://127.0.0.1:8518", token: new Secret("fence-token-1") };
 
 test.each<{ readonly fencing: FencingAccess | null; readonly message: string }>([

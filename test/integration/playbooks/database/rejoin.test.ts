@@ -173,8 +173,8 @@ describe.runIf(here)("a database that comes back with what nobody else has", () 
 
   test.runIf(copies)("a copy that is not of this run is not put in place, nor under a server that runs", () => {
     const put = () => pair.converge(1, desiredItem(seededData, { seed: "run-2" }));
-    expect(put).toThrow("There is no whole copy of this run.");
+    expect(put).toThrow("This node has not received a complete database copy from this run.");
     expect(pair.pipe(2, sendCopy, 1, receiveCopy("run-2")).code).toBe(0);
-    expect(put).toThrow("MariaDB still runs; its data were not touched.");
+    expect(put).toThrow("MariaDB is still running; its data was not touched.");
   });
 });

@@ -135,10 +135,10 @@ describe("the ends of API tokens", () => {
   it.each([
     [null, []],
     [28.1, []],
-    [28, ["info: The fencing token ends in 28 days"]],
-    [7, ["warning: The fencing token ends in 7 days"]],
-    [0.9, ["critical: The fencing token ends in 0 days"]],
-    [-1, ["critical: The fencing token has ended"]],
+    [28, ["info: The fencing token expires in 28 days"]],
+    [7, ["warning: The fencing token expires in 7 days"]],
+    [0.9, ["critical: The fencing token expires in 0 days"]],
+    [-1, ["critical: The fencing token has expired"]],
   ])("are told four weeks and one week ahead: %s", (days, expected) =>
     expect(said(checkApiTokens("prod", known({ bot: null, fencing: inDays(days) }), now))).toEqual(expected),
   );

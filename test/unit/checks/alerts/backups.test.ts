@@ -54,7 +54,7 @@ it("is quiet while one node of each pair does its work", () => {
   const backups = watch({});
   expect(checkBackups(backups)).toMatchObject({ alerts: [], unknown: [] });
   expect(summarizeBackups(backups.state)).toBe(
-    "everything up to 2026-12-22 11:52 UTC can be restored, proven by the restore of 2026-12-20 12:00 UTC",
+    "everything up to 2026-12-22 11:52 UTC can be restored, verified by a test restore as of 2026-12-20 12:00 UTC",
   );
   expect(found(watch({ db1: null, nfs2: null }))).toEqual([]);
 });
@@ -78,7 +78,7 @@ describe("late backups", () => {
     [
       "one night without a copy",
       { db2: { ...usual["db2"], copies: note(0, failed(30 * hour, "The bucket is full.")) } },
-      ["info: the databases were not copied in the last night"],
+      ["info: last night's full backup of the databases is missing"],
     ],
   ])("%s", (_, notes, expected) => expect(found(watch(notes, { watchedMs: 20 * hour * 1000 }))).toEqual(expected));
 
@@ -86,7 +86,7 @@ describe("late backups", () => {
     const late = watch({ db2: { ...usual["db2"], logs: note(0, failed(20 * minute, "The bucket is full.")) } });
     expect(checkBackups(late).alerts).toMatchObject([
       {
-        text: "What was written after 2026-12-22 11:40 UTC is only in the cluster. db2 noted: The bucket is full.",
+        text: "Changes since 2026-12-22 11:40 UTC are not backed up. db2 reported: The bucket is full.",
         next: { command: "/backup status prod" },
       },
     ]);
@@ -103,11 +103,14 @@ describe("late backups", () => {
 });
 
 it.each([
-  [{ deletions: ["12 objects of the databases were deleted at 03:12 UTC."] }, ["critical: somebody deletes backups"]],
+  [
+    { deletions: ["12 objects of the databases were deleted at 03:12 UTC."] },
+    ["critical: someone is deleting backups"],
+  ],
   [{ damage: ["The copy of 2026-12-20 cannot be read."] }, ["warning: backups are damaged"]],
-  [{ problem: "Linode refuses a key." }, ["info: Nonet cannot look after the backups"]],
-  [{ problem: "Linode refuses a key.", locked: ago(30 * day) }, ["warning: Nonet cannot look after the backups"]],
-  [{ problem: "Linode refuses a key.", locked: ago(34.5 * day) }, ["critical: Nonet cannot look after the backups"]],
+  [{ problem: "Linode refuses a key." }, ["info: Nonet cannot maintain the backups"]],
+  [{ problem: "Linode refuses a key.", locked: ago(30 * day) }, ["warning: Nonet cannot maintain the backups"]],
+  [{ problem: "Linode refuses a key.", locked: ago(34.5 * day) }, ["critical: Nonet cannot maintain the backups"]],
   // It was off until an hour ago.
   [{ at: ago(30 * day), locked: ago(30 * day) }, []],
 ])("what the bot found in the buckets: %j", (more, expected) =>
@@ -127,12 +130,12 @@ it("wants a restore each two weeks, and says which site did not come back", () =
     sites: [{ name: "shop", problem: "3 rows are missing.", since: ago(day), proven: null }],
   };
   expect(checkBackups(watch({}, { test: broken })).alerts).toMatchObject([
-    { title: "shop did not come back whole from the backups", text: "shop: 3 rows are missing." },
+    { title: "shop failed the restore test", text: "shop: 3 rows are missing." },
   ]);
 });
 
 it("asks for the recovery sheet after a day", () => {
-  expect(found(watch({}, { sheet: null }))).toEqual(["warning: nobody has kept the recovery sheet"]);
+  expect(found(watch({}, { sheet: null }))).toEqual(["warning: nobody has confirmed saving the recovery sheet"]);
   expect(found(watch({}, { sheet: null, watchedMs: 23 * hour * 1000 }))).toEqual([]);
 });
 

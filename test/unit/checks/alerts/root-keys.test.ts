@@ -17,10 +17,10 @@ const check = (rootKeys?: string[]) => checkRootKeys("db1", { known: true, value
 
 test("a key that is neither Nonet's nor named in the blueprint is a finding and a notice", () => {
   expect(check().alerts).toMatchObject([
-    { key: "root-key db1", title: "2 keys that Nonet does not know may log in to db1 as root" },
+    { key: "root-key db1", title: "2 unknown SSH keys can log in to db1 as root" },
   ]);
   expect(toFindings(check([`${alice} alice`]))).toEqual([
-    { level: "degraded", message: "1 key that Nonet does not know may log in to db1 as root" },
+    { level: "degraded", message: "1 unknown SSH key can log in to db1 as root" },
   ]);
   expect(check([alice ?? ""]).alerts[0]?.facts).toEqual([["[2Kmallory", "ssh-ed25519 …1NTE5AAAAITWFs=="]]);
   expect(check([alice ?? "", mallory ?? ""])).toEqual({ alerts: [], unknown: [], unknownReasons: [] });
@@ -29,7 +29,7 @@ test("a key that is neither Nonet's nor named in the blueprint is a finding and 
 test("what could not be read raises and resolves nothing", () => {
   const result = checkRootKeys("db1", notObserved("it is silent"), [`${bot}`], {});
   expect(result).toMatchObject({ alerts: [], unknown: ["root-key db1"] });
-  expect(() => rootKeysFact.parse(file)).toThrow("cut off");
+  expect(() => rootKeysFact.parse(file)).toThrow("truncated");
 });
 
 test("every kind of key is read, and nothing else", () => {

@@ -18,7 +18,7 @@ const text = `clusters:
         commands: { mails: ["php bin/mails.php"], count: [sh, -c, "~/bin/count | wc -l"] }
 `;
 const problems = [
-  "cluster prod, line 7: `sites.php.post_max_size`: PHP knows no 60MB; write 60M",
+  "cluster prod, line 7: `sites.php.post_max_size`: PHP does not understand 60MB; write 60M",
   "cluster prod, line 9: `sites.cron.run`: no shell reads it, and it runs in the folder of the site; write [php, artisan, schedule:run]",
   'cluster prod, line 10: `sites.cron.run`: no shell reads it, and it runs in the folder of the site; write [sh, -c, "TZ=Europe/Berlin php ~/bin/mails.php"]',
   "cluster prod, line 11: `sites.commands.mails`: no shell reads it, and it runs in the folder of the site; write [php, bin/mails.php]",

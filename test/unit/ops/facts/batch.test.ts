@@ -36,11 +36,11 @@ it("lets no fact spoil the others, and waits for none longer than it may", () =>
   const told = asked.parse(stdout);
   expect(told).toEqual([
     { known: true, value: "one\näöü\n@end 0\n" },
-    { known: false, why: "late was not told within 2 s" },
+    { known: false, why: "late timed out after 2 s" },
     { known: false, why: expect.stringContaining("gone cannot be read: ") },
     { known: false, why: "failed cannot be read: cannot connect" },
     { known: false, why: "garbage cannot be read: It printed garbage." },
-    { known: false, why: "the answer about huge is longer than 2048 KiB" },
+    { known: false, why: "the output for huge exceeds 2048 KiB" },
     { known: true, value: "" },
     { known: true, value: "C\n" },
     { known: true, value: "" },
@@ -53,6 +53,6 @@ it("takes an answer that was cut off for unknown", () => {
   const cut = stdout.slice(0, stdout.indexOf("two") + 2);
   expect(asked.parse(cut)).toEqual([
     { known: true, value: "one\n" },
-    { known: false, why: "the answer about other was cut off" },
+    { known: false, why: "the output for other was truncated" },
   ]);
 });

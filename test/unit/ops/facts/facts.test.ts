@@ -33,7 +33,9 @@ complete
 `;
   expect(connectedClients([80]).parse(output)).toEqual(["10.10.0.11", "10.10.0.12"]);
   expect(connectedClients([80]).parse("complete\n")).toEqual([]);
-  expect(() => connectedClients([80]).parse("0 0 10.10.0.43:80 10.10.0.11:41708\n")).toThrow("to its end");
+  expect(() => connectedClients([80]).parse("0 0 10.10.0.43:80 10.10.0.11:41708\n")).toThrow(
+    "The output of ss was truncated",
+  );
   expect(() => connectedClients([80]).parse("nonsense\ncomplete\n")).toThrow("nonsense");
 });
 
@@ -52,7 +54,7 @@ it("reads the web servers of a balancer, and fails where there is no list of the
 }
 `;
   expect(activeUpstreams.parse(conf)).toEqual(["10.10.0.41", "10.10.0.42"]);
-  expect(() => activeUpstreams.parse("events {}\n")).toThrow("names no web servers");
+  expect(() => activeUpstreams.parse("events {}\n")).toThrow("lists no web servers");
 });
 
 it("reads addresses of both families and the cards", () => {

@@ -47,10 +47,10 @@ describe("updates", () => {
     expect(updates.parse(`${lists}${counted(0)}complete\n`).ageSeconds).toBe(100_000_000);
   });
   it.each([
-    [`${counted(2)}${nginx}complete\n`, "would upgrade 2 packages and names 1"],
-    [`${nginx}complete\n`, "did not count"],
-    [`${counted(1)}Inst nginx what\ncomplete\n`, "would do “Inst nginx what”"],
-    [`${counted(1)}${nginx}`, "cut off"],
+    [`${counted(2)}${nginx}complete\n`, "would upgrade 2 packages but lists 1"],
+    [`${nginx}complete\n`, "printed no summary"],
+    [`${counted(1)}Inst nginx what\ncomplete\n`, "cannot parse this line of apt-get: “Inst nginx what”"],
+    [`${counted(1)}${nginx}`, "truncated"],
   ])("are not guessed: %#", (output, why) => expect(() => updates.parse(output)).toThrow(why));
   it("are not told when apt-get fails", () => {
     const broken = { "apt-get": "echo 'E: Unmet dependencies' >&2; exit 100" };
@@ -98,8 +98,8 @@ printf 'config-files linux-image-6.1.0-42-amd64 6.1.159-1\\ninstalled linux-imag
       units: [],
     });
     expect(() => restarts.parse("running 1\nrunning 2\ncomplete\n")).toThrow("more than one kernel");
-    expect(() => restarts.parse("unit a b\ncomplete\n")).toThrow("no pending restart");
-    expect(() => restarts.parse("unit a\n")).toThrow("cut off");
+    expect(() => restarts.parse("unit a b\ncomplete\n")).toThrow("not a pending restart");
+    expect(() => restarts.parse("unit a\n")).toThrow("truncated");
   });
 });
 
@@ -121,7 +121,7 @@ mount /boot/efi ro\nmount /srv/a\\040b ro,noatime\nfstab /boot/efi defaults,ro\n
   });
   it("are not guessed", () => {
     expect(() => fileSystems.parse("complete\n")).toThrow("root file system");
-    expect(() => fileSystems.parse(root)).toThrow("cut off");
+    expect(() => fileSystems.parse(root)).toThrow("truncated");
     expect(() => fileSystems.parse("df /dev/sda 1000 100 850 50 40 /\ncomplete\n")).toThrow("how / is mounted");
     const broken = { df: "echo 'df: /srv/nfs: Input/output error' >&2; exit 1" };
     expect(() => runWith(fileSystems.script, broken)).toThrow("Input/output error");
@@ -172,7 +172,7 @@ describe("certificates", () => {
     expect(site).toHaveLength(2);
     expect(site?.[0]).toEqual({ from: now - 3_600_000, until: now + 3650 * 86_400_000 });
     expect(others).toEqual({ other: [], quorum: [] });
-    expect(() => fact.parse(output.replace("complete", ""))).toThrow("cut off");
+    expect(() => fact.parse(output.replace("complete", ""))).toThrow("truncated");
   });
   it("of a database that cannot be read are not told", () => {
     mkdirSync(join(folder, "nss"));
