@@ -1,5 +1,5 @@
 import { commandActions } from "../core/action.ts";
-import type { Card } from "../core/cards/card.ts";
+import { type Card, emptyCard } from "../core/cards/card.ts";
 import { joinWithOr } from "../core/format.ts";
 import type { RunView } from "../core/run-events.ts";
 import type { Result } from "../core/playbook.ts";
@@ -20,19 +20,14 @@ export function resultOf(view: RunView): Result | null {
 export function resultCard(title: string, result: Result): Card {
   const { next = [] } = result;
   return {
+    ...emptyCard,
     title,
     state: result.ok ? "done" : "failed",
     verdict: result.verdict,
     nextStep: next.length === 0 ? null : `Next step: ${joinWithOr(next.map(({ command }) => command))}`,
-    facts: [],
-    checklist: [],
-    question: null,
     table: result.table ?? null,
     text: result.text ?? null,
     diff: result.diff ?? [],
-    picture: null,
     actions: commandActions(next),
-    startedAt: null,
-    endedAt: null,
   };
 }

@@ -1,4 +1,4 @@
-import type { CloudContext } from "../core/cloud.ts";
+import { LinodeClient } from "./client.ts";
 
 /** Milliseconds for which an answer counts as true. */
 const trueForMs = 10 * 60_000;
@@ -7,11 +7,11 @@ const trueForMs = 10 * 60_000;
  * For what changes a few times a year, and costs each plan a trip to the provider: asks again once the last answer is
  * ten minutes old. Callers never wait for one another's question, since each of them may give up.
  */
-export function cached<T>(ask: (context: CloudContext) => Promise<T>): (context: CloudContext) => Promise<T> {
+export function cached<T>(ask: (client: LinodeClient) => Promise<T>): (client: LinodeClient) => Promise<T> {
   let last: { readonly at: number; readonly answer: T } | undefined;
-  return async (context) => {
+  return async (client) => {
     if (last === undefined || performance.now() - last.at > trueForMs)
-      last = { answer: await ask(context), at: performance.now() };
+      last = { answer: await ask(client), at: performance.now() };
     return last.answer;
   };
 }

@@ -4,9 +4,9 @@ import { baseRequest } from "@linode/api-v4";
 import { z } from "zod";
 import type { CloudContext } from "../core/cloud.ts";
 import { OpsError } from "../core/errors.ts";
+import { pluralize } from "../core/format.ts";
 import type { Secret } from "../core/secret.ts";
-import { cloudError, retryable, classifyError, unexpectedAnswer } from "./errors.ts";
-import type { CallFailure } from "./errors.ts";
+import { cloudError, retryable, classifyError, type CallFailure, parseAnswer } from "./errors.ts";
 import { pageSchema } from "./schemas.ts";
 
 /** How to reach the API. */
@@ -33,29 +33,17 @@ export interface LinodeCall {
   readonly status: number | null;
 }
 
-/** One use of the API. */
-export interface LinodeRequest<T> {
-  /** Completes "Could not …". */
-  readonly what: string;
-  readonly schema: z.ZodType<T>;
-  readonly send: () => Promise<unknown>;
-  /**
-   * Set where a second execution would do harm. When it is unknown whether the call was carried out, this checks: what
-   * it finds is the result; with null the call is sent again.
-   */
-  readonly found?: () => Promise<T | null>;
-}
+/** Sends one request with a function of the client package. */
+type Send = () => Promise<unknown>;
 
-interface Scope {
+interface Scope extends Omit<Required<LinodeOptions>, "token"> {
   readonly token: string;
-  readonly baseUrl: string;
-  readonly timeoutMs: number;
   readonly signal: AbortSignal;
-  readonly onCall: (call: LinodeCall) => void;
 }
 
 const scopes = new AsyncLocalStorage<Scope>();
 const host = "https://api.linode.com";
+const defaults = { baseUrl: host, pollMs: 1000, timeoutMs: 30_000, jobMs: 15 * 60_000, onCall: () => undefined };
 
 /*
  * The package keeps one global HTTP client, appends an interceptor for each token it is given and lets the first one
@@ -67,7 +55,7 @@ baseRequest.interceptors.request.use((config) => {
   if (scope === undefined) throw new Error("A request to Linode was made outside of the client.");
   const url = new URL(config.url ?? "", host);
   if (url.origin !== host) throw new Error(`A request to Linode went to ${url.origin}.`);
-  config.url = scope.baseUrl + url.pathname + url.search;
+  config.url = scope.baseUrl.replace(/\/$/, "") + url.pathname + url.search;
   config.headers.set("Authorization", `Bearer ${scope.token}`);
   config.timeout = scope.timeoutMs;
   config.signal = scope.signal;
@@ -104,118 +92,122 @@ const longestUsualPause = 32;
 /** No pause is longer than this, whatever the API asks for. */
 const longestPauseMs = 120_000;
 
-/** Sends calls with a token, a deadline and a retry policy, and checks what comes back. */
+/** Sends the requests of one method of `Cloud`, with a token, a deadline and a retry policy, and checks what comes back. */
 export class LinodeClient {
-  readonly jobMs: number;
-  readonly #pollMs: number;
-  readonly #token: Secret<string> | null;
-  readonly #baseUrl: string;
-  readonly #timeoutMs: number;
-  readonly #onCall: (call: LinodeCall) => void;
+  readonly context: CloudContext;
+  readonly #options: Required<LinodeOptions>;
 
-  constructor(options: LinodeOptions) {
-    this.#token = options.token;
-    this.#baseUrl = (options.baseUrl ?? host).replace(/\/$/, "");
-    this.#pollMs = options.pollMs ?? 1000;
-    this.#timeoutMs = options.timeoutMs ?? 30_000;
-    this.jobMs = options.jobMs ?? 15 * 60_000;
-    this.#onCall = options.onCall ?? (() => undefined);
+  constructor(options: LinodeOptions, context: CloudContext) {
+    this.context = context;
+    this.#options = { ...defaults, ...options };
   }
 
-  /** Sends until it is answered. Rejects with an `OpsError`, or with the signal's reason. */
-  async call<T>(call: LinodeRequest<T>, context: CloudContext): Promise<T> {
-    const busyUntil = Date.now() + this.jobMs;
+  /**
+   * Sends until it is answered. Rejects with an `OpsError`, or with the signal's reason.
+   * @param what completes "Could not …"
+   * @param found for requests that must not be carried out twice. When it is unknown whether one was, this checks: what it
+   * finds is the result; with null the request is sent again.
+   */
+  async call<T>(what: string, schema: z.ZodType<T>, send: Send, found?: () => Promise<T | null>): Promise<T> {
+    const { jobMs, pollMs } = this.#options;
+    const busyUntil = Date.now() + jobMs;
     for (let attempt = 1; ; attempt += 1) {
-      const outcome = await this.#once(call, context);
-      if (!("failure" in outcome)) return outcome.value;
+      const outcome = await this.#once(send);
+      if (!("failure" in outcome)) return parseAnswer(what, schema, outcome.answer);
       const retry = retryable(outcome.failure);
       const most = outcome.failure.status === 429 ? attempts.limited : attempts.usual;
       const spent = retry?.kind === "busy" ? Date.now() >= busyUntil : attempt >= most;
-      if (retry === null || spent) throw cloudError(call.what, outcome.failure, this.#secrets());
+      if (retry === null || spent) throw cloudError(what, outcome.failure, [this.#requireToken()]);
       const usual =
-        retry.kind === "busy"
-          ? this.pollPause(attempt)
-          : this.#pollMs * Math.min(2 ** (attempt - 1), longestUsualPause);
+        retry.kind === "busy" ? this.#pollPause(attempt) : pollMs * Math.min(2 ** (attempt - 1), longestUsualPause);
       const pause = retry.waitMs ?? usual;
       if (retry.kind !== "busy") {
         const trouble = outcome.failure.status === 429 ? "limits us" : "does not answer";
-        context.report(`the Linode API ${trouble}, waiting ${String(Math.ceil(pause / 1000))} s`);
+        this.context.report(`the Linode API ${trouble}, waiting ${Math.ceil(pause / 1000)} s`);
       }
-      await this.pause(Math.min(pause, longestPauseMs), context);
-      const done = retry.kind === "maybe" ? await call.found?.() : null;
+      await this.#pause(Math.min(pause, longestPauseMs));
+      const done = retry.kind === "maybe" ? await found?.() : null;
       if (done !== undefined && done !== null) return done;
     }
   }
 
+  /** The same for a request whose answer says nothing. */
+  async send(what: string, send: Send, isDone?: () => Promise<boolean>): Promise<void> {
+    await this.call(what, z.unknown(), send, async () => (await isDone?.()) || null);
+  }
+
   /** All items of a collection, page by page. */
   async all<T>(
-    call: { readonly what: string; readonly schema: z.ZodType<T> },
+    what: string,
+    schema: z.ZodType<T>,
     send: (params: { page: number; page_size: number }) => Promise<unknown>,
-    context: CloudContext,
   ): Promise<T[]> {
     const items: T[] = [];
     for (let page = 1, pages = 1; page <= pages; page += 1) {
-      const { what } = call;
-      const params = { page, page_size: 100 };
-      const answer = await this.call({ what, schema: pageSchema, send: () => send(params) }, context);
+      const answer = await this.call(what, pageSchema, () => send({ page, page_size: 100 }));
       pages = answer.pages;
-      items.push(...answer.data.map((item) => this.#parse(what, call.schema, item)));
+      items.push(...answer.data.map((item) => parseAnswer(what, schema, item)));
     }
     return items;
   }
 
-  /** Milliseconds to wait after this poll, counted from 1: short at first, because many jobs take less than `pollMs`. */
-  pollPause(poll: number): number {
-    return Math.min(this.#pollMs, (this.#pollMs / 16) * 2 ** (poll - 1));
-  }
-
-  /** Waits, and rejects with the signal's reason when it aborts. */
-  async pause(ms: number, context: CloudContext): Promise<void> {
-    try {
-      await delay(ms, undefined, { signal: context.signal });
-    } catch {
-      context.signal.throwIfAborted();
+  /**
+   * Polls until `check` returns something. `what` completes "waiting for …".
+   * @throws OpsError `cloud_stuck` when that takes longer than a job may
+   */
+  async pollUntil<T>(what: string, check: () => Promise<T | null | false>): Promise<T> {
+    const { jobMs } = this.#options;
+    const until = Date.now() + jobMs;
+    for (let poll = 1; ; poll += 1) {
+      const result = await check();
+      if (result !== null && result !== false) return result;
+      if (Date.now() >= until)
+        throw new OpsError({
+          code: "cloud_stuck",
+          message: `Timed out after ${pluralize(Math.round(jobMs / 60_000), "minute")} waiting for ${what}.`,
+          hint: "Check the Linode's events in Cloud Manager, then run the same command again.",
+        });
+      await this.#pause(this.#pollPause(poll));
     }
   }
 
-  async #once<T>(call: LinodeRequest<T>, context: CloudContext): Promise<{ value: T } | { failure: CallFailure }> {
-    context.signal.throwIfAborted();
-    const scope = {
-      token: this.#requireToken(),
-      baseUrl: this.#baseUrl,
-      timeoutMs: this.#timeoutMs,
-      signal: context.signal,
-      onCall: this.#onCall,
-    };
-    let answer: unknown;
+  /** Milliseconds to wait after this poll, counted from 1: short at first, because many jobs take less than `pollMs`. */
+  #pollPause(poll: number): number {
+    const { pollMs } = this.#options;
+    return Math.min(pollMs, (pollMs / 16) * 2 ** (poll - 1));
+  }
+
+  /** Waits, and rejects with the signal's reason when it aborts. */
+  #pause(ms: number): Promise<void> {
+    const { signal } = this.context;
+    return delay(ms, undefined, { signal }).catch(() => signal.throwIfAborted());
+  }
+
+  async #once(send: Send): Promise<{ answer: unknown } | { failure: CallFailure }> {
+    const { signal } = this.context;
+    signal.throwIfAborted();
+    const scope = { ...this.#options, token: this.#requireToken(), signal };
     try {
-      answer = await scopes.run(scope, call.send);
+      return { answer: await scopes.run(scope, send) };
     } catch (thrown) {
-      context.signal.throwIfAborted();
+      signal.throwIfAborted();
       const failure = classifyError(thrown);
       if (failure === null) throw thrown;
       return { failure };
     }
-    return { value: this.#parse(call.what, call.schema, answer) };
-  }
-
-  #parse<T>(what: string, schema: z.ZodType<T>, answer: unknown): T {
-    const parsed = schema.safeParse(answer);
-    if (!parsed.success) throw unexpectedAnswer(what, parsed.error);
-    return parsed.data;
-  }
-
-  #secrets(): string[] {
-    return this.#token === null ? [] : [this.#token.reveal()];
   }
 
   #requireToken(): string {
-    const token = this.#token?.reveal() ?? "";
+    const token = this.#options.token?.reveal() ?? "";
     if (token !== "") return token;
     throw new OpsError({
       code: "cloud_no_token",
-      message: "There is no token for the Linode API.",
-      hint: "Make a personal access token in Linode's Cloud Manager and put it into LINODE_TOKEN.",
+      message: "No token for the Linode API is configured.",
+      hint: "Create a personal access token in Linode's Cloud Manager and set LINODE_TOKEN to it.",
     });
   }
 }
+
+/** For requests that the client package cannot send; `path` follows `/v4`. */
+export const requestRaw = (method: string, path: string, data?: unknown) =>
+  baseRequest.request<unknown>({ url: `${host}/v4${path}`, method, data });

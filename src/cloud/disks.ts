@@ -6,16 +6,14 @@ import {
   getLinodeDisks,
   resizeLinodeDisk,
   updateLinodeConfig,
+  type LinodeDiskCreationData,
 } from "@linode/api-v4";
-import type { LinodeDiskCreationData } from "@linode/api-v4";
 import { z } from "zod";
-import { smallestRootMb, swapMb, type CloudContext, type NodeSpec } from "../core/cloud.ts";
+import { smallestRootMb, swapMb, type NodeSpec } from "../core/cloud.ts";
 import { OpsError } from "../core/errors.ts";
 import type { LinodeClient } from "./client.ts";
-import { pollUntil } from "./jobs.ts";
 import { hasLinodeInterfaces, prepareLinodeInterfaces } from "./linode-interfaces.ts";
-import { configSchema, diskSchema } from "./schemas.ts";
-import type { LinodeResponse } from "./schemas.ts";
+import { configSchema, diskSchema, type LinodeResponse } from "./schemas.ts";
 
 type Disk = z.infer<typeof diskSchema>;
 type Config = z.infer<typeof configSchema>;
@@ -26,41 +24,35 @@ export function rootSizeMb(planDiskMb: number, spec: NodeSpec): number {
   if (left >= smallestRootMb) return left;
   throw new OpsError({
     code: "cloud_disk_too_small",
-    message: `The data disk of ${String(spec.dataDiskMb ?? 0)} MB leaves ${String(left)} MB of the ${spec.type} for the system.`,
+    message: `The data disk of ${spec.dataDiskMb ?? 0} MB leaves ${left} MB of the ${spec.type} for the system.`,
     node: spec.label,
     hint: "Choose a smaller data disk or a larger type.",
   });
 }
 
 /** All disks of a Linode. */
-export async function listDisks(client: LinodeClient, id: number, context: CloudContext): Promise<Disk[]> {
-  const what = `list the disks of Linode ${String(id)}`;
-  return client.all({ what, schema: diskSchema }, (params) => getLinodeDisks(id, params), context);
+export async function listDisks(client: LinodeClient, id: number): Promise<Disk[]> {
+  return client.all(`list the disks of Linode ${id}`, diskSchema, (params) => getLinodeDisks(id, params));
 }
 
 /** Whether it is the disk beside the system, on which Linode knows no file system. */
 export const isDataDisk = ({ filesystem }: Disk): boolean => filesystem === "raw";
 
-async function ensureDisk(
-  client: LinodeClient,
-  linode: LinodeResponse,
-  disk: LinodeDiskCreationData,
-  context: CloudContext,
-): Promise<number> {
+async function ensureDisk(client: LinodeClient, linode: LinodeResponse, disk: LinodeDiskCreationData): Promise<number> {
   const find = async (): Promise<Disk | null> =>
-    (await listDisks(client, linode.id, context)).find((candidate) => candidate.label === disk.label) ?? null;
+    (await listDisks(client, linode.id)).find((candidate) => candidate.label === disk.label) ?? null;
   if ((await find()) === null) {
-    context.report(`making the disk ${disk.label}`);
-    const send = (): Promise<unknown> => createLinodeDisk(linode.id, disk);
+    client.context.report(`making the disk ${disk.label}`);
+    const send = () => createLinodeDisk(linode.id, disk);
     const what = `make the disk ${disk.label} of ${linode.label}`;
-    await client.call({ what, schema: diskSchema, send, found: find }, context);
+    await client.call(what, diskSchema, send, find);
   }
   // By the list: a disk that was just created is not found by its id.
   const ready = async (): Promise<Disk | null> => {
     const seen = await find();
     return seen?.status === "ready" ? seen : null;
   };
-  return (await pollUntil(client, `see the disk ${disk.label} of ${linode.label} ready`, ready, context)).id;
+  return (await client.pollUntil(`the disk ${disk.label} of ${linode.label} to become ready`, ready)).id;
 }
 
 /** The public interface, and the VLAN if the node is on one. */
@@ -88,7 +80,7 @@ function networkOf(linode: LinodeResponse, spec: NodeSpec) {
   return hasLinodeInterfaces(linode) ? { helpers: others } : { helpers, interfaces: interfacesOf(spec) };
 }
 
-async function makeDisks(client: LinodeClient, linode: LinodeResponse, spec: NodeSpec, context: CloudContext) {
+async function makeDisks(client: LinodeClient, linode: LinodeResponse, spec: NodeSpec) {
   const root: LinodeDiskCreationData = {
     label: "root",
     size: rootSizeMb(linode.specs.disk, spec),
@@ -97,36 +89,28 @@ async function makeDisks(client: LinodeClient, linode: LinodeResponse, spec: Nod
     // The package refuses an image disk without one.
     root_pass: randomPassword(),
   };
-  const sda = await ensureDisk(client, linode, root, context);
-  const sdb = await ensureDisk(client, linode, { label: "swap", size: swapMb, filesystem: "swap" }, context);
+  const sda = await ensureDisk(client, linode, root);
+  const sdb = await ensureDisk(client, linode, { label: "swap", size: swapMb, filesystem: "swap" });
   if (spec.dataDiskMb === null) return { sda: device(sda), sdb: device(sdb) };
-  return { sda: device(sda), sdb: device(sdb), sdc: device(await dataDisk(client, linode, spec.dataDiskMb, context)) };
+  return { sda: device(sda), sdb: device(sdb), sdc: device(await dataDisk(client, linode, spec.dataDiskMb)) };
 }
 
-async function dataDisk(client: LinodeClient, linode: LinodeResponse, size: number, context: CloudContext) {
-  return ensureDisk(client, linode, { label: "data", size, filesystem: "raw" }, context);
+async function dataDisk(client: LinodeClient, linode: LinodeResponse, size: number) {
+  return ensureDisk(client, linode, { label: "data", size, filesystem: "raw" });
 }
 
 /** Makes room for the data disk beside the root disk of an image deploy, which takes all there is, and adds it. */
-async function addDataDisk(
-  client: LinodeClient,
-  linode: LinodeResponse,
-  { devices }: Config,
-  { spec, size }: { readonly spec: NodeSpec; readonly size: number },
-  context: CloudContext,
-) {
+async function addDataDisk(client: LinodeClient, linode: LinodeResponse, config: Config, spec: NodeSpec, size: number) {
+  const { devices } = config;
   const wanted = rootSizeMb(linode.specs.disk, spec);
   const root = async () =>
-    (await listDisks(client, linode.id, context)).find((disk) => disk.id === devices.sda?.disk_id) ?? null;
+    (await listDisks(client, linode.id)).find((disk) => disk.id === devices.sda?.disk_id) ?? null;
   const disk = await root();
   if (disk !== null && disk.size > wanted) {
-    const what = `make room on the root disk of ${linode.label}`;
-    const send = (): Promise<unknown> => resizeLinodeDisk(linode.id, disk.id, wanted);
-    await client.call({ what, schema: z.unknown(), send }, context);
-    const smaller = async () => ((await root())?.size === wanted ? true : null);
-    await pollUntil(client, `see the root disk of ${linode.label} become smaller`, smaller, context);
+    await client.send(`shrink the root disk of ${linode.label}`, () => resizeLinodeDisk(linode.id, disk.id, wanted));
+    await client.pollUntil(`the root disk of ${linode.label} to shrink`, async () => (await root())?.size === wanted);
   }
-  const ids = [devices.sda?.disk_id, devices.sdb?.disk_id, await dataDisk(client, linode, size, context)];
+  const ids = [devices.sda?.disk_id, devices.sdb?.disk_id, await dataDisk(client, linode, size)];
   const [sda, sdb, sdc] = ids.map((id) => (id == null ? null : device(id)));
   return { sda: sda ?? null, sdb: sdb ?? null, sdc: sdc ?? null };
 }
@@ -144,37 +128,28 @@ function isComplete({ helpers: found, interfaces, devices }: Config, spec: NodeS
  * Makes what a Linode that is off still lacks before it can boot: disks and a configuration where there is none; in the one
  * that an image deploy made, what such a deploy does not know. Keeps what is there.
  */
-export async function completeDisks(
-  client: LinodeClient,
-  linode: LinodeResponse,
-  spec: NodeSpec,
-  context: CloudContext,
-): Promise<void> {
+export async function completeDisks(client: LinodeClient, linode: LinodeResponse, spec: NodeSpec): Promise<void> {
   const what = `prepare ${spec.label} for its first boot`;
-  if (hasLinodeInterfaces(linode)) await prepareLinodeInterfaces(client, linode, spec, context);
-  const list = () =>
-    client.all({ what, schema: configSchema }, (params) => getLinodeConfigs(linode.id, params), context);
+  if (hasLinodeInterfaces(linode)) await prepareLinodeInterfaces(client, linode, spec);
+  const list = () => client.all(what, configSchema, (params) => getLinodeConfigs(linode.id, params));
   const [existing] = await list();
   if (existing !== undefined) {
     if (isComplete(existing, spec)) return;
     const size = spec.dataDiskMb;
-    const devices =
-      size === null ? {} : { devices: await addDataDisk(client, linode, existing, { spec, size }, context) };
+    const devices = size === null ? {} : { devices: await addDataDisk(client, linode, existing, spec, size) };
     const wanted = { ...networkOf(linode, spec), ...devices };
-    const send = (): Promise<unknown> => updateLinodeConfig(linode.id, existing.id, wanted);
-    await client.call({ what, schema: configSchema, send }, context);
+    await client.call(what, configSchema, () => updateLinodeConfig(linode.id, existing.id, wanted));
     return;
   }
   const config = {
     label: "boot",
-    devices: await makeDisks(client, linode, spec, context),
+    devices: await makeDisks(client, linode, spec),
     // Without one the API takes its own kernel, which may lack DRBD.
     kernel: "linode/grub2",
     root_device: "/dev/sda",
     initrd: null,
     ...networkOf(linode, spec),
   };
-  const send = (): Promise<unknown> => createLinodeConfig(linode.id, config);
   const found = async () => (await list())[0] ?? null;
-  await client.call({ what, schema: configSchema, send, found }, context);
+  await client.call(what, configSchema, () => createLinodeConfig(linode.id, config), found);
 }

@@ -1,6 +1,6 @@
 import { createDomainRecord, deleteDomainRecord, getDomainRecords, getDomains } from "@linode/api-v4";
 import { z } from "zod";
-import type { Cloud, CloudContext, DomainRecord } from "../core/cloud.ts";
+import type { Cloud, DomainRecord } from "../core/cloud.ts";
 import { OpsError } from "../core/errors.ts";
 import type { LinodeClient } from "./client.ts";
 
@@ -12,9 +12,8 @@ type Zone = z.infer<typeof zoneSchema>;
 const ttlSeconds = 300;
 
 /** The zone that a name is in: the one with the longest name. */
-async function findZone(client: LinodeClient, name: string, context: CloudContext): Promise<Zone | undefined> {
-  const call = { what: "list the domains", schema: zoneSchema };
-  const zones = await client.all(call, (params) => getDomains(params), context);
+async function findZone(client: LinodeClient, name: string): Promise<Zone | undefined> {
+  const zones = await client.all("list the domains", zoneSchema, getDomains);
   return zones
     .filter(({ domain, type }) => type === "master" && `.${name.toLowerCase()}`.endsWith(`.${domain.toLowerCase()}`))
     .toSorted((a, b) => b.domain.length - a.domain.length)[0];
@@ -24,56 +23,40 @@ async function findZone(client: LinodeClient, name: string, context: CloudContex
 const nameIn = ({ domain }: Zone, name: string): string =>
   name.toLowerCase().slice(0, -domain.length).replace(/\.$/, "");
 
-async function listRecords(client: LinodeClient, zone: Zone, name: string, context: CloudContext) {
-  const call = { what: `list the records of ${zone.domain}`, schema: recordSchema };
-  const records = await client.all(call, (params) => getDomainRecords(zone.id, params), context);
+async function listRecords(client: LinodeClient, zone: Zone, name: string) {
+  const records = await client.all(`list the records of ${zone.domain}`, recordSchema, (params) =>
+    getDomainRecords(zone.id, params),
+  );
   return records.filter((record) => record.name.toLowerCase() === nameIn(zone, name));
 }
 
-/** Records at Linode's name servers, for a token that may change them. */
-export function openDomains(
-  client: LinodeClient,
-  mayChange: (context: CloudContext) => Promise<boolean>,
-): Pick<Cloud, "domainRecords" | "addDomainRecord" | "removeDomainRecord"> {
-  const find = async (name: string, { type, value }: DomainRecord, context: CloudContext) => {
-    const zone = await findZone(client, name, context);
-    if (zone === undefined) throw new OpsError({ code: "cloud_no_zone", message: `Linode has no zone for ${name}.` });
-    const records = await listRecords(client, zone, name, context);
-    return { zone, record: records.find((record) => record.type === type && record.target === value) };
-  };
-  return {
-    domainRecords: async (name, context) => {
-      const zone = (await mayChange(context)) ? await findZone(client, name, context) : undefined;
-      if (zone === undefined) return null;
-      const records = await listRecords(client, zone, name, context);
-      return records.map(({ type, target: value }) => ({ type, value }));
-    },
-    addDomainRecord: async (name, record, context) => {
-      const { zone, record: known } = await find(name, record, context);
-      if (known !== undefined) return;
-      const sent = { type: record.type, name: nameIn(zone, name), target: record.value, ttl_sec: ttlSeconds };
-      await client.call(
-        {
-          what: `add a record for ${name}`,
-          schema: z.unknown(),
-          send: () => createDomainRecord(zone.id, sent),
-          found: async () => (await find(name, record, context)).record ?? null,
-        },
-        context,
-      );
-    },
-    removeDomainRecord: async (name, record, context) => {
-      const { zone, record: known } = await find(name, record, context);
-      if (known === undefined) return;
-      await client.call(
-        {
-          what: `delete a record of ${name}`,
-          schema: z.unknown(),
-          send: () => deleteDomainRecord(zone.id, known.id),
-          found: async () => ((await find(name, record, context)).record === undefined ? true : null),
-        },
-        context,
-      );
-    },
-  };
+async function findRecord(client: LinodeClient, name: string, { type, value }: DomainRecord) {
+  const zone = await findZone(client, name);
+  if (zone === undefined) throw new OpsError({ code: "cloud_no_zone", message: `Linode has no zone for ${name}.` });
+  const records = await listRecords(client, zone, name);
+  return { zone, known: records.find((record) => record.type === type && record.target === value) };
+}
+
+/** See `Cloud.domainRecords`. */
+export async function readDomainRecords(client: LinodeClient, name: string): Promise<DomainRecord[] | null> {
+  const zone = await findZone(client, name);
+  if (zone === undefined) return null;
+  return (await listRecords(client, zone, name)).map(({ type, target: value }) => ({ type, value }));
+}
+
+/** See `Cloud.addDomainRecord`. */
+export async function addRecord(client: LinodeClient, name: string, record: Parameters<Cloud["addDomainRecord"]>[1]) {
+  const { zone, known } = await findRecord(client, name, record);
+  if (known !== undefined) return;
+  const sent = { type: record.type, name: nameIn(zone, name), target: record.value, ttl_sec: ttlSeconds };
+  const isAdded = async () => (await findRecord(client, name, record)).known !== undefined;
+  await client.send(`add a record for ${name}`, () => createDomainRecord(zone.id, sent), isAdded);
+}
+
+/** See `Cloud.removeDomainRecord`. */
+export async function removeRecord(client: LinodeClient, name: string, record: DomainRecord): Promise<void> {
+  const { zone, known } = await findRecord(client, name, record);
+  if (known === undefined) return;
+  const isGone = async () => (await findRecord(client, name, record)).known === undefined;
+  await client.send(`delete a record of ${name}`, () => deleteDomainRecord(zone.id, known.id), isGone);
 }

@@ -173,11 +173,13 @@ export function cloudError(what: string, failure: CallFailure, secrets: readonly
   return new OpsError({ code, message: scrub(`Could not ${what}: ${why}.`, secrets), hint });
 }
 
-/** The answer was not what the API promises. `issues` name fields, not values. */
-export function unexpectedAnswer(what: string, error: z.ZodError): OpsError {
-  const issue = error.issues[0];
+/** @throws OpsError when the answer is not what the API promises. It names fields, not values. */
+export function parseAnswer<T>(what: string, schema: z.ZodType<T>, answer: unknown): T {
+  const parsed = schema.safeParse(answer);
+  if (parsed.success) return parsed.data;
+  const [issue] = parsed.error.issues;
   const where = issue === undefined ? "" : ` at ${issue.path.join(".")}: ${issue.message}`;
-  return new OpsError({
+  throw new OpsError({
     code: "cloud_unexpected_answer",
     message: `Could not ${what}: the Linode API answered something unexpected${where}.`,
     hint: "The API may have changed. Please report it.",
@@ -187,4 +189,10 @@ export function unexpectedAnswer(what: string, error: z.ZodError): OpsError {
 /** Was it answered with this status-derived code? */
 export function hasCode(thrown: unknown, code: string): boolean {
   return thrown instanceof OpsError && thrown.code === code;
+}
+
+/** For `catch`: what does not exist is `null`. */
+export function ignoreNotFound(error: unknown): null {
+  if (hasCode(error, "cloud_not_found")) return null;
+  throw error;
 }

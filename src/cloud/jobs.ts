@@ -1,10 +1,8 @@
 import { getEvent, getEvents, getLinode } from "@linode/api-v4";
-import type { CloudContext } from "../core/cloud.ts";
 import { OpsError } from "../core/errors.ts";
-import { pluralize } from "../core/format.ts";
 import type { LinodeClient } from "./client.ts";
-import { eventSchema, linodeSchema } from "./schemas.ts";
-import type { EventResponse, LinodeResponse } from "./schemas.ts";
+import { hasCode } from "./errors.ts";
+import { eventSchema, linodeSchema, type EventResponse, type LinodeResponse } from "./schemas.ts";
 
 const activeStatuses = new Set(["scheduled", "started"]);
 
@@ -19,36 +17,13 @@ const actionNames: Readonly<Record<string, string>> = {
 };
 
 /** Reads one Linode. */
-export async function readLinode(client: LinodeClient, id: number, context: CloudContext): Promise<LinodeResponse> {
-  const what = `read Linode ${String(id)}`;
-  return client.call({ what, schema: linodeSchema, send: () => getLinode(id) }, context);
+export async function readLinode(client: LinodeClient, id: number): Promise<LinodeResponse> {
+  return client.call(`read Linode ${id}`, linodeSchema, () => getLinode(id));
 }
 
-async function events(client: LinodeClient, id: number, context: CloudContext): Promise<EventResponse[]> {
+async function events(client: LinodeClient, id: number): Promise<EventResponse[]> {
   const filter = { "entity.id": id, "entity.type": "linode", "+order_by": "created", "+order": "desc" };
-  const what = `read the events of Linode ${String(id)}`;
-  return client.all({ what, schema: eventSchema }, (params) => getEvents(params, filter), context);
-}
-
-/** Polls until `check` returns something; a job that takes longer than jobs may is an error. */
-export async function pollUntil<T>(
-  client: LinodeClient,
-  what: string,
-  check: () => Promise<T | null>,
-  context: CloudContext,
-): Promise<T> {
-  const until = Date.now() + client.jobMs;
-  for (let poll = 1; ; poll += 1) {
-    const result = await check();
-    if (result !== null) return result;
-    if (Date.now() >= until)
-      throw new OpsError({
-        code: "cloud_stuck",
-        message: `Waited ${pluralize(Math.round(client.jobMs / 60_000), "minute")} to ${what}, and it did not end.`,
-        hint: "Look at the events of the Linode in Cloud Manager, then run the same command again.",
-      });
-    await client.pause(client.pollPause(poll), context);
-  }
+  return client.all(`read the events of Linode ${id}`, eventSchema, (params) => getEvents(params, filter));
 }
 
 /** Throws when the job failed, else says whether it has ended. */
@@ -63,27 +38,20 @@ function ended(event: EventResponse, label: string): boolean {
 }
 
 function describe(event: EventResponse): string {
-  return `${actionNames[event.action] ?? event.action.replaceAll("_", " ")} ${String(event.percent_complete ?? 0)} %`;
+  return `${actionNames[event.action] ?? event.action.replaceAll("_", " ")} ${event.percent_complete ?? 0} %`;
 }
 
-async function followEvent(
-  client: LinodeClient,
-  label: string,
-  event: EventResponse,
-  context: CloudContext,
-): Promise<void> {
-  const what = `follow a job of ${label}`;
+async function followEvent(client: LinodeClient, label: string, event: EventResponse): Promise<void> {
   let latest = event;
   let lastReport = "";
-  const check = async (): Promise<true | null> => {
+  await client.pollUntil(`a job of ${label} to finish`, async () => {
     if (ended(latest, label)) return true;
     const sentence = describe(latest);
-    if (sentence !== lastReport) context.report(sentence);
+    if (sentence !== lastReport) client.context.report(sentence);
     lastReport = sentence;
-    latest = await client.call({ what, schema: eventSchema, send: () => getEvent(event.id) }, context);
-    return ended(latest, label) ? true : null;
-  };
-  await pollUntil(client, what, check, context);
+    latest = await client.call(`follow a job of ${label}`, eventSchema, () => getEvent(event.id));
+    return ended(latest, label);
+  });
 }
 
 /** A job to start and to wait for. */
@@ -95,43 +63,37 @@ export interface LinodeJob {
   readonly start: () => Promise<unknown>;
   /** Is it already as the job would make it? Asked while no event of the job shows. */
   readonly reached: () => Promise<boolean>;
+  /** Whether Linode refuses the job once it is reached, which is no error then. */
+  readonly isRefusedOnceReached?: true;
 }
 
 /**
  * Starts a job and resolves once it has finished. The job's event is the first whose id was not known before the job
  * was started: neither the clock nor the order of events can be relied on.
  */
-export async function runJob(client: LinodeClient, job: LinodeJob, context: CloudContext): Promise<void> {
-  const known = new Set((await events(client, job.id, context)).map((event) => event.id));
-  await job.start();
-  const event = await pollUntil(
-    client,
-    `see the job ${job.action} of ${job.label} begin`,
-    async () => {
-      const newEvent = (await events(client, job.id, context)).find(
-        (candidate) => candidate.action === job.action && !known.has(candidate.id),
-      );
-      return newEvent ?? ((await job.reached()) ? "reached" : null);
-    },
-    context,
-  );
-  if (event !== "reached") await followEvent(client, job.label, event, context);
+export async function runJob(client: LinodeClient, job: LinodeJob): Promise<void> {
+  const known = new Set((await events(client, job.id)).map((event) => event.id));
+  await job.start().catch(async (error: unknown) => {
+    if (!(job.isRefusedOnceReached && hasCode(error, "cloud_refused") && (await job.reached()))) throw error;
+  });
+  const event = await client.pollUntil(`the job ${job.action} of ${job.label} to start`, async () => {
+    const newEvent = (await events(client, job.id)).find(
+      (candidate) => candidate.action === job.action && !known.has(candidate.id),
+    );
+    return newEvent ?? ((await job.reached()) ? "reached" : null);
+  });
+  if (event !== "reached") await followEvent(client, job.label, event);
 }
 
 const stable = new Set(["running", "offline", "stopped"]);
 
 /** Waits until nothing happens to a Linode any more; resolves with what it then is. */
-export async function waitUntilIdle(client: LinodeClient, id: number, context: CloudContext): Promise<LinodeResponse> {
-  return pollUntil(
-    client,
-    `see Linode ${String(id)} settle`,
-    async () => {
-      const linode = await readLinode(client, id, context);
-      if (stable.has(linode.status)) return linode;
-      const current = (await events(client, id, context)).find((event) => activeStatuses.has(event.status));
-      if (current !== undefined) await followEvent(client, linode.label, current, context);
-      return null;
-    },
-    context,
-  );
+export async function waitUntilIdle(client: LinodeClient, id: number): Promise<LinodeResponse> {
+  return client.pollUntil(`Linode ${id} to become idle`, async () => {
+    const linode = await readLinode(client, id);
+    if (stable.has(linode.status)) return linode;
+    const current = (await events(client, id)).find((event) => activeStatuses.has(event.status));
+    if (current !== undefined) await followEvent(client, linode.label, current);
+    return null;
+  });
 }

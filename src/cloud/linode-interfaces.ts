@@ -1,5 +1,5 @@
 import { getLinodeInterfaces, getLinodeInterfacesSettings, updateLinodeInterfacesSettings } from "@linode/api-v4";
-import type { CloudContext, NodeSpec } from "../core/cloud.ts";
+import type { NodeSpec } from "../core/cloud.ts";
 import { OpsError } from "../core/errors.ts";
 import type { LinodeClient } from "./client.ts";
 import { interfaceSettingsSchema, linodeInterfacesSchema, type LinodeResponse } from "./schemas.ts";
@@ -17,10 +17,9 @@ export async function prepareLinodeInterfaces(
   client: LinodeClient,
   { id, label }: LinodeResponse,
   { vlan }: NodeSpec,
-  context: CloudContext,
 ): Promise<void> {
-  const read = { what: `read the interfaces of ${label}`, schema: linodeInterfacesSchema };
-  const { interfaces } = await client.call({ ...read, send: () => getLinodeInterfaces(id) }, context);
+  const what = `read the interfaces of ${label}`;
+  const { interfaces } = await client.call(what, linodeInterfacesSchema, () => getLinodeInterfaces(id));
   const found = interfaces.map((one) => one.vlan?.vlan_label ?? (one.public === null ? "VPC" : "public"));
   const wanted = ["public", ...(vlan === null ? [] : [vlan.label])];
   if (found.join() !== wanted.join()) {
@@ -33,12 +32,9 @@ export async function prepareLinodeInterfaces(
       hint: `In Linode's Cloud Manager, under Network, give it a public interface first${network}, and try again.`,
     });
   }
-  const settings = { what: `read the network settings of ${label}`, schema: interfaceSettingsSchema };
-  const { network_helper: isHelping } = await client.call(
-    { ...settings, send: () => getLinodeInterfacesSettings(id) },
-    context,
-  );
-  if (!isHelping) return;
-  const send = (): Promise<unknown> => updateLinodeInterfacesSettings(id, { network_helper: false, default_route: {} });
-  await client.call({ ...settings, what: `turn Network Helper off for ${label}`, send }, context);
+  const readSettings = () => getLinodeInterfacesSettings(id);
+  const settings = await client.call(`read the network settings of ${label}`, interfaceSettingsSchema, readSettings);
+  if (!settings.network_helper) return;
+  const send = () => updateLinodeInterfacesSettings(id, { network_helper: false, default_route: {} });
+  await client.call(`turn Network Helper off for ${label}`, interfaceSettingsSchema, send);
 }

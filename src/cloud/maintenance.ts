@@ -1,6 +1,6 @@
 import { getAccountMaintenance, getNotifications } from "@linode/api-v4";
 import type { z } from "zod";
-import type { CloudAnnouncements, CloudContext, CloudMaintenance, CloudNotification } from "../core/cloud.ts";
+import type { CloudAnnouncements, CloudMaintenance, CloudNotification } from "../core/cloud.ts";
 import type { LinodeClient } from "./client.ts";
 import { maintenanceSchema, notificationSchema } from "./schemas.ts";
 
@@ -9,12 +9,10 @@ const over = new Set(["completed", "canceled"]);
 const underWay = new Set(["started", "in_progress"]);
 
 /** See `Cloud.maintenance`. */
-export async function announcements(client: LinodeClient, context: CloudContext): Promise<CloudAnnouncements> {
-  const work = { what: "read what maintenance Linode announced", schema: maintenanceSchema };
-  const news = { what: "read Linode's notifications", schema: notificationSchema };
+export async function announcements(client: LinodeClient): Promise<CloudAnnouncements> {
   const [maintenance, notifications] = await Promise.all([
-    client.all(work, (params) => getAccountMaintenance(params), context),
-    client.all(news, (params) => getNotifications(params), context),
+    client.all("read what maintenance Linode announced", maintenanceSchema, getAccountMaintenance),
+    client.all("read Linode's notifications", notificationSchema, getNotifications),
   ]);
   return { maintenance: maintenance.flatMap(toMaintenance), notifications: notifications.map(toNotification) };
 }
@@ -25,15 +23,12 @@ function toMaintenance({ entity, type, status, when, start_time: start, reason }
   return [found];
 }
 
-function toNotification({
-  type,
-  severity,
-  message,
-  entity,
-  when,
-}: z.infer<typeof notificationSchema>): CloudNotification {
+function toNotification(notification: z.infer<typeof notificationSchema>): CloudNotification {
+  const { type, severity, message, entity, when } = notification;
   return {
-    ...{ type, message, at: when },
+    type,
+    message,
+    at: when,
     // One that is new to us is not taken for a small one.
     severity: severity === "minor" || severity === "critical" ? severity : "major",
     nodeId: entity?.type === "linode" && typeof entity.id === "number" ? entity.id : null,

@@ -1,17 +1,12 @@
-import { baseRequest, deleteLinode, getLinodes, getType, linodeBoot, linodeShutdown } from "@linode/api-v4";
-import { z } from "zod";
-import type { Cloud, CloudContext, CloudNode, NodeSpec } from "../core/cloud.ts";
+import { deleteLinode, getLinodes, getType, linodeBoot, linodeShutdown } from "@linode/api-v4";
+import type { Cloud, CloudNode, NodeSpec } from "../core/cloud.ts";
 import { OpsError } from "../core/errors.ts";
-import type { LinodeClient } from "./client.ts";
+import { type LinodeClient, requestRaw } from "./client.ts";
 import { completeDisks, interfacesOf, rootSizeMb } from "./disks.ts";
-import { hasCode } from "./errors.ts";
-import { readLinode, runJob, waitUntilIdle, pollUntil } from "./jobs.ts";
+import { hasCode, ignoreNotFound } from "./errors.ts";
+import { readLinode, runJob, waitUntilIdle } from "./jobs.ts";
 import { placementGroupId } from "./placement.ts";
-import { linodeSchema, planSchema } from "./schemas.ts";
-import type { LinodeResponse } from "./schemas.ts";
-
-/** Answers that say nothing. */
-const anyAnswer = z.unknown();
+import { linodeSchema, planSchema, type LinodeResponse } from "./schemas.ts";
 
 /** The neutral view of a Linode. */
 function toNode(linode: LinodeResponse): CloudNode {
@@ -22,13 +17,13 @@ function toNode(linode: LinodeResponse): CloudNode {
 }
 
 /** Whether the tags contain this one. Linode ignores case. */
-export function hasTag(tags: readonly string[], tag: string): boolean {
+function hasTag(tags: readonly string[], tag: string): boolean {
   return tags.some((candidate) => candidate.toLowerCase() === tag.toLowerCase());
 }
 
-async function findByLabel(client: LinodeClient, label: string, context: CloudContext): Promise<LinodeResponse | null> {
+async function findByLabel(client: LinodeClient, label: string): Promise<LinodeResponse | null> {
   const what = `look for a Linode ${label}`;
-  const found = await client.all({ what, schema: linodeSchema }, (params) => getLinodes(params, { label }), context);
+  const found = await client.all(what, linodeSchema, (params) => getLinodes(params, { label }));
   return found.find((linode) => linode.label === label) ?? null;
 }
 
@@ -74,25 +69,23 @@ function createBody(spec: NodeSpec, placementGroup: number | null): Record<strin
   return { ...body, image: spec.image, authorized_keys: spec.authorizedKeys, interfaces: interfacesOf(spec) };
 }
 
-async function create(client: LinodeClient, spec: NodeSpec, context: CloudContext): Promise<LinodeResponse> {
+async function create(client: LinodeClient, spec: NodeSpec): Promise<LinodeResponse> {
   const what = `create the Linode ${spec.label}`;
   if (spec.dataDiskMb !== null) {
     // Known before anything is made: the type exists, and everything fits on it.
-    const type = await client.call({ what, schema: planSchema, send: () => getType(spec.type) }, context);
+    const type = await client.call(what, planSchema, () => getType(spec.type));
     rootSizeMb(type.disk, spec);
   }
-  const group = spec.placementGroup === null ? null : await placementGroupId(client, spec.placementGroup, context);
+  const group = spec.placementGroup === null ? null : await placementGroupId(client, spec.placementGroup);
   const found = async (): Promise<LinodeResponse | null> => {
-    const linode = await findByLabel(client, spec.label, context);
+    const linode = await findByLabel(client, spec.label);
     if (linode !== null) requireOurs(linode, spec);
     return linode;
   };
   // Not `createLinode`: it refuses an image without a root password, which the API takes (keys are enough).
-  const url = "https://api.linode.com/v4/linode/instances";
-  const send = async (): Promise<unknown> =>
-    (await baseRequest.request<unknown>({ url, method: "POST", data: createBody(spec, group) })).data;
+  const send = async () => (await requestRaw("POST", "/linode/instances", createBody(spec, group))).data;
   try {
-    return await client.call({ what, schema: linodeSchema, send, found }, context);
+    return await client.call(what, linodeSchema, send, found);
   } catch (error) {
     // An earlier request that seemed lost may have been carried out after the check.
     const created = hasCode(error, "cloud_refused") ? await found() : null;
@@ -102,88 +95,66 @@ async function create(client: LinodeClient, spec: NodeSpec, context: CloudContex
 }
 
 /** See `Cloud.ensureNode`. */
-export async function ensureNode(
-  client: LinodeClient,
-  spec: NodeSpec,
-  context: CloudContext,
-): ReturnType<Cloud["ensureNode"]> {
+export async function ensureNode(client: LinodeClient, spec: NodeSpec): ReturnType<Cloud["ensureNode"]> {
   if ((spec.tags[0] ?? "") === "") throw new Error(`The node ${spec.label} has no tag.`);
-  const existing = await findByLabel(client, spec.label, context);
+  const existing = await findByLabel(client, spec.label);
   if (existing !== null) requireOurs(existing, spec);
   if (existing?.status === "running") return { ...toNode(existing), created: false, booted: false };
-  const { id } = existing ?? (await create(client, spec, context));
-  const linode = await waitUntilIdle(client, id, context);
+  const { id } = existing ?? (await create(client, spec));
+  const linode = await waitUntilIdle(client, id);
   const isOff = linode.status !== "running";
   if (isOff) {
-    await completeDisks(client, linode, spec, context);
-    await boot(client, id, context);
+    await completeDisks(client, linode, spec);
+    await boot(client, id);
   }
-  return { ...toNode(await readLinode(client, id, context)), created: existing === null, booted: isOff };
+  return { ...toNode(await readLinode(client, id)), created: existing === null, booted: isOff };
 }
 
 /** See `Cloud.boot`. */
-export async function boot(client: LinodeClient, id: number, context: CloudContext): Promise<void> {
-  const { label, status } = await waitUntilIdle(client, id, context);
+export async function boot(client: LinodeClient, id: number): Promise<void> {
+  const { label, status } = await waitUntilIdle(client, id);
   if (status === "running") return;
-  const reached = async (): Promise<boolean> => (await readLinode(client, id, context)).status === "running";
-  const start = async (): Promise<void> => {
-    try {
-      await client.call({ what: `boot ${label}`, schema: anyAnswer, send: () => linodeBoot(id) }, context);
-    } catch (error) {
-      // It was booted by something else: the deploy that ends with a boot, or the watchdog.
-      if (!(hasCode(error, "cloud_refused") && (await reached()))) throw error;
-    }
-  };
-  await runJob(client, { id, label, action: "linode_boot", start, reached }, context);
-  await waitUntilIdle(client, id, context);
+  const reached = async (): Promise<boolean> => (await readLinode(client, id)).status === "running";
+  const start = () => client.send(`boot ${label}`, () => linodeBoot(id));
+  // Something else may boot it: the deploy that ends with a boot, or the watchdog.
+  await runJob(client, { id, label, action: "linode_boot", start, reached, isRefusedOnceReached: true });
+  await waitUntilIdle(client, id);
 }
 
 /** See `Cloud.shutdown`. */
-export async function shutdown(client: LinodeClient, id: number, context: CloudContext): Promise<void> {
-  const { label, status } = await waitUntilIdle(client, id, context);
+export async function shutdown(client: LinodeClient, id: number): Promise<void> {
+  const { label, status } = await waitUntilIdle(client, id);
   if (status !== "running") return;
-  const call = { what: `shut ${label} down`, schema: anyAnswer, send: () => linodeShutdown(id) };
-  const start = (): Promise<unknown> => client.call(call, context);
-  const reached = async (): Promise<boolean> => (await readLinode(client, id, context)).status === "offline";
-  await runJob(client, { id, label, action: "linode_shutdown", start, reached }, context);
+  const start = () => client.send(`shut ${label} down`, () => linodeShutdown(id));
+  const reached = async (): Promise<boolean> => (await readLinode(client, id)).status === "offline";
+  await runJob(client, { id, label, action: "linode_shutdown", start, reached });
 }
 
 /** See `Cloud.listNodes`. */
-export async function listNodes(client: LinodeClient, tag: string, context: CloudContext): Promise<CloudNode[]> {
+export async function listNodes(client: LinodeClient, tag: string): Promise<CloudNode[]> {
   const what = `list the Linodes with the tag ${tag}`;
-  const found = await client.all(
-    { what, schema: linodeSchema },
-    (params) => getLinodes(params, { tags: tag }),
-    context,
-  );
+  const found = await client.all(what, linodeSchema, (params) => getLinodes(params, { tags: tag }));
   return found.filter((linode) => hasTag(linode.tags, tag)).map(toNode);
 }
 
 /** See `Cloud.deleteNode`. */
-export async function deleteNode(client: LinodeClient, id: number, tag: string, context: CloudContext): Promise<void> {
-  const read = async (): Promise<LinodeResponse | null> => {
-    try {
-      return await readLinode(client, id, context);
-    } catch (error) {
-      if (hasCode(error, "cloud_not_found")) return null;
-      throw error;
-    }
-  };
+export async function deleteNode(client: LinodeClient, id: number, tag: string): Promise<void> {
+  const read = () => readLinode(client, id).catch(ignoreNotFound);
   const linode = await read();
   if (linode === null) return;
-  const { label } = linode;
-  if (!hasTag(linode.tags, tag))
-    throw new OpsError({
-      code: "cloud_foreign_node",
-      message: `Linode ${label} (${String(id)}) does not carry the tag ${tag} and is not deleted.`,
-      node: label,
-      hint: "Delete it in Cloud Manager if it is really meant.",
-      state: "Nothing was changed.",
-    });
-  try {
-    await client.call({ what: `delete ${label}`, schema: anyAnswer, send: () => deleteLinode(id) }, context);
-  } catch (error) {
-    if (!hasCode(error, "cloud_not_found")) throw error;
-  }
-  await pollUntil(client, `see ${label} go`, async () => ((await read()) === null ? true : null), context);
+  requireTag(linode, tag, "deleted");
+  await client.send(`delete ${linode.label}`, () => deleteLinode(id)).catch(ignoreNotFound);
+  await client.pollUntil(`${linode.label} to be deleted`, async () => (await read()) === null);
+}
+
+/** Throws for a machine that does not belong to the cluster. `done` says what it is spared. */
+export function requireTag(linode: LinodeResponse, tag: string, done: "rebuilt" | "resized" | "deleted"): void {
+  if (tag !== "" && hasTag(linode.tags, tag)) return;
+  throw new OpsError({
+    code: "cloud_foreign_node",
+    message: `Linode ${linode.label} (${linode.id}) does not have the tag ${tag}, so it was not ${done}.`,
+    node: linode.label,
+    hint: `If this is the right machine, ${done === "deleted" ? "delete" : "change"} it in Cloud Manager.`,
+    state: "Nothing was changed.",
+  });
 }

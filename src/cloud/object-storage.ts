@@ -6,10 +6,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { CloudContext } from "../core/cloud.ts";
 import { toFailure } from "../core/errors.ts";
 import type { LockMode, ObjectStorage, ObjectVersion, StorageKey } from "../core/object-storage.ts";
-import { signRequest } from "./aws-signature.ts";
-import type { StorageRequest } from "./aws-signature.ts";
-import { isPassing, storageError, unexpectedAnswer } from "./object-storage-errors.ts";
-import type { StorageAnswer } from "./object-storage-errors.ts";
+import { signRequest, type StorageRequest } from "./aws-signature.ts";
+import { isPassing, storageError, unexpectedAnswer, type StorageAnswer } from "./object-storage-errors.ts";
 import { readVersions } from "./object-versions.ts";
 
 /** How to reach an endpoint. */
@@ -49,11 +47,8 @@ export class S3Storage implements ObjectStorage {
     const rule = `<Rule><DefaultRetention><Mode>${mode}</Mode><Days>${String(days)}</Days></DefaultRetention></Rule>`;
     const body = `<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>${rule}</ObjectLockConfiguration>`;
     const query = { "object-lock": "" };
-    await this.#call(
-      `set the lock of the bucket ${bucket}`,
-      { method: "PUT", path: `/${bucket}`, query, body },
-      context,
-    );
+    const request = { method: "PUT", path: `/${bucket}`, query, body };
+    await this.#call(`set the lock of the bucket ${bucket}`, request, context);
   }
 
   async setVersionExpiry(bucket: string, days: number, context: CloudContext): Promise<void> {
@@ -111,11 +106,8 @@ export class S3Storage implements ObjectStorage {
   }
 
   async save(bucket: string, name: string, text: string, context: CloudContext): Promise<void> {
-    await this.#call(
-      `store ${name} in the bucket ${bucket}`,
-      { method: "PUT", path: `/${bucket}/${name}`, body: text },
-      context,
-    );
+    const request = { method: "PUT", path: `/${bucket}/${name}`, body: text };
+    await this.#call(`store ${name} in the bucket ${bucket}`, request, context);
   }
 
   load(bucket: string, name: string, context: CloudContext, versionId?: string): Promise<string> {

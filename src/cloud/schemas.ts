@@ -114,9 +114,6 @@ export const placementGroupSchema = z.object({
   members: z.array(z.object({ linode_id: z.number() })),
 });
 
-/** The owner of the token. */
-export const profileSchema = z.object({ username: z.string() });
-
 /** A moment as the API writes it: UTC without saying so. */
 const timeWire = z
   .string()

@@ -15,10 +15,7 @@ export const BackupLock = z.enum(["governance", "compliance"]);
 export type BackupLock = z.infer<typeof BackupLock>;
 
 /** The same in the words of S3. */
-export const lockModes = { governance: "GOVERNANCE", compliance: "COMPLIANCE" } as const satisfies Record<
-  BackupLock,
-  LockMode
->;
+export const lockModes: Readonly<Record<BackupLock, LockMode>> = { governance: "GOVERNANCE", compliance: "COMPLIANCE" };
 
 /** A bucket that people bring, all or nothing of it. */
 const ownBucket = ["endpoint", "bucket", "credentials"] as const;

@@ -1,3 +1,5 @@
+import { attempt } from "./attempt.ts";
+
 /** Plain JSON data. */
 export type Json = string | number | boolean | null | readonly Json[] | { readonly [key: string]: Json };
 
@@ -9,3 +11,6 @@ export function canonicalJson(value: unknown): string {
       : value,
   );
 }
+
+/** `undefined` for a text that is not JSON. */
+export const parseJson = (text: string): unknown => attempt(() => JSON.parse(text));

@@ -4,3 +4,6 @@ export interface Log {
   warn(context: object, message: string): void;
   error(context: object, message: string): void;
 }
+
+/** For short-lived clients, whose callers report errors themselves. */
+export const silentLog: Log = { info: () => undefined, warn: () => undefined, error: () => undefined };

@@ -21,29 +21,22 @@ export const severalWords = { words: "several" } as const;
 export const takesSeveralWords = (schema: z.ZodType): boolean =>
   unwrapOptional(schema).meta()?.["words"] === severalWords.words;
 
-export const RunId = z
-  .string()
-  .refine(
-    namesListed,
-    "a run is named by its cluster, its number in /runs list, or its id: its first 8 characters are enough",
-  )
-  .describe("its cluster, its number in /runs list, or the first 8 characters of its id");
+/** An option that names an entry of `/runs list` or another list. */
+const listedId = (kind: "run" | "notice" | "review") =>
+  z
+    .string()
+    .refine(
+      namesListed,
+      `name a ${kind} by its cluster, its number in /${kind}s list, or the first 8 characters of its id`,
+    );
 
-export const NoticeId = z
-  .string()
-  .refine(
-    namesListed,
-    "a notice is named by its cluster, its number in /notices list, or its id: its first 8 characters are enough",
-  )
-  .describe("all, a cluster, a number in /notices list, or the first 8 characters of an id");
-
-export const ReviewId = z
-  .string()
-  .refine(
-    namesListed,
-    "a review is named by its cluster, its number in /reviews list, or its id: its first 8 characters are enough",
-  )
-  .describe("all, a cluster, a number in /reviews list, or an id");
+export const RunId = listedId("run").describe(
+  "its cluster, its number in /runs list, or the first 8 characters of its id",
+);
+export const NoticeId = listedId("notice").describe(
+  "all, a cluster, a number in /notices list, or the first 8 characters of an id",
+);
+export const ReviewId = listedId("review").describe("all, a cluster, a number in /reviews list, or an id");
 
 export const NodeName = z
   .string()
@@ -159,9 +152,5 @@ export function unwrapOptional(schema: z.ZodType): z.ZodType {
 }
 
 /** The options that name a cluster: those declared as `ClusterName`. */
-export const clusterOptions = ({
-  input,
-}: {
-  readonly input: { readonly shape: Record<string, z.ZodType> };
-}): string[] =>
+export const clusterOptions = ({ input }: Pick<Declaration, "input">): string[] =>
   Object.entries(input.shape).flatMap(([option, schema]) => (unwrapOptional(schema) === ClusterName ? [option] : []));

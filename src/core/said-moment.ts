@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { attempt } from "./attempt.ts";
 import { removeInvisible } from "./command-words.ts";
 import { OpsError, toFailure } from "./errors.ts";
 import { severalWords } from "./option.ts";
@@ -115,11 +116,9 @@ function readZone(words: Words): string | null {
 }
 
 function checkZone(name: string): string {
-  try {
-    return new Intl.DateTimeFormat("en", { timeZone: name }).resolvedOptions().timeZone;
-  } catch {
-    throw badTime(`There is no time zone ${name}.`, "Write UTC, +01:00 or a name such as Europe/Berlin.");
-  }
+  const zone = attempt(() => new Intl.DateTimeFormat("en", { timeZone: name }).resolvedOptions().timeZone);
+  if (zone !== undefined) return zone;
+  throw badTime(`There is no time zone ${name}.`, "Write UTC, +01:00 or a name such as Europe/Berlin.");
 }
 
 function readTime(words: Words): number | undefined {

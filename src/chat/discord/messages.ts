@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { ButtonStyle, ComponentType, MessageFlags, RequestMethod, Routes } from "discord.js";
-import type { Card } from "../../core/cards/card.ts";
+import { type Card, emptyCard } from "../../core/cards/card.ts";
 import { describeFailure, toFailure } from "../../core/errors.ts";
 import type { TextMessage } from "../../core/notifier.ts";
 import { type ChatFile, textFile } from "../../render/message/files.ts";
@@ -108,23 +108,6 @@ const withAttachments = (body: object, files: readonly ChatFile[]): OutgoingMess
   body: { ...body, attachments: files.map(({ name: filename }, index) => ({ id: String(index), filename })) },
   files,
 });
-
-const emptyCard: Card = {
-  title: "",
-  state: "done",
-  verdict: "",
-  nextStep: null,
-  facts: [],
-  checklist: [],
-  question: null,
-  table: null,
-  text: null,
-  diff: [],
-  picture: null,
-  actions: [],
-  startedAt: null,
-  endedAt: null,
-};
 
 /** Posts a message. If the same key is used again within minutes, Discord returns the first message. */
 export function postMessage(

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { parseJson } from "../../core/json.ts";
 import { stageOf, type Notice } from "../../core/notice.ts";
 import { ChannelClosedError, UndeliverableError, type Delivery, type Notifier } from "../../core/notifier.ts";
 import type { Secret } from "../../core/secret.ts";
@@ -68,12 +69,4 @@ export async function sendEvent(
     message: reason,
     hint: "Set PAGERDUTY_INTEGRATION_KEY to the Integration Key of an Events API V2 integration, and restart Nonet.",
   });
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }

@@ -1,4 +1,4 @@
-import type { Card } from "../../core/cards/card.ts";
+import { type Card, emptyCard } from "../../core/cards/card.ts";
 import type { ChannelRef, Notifier } from "../../core/notifier.ts";
 import { toDeliveryError } from "./errors.ts";
 import type { People } from "./people.ts";
@@ -7,12 +7,9 @@ import type { People } from "./people.ts";
 const hidden = "People of another organisation can read this channel, so Nonet shows nothing more here.";
 const elsewhere = "An answer is needed: see your other channels, or the console.";
 
-function hideContent(card: Card): Card {
-  return {
-    ...{ title: "Nonet", state: card.state, verdict: hidden, nextStep: card.question === null ? null : elsewhere },
-    ...{ facts: [], checklist: [], question: null, table: null, text: null, diff: [], picture: null, actions: [] },
-    ...{ startedAt: card.startedAt, endedAt: card.endedAt },
-  };
+function hideContent({ state, question, startedAt, endedAt }: Card): Card {
+  const nextStep = question === null ? null : elsewhere;
+  return { ...emptyCard, title: "Nonet", state, verdict: hidden, nextStep, startedAt, endedAt };
 }
 
 /**

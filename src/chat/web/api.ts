@@ -6,6 +6,7 @@ import { webChannel, type BotApi, type SubmitResult } from "../../core/bot-api.t
 import type { Drawing } from "../../core/cards/drawing.ts";
 import { describeFailure, OpsError, toFailure } from "../../core/errors.ts";
 import { pictureOf } from "../../core/cards/run-card.ts";
+import { parseJson } from "../../core/json.ts";
 import { renderSvg } from "../../render/pictures/draw.ts";
 import { auditView } from "./audit-view.ts";
 import { completeLine } from "./complete-line.ts";
@@ -102,14 +103,6 @@ async function readBody<T>(schema: z.ZodType<T>, request: Pick<HonoRequest, "tex
     message: "The page sent an invalid request.",
     hint: "Reload the page.",
   });
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 function toActionResult(submitted: SubmitResult | undefined): ActionResult {

@@ -49,3 +49,21 @@ export interface Card {
   readonly startedAt: number | null;
   readonly endedAt: number | null;
 }
+
+/** The base of cards that show only a few things. */
+export const emptyCard: Card = {
+  title: "",
+  state: "done",
+  verdict: "",
+  nextStep: null,
+  facts: [],
+  checklist: [],
+  question: null,
+  table: null,
+  text: null,
+  diff: [],
+  picture: null,
+  actions: [],
+  startedAt: null,
+  endedAt: null,
+};

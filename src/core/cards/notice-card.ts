@@ -1,5 +1,5 @@
 import { formatActionId, type CardAction } from "../action.ts";
-import type { Card, CardState } from "./card.ts";
+import { type Card, type CardState, emptyCard } from "./card.ts";
 import { nextStepOfNotice } from "./next-step.ts";
 import { isTaken, type Notice } from "../notice.ts";
 import { formatUtcTime } from "../format.ts";
@@ -10,24 +10,19 @@ const isUnacknowledged = ({ open, severity }: Notice): boolean => open && severi
 /** Creates the card of a notice. */
 export function noticeCard(notice: Notice): Card {
   return {
+    ...emptyCard,
     title: notice.title,
     state: stateOf(notice),
     // What was wrong is a fact once it is over.
     verdict: notice.resolvedAt === null ? notice.text : "Resolved.",
     nextStep: nextStepOfNotice(notice),
     facts: factsOf(notice),
-    checklist: [],
-    question: null,
     table: notice.table,
-    text: null,
-    diff: [],
-    picture: null,
     actions: [
       ...(isUnacknowledged(notice) || isTaken(notice) ? [...notice.actions, ...commandActions(notice)] : []),
       ...(isUnacknowledged(notice) ? [acknowledgeAction(notice)] : []),
     ],
     // Without a start no duration is shown; with an end the update is not delayed as progress is.
-    startedAt: null,
     endedAt: notice.lastAt,
   };
 }

@@ -1,5 +1,6 @@
 import { canonicalJson } from "../json.ts";
 import type { Plan } from "../plan.ts";
+import { formatPrice } from "./plan-lines.ts";
 
 /** Differences between two lists, by the names of their entries. */
 interface ListDiff {
@@ -72,5 +73,3 @@ function compare<T>(
     }),
   };
 }
-
-const formatPrice = (usd: number | null): string => (usd === null ? "unknown" : `$${usd.toFixed(2)} a month`);

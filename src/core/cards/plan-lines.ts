@@ -2,7 +2,7 @@ import type { Plan } from "../plan.ts";
 
 /** Formats the changes of a plan, one line each: deletions first, so that they are not overlooked. */
 export function formatPlan({ creates, changes, deletes }: Plan): string[] {
-  const price = (usd: number | null) => (usd === null ? "" : `, $${usd.toFixed(2)} a month`);
+  const price = (usd: number | null) => (usd === null ? "" : `, ${formatPrice(usd)}`);
   return [
     ...deletes.map(
       ({ node, label, id, monthlyUsd }) => `- delete ${node} (${label}, machine ${id}${price(monthlyUsd)})`,
@@ -16,3 +16,6 @@ export function formatPlan({ creates, changes, deletes }: Plan): string[] {
     ),
   ];
 }
+
+/** `$24.00 a month`. */
+export const formatPrice = (usd: number | null): string => (usd === null ? "unknown" : `$${usd.toFixed(2)} a month`);

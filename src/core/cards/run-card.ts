@@ -6,6 +6,7 @@ import { describeAlone, type ApprovalView } from "../approval.ts";
 import type { RunView, StepView } from "../run-events.ts";
 import type { Drawing, TimelineDrawing, TimelineStep } from "./drawing.ts";
 import { nextStepOfRun } from "./next-step.ts";
+import { formatPrice } from "./plan-lines.ts";
 import { describeRunState, shortId } from "./run-summary.ts";
 import { commandLineOf } from "./run-queue-position.ts";
 import { runActions, visiblePlan } from "./run-actions.ts";
@@ -93,8 +94,6 @@ function approvalFacts(approval: ApprovalView, { state, glass }: RunView): [stri
   if (refused !== null) facts.push(["approval invalid", refused]);
   return facts;
 }
-
-const formatPrice = (monthlyUsd: number): string => `$${monthlyUsd.toFixed(2)} a month`;
 
 function stepOf(view: RunView, step: StepView): CardStep {
   // The run notices an answer only when its turn comes.

@@ -1,4 +1,4 @@
-import { formatUtcTime } from "../format.ts";
+import { formatUtcTime, formatDateTime } from "../format.ts";
 import type { Json } from "../json.ts";
 
 /** The fields of a run that make up its command line. */
@@ -33,7 +33,7 @@ export interface QueuePosition {
 /** `prod is locked by bob since 2026-01-01 14:03 UTC: new disk`, on one line. */
 export function describeLock({ cluster, actor, reason, since }: Lock): string {
   const subject = cluster === null ? "All clusters are frozen" : `${cluster} is locked`;
-  return `${subject} by ${actor} since ${formatUtc(since)}: ${reason.replaceAll(/\s+/g, " ")}`;
+  return `${subject} by ${actor} since ${formatDateTime(Date.parse(since))}: ${reason.replaceAll(/\s+/g, " ")}`;
 }
 
 /** `2nd in the queue, after /cluster build prod, started by alice at 14:03 UTC`. */
@@ -54,9 +54,6 @@ export function commandLineOf({ playbook, cluster, input }: RunSubject): string 
   const named: Record<string, unknown> = typeof input === "object" && input !== null ? { ...input } : {};
   return ["/" + command, cluster, named["node"], named["site"]].filter((word) => typeof word === "string").join(" ");
 }
-
-/** `2026-01-01 14:03 UTC`. */
-const formatUtc = (iso: string): string => `${iso.slice(0, 16).replace("T", " ")} UTC`;
 
 const suffixes = { zero: "th", one: "st", two: "nd", few: "rd", many: "th", other: "th" };
 const rules = new Intl.PluralRules("en", { type: "ordinal" });

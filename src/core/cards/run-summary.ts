@@ -52,12 +52,8 @@ function joinTitles(steps: RunView["steps"]): string {
 }
 
 /** How to continue or undo a stopped run, one sentence. */
-export function describeNextSteps({
-  id,
-  cluster,
-  risk,
-  changed,
-}: Pick<RunView, "id" | "cluster" | "risk" | "changed">): string {
+export function describeNextSteps(view: Pick<RunView, "id" | "cluster" | "risk" | "changed">): string {
+  const { id, cluster, risk, changed } = view;
   const undo =
     cluster !== null && risk === "reversible" && changed > 0
       ? `; to undo the changes, restore the previous settings in nonet.yaml and run /cluster build ${cluster}`

@@ -1,7 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { FakeObjectStorage } from "../../../packages/fake-object-storage/src/object-storage.ts";
-import { startBench, token } from "../../../packages/lab/test/api/harness.ts";
-import type { Bench } from "../../../packages/lab/test/api/harness.ts";
+import { startBench, token, type Bench } from "../../../packages/lab/test/api/harness.ts";
 import { missingSpec, OpenApi } from "../../../packages/lab/test/api/openapi.ts";
 import { LinodeClient } from "../../../src/cloud/client.ts";
 import { S3Storage } from "../../../src/cloud/object-storage.ts";
@@ -32,7 +31,7 @@ beforeEach(async () => {
       close: () => fake.close(),
     },
   });
-  client = new LinodeClient({ token: new Secret(token), baseUrl: bench.url, pollMs: 1 });
+  client = new LinodeClient({ token: new Secret(token), baseUrl: bench.url, pollMs: 1 }, testContext());
 });
 afterEach(async () => {
   await bench.close();
@@ -42,31 +41,31 @@ const storageWith = (key: StorageKey) => new S3Storage({ endpoint: fake.url, key
 
 test("regions have their endpoints", async () => {
   const { host } = new URL(fake.url);
-  expect(await listStorageEndpoints(client, testContext())).toEqual([{ region: "us-ord", url: `https://${host}` }]);
+  expect(await listStorageEndpoints(client)).toEqual([{ region: "us-ord", url: `https://${host}` }]);
 });
 
 test("a key without limits sets locks until it is revoked; a limited one stores only", async () => {
   const context = testContext();
-  const key = await createStorageKey(client, spec, context);
+  const key = await createStorageKey(client, spec);
   const storage = storageWith(key);
   await storage.createBucket("backups", context);
   await storage.setDefaultLock("backups", "GOVERNANCE", 35, context);
-  const limited = await createStorageKey(client, { ...spec, label: "node", buckets: ["backups"] }, context);
+  const limited = await createStorageKey(client, { ...spec, label: "node", buckets: ["backups"] });
   expect(await Array.fromAsync(storageWith(limited).listVersions("backups", "", context))).toEqual([]);
   expect((await failure(storageWith(limited).setDefaultLock("backups", "GOVERNANCE", 1, context))).code).toBe(
     "storage_forbidden",
   );
-  await revokeStorageKey(client, key.id, context);
-  await revokeStorageKey(client, key.id, context);
+  await revokeStorageKey(client, key.id);
+  await revokeStorageKey(client, key.id);
   expect((await failure(storage.createBucket("more", context))).code).toBe("storage_key_unknown");
 });
 
 test("keys are found by their label, and revoked", async () => {
   const context = testContext();
-  const forgotten = await createStorageKey(client, spec, context);
-  await createStorageKey(client, spec, context);
-  const other = await createStorageKey(client, { ...spec, label: "other" }, context);
-  await revokeStorageKeysNamed(client, spec.label, context);
+  const forgotten = await createStorageKey(client, spec);
+  await createStorageKey(client, spec);
+  const other = await createStorageKey(client, { ...spec, label: "other" });
+  await revokeStorageKeysNamed(client, spec.label);
   await storageWith(other).createBucket("backups", context);
   expect((await failure(storageWith(forgotten).createBucket("more", context))).code).toBe("storage_key_unknown");
   const { body } = await bench.raw("GET", "/v4/object-storage/keys");
@@ -74,17 +73,17 @@ test("keys are found by their label, and revoked", async () => {
 });
 
 test("a key for no bucket is limited", async () => {
-  const key = await createStorageKey(client, { ...spec, buckets: [] }, testContext());
+  const key = await createStorageKey(client, { ...spec, buckets: [] });
   await storageWith(key).createBucket("backups", testContext());
   const error = await failure(storageWith(key).setDefaultLock("backups", "GOVERNANCE", 1, testContext()));
   expect(error.code).toBe("storage_forbidden");
 });
 
 test("a key whose secret got lost is revoked, and no other of that name", async () => {
-  const first = await createStorageKey(client, spec, testContext());
+  const first = await createStorageKey(client, spec);
   let lost = 0;
   bench.trouble = (method) => (method === "POST" && lost++ === 0 ? "lose-answer" : null);
-  const second = await createStorageKey(client, spec, testContext());
+  const second = await createStorageKey(client, spec);
   const { body } = await bench.raw("GET", "/v4/object-storage/keys");
   expect(body).toMatchObject({ data: [{ id: first.id }, { id: second.id }], results: 2 });
   await storageWith(second).createBucket("backups", testContext());
@@ -92,16 +91,16 @@ test("a key whose secret got lost is revoked, and no other of that name", async 
 });
 
 test.skipIf(missingSpec !== null)(`keys are as documented ${missingSpec ?? ""}`, async () => {
-  const key = await createStorageKey(client, { ...spec, buckets: ["backups"] }, testContext());
-  await revokeStorageKey(client, key.id, testContext());
+  const key = await createStorageKey(client, { ...spec, buckets: ["backups"] });
+  await revokeStorageKey(client, key.id);
   const openApi = new OpenApi();
   expect(bench.exchanges.map(({ method }) => method)).toEqual(["GET", "POST", "DELETE"]);
   expect(bench.exchanges.flatMap((exchange) => openApi.check(exchange))).toEqual([]);
 });
 
 test("a token that may not make keys is told which scope it lacks", async () => {
-  const limited = new LinodeClient({ token: new Secret(builder), baseUrl: bench.url, pollMs: 1 });
-  const error = await failure(createStorageKey(limited, spec, testContext()));
+  const limited = new LinodeClient({ token: new Secret(builder), baseUrl: bench.url, pollMs: 1 }, testContext());
+  const error = await failure(createStorageKey(limited, spec));
   expect(error.message).toContain("lacks the scope object_storage:read_only");
   expect(error.hint).toContain("Object Storage");
 });
@@ -111,7 +110,7 @@ test.each([
   [{ region: "mars-1" }, "cloud_refused", "region is not valid"],
   [{ buckets: Array.from({ length: 26 }, (_, index) => `bucket-${index}`) }, "cloud_refused", "bucket_access"],
 ])("a key with %j is refused", async (change, code, words) => {
-  const error = await failure(createStorageKey(client, { ...spec, ...change }, testContext()));
+  const error = await failure(createStorageKey(client, { ...spec, ...change }));
   expect(error.code).toBe(code);
   expect(error.message).toContain(words);
 });

@@ -1,3 +1,4 @@
+import { parseJson } from "../../../core/json.ts";
 import type { Log } from "../../../core/log.ts";
 import { readBody } from "../../../core/read-body.ts";
 import type { Secret } from "../../../core/secret.ts";
@@ -46,18 +47,10 @@ function readRequest(type: string, body: string): object {
   if (form.get("ssl_check") === "1") return new Response(null, { status: 200 });
   const json = isJson ? body : form.get("payload");
   if (json === null) return Object.fromEntries(form);
-  const event = readJson(json);
+  const event = parseJson(json);
   if (typeof event !== "object" || event === null) return new Response("not JSON", { status: 400 });
   if ("challenge" in event && "type" in event && event.type === "url_verification") {
     return Response.json({ challenge: String(event.challenge) });
   }
   return event;
-}
-
-function readJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

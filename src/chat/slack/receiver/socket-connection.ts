@@ -1,6 +1,7 @@
 import https from "node:https";
 import { SocketModeClient, type SocketModeDispatcher, type SocketModeOptions } from "@slack/socket-mode";
 import { z } from "zod";
+import { parseJson } from "../../../core/json.ts";
 import type { Log } from "../../../core/log.ts";
 import type { Secret } from "../../../core/secret.ts";
 import { withTimeout } from "../../../core/with-timeout.ts";
@@ -119,14 +120,6 @@ function disconnect(client: Connection, closed: Promise<void>): void {
   // A second call ends the connection if Slack does not confirm the first.
   const timer = setTimeout(() => client.websocket?.disconnect(), closeTimeoutMs);
   void Promise.race([closing, closed]).finally(() => clearTimeout(timer));
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** Explains why Slack closed a connection. */
