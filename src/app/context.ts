@@ -1,70 +1,16 @@
 import type { RequestedAction } from "../auth/evaluate.ts";
 import type { Authorizer } from "../auth/authorize.ts";
-import type { ApprovalView, BreakGlassReviews } from "../core/approval.ts";
-import type { ApprovalResponse } from "../core/approval-requirement.ts";
-import type { Audit } from "../core/audit.ts";
+import type { ApprovalView } from "../core/approval.ts";
+import type { BotEngine } from "../core/bot-engine.ts";
 import type { Middleware } from "../core/request.ts";
 import type { Caller, Identity } from "../core/caller.ts";
-import type { Lock } from "../core/cards/run-queue-position.ts";
-import type { Command, OneTimeCodes } from "../core/command.ts";
+import type { Command } from "../core/command.ts";
 import { OpsError } from "../core/errors.ts";
 import { joinWithAnd } from "../core/format.ts";
 import { isId } from "../core/listed.ts";
-import type { Mutes } from "../core/monitoring.ts";
-import type { Notices } from "../core/notice.ts";
-import type { ChannelRef } from "../core/notifier.ts";
-import type { Playbook } from "../core/playbook.ts";
-import type { LatestRuns, RunView } from "../core/run-events.ts";
+import type { RunView } from "../core/run-events.ts";
 import type { Services } from "../core/services.ts";
-import type { SignIns } from "../core/sign-in.ts";
 import type { RequestAudit } from "./request-audit.ts";
-
-/** The part of the engine that people reach through the bot's API. */
-export interface BotEngine {
-  /** Starts a run, or joins the unfinished one of the same playbook and input. These channels show its card. */
-  start<I extends object>(
-    playbook: Playbook<I>,
-    input: I,
-    actor: string,
-    channelRefs: readonly ChannelRef[],
-  ): Promise<{ readonly runId: string; readonly joined: boolean }>;
-  /** Starts a run with the playbook and input of another one; `link` says that it resumes that run. */
-  repeat(
-    run: RunView,
-    actor: string,
-    link: boolean,
-    channelRefs: readonly ChannelRef[],
-  ): Promise<{ readonly runId: string; readonly joined: boolean }>;
-  view(runId: string): Promise<RunView | undefined>;
-  /** Of all clusters for `null`. */
-  latest(cluster: string | null): Promise<LatestRuns>;
-  /** The first few runs whose id begins like this. */
-  beginning(id: string): Promise<readonly RunView[]>;
-  decide(response: ApprovalResponse): Promise<void>;
-  cancel(runId: string, actor: string): Promise<"at once" | "at the next safe point">;
-  /** Locks a cluster or, `null`, all. Returns the lock that exists already, if there is one. */
-  lock(cluster: string | null, actor: string, reason: string): Promise<Lock | undefined>;
-  /** Returns the lock that was removed; `undefined` when there is none. */
-  unlock(cluster: string | null, actor: string, reason: string | null): Promise<Lock | undefined>;
-  /** Calls back for each event of a run from its first on, or for new events of all runs. Returns how to unsubscribe. */
-  subscribe(runId: string | null, listener: (event: { readonly seq: number }) => void): () => void;
-  /** Which messages show which run, and who has opened the whole plan of an approval. */
-  readonly placements: {
-    show(runId: string, channelRef: ChannelRef): Promise<void>;
-    /** The message with the run's card; `null` while there is none. */
-    messageOf(runId: string, channelRef: ChannelRef): Promise<string | null>;
-    /** The same once the card was sent again, in a new message where the old one was deleted. */
-    renew(runId: string, channelRef: ChannelRef): Promise<string | null>;
-    planOpened(approvalId: string, actor: string): Promise<void>;
-    hasOpened(approvalId: string, actor: string): Promise<boolean>;
-  };
-  readonly audit: Audit;
-  readonly reviews: BreakGlassReviews;
-  readonly notices: Notices;
-  readonly mutes: Mutes;
-  readonly codes: OneTimeCodes;
-  readonly signIns: SignIns;
-}
 
 /** What the bot's API is made of. */
 export interface BotApiOptions {

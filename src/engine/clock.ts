@@ -4,12 +4,9 @@ import type { Clock } from "../core/services.ts";
 /** The clock of this machine. */
 export const systemClock: Clock = {
   now: () => Date.now(),
-  sleep: async (milliseconds, signal) => {
-    try {
-      await delay(Math.max(0, milliseconds), undefined, { signal });
-    } catch (error) {
+  sleep: (milliseconds, signal) =>
+    delay(Math.max(0, milliseconds), undefined, { signal }).catch((error: unknown) => {
       signal.throwIfAborted();
       throw error;
-    }
-  },
+    }),
 };

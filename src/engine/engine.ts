@@ -1,8 +1,5 @@
-import type { Audit } from "../core/audit.ts";
-import type { ApprovalResponse } from "../core/approval-requirement.ts";
-import type { BreakGlassReviews } from "../core/approval.ts";
-import type { SignIns } from "../core/sign-in.ts";
-import type { Mutes, MonitorStore } from "../core/monitoring.ts";
+import type { BotEngine } from "../core/bot-engine.ts";
+import type { MonitorStore } from "../core/monitoring.ts";
 import { withTimeout } from "../core/with-timeout.ts";
 import { openApprovals } from "./approvals/approvals.ts";
 import { executeWithLease, type ExecutionOptions } from "./runs/run-lease.ts";
@@ -10,18 +7,17 @@ import { openCancellations } from "./runs/cancellations.ts";
 import { openApprovalResponses } from "./approvals/responses.ts";
 import { trackInFlightSteps } from "./runs/in-flight-steps.ts";
 import { joinInstances } from "./runs/instances.ts";
-import { openOneTimeCodes, type OneTimeCodes } from "./approvals/one-time-codes.ts";
+import { openOneTimeCodes } from "./approvals/one-time-codes.ts";
 import { openMutes } from "./notices/mutes.ts";
 import { openNotices, type EngineNotices } from "./notices/notices.ts";
 import { openReviews } from "./approvals/break-glass-reviews.ts";
-import type { Journal } from "./journal/journal.ts";
 import { createRunQueries, type RunQueries } from "./runs/run-queries.ts";
-import { openRunQueues, type RunQueues } from "./runs/run-queues.ts";
+import { openRunQueues } from "./runs/run-queues.ts";
 import type { Outbox } from "./outbox/outbox.ts";
 import { openRecords, type RecordOptions } from "./records.ts";
-import { openRuns, type CancelTiming } from "./runs/runs.ts";
-import { openCardPlacements, type CardPlacements } from "./outbox/card-placements.ts";
-import { createRunStarter, type RunStarter } from "./runs/run-starter.ts";
+import { Runs } from "./runs/runs.ts";
+import { openCardPlacements } from "./outbox/card-placements.ts";
+import { createRunStarter } from "./runs/run-starter.ts";
 import { openSignIns } from "./sign-ins.ts";
 import { openMonitorStore } from "./monitor-store.ts";
 import { openWorker, type RunHandler } from "./runs/worker.ts";
@@ -32,23 +28,9 @@ export interface EngineOptions extends RecordOptions, ExecutionOptions {
 }
 
 /** Executes durable runs, and stores all that belongs to them: approvals, notices, audit. */
-export interface Engine extends RunStarter, RunQueries, Pick<RunQueues, "lock" | "unlock"> {
-  /** Takes a response to an approval. @throws OpsError when it cannot count. */
-  decide(response: ApprovalResponse): Promise<void>;
-  /** Ends a queued run, rejects the open approval of a waiting one, or stops a running one at its next safe point. */
-  cancel(runId: string, actor: string): Promise<CancelTiming>;
-  readonly placements: CardPlacements;
-  readonly reviews: BreakGlassReviews;
+export interface Engine extends BotEngine, RunQueries {
   readonly notices: EngineNotices;
-  readonly mutes: Mutes;
   readonly monitorStore: MonitorStore;
-  readonly codes: OneTimeCodes;
-  /** Sign-ins to the web console. */
-  readonly signIns: SignIns;
-  /** Passes all events of a run to `listener`, past ones first; of all runs (`null`) only future ones. Returns how to stop. */
-  readonly subscribe: Journal["subscribe"];
-  /** Scrubbed of secrets. */
-  readonly audit: Audit;
   readonly outbox: Pick<Outbox, "age">;
   /** @throws OpsError `engine_resting` or `engine_stuck` when no run would start now. */
   check(): void;
@@ -74,7 +56,7 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
   const submitNext = (runId: string) => submit(runId).then(() => responses.wakeDecided());
   const wake = (signal: string) => worker.signal(signal);
   const queues = openRunQueues(journal, submitNext, now);
-  const runs = openRuns({ store, journal, queues, submit, now });
+  const runs = new Runs({ store, journal, queues, submit, now });
   const approvals = openApprovals(store, journal, services.clock);
   const cancellations = await openCancellations(store, journal, onError);
   const closing = new AbortController();
@@ -93,14 +75,15 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
   const membership = await joinInstances(store, { home: state.home, onNewId: worker.setInstance, onRelease, onError });
   await onRelease();
   const reviews = openReviews(store, journal, options.rules, now);
+  let sweeping: Promise<void> | undefined;
   const engine: Engine = {
     ...{ audit, outbox, codes, reviews },
-    ...{ placements: openCardPlacements(store, records), notices: openNotices({ store, journal, reviews }, now) },
+    ...{ placements: openCardPlacements(store, journal, outbox), notices: openNotices(store, journal, reviews, now) },
     ...{ mutes: openMutes(store, journal, now), signIns: openSignIns(store, audit, now) },
     monitorStore: openMonitorStore(store, journal, () => membership.self().id),
     ...createRunStarter(runs, options.playbooks),
     ...createRunQueries(store, journal),
-    decide: (response) => responses.decide(response),
+    decide: responses.decide,
     cancel: async (runId, actor) => {
       // Marked first, so that a run whose approval is given meanwhile goes no further.
       const timing = await runs.cancel(runId, actor);
@@ -113,7 +96,7 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
     drain: (signal) => waitUnlessAborted(signal, Promise.all([inFlight.drain(), worker.pause()])),
     close: async () => {
       closing.abort();
-      await responses.stopped();
+      await sweeping;
       await worker.stop();
       await membership.leave();
       await records.close();
@@ -121,7 +104,7 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
   };
   await options.observe?.(engine);
   worker.start();
-  responses.startSweeping(closing.signal);
+  sweeping = responses.sweep(closing.signal);
   return engine;
 }
 

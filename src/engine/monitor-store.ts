@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import type { Json } from "../core/json.ts";
 import { commandLineOf } from "../core/cards/run-queue-position.ts";
 import type { ChangingRun, MonitorStore } from "../core/monitoring.ts";
@@ -84,6 +83,6 @@ async function listChanges(store: Store, cluster: string): Promise<readonly Chan
 
 /** Rendezvous hashing: when an instance leaves, only its own clusters move. */
 function assignInstance(cluster: string, instances: readonly string[]): string | undefined {
-  const weight = (id: string) => createHash("sha256").update(`${id} ${cluster}`).digest("hex");
+  const weight = (id: string) => sha256(`${id} ${cluster}`);
   return instances.toSorted((a, b) => (weight(a) < weight(b) ? 1 : -1))[0];
 }

@@ -5,21 +5,17 @@ import { scheduleDaily, runDailyTasks } from "./journal/retention.ts";
 import { releaseCalls } from "./notices/calls.ts";
 import { noFallback, reportClosed, reportOpen, type Fallback } from "./notices/closed-channels.ts";
 import { deliverHeldNotices } from "./notices/quiet-hours.ts";
-import { openJournal, type Journal } from "./journal/journal.ts";
-import { openOutbox, type Outbox } from "./outbox/outbox.ts";
+import { openJournal } from "./journal/journal.ts";
+import { Outbox } from "./outbox/outbox.ts";
 import type { ChatFailure, OutboxOptions } from "./outbox/outbox-options.ts";
 import type { RoutesFor } from "./notices/raise-notice.ts";
 import type { State } from "../store/state.ts";
-
-/** The part of pino's interface that the engine needs. */
-interface Log {
-  error(context: object, message: string): void;
-}
+import type { Log } from "../core/log.ts";
 
 export interface RecordOptions {
   /** Stays open when the engine closes. */
   readonly state: State;
-  readonly log: Log;
+  readonly log: Pick<Log, "error">;
   readonly notifiers: readonly Notifier[];
   readonly routesFor: RoutesFor;
   /** What to do about channels that take no messages. */
@@ -28,18 +24,11 @@ export interface RecordOptions {
   readonly onChatFailure?: (failure: ChatFailure) => void;
 }
 
-interface Records {
-  readonly journal: Journal;
-  readonly audit: Audit;
-  readonly outbox: Outbox;
-  close(): Promise<void>;
-}
-
 /** Opens journal, audit and outbox, which are written in one transaction. `now` is in milliseconds since 1970. */
 export async function openRecords(
   { state, log, notifiers, routesFor, fallback = noFallback, onChatFailure }: RecordOptions,
   { now, onError }: { readonly now: () => number; readonly onError: (error: unknown) => void },
-): Promise<Records> {
+) {
   const { store, vault } = state;
   const releaseHeld = async () => {
     await deliverHeldNotices(store, routesFor, now());
@@ -56,7 +45,15 @@ export async function openRecords(
     log.error({ err: error, id }, message);
   };
   const onDelivered = (channelRef: string) => reportOpen(store, journal, channelRef);
-  const outbox = openOutbox(store, { home: state.home, notifiers, releaseHeld, now, onFailure, onDelivered, onError });
+  const outbox: Outbox = new Outbox(store, {
+    home: state.home,
+    notifiers,
+    releaseHeld,
+    now,
+    onFailure,
+    onDelivered,
+    onError,
+  });
   const stopDaily = scheduleDaily(() => runDailyTasks(store, journal, now()), onError);
   const record: Audit["record"] = async (entry) => {
     try {

@@ -1,3 +1,4 @@
+import { formatDateTime } from "../core/format.ts";
 import { everywhere } from "../store/manual-locks.ts";
 import type { State } from "../store/state.ts";
 import { beginJournalTransaction } from "./journal/transaction.ts";
@@ -32,13 +33,13 @@ export async function settleCopy(
     for (const { id } of open) {
       const failure = {
         code: "bot_restored",
-        message: `The bot was restored from a copy of ${madeAt.slice(0, 16).replace("T", " ")} UTC, when this run had not ended.`,
+        message: `The bot was restored from a copy of ${formatDateTime(Date.parse(madeAt))}, when this run had not ended.`,
         state: "What it did later is not known.",
       };
       await finishRun(transaction, String(id), { outcome: "failed", result: null, failure }, undefined, now);
     }
     await sql.run("update runs set turn = turn + ? where turn = (select max(turn) from runs)", [skippedEpochs]);
-    const reason = `restored from a copy of ${madeAt.slice(0, 16).replace("T", " ")} UTC; unfreeze it once the old bot is gone for good`;
+    const reason = `restored from a copy of ${formatDateTime(Date.parse(madeAt))}; unfreeze it once the old bot is gone for good`;
     await sql.run(
       `insert into lines (line, actor, reason, at) values (?, ?, ?, ?)
        on conflict (line) do update set actor = excluded.actor, reason = excluded.reason, at = excluded.at`,

@@ -1,6 +1,7 @@
-import { createHash, randomBytes } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import type { Audit } from "../core/audit.ts";
 import type { Identity } from "../core/caller.ts";
+import { sha256 } from "../core/hash.ts";
 import type { SessionOwner, SignIns } from "../core/sign-in.ts";
 import type { Row, Store } from "../store/sql/store.ts";
 
@@ -10,7 +11,7 @@ const linkMs = 5 * minuteMs;
 const idleMs = 60 * minuteMs;
 const sessionMs = 12 * 60 * minuteMs;
 
-/** Sign-ins to the web console; each is audited. `now` is in milliseconds since 1970. */
+/** Sign-ins to the web console; each is audited. Tokens are random, so their hashes need no salt. `now` is in milliseconds since 1970. */
 export function openSignIns(store: Store, audit: Pick<Audit, "record">, now: () => number): SignIns {
   const limits = () => [now() - idleMs, now() - sessionMs];
   const record = (kind: string, { actor, identity: { via, id } }: SessionOwner) =>
@@ -21,29 +22,26 @@ export function openSignIns(store: Store, audit: Pick<Audit, "record">, now: () 
       await store.run("delete from web_sessions where seen_at <= ? or began_at <= ?", limits());
       const token = createToken();
       const { actor, identity } = owner;
-      const values = [hashOf(token), actor, identity.via, identity.id, now() + linkMs];
+      const values = [sha256(token), actor, identity.via, identity.id, now() + linkMs];
       await store.run("insert into web_links (hash, actor, via, id, expires_at) values (?, ?, ?, ?, ?)", values);
       await record("web.link", owner);
       return token;
     },
     redeem: async (link) => {
       // Deletes the link first, so that it can be used once.
-      const row = await store.get("delete from web_links where hash = ? and expires_at > ? returning *", [
-        hashOf(link),
-        now(),
-      ]);
+      const take = "delete from web_links where hash = ? and expires_at > ? returning *";
+      const row = await store.get(take, [sha256(link), now()]);
       if (row === undefined) return undefined;
       const holder = ownerFromRow(row);
       const token = createToken();
       await record("web.signed-in", holder);
       const { actor, identity } = holder;
-      await store.run("insert into web_sessions (hash, actor, via, id, began_at, seen_at) values (?, ?, ?, ?, ?, ?)", [
-        ...[hashOf(token), actor, identity.via, identity.id, now(), now()],
-      ]);
+      const insert = "insert into web_sessions (hash, actor, via, id, began_at, seen_at) values (?, ?, ?, ?, ?, ?)";
+      await store.run(insert, [sha256(token), actor, identity.via, identity.id, now(), now()]);
       return { token, holder };
     },
     holder: async (session) => {
-      const hash = hashOf(session);
+      const hash = sha256(session);
       const current = "select * from web_sessions where hash = ? and seen_at > ? and began_at > ?";
       const row = await store.get(current, [hash, ...limits()]);
       if (row === undefined) return undefined;
@@ -53,7 +51,7 @@ export function openSignIns(store: Store, audit: Pick<Audit, "record">, now: () 
       return ownerFromRow(row);
     },
     end: async (session) => {
-      const row = await store.get("delete from web_sessions where hash = ? returning *", [hashOf(session)]);
+      const row = await store.get("delete from web_sessions where hash = ? returning *", [sha256(session)]);
       if (row !== undefined) await record("web.signed-out", ownerFromRow(row));
     },
     endAll: async (actor) => {
@@ -66,9 +64,6 @@ export function openSignIns(store: Store, audit: Pick<Audit, "record">, now: () 
 }
 
 const createToken = (): string => randomBytes(32).toString("base64url");
-
-/** Tokens are random, so their hashes need no salt. */
-const hashOf = (token: string): string => createHash("sha256").update(token).digest("hex");
 
 function ownerFromRow(row: Row): SessionOwner {
   const via = String(row["via"]);

@@ -2,12 +2,18 @@ import { randomUUID } from "node:crypto";
 import type { ApprovalOutcome, Approval } from "../../core/approval.ts";
 import { OpsError } from "../../core/errors.ts";
 import type { ChannelRef } from "../../core/notifier.ts";
-import type { ApprovalResponse, Vote } from "../../core/approval-requirement.ts";
+import {
+  type ApprovalResponse,
+  type Vote,
+  isSatisfied,
+  validateResponse,
+  toVote,
+} from "../../core/approval-requirement.ts";
 import type { Clock } from "../../core/services.ts";
 import type { RunLease, Journal, JournalTransaction } from "../journal/journal.ts";
+import { consumeCode } from "./code-attempts.ts";
 import type { CheckedCode } from "./one-time-codes.ts";
 import { textOrNull, type Row, type Sql, type Store } from "../../store/sql/store.ts";
-import { applyResponse, loadVotes, type VoteResult } from "./votes.ts";
 
 /** Milliseconds an approval stays open. */
 export const approvalTimeoutMs = 15 * 60 * 1000;
@@ -97,10 +103,8 @@ export function openApprovals(store: Store, journal: Journal, clock: Clock): App
       }),
     recordUse: (id, use, reason, lease) =>
       journal.transaction(async (transaction) => {
-        const row = await transaction.get(
-          "update approvals set fate = ? where id = ? and fate is null returning run_id",
-          [use, id],
-        );
+        const record = "update approvals set fate = ? where id = ? and fate is null returning run_id";
+        const row = await transaction.get(record, [use, id]);
         if (row === undefined) return (await find(transaction, id))?.use ?? use;
         if (use !== "used") {
           await transaction.append(String(row["run_id"]), { kind: "approval.refused", id, why: use, reason }, lease);
@@ -140,15 +144,9 @@ async function requestIn(
 /** Records the outcome of an approval, unless it has one. */
 async function close(
   transaction: JournalTransaction,
-  decision: {
-    readonly id: string;
-    readonly outcome: ApprovalOutcome;
-    readonly actor: string | null;
-    readonly at: string;
-  },
+  { id, outcome, actor, at }: { id: string; outcome: ApprovalOutcome; actor: string | null; at: string },
   lease?: RunLease,
 ): Promise<void> {
-  const { id, outcome, actor, at } = decision;
   const row = await transaction.get(
     "update approvals set verdict = ?, actor = ?, decided_at = ? where id = ? and verdict is null returning run_id",
     [outcome, actor, at, id],
@@ -174,31 +172,45 @@ async function respond(
     await close(transaction, { id, outcome: "expired", actor: null, at });
     return approvalClosed("expired");
   }
-  const result = await applyResponse(transaction, stored.approval, response, { at, code });
-  if (result.kind === "refused") return result.problem;
-  await journalVote(transaction, String(row["run_id"]), stored.approval, { result, actor, at });
-  if (result.kind === "more") return false;
-  await close(transaction, { id, outcome: result.kind === "rejected" ? "rejected" : "approved", actor, at });
+  const { approval } = stored;
+  const runId = String(row["run_id"]);
+  const votes = await loadVotes(transaction, id);
+  const invalid = validateResponse(approval, votes, response);
+  if (invalid !== undefined) return invalid;
+  if (response.verdict === "rejected") {
+    await close(transaction, { id, outcome: "rejected", actor, at });
+    return true;
+  }
+  const wrongCode = await consumeCode(transaction, actor, code, now);
+  if (wrongCode !== undefined) return wrongCode;
+  if (response.verdict === "break-glass") {
+    await recordBreakGlass(transaction, runId, response, at);
+  } else {
+    const vote = toVote(approval.need, response);
+    await transaction.run("insert into votes values (?, ?, ?, ?, ?)", [id, actor, vote.typed ? 1 : 0, vote.via, at]);
+    const isEnough = isSatisfied(approval.need, [...votes, vote], approval.requester);
+    // The only vote of an approval is journaled as its outcome.
+    if (!isEnough || approval.need.people > 1) await transaction.append(runId, { kind: "approval.voted", id, ...vote });
+    if (!isEnough) return false;
+  }
+  await close(transaction, { id, outcome: "approved", actor, at });
   return true;
 }
 
-/** Journals a vote or a break-glass approval; the outcome of the approval is journaled when it is closed. */
-async function journalVote(
-  transaction: JournalTransaction,
-  runId: string,
-  { id, need: requirement }: Approval,
-  { result, actor, at }: { readonly result: VoteResult; readonly actor: string; readonly at: string },
-): Promise<void> {
-  if (result.kind === "more" || (result.kind === "approved" && requirement.people > 1)) {
-    await transaction.append(runId, { kind: "approval.voted", id, ...result.vote });
-  }
-  if (result.kind !== "break-glass") return;
+/** Stores and journals a break-glass approval, and opens its review. */
+async function recordBreakGlass(sql: JournalTransaction, runId: string, response: ApprovalResponse, at: string) {
+  const { approvalId: id, actor, login, reason = "" } = response;
   const review = randomUUID().slice(0, 8);
-  const { reason, login } = result;
-  await transaction.run("insert into votes values (?, ?, 0, 'break-glass', ?)", [id, actor, at]);
+  await sql.run("insert into votes values (?, ?, 0, 'break-glass', ?)", [id, actor, at]);
   const values = [review, runId, actor, reason, at];
-  await transaction.run("insert into reviews (id, run_id, actor, reason, at) values (?, ?, ?, ?, ?)", values);
-  await transaction.append(runId, { kind: "glass.broken", id, actor, login, reason, review });
+  await sql.run("insert into reviews (id, run_id, actor, reason, at) values (?, ?, ?, ?, ?)", values);
+  await sql.append(runId, { kind: "glass.broken", id, actor, login, reason, review });
+}
+
+/** Votes for an approval, oldest first. */
+async function loadVotes(sql: Sql, id: string): Promise<Vote[]> {
+  const rows = await sql.all("select actor, typed, via from votes where approval_id = ? order by at, actor", [id]);
+  return rows.map((row) => ({ actor: String(row["actor"]), typed: row["typed"] === 1, via: String(row["via"]) }));
 }
 
 function approvalClosed(outcome: ApprovalOutcome | null): OpsError {

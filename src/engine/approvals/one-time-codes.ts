@@ -1,6 +1,7 @@
 import { Secret as Key, TOTP } from "otpauth";
 import { OpsError } from "../../core/errors.ts";
 import type { OpenVault } from "../../store/vault.ts";
+import type { OneTimeCodes } from "../../core/command.ts";
 
 /** What a one-time code is worth, before it is used up. */
 export type CheckedCode =
@@ -10,28 +11,24 @@ export type CheckedCode =
   | { readonly kind: "right"; readonly step: number };
 
 /** One-time codes by RFC 6238: six digits, valid for 30 seconds, and for the period before and after. */
-export interface OneTimeCodes {
+export interface CodeChecker extends OneTimeCodes {
   check(actor: string, code: string | undefined): Promise<CheckedCode>;
-  /** Creates a person's secret; returns the `otpauth://…` address for an authenticator app. @throws OpsError `enrolled`. */
-  enroll(actor: string): Promise<string>;
-  /** Deletes a person's secret. Returns whether there was one. */
-  forget(actor: string): Promise<boolean>;
 }
 
 const period = 30;
 
 /** `now` is in milliseconds since 1970. */
-export function openOneTimeCodes(vault: OpenVault, now: () => number): OneTimeCodes {
+export function openOneTimeCodes(vault: OpenVault, now: () => number): CodeChecker {
   const totp = (actor: string, base32: string) =>
     new TOTP({ issuer: "Nonet", label: actor, period, secret: Key.fromBase32(base32) });
   return {
     check: async (actor, code) => {
       const secret = await vault.oneTimeSecret(actor);
-      if (secret === undefined) return { kind: "missing", problem: notEnrolled };
-      if (code === undefined) return { kind: "missing", problem: noCode };
+      if (secret === undefined) return notEnrolled;
+      if (code === undefined) return noCode;
       // Apps show 123 456, and some keyboards type full-width digits.
       const token = code.normalize("NFKC").replaceAll(/[\s\p{Cf}\p{Pd}]/gu, "");
-      if (!/^\d{6}$/.test(token)) return { kind: "missing", problem: notSixDigits };
+      if (!/^\d{6}$/.test(token)) return notSixDigits;
       const timestamp = now();
       const delta = totp(actor, secret.reveal()).validate({ token, timestamp, window: 1 });
       return delta === null
@@ -53,18 +50,17 @@ export function openOneTimeCodes(vault: OpenVault, now: () => number): OneTimeCo
   };
 }
 
-const notEnrolled = new OpsError({
-  code: "needs_code",
-  message: "This approval needs a one-time code, and you are not enrolled.",
-  hint: "Type /totp enroll at the console, then answer again with a code.",
+const missing = (message: string, hint: string): CheckedCode => ({
+  kind: "missing",
+  problem: new OpsError({ code: "needs_code", message, hint }),
 });
-const notSixDigits = new OpsError({
-  code: "needs_code",
-  message: "A one-time code has six digits.",
-  hint: "Answer again with the code that your authenticator app shows now.",
-});
-const noCode = new OpsError({
-  code: "needs_code",
-  message: "This approval needs your one-time code.",
-  hint: "Answer again and add the code at the end.",
-});
+
+const notEnrolled = missing(
+  "This approval needs a one-time code, and you are not enrolled.",
+  "Type /totp enroll at the console, then answer again with a code.",
+);
+const notSixDigits = missing(
+  "A one-time code has six digits.",
+  "Answer again with the code that your authenticator app shows now.",
+);
+const noCode = missing("This approval needs your one-time code.", "Answer again and add the code at the end.");

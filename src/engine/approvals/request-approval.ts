@@ -1,8 +1,7 @@
-import { type ApprovalOutcome, type Approval, type ApprovalQuestionDetails } from "../../core/approval.ts";
+import type { ApprovalOutcome, Approval } from "../../core/approval.ts";
 import { isSatisfied, requirementFor, type ApprovalRequirement } from "../../core/approval-requirement.ts";
 import type { RunView } from "../../core/run-events.ts";
 import type { ChannelRef } from "../../core/notifier.ts";
-import type { Plan, Risk } from "../../core/plan.ts";
 import { approvalTimeoutMs, type Approvals } from "./approvals.ts";
 import type { RunLease } from "../journal/journal.ts";
 import type { DurableRun } from "../runs/run.ts";
@@ -40,16 +39,8 @@ export interface ApprovalContext {
 }
 
 /** A plan or a question to approve, with its hash. */
-export interface ApprovalRequest {
-  readonly id: string;
+export interface ApprovalRequest extends Omit<Approval, "requester" | "expiresAt" | "need"> {
   readonly step: { readonly name: string; readonly title: string };
-  readonly risk: Exclude<Risk, "read">;
-  readonly cluster: string | null;
-  readonly plan: Plan | null;
-  readonly question: ApprovalQuestionDetails | null;
-  readonly hash: string;
-  readonly reason: string | null;
-  readonly drift: readonly string[];
 }
 
 /** Milliseconds after which a run that waits for its turn looks whether it has come; usually it is woken. */
@@ -148,10 +139,7 @@ async function createApproval(context: ApprovalContext, request: ApprovalRequest
   const expiresAt = new Date(now + approvalTimeoutMs).toISOString();
   const need = currentRequirement(context, request);
   const gone = (await context.rules.findClosedAccounts?.(need.who)) ?? [];
-  return {
-    ...{ ...details, requester: context.record.actor, expiresAt },
-    need: gone.length === 0 ? need : { ...need, gone },
-  };
+  return { ...details, requester: context.record.actor, expiresAt, need: gone.length === 0 ? need : { ...need, gone } };
 }
 
 const sentences = {

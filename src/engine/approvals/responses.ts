@@ -1,7 +1,7 @@
 import type { ApprovalResponse } from "../../core/approval-requirement.ts";
 import type { Clock } from "../../core/services.ts";
 import type { Approvals } from "./approvals.ts";
-import type { CheckedCode, OneTimeCodes } from "./one-time-codes.ts";
+import type { CheckedCode, CodeChecker } from "./one-time-codes.ts";
 import type { RunQueues } from "../runs/run-queues.ts";
 import type { Runs } from "../runs/runs.ts";
 import { approvalSignal, type ApprovalRules } from "./request-approval.ts";
@@ -9,23 +9,9 @@ import { approvalSignal, type ApprovalRules } from "./request-approval.ts";
 /** Milliseconds between checks for overdue approvals, and for runs that have not received an outcome. */
 export const sweepIntervalMs = 5000;
 
-/** Takes responses to approvals and wakes the runs that wait for them. */
-export interface ApprovalResponses {
-  /** @throws OpsError when the response cannot count. */
-  decide(response: ApprovalResponse): Promise<void>;
-  /** Rejects the open approval of a run; returns whether there was one. */
-  rejectOpen(runId: string, actor: string): Promise<boolean>;
-  /** Wakes runs that can go on with the outcome of their approval. Never rejects. */
-  wakeDecided(): Promise<void>;
-  /** Wakes runs again and again until they have received their outcome; ends with the signal. */
-  startSweeping(signal: AbortSignal): void;
-  /** Resolves once that has ended. */
-  stopped(): Promise<void>;
-}
-
 interface Options {
   readonly approvals: Approvals;
-  readonly codes: OneTimeCodes;
+  readonly codes: CodeChecker;
   readonly rules: ApprovalRules;
   readonly clock: Clock;
   readonly wake: (signal: string) => Promise<boolean>;
@@ -34,9 +20,9 @@ interface Options {
   readonly onError: (error: unknown) => void;
 }
 
-export function openApprovalResponses(options: Options): ApprovalResponses {
+/** Takes responses to approvals and wakes the runs that wait for them. */
+export function openApprovalResponses(options: Options) {
   const { approvals, codes, rules, clock, wake, runs, queues, onError } = options;
-  let sweeping: Promise<void> = Promise.resolve();
   // The outcome is stored: a run that cannot be woken now is woken by a later sweep.
   const wakeRun = async (id: string): Promise<void> => {
     await wake(approvalSignal(id)).catch(onError);
@@ -50,6 +36,7 @@ export function openApprovalResponses(options: Options): ApprovalResponses {
     const isNeeded = approval?.risk === "dataloss" && (approval.need.code || rules.needsCode(actor));
     return isNeeded ? codes.check(actor, code) : { kind: "needless" };
   };
+  /** Wakes runs again and again until they have received their outcome; resolves once the signal has ended that. */
   const sweep = async (signal: AbortSignal): Promise<void> => {
     while (!signal.aborted) {
       try {
@@ -62,20 +49,20 @@ export function openApprovalResponses(options: Options): ApprovalResponses {
     }
   };
   return {
-    decide: async (response) => {
+    sweep,
+    /** @throws OpsError when the response cannot count. */
+    decide: async (response: ApprovalResponse): Promise<void> => {
       if (!(await approvals.respond(response, await checkCode(response)))) return;
       await runs.enqueue(response.approvalId).catch(onError);
       if (await approvals.hasTurn(response.approvalId)) await wakeRun(response.approvalId);
     },
-    wakeDecided: () => wakeDecided().catch(onError),
-    rejectOpen: async (runId, actor) => {
+    /** Wakes runs that can go on with the outcome of their approval. Never rejects. */
+    wakeDecided: (): Promise<void> => wakeDecided().catch(onError),
+    /** Rejects the open approval of a run; returns whether there was one. */
+    rejectOpen: async (runId: string, actor: string): Promise<boolean> => {
       const id = await approvals.rejectOpen(runId, actor);
       if (id !== undefined) await wakeRun(id);
       return id !== undefined;
     },
-    startSweeping: (signal) => {
-      sweeping = sweep(signal);
-    },
-    stopped: () => sweeping,
   };
 }

@@ -1,5 +1,5 @@
-import { createHash } from "node:crypto";
 import type { Audit, AuditEntry, AuditVerification, AuditHead, AuditRecord } from "../../core/audit.ts";
+import { sha256 } from "../../core/hash.ts";
 import { canonicalJson } from "../../core/json.ts";
 import { textOrNull, type Row, type Sql, type Store } from "../../store/sql/store.ts";
 
@@ -76,7 +76,7 @@ function headOf(row: Row | undefined): AuditHead {
 }
 
 function hashOf({ seq, at, kind, actor, cluster, data, prev }: Omit<AuditRecord, "hash">): string {
-  return createHash("sha256").update(canonicalJson({ seq, at, kind, actor, cluster, data, prev })).digest("hex");
+  return sha256(canonicalJson({ seq, at, kind, actor, cluster, data, prev }));
 }
 
 /** @throws SyntaxError when its data is no longer JSON. */

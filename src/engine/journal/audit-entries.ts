@@ -1,5 +1,5 @@
-import { createHash } from "node:crypto";
 import type { AuditEntry } from "../../core/audit.ts";
+import { sha256 } from "../../core/hash.ts";
 import type { Json } from "../../core/json.ts";
 import type { RunEventBody } from "../../core/run-events.ts";
 
@@ -18,7 +18,7 @@ export function toAuditEntry(event: RunEventBody, json: string, run: AuditedRun)
   const fields = auditedFields(event);
   if (fields === undefined) return undefined;
   const actor = "actor" in event ? event.actor : run.actor;
-  const digest = createHash("sha256").update(json).digest("hex");
+  const digest = sha256(json);
   return { kind: event.kind, actor, cluster: run.cluster, data: { run: run.runId, ...fields, digest } };
 }
 

@@ -39,10 +39,8 @@ interface Options extends JournalTransactionOptions {
 
 /** The events of a run after this `seq`, in order. */
 export async function readEvents(sql: Sql, runId: string, after = 0): Promise<RunEvent[]> {
-  const rows = await sql.all("select seq, at, json from events where run_id = ? and seq > ? order by seq", [
-    runId,
-    after,
-  ]);
+  const later = "select seq, at, json from events where run_id = ? and seq > ? order by seq";
+  const rows = await sql.all(later, [runId, after]);
   return rows.map((row) => ({
     ...JSON.parse(String(row["json"])),
     runId,

@@ -26,10 +26,8 @@ export async function runDailyTasks(store: Store, journal: Journal, now: number)
   await deleteOldMetrics(store, now);
   const size = await reportStoreSize(store, journal, now);
   await journal.transaction(async (transaction) => {
-    const head = await transaction.get(`update audit_head set announced = ? where ${isDue} returning seq, hash`, [
-      today,
-      today,
-    ]);
+    const announce = `update audit_head set announced = ? where ${isDue} returning seq, hash`;
+    const head = await transaction.get(announce, [today, today]);
     if (head === undefined) return;
     const text = `The audit has ${String(head["seq"])} records; its head is ${String(head["hash"])}. ${size}`;
     // A key for each day, so that the heads of earlier days can still be read.

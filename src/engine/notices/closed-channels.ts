@@ -3,7 +3,7 @@ import type { Notice } from "../../core/notice.ts";
 import type { ChannelClosedError, ChannelRef } from "../../core/notifier.ts";
 import type { Journal } from "../journal/journal.ts";
 import { closedKey, isUnresolved, showNotice } from "./notice-cards.ts";
-import { noticeFromRow } from "./notice-row.ts";
+import { selectNotices } from "./notice-row.ts";
 import type { Sql, Store } from "../../store/sql/store.ts";
 
 /** What the configuration says about channels that take no messages. */
@@ -50,25 +50,18 @@ export async function reportClosed(
         text: describeFailure(toFailure(error)),
       });
       // Tried until the channel takes it, so that its end is noticed.
-      const row = await transaction.get("select * from notices where key = ? and open = 1", [key]);
-      if (row !== undefined) await showNotice(transaction, noticeFromRow(row), channelRef, at);
+      const [notice] = await selectNotices(transaction, "key = ? and open = 1", [key]);
+      if (notice !== undefined) await showNotice(transaction, notice, channelRef, at);
     }
-    if (noticeId !== null) await sendElsewhere(transaction, { channelRef, noticeId }, substitutesFor, at);
+    const isOpen = "id = ? and open = 1 and severity <> 'info'";
+    const [refused] = noticeId === null ? [] : await selectNotices(transaction, isOpen, [noticeId]);
+    if (refused !== undefined) {
+      const people = await listUncalled(transaction, refused.id, channelRef);
+      const others = substitutesFor(refused, { channelRef, people }, at);
+      for (const other of others) await showNotice(transaction, refused, other, at);
+    }
     return isKnown;
   });
-}
-
-async function sendElsewhere(
-  sql: Sql,
-  { channelRef, noticeId }: { readonly channelRef: ChannelRef; readonly noticeId: string },
-  substitutesFor: Fallback["substitutesFor"],
-  at: number,
-): Promise<void> {
-  const row = await sql.get("select * from notices where id = ? and open = 1 and severity <> 'info'", [noticeId]);
-  if (row === undefined) return;
-  const people = await listUncalled(sql, noticeId, channelRef);
-  const notice = noticeFromRow(row);
-  for (const other of substitutesFor(notice, { channelRef, people }, at)) await showNotice(sql, notice, other, at);
 }
 
 /** Whom a notice should have called in a channel by now. */
@@ -97,9 +90,5 @@ const isKnownAsClosed = async (sql: Sql, channelRef: ChannelRef): Promise<boolea
   (await sql.get(`select id from notices where key = ? and ${isUnresolved}`, [closedKey(channelRef)])) !== undefined;
 
 /** Notices about all channels that take no messages now, oldest first. */
-export async function listClosedChannels(sql: Sql): Promise<Notice[]> {
-  const rows = await sql.all(
-    `select * from notices where key like '${closedKey("")}%' and ${isUnresolved} order by first_at`,
-  );
-  return rows.map(noticeFromRow);
-}
+export const listClosedChannels = (sql: Sql): Promise<Notice[]> =>
+  selectNotices(sql, `key like '${closedKey("")}%' and ${isUnresolved} order by first_at`);

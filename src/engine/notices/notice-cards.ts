@@ -9,12 +9,8 @@ export async function listChannels(sql: Sql, id: string): Promise<ReadonlySet<Ch
 }
 
 /** Shows the card of a notice in a channel from now on. */
-export async function showNotice(
-  sql: Sql,
-  { id, seq, actor }: Notice,
-  channelRef: ChannelRef,
-  at: number,
-): Promise<void> {
+export async function showNotice(sql: Sql, notice: Notice, channelRef: ChannelRef, at: number): Promise<void> {
+  const { id, seq, actor } = notice;
   await sql.run("delete from held_notices where notice_id = ? and place = ?", [id, channelRef]);
   await sql.run(
     `insert into outbox (id, place, notice_id, seq, urgent_seq, kind, actor, at) values (?, ?, ?, ?, ?, 'notice', ?, ?)

@@ -1,7 +1,7 @@
 import type { CardAction } from "../../core/action.ts";
 import { severities, topics, type Notice } from "../../core/notice.ts";
 import type { Table } from "../../core/cards/table.ts";
-import { textOrNull, type Row } from "../../store/sql/store.ts";
+import { textOrNull, type Row, type Sql } from "../../store/sql/store.ts";
 
 export function noticeFromRow(row: Row): Notice {
   const numberOrNull = (name: string) => (row[name] == null ? null : Number(row[name]));
@@ -29,3 +29,11 @@ export function noticeFromRow(row: Row): Notice {
     seq: Number(row["seq"]),
   };
 }
+
+/** The notices that meet an SQL condition. */
+export async function selectNotices(sql: Sql, where: string, values: readonly string[] = []): Promise<Notice[]> {
+  return (await sql.all(`select * from notices where ${where}`, values)).map(noticeFromRow);
+}
+
+export const findNotice = async (sql: Sql, id: string): Promise<Notice | undefined> =>
+  (await selectNotices(sql, "id = ?", [id]))[0];

@@ -3,13 +3,16 @@ import type { Notice, Notices, NoticeInput } from "../../core/notice.ts";
 import type { BreakGlassReviews } from "../../core/approval.ts";
 import type { Journal } from "../journal/journal.ts";
 import { listClosedChannels } from "./closed-channels.ts";
-import { noticeFromRow } from "./notice-row.ts";
+import { noticeFromRow, findNotice, selectNotices } from "./notice-row.ts";
 import { markAcknowledged } from "./raise-notice.ts";
 import { reviewIdOf } from "./run-notices.ts";
-import type { Sql, Store } from "../../store/sql/store.ts";
+import type { Store } from "../../store/sql/store.ts";
 
 /** Milliseconds a notice is kept that needs no acknowledgement any more. */
 const retentionMs = 30 * 24 * 3600 * 1000;
+
+const isTaken = `topic = 'watch' and cluster is not null and open = 0 and acknowledged_by is not null
+  and resolved_at is null`;
 
 export interface EngineNotices extends Notices {
   /** Raises a notice that belongs to no event of a run. */
@@ -18,31 +21,20 @@ export interface EngineNotices extends Notices {
   resolve(key: string): Promise<void>;
 }
 
-interface Options {
-  readonly store: Store;
-  readonly journal: Journal;
-  readonly reviews: BreakGlassReviews;
-}
-
 /** `now` is in milliseconds since 1970. */
-export function openNotices({ store, journal, reviews }: Options, now: () => number): EngineNotices {
+export function openNotices(
+  store: Store,
+  journal: Journal,
+  reviews: BreakGlassReviews,
+  now: () => number,
+): EngineNotices {
   return {
     raise: (notice) => journal.transaction((transaction) => transaction.raiseNotice(notice)),
     resolve: (key) => journal.transaction((transaction) => transaction.resolveNotice(key)),
-    open: async () => {
-      const rows = await store.all("select * from notices where open = 1 and severity <> 'info' order by first_at, id");
-      return rows.map(noticeFromRow);
-    },
-    taken: async () => {
-      const rows = await store.all(
-        `select * from notices where topic = 'watch' and cluster is not null and open = 0 and acknowledged_by is not null and resolved_at is null
-         order by first_at, id`,
-      );
-      return rows.map(noticeFromRow);
-    },
+    open: () => selectNotices(store, "open = 1 and severity <> 'info' order by first_at, id"),
+    taken: () => selectNotices(store, `${isTaken} order by first_at, id`),
     closedChannels: () => listClosedChannels(store),
-    beginning: async (id) =>
-      (await store.all("select * from notices where id like ? limit 5", [`${id}%`])).map(noticeFromRow),
+    beginning: (id) => selectNotices(store, "id like ? limit 5", [`${id}%`]),
     under: async ({ channelRef, messageId }) => {
       const row = await store.get(
         `select notices.* from notices join outbox on notice_id = notices.id
@@ -69,11 +61,6 @@ export function openNotices({ store, journal, reviews }: Options, now: () => num
       return acknowledged;
     },
   };
-}
-
-async function findNotice(sql: Sql, id: string): Promise<Notice | undefined> {
-  const row = await sql.get("select * from notices where id = ?", [id]);
-  return row && noticeFromRow(row);
 }
 
 function notOpen(notice: Notice | undefined, id: string): OpsError {

@@ -30,11 +30,8 @@ export async function raiseNotice(sql: Sql, input: NoticeInput, { at, routesFor 
   const row = await storeNotice(sql, input, at);
   const notice = noticeFromRow(row);
   const shown = await listChannels(sql, notice.id);
-  const routes = await withoutRunChannels(
-    sql,
-    notice,
-    routesFor({ ...notice, topic: input.audience ?? notice.topic }, at),
-  );
+  const configured = routesFor({ ...notice, topic: input.audience ?? notice.topic }, at);
+  const routes = await withoutRunChannels(sql, notice, configured);
   for (const { channelRef, quiet } of routes) {
     if (shown.has(channelRef)) continue;
     if (quiet === null) await showNotice(sql, notice, channelRef, at);

@@ -1,7 +1,7 @@
 import type { Approval } from "../../core/approval.ts";
 import { splitSentence } from "../../core/cards/run-card.ts";
 import { commandLineOf } from "../../core/cards/run-queue-position.ts";
-import { formatDuration } from "../../core/format.ts";
+import { formatDuration, formatUtcTime } from "../../core/format.ts";
 import { textOrNull, type Row, type Store } from "../../store/sql/store.ts";
 
 const minuteMs = 60_000;
@@ -19,7 +19,7 @@ export function describeRequest(
   const approval = need.people === 1 ? "approval" : `approval by ${need.people} people`;
   const effect = question?.question ?? splitSentence(plan?.summary ?? "")[0];
   const minutes = Math.ceil((Date.parse(expiresAt) - now) / minuteMs);
-  const limit = `Answer within ${formatDuration(minutes * minuteMs)}, by ${expiresAt.slice(11, 16)} UTC.`;
+  const limit = `Answer within ${formatDuration(minutes * minuteMs)}, by ${formatUtcTime(Date.parse(expiresAt))}.`;
   return [`${command} needs ${approval}, asked for by ${requester}:`, effect, limit].join(" ");
 }
 

@@ -5,8 +5,8 @@ import { noticeCard } from "../../core/cards/notice-card.ts";
 import { runCard } from "../../core/cards/run-card.ts";
 import { formatUtcTime, pluralize } from "../../core/format.ts";
 import { readEvents } from "../journal/journal.ts";
-import { noticeFromRow } from "../notices/notice-row.ts";
-import type { Row, Sql } from "../../store/sql/store.ts";
+import { findNotice } from "../notices/notice-row.ts";
+import { type Row, type Sql, textOrNull } from "../../store/sql/store.ts";
 
 /** Milliseconds without delivery that a card mentions. */
 const minOutageMs = 60_000;
@@ -18,11 +18,10 @@ export async function cardForOutboxRow(
   seq: number,
   now: number,
 ): Promise<{ readonly card: Card } & Pick<Delivery, "notice">> {
-  const id = row["notice_id"] ?? null;
+  const id = textOrNull(row["notice_id"]);
   if (id === null) return { card: await cardOfRun(sql, row, seq, now) };
-  const found = await sql.get("select * from notices where id = ?", [id]);
-  if (found === undefined) throw new UndeliverableError("the notice was deleted before it could be delivered");
-  const notice = noticeFromRow(found);
+  const notice = await findNotice(sql, id);
+  if (notice === undefined) throw new UndeliverableError("the notice was deleted before it could be delivered");
   return { card: noticeCard(notice), notice };
 }
 

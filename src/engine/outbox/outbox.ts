@@ -7,14 +7,12 @@ import {
   PartialDeliveryError,
   type Delivery,
   type Notifier,
-  type ChannelRef,
 } from "../../core/notifier.ts";
 import { CardRenewal } from "./card-renewal.ts";
 import { cardForOutboxRow } from "./card-projection.ts";
 import { batchMessages, undeliverableReason, wasPosted } from "./batches.ts";
 import { moveNotice, postCard } from "./direct-messages.ts";
 import type { OutboxOptions } from "./outbox-options.ts";
-import { cardRowId } from "./writes.ts";
 import { startPollingLoop } from "../polling-loop.ts";
 import { textOrNull, type Row, type Store } from "../../store/sql/store.ts";
 
@@ -28,39 +26,12 @@ const backoffMs = { first: 1000, longest: 60_000 };
 /** More than a day at the longest backoff. */
 const maxAttempts = 1500;
 
-/** Delivers outbox rows to chat, in order for each card, with retries. */
-export interface Outbox {
-  /** Call it when rows may have been added. */
-  wake(): void;
-  /** Milliseconds for which the oldest row has waited that this process could deliver; 0 when there is none. */
-  age(): Promise<number>;
-  /** Sends the card of a run again. Returns the id of its message, a new one if the old is gone; `null` if it takes long. */
-  readonly renew: (runId: string, channelRef: ChannelRef) => Promise<string | null>;
-  close(): Promise<void>;
-}
-
-/** Several processes may deliver from one store. */
-export function openOutbox(store: Store, options: OutboxOptions): Outbox {
-  const closing = new AbortController();
-  const deliverer = new Deliverer(store, options, closing.signal);
-  const loop = startPollingLoop(() => deliverer.startDue(() => loop.wake()), pollIntervalMs, options.onError);
-  loop.wake();
-  return {
-    wake: loop.wake,
-    age: () => deliverer.age(),
-    renew: (runId, channelRef) => deliverer.renew(cardRowId(runId, channelRef)),
-    close: async () => {
-      closing.abort();
-      await loop.stop();
-      await deliverer.idle();
-    },
-  };
-}
-
-class Deliverer {
+/** Delivers outbox rows to chat, in order for each card, with retries. Several processes may deliver from one store. */
+export class Outbox {
   readonly #store: Store;
   readonly #options: OutboxOptions;
-  readonly #closing: AbortSignal;
+  readonly #closing = new AbortController();
+  readonly #loop: ReturnType<typeof startPollingLoop>;
   readonly #holder: string;
   readonly #underway = new Map<string, Promise<void>>();
   readonly #renewal: CardRenewal;
@@ -68,18 +39,24 @@ class Deliverer {
   readonly #isServed: string;
   #hasReleased = false;
 
-  constructor(store: Store, options: OutboxOptions, closing: AbortSignal) {
+  constructor(store: Store, options: OutboxOptions) {
     this.#store = store;
     this.#options = options;
-    this.#closing = closing;
     this.#renewal = new CardRenewal(store, options.now);
     this.#holder = `${options.home}:${randomUUID()}`;
     const channels = options.notifiers.map(({ kind }) => `place = '${kind}' or place like '${kind}:%'`);
     this.#isServed = channels.length === 0 ? "1 = 0" : `(${channels.join(" or ")})`;
+    this.#loop = startPollingLoop(() => this.#startDue(), pollIntervalMs, options.onError);
+    this.wake();
   }
 
-  /** Starts to deliver all cards that are due, side by side: a slow channel delays no other. Calls `wake` after each. */
-  async startDue(wake: () => void): Promise<boolean> {
+  /** Call it when rows may have been added. */
+  wake(): void {
+    this.#loop.wake();
+  }
+
+  /** Starts to deliver all cards that are due, side by side: a slow channel delays no other. */
+  async #startDue(): Promise<boolean> {
     if (!this.#hasReleased) await this.#releaseOldLeases();
     this.#hasReleased = true;
     await this.#options.releaseHeld();
@@ -88,14 +65,14 @@ class Deliverer {
       `select id from outbox where delivered_at is null and failed is null and kind <> 'line' and ${this.#isServed}
          and next_at <= ${this.#store.now} and held_until < ${this.#store.now} order by at limit 100`,
     );
-    for (const row of due) void this.#start(String(row["id"])).then(wake);
+    for (const row of due) void this.#start(String(row["id"])).then(this.#loop.wake);
     return false;
   }
 
   /** Delivers a row, unless that is under way already. Never rejects. */
   #start(id: string): Promise<void> {
     const started = this.#underway.get(id);
-    if (started !== undefined || this.#closing.aborted) return started ?? Promise.resolve();
+    if (started !== undefined || this.#closing.signal.aborted) return started ?? Promise.resolve();
     const delivery = this.#deliver(id)
       .catch(this.#options.onError)
       .finally(() => this.#underway.delete(id));
@@ -103,6 +80,7 @@ class Deliverer {
     return delivery;
   }
 
+  /** Sends the card of a row again. Returns the id of its message, a new one if the old is gone; `null` if it takes long. */
   renew(id: string): Promise<string | null> {
     return this.#renewal.renew(id, () => this.#start(id));
   }
@@ -113,6 +91,7 @@ class Deliverer {
     return this.#store.run(release, [`${this.#options.home}:%`]);
   }
 
+  /** Milliseconds for which the oldest row has waited that this process could deliver; 0 when there is none. */
   async age(): Promise<number> {
     const row = await this.#store.get(
       `select min(at) as oldest from outbox where delivered_at is null and failed is null and ${this.#isServed}
@@ -122,7 +101,9 @@ class Deliverer {
     return oldest === null ? 0 : Math.max(0, this.#options.now() - Number(oldest));
   }
 
-  async idle(): Promise<void> {
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await this.#loop.stop();
     await Promise.all(this.#underway.values());
   }
 
@@ -232,7 +213,7 @@ class Deliverer {
   }
 
   #deliveryFor(row: Row, key: string, mayBeDuplicate: boolean): Delivery {
-    const signal = AbortSignal.any([AbortSignal.timeout(callTimeoutMs), this.#closing]);
+    const signal = AbortSignal.any([AbortSignal.timeout(callTimeoutMs), this.#closing.signal]);
     const [runId, actor] = [textOrNull(row["run_id"]), textOrNull(row["actor"])];
     return { channelRef: String(row["place"]), key, mayBeDuplicate, runId, actor, signal };
   }

@@ -12,13 +12,6 @@ export interface Instance {
   readonly lost: AbortSignal;
 }
 
-/** This process among those that share the store. */
-export interface Membership {
-  self(): Instance;
-  /** Releases all runs to other instances; while the store is unreachable they notice it by the missing heartbeat. */
-  leave(): Promise<void>;
-}
-
 interface Options {
   /** The id of the state folder, which one process at a time can use. */
   readonly home: string;
@@ -30,7 +23,7 @@ interface Options {
 }
 
 /** Registers this process; runs that earlier processes of this state folder left are released. */
-export async function joinInstances(store: Store, options: Options): Promise<Membership> {
+export async function joinInstances(store: Store, options: Options): Promise<Member> {
   for (const row of await store.all("select id from instances")) {
     const id = String(row["id"]);
     if (store.kind === "sqlite" || id.startsWith(`${options.home}:`)) await removeInstance(store, id);
@@ -41,7 +34,8 @@ export async function joinInstances(store: Store, options: Options): Promise<Mem
   return member;
 }
 
-class Member implements Membership {
+/** This process among those that share the store. */
+class Member {
   readonly #store: Store;
   readonly #options: Options;
   #id = "";
@@ -77,6 +71,7 @@ class Member implements Membership {
     }, heartbeatMs);
   }
 
+  /** Releases all runs to other instances; while the store is unreachable they notice it by the missing heartbeat. */
   async leave(): Promise<void> {
     clearInterval(this.#heartbeatTimer);
     await this.#heartbeat;

@@ -1,4 +1,5 @@
-import type { LatestRuns, RunView } from "../../core/run-events.ts";
+import type { BotEngine } from "../../core/bot-engine.ts";
+import type { RunView } from "../../core/run-events.ts";
 import { withTimeout } from "../../core/with-timeout.ts";
 import type { Journal } from "../journal/journal.ts";
 import type { Store } from "../../store/sql/store.ts";
@@ -7,15 +8,9 @@ import type { Store } from "../../store/sql/store.ts";
 const maxUnfinished = 30;
 const maxFinished = 20;
 
-export interface RunQueries {
-  /** `undefined` for an unknown run. */
-  view(runId: string): Promise<RunView | undefined>;
+export interface RunQueries extends Pick<BotEngine, "view" | "latest" | "beginning"> {
   /** Oldest first. */
   unfinished(): Promise<RunView[]>;
-  /** Of all clusters for `null`. */
-  latest(cluster: string | null): Promise<LatestRuns>;
-  /** At most five runs whose id begins with this. */
-  beginning(id: string): Promise<RunView[]>;
   /** Resolves with the view of the run once it has finished; rejects with the signal's reason. */
   finished(runId: string, signal: AbortSignal): Promise<RunView>;
 }
@@ -50,11 +45,7 @@ export function createRunQueries(store: Store, journal: Journal): RunQueries {
     finished: async (runId, signal) => {
       const end = Promise.withResolvers<void>();
       const unsubscribe = journal.subscribe(runId, ({ kind }) => kind === "run.finished" && end.resolve());
-      try {
-        await withTimeout(signal, end.promise);
-      } finally {
-        unsubscribe();
-      }
+      await withTimeout(signal, end.promise).finally(unsubscribe);
       const view = await journal.view(runId);
       if (view === undefined) throw new TypeError(`there is no run ${runId}`);
       return view;

@@ -1,4 +1,5 @@
-import type { Lock, Blocker } from "../../core/cards/run-queue-position.ts";
+import type { BotEngine } from "../../core/bot-engine.ts";
+import type { Blocker } from "../../core/cards/run-queue-position.ts";
 import type { Journal, JournalTransaction } from "../journal/journal.ts";
 import { everywhere, findManualLock } from "../../store/manual-locks.ts";
 import { textOrNull, type Row, type Sql } from "../../store/sql/store.ts";
@@ -28,13 +29,9 @@ interface QueueTransaction extends JournalTransaction {
  * The queues of changing runs. At most one run of each has started; a unique index in the store ensures it. A run whose plan
  * nobody has approved yet counts as not started.
  */
-export interface RunQueues {
+export interface RunQueues extends Pick<BotEngine, "lock" | "unlock"> {
   /** Commits all of `work`'s writes or none; runs that it starts are submitted afterwards. */
   transaction<T>(queue: string, work: (transaction: QueueTransaction) => Promise<T>): Promise<T>;
-  /** Locks a cluster or, for `null`, all; audited. Returns the lock that exists already, if there is one. */
-  readonly lock: (cluster: string | null, actor: string, reason: string) => Promise<Lock | undefined>;
-  /** Removes a lock and returns it; `undefined` when there is none. Audited. */
-  readonly unlock: (cluster: string | null, actor: string, reason: string | null) => Promise<Lock | undefined>;
   /** Starts the next run of each queue that is blocked by nothing, as after a crash or an upgrade. */
   sweep(): Promise<void>;
 }

@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import type { Started, CancelTiming } from "../../core/bot-engine.ts";
 import { canonicalJson, type Json } from "../../core/json.ts";
 import type { Playbook } from "../../core/playbook.ts";
 import type { RunOrigin, TypicalDurations } from "../../core/run-events.ts";
@@ -10,52 +11,9 @@ import { readTypicalDurations } from "./typical-durations.ts";
 import { LeaseLostError, type RunLease, type Journal, type JournalTransaction } from "../journal/journal.ts";
 import type { Sql, Store } from "../../store/sql/store.ts";
 
-interface RunRequest extends RunOrigin {
+export interface RunRequest extends RunOrigin {
   /** The id of the run that this one continues. */
   readonly resumes: string | null;
-}
-
-/** See `Playbook`. */
-type Order = Required<Pick<Playbook, "isUrgent" | "isApart">>;
-
-/** How soon a cancelled run ends. */
-export type CancelTiming = "at once" | "at the next safe point";
-
-/** The table of runs. */
-export interface Runs {
-  /**
-   * Stores a run, which starts when it is the next in its queue. If an unfinished run has the same playbook and input,
-   * that one is joined. Its card is shown in these channels.
-   */
-  admit(
-    request: RunRequest,
-    channelRefs: readonly ChannelRef[],
-    order: Order,
-  ): Promise<{ readonly id: string; readonly joined: boolean }>;
-  /** Ids of unfinished runs that are not queued, oldest first. */
-  started(): Promise<string[]>;
-  /**
-   * Acquires the lease of a run for an instance. Returns the input as it was given, not scrubbed as in the journal;
-   * `undefined` when the run has finished, or belongs to another workflow of the durable engine.
-   * @throws LeaseLostError when the instance counts as dead.
-   */
-  acquire(
-    id: string,
-    engineId: string,
-    instance: string,
-  ): Promise<{ readonly epoch: number; readonly wasSuspended: boolean; readonly input: Json } | undefined>;
-  /**
-   * Releases the lease until the run is woken. One that waits for the approval of its plan lets others of its queue go first.
-   * @throws LeaseLostError
-   */
-  suspend(id: string, lease: RunLease, isUnapproved: boolean): Promise<void>;
-  /** Gives the run of an approved plan its turn, or its place in the queue. */
-  enqueue(approvalId: string): Promise<void>;
-  /** Ends a queued run; marks any other as cancelled and notifies the instance that executes it. */
-  cancel(id: string, actor: string): Promise<CancelTiming>;
-  /** Records the end of a run and starts the next in its queue. @throws LeaseLostError */
-  finish(id: string, ending: RunEnding, lease: RunLease): Promise<void>;
-  typicalDurations(playbook: string): Promise<TypicalDurations>;
 }
 
 interface Options {
@@ -68,128 +26,170 @@ interface Options {
   readonly now: () => number;
 }
 
-export function openRuns(options: Options): Runs {
-  const { store, journal, queues, now } = options;
-  return {
-    admit: (request, channelRefs, order) =>
-      request.risk === "read"
-        ? admitRead(options, request, channelRefs)
-        : admitChange(queues, request, channelRefs, order),
-    started: async () => {
-      const started = "select id from runs where outcome is null and begun_at is not null order by created_at, place";
-      return (await store.all(started)).map((row) => String(row["id"]));
-    },
-    acquire: (id, engineId, instance) =>
-      store.transaction(async (sql) => {
-        // After this heartbeat the instance cannot be removed before the run is stored as its own.
-        if (!(await recordHeartbeat(sql, instance, store.now))) throw new LeaseLostError(id);
-        const before = await sql.get("select parked from runs where id = ?", [id]);
-        const row = await sql.get(
-          `update runs set engine_id = ?, instance = ?, parked = 0, turn = (select coalesce(max(turn), 0) + 1 from runs)
+/** The table of runs. */
+export class Runs {
+  readonly #options: Options;
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  /**
+   * Stores a run, which starts when it is the next in its queue. If an unfinished run has the same playbook and input,
+   * that one is joined. Its card is shown in these channels.
+   */
+  admit(
+    request: RunRequest,
+    channelRefs: readonly ChannelRef[],
+    order: Pick<Playbook, "isUrgent" | "isApart">,
+  ): Started {
+    if (request.risk === "read") return this.#admitRead(request, channelRefs);
+    const queue = queueKeyOf(request.cluster, order.isApart ?? false);
+    return this.#options.queues.transaction(queue, async (transaction) => {
+      const same = await transaction.get(
+        "select id from runs where line = ? and outcome is null and playbook = ? and input = ?",
+        [queue, request.playbook, canonicalJson(request.input)],
+      );
+      const last = await transaction.get("select max(abs(place)) as place from runs where line = ?", [queue]);
+      const number = Number(last?.["place"] ?? 0) + 1;
+      const ticket = order.isUrgent === true ? -number : number;
+      const entry = { queue, ticket, at: transaction.at, startedAt: null };
+      const runId = same === undefined ? await insertRun(transaction, request, entry) : String(same["id"]);
+      for (const channelRef of channelRefs) await transaction.showCard(runId, channelRef);
+      if (same === undefined) await transaction.advance((_position, other) => other === ticket);
+      return { runId, joined: same !== undefined };
+    });
+  }
+
+  /** Runs that only read start without a queue. */
+  async #admitRead(request: RunRequest, channelRefs: readonly ChannelRef[]): Started {
+    const { journal, submit, now } = this.#options;
+    const at = new Date(now()).toISOString();
+    const runId = await journal.transaction(async (transaction) => {
+      const id = await insertRun(transaction, request, { queue: null, ticket: null, at, startedAt: at });
+      for (const channelRef of channelRefs) await transaction.showCard(id, channelRef);
+      return id;
+    });
+    await submit(runId);
+    return { runId, joined: false };
+  }
+
+  /** Ids of unfinished runs that are not queued, oldest first. */
+  async started(): Promise<string[]> {
+    const started = "select id from runs where outcome is null and begun_at is not null order by created_at, place";
+    return (await this.#options.store.all(started)).map((row) => String(row["id"]));
+  }
+
+  /**
+   * Acquires the lease of a run for an instance. Returns the input as it was given, not scrubbed as in the journal;
+   * `undefined` when the run has finished, or belongs to another workflow of the durable engine.
+   * @throws LeaseLostError when the instance counts as dead.
+   */
+  acquire(id: string, engineId: string, instance: string) {
+    const { store } = this.#options;
+    return store.transaction(async (sql) => {
+      // After this heartbeat the instance cannot be removed before the run is stored as its own.
+      if (!(await recordHeartbeat(sql, instance, store.now))) throw new LeaseLostError(id);
+      const before = await sql.get("select parked from runs where id = ?", [id]);
+      const row = await sql.get(
+        `update runs set engine_id = ?, instance = ?, parked = 0, turn = (select coalesce(max(turn), 0) + 1 from runs)
            where id = ? and outcome is null and coalesce(engine_id, ?) = ? returning turn, input`,
-          [engineId, instance, id, engineId, engineId],
-        );
-        const wasSuspended = before?.["parked"] === 1;
-        return row && { epoch: Number(row["turn"]), wasSuspended, input: JSON.parse(String(row["input"])) };
-      }),
-    suspend: (id, lease, isUnapproved) => suspend(options, id, lease, isUnapproved),
-    enqueue: (approvalId) => enqueue(options, approvalId),
-    cancel: (id, actor) => cancel(options, id, actor),
-    finish: async (id, ending, lease) => {
-      const run = await store.get("select line from runs where id = ?", [id]);
-      const finish = (transaction: JournalTransaction) => finishRun(transaction, id, ending, lease, now());
-      if (run?.["line"] === null) return journal.transaction(finish);
-      return queues.transaction(String(run?.["line"]), async (transaction) => {
-        await finish(transaction);
-        await transaction.advance(shouldAnnounceMove);
-      });
-    },
-    typicalDurations: (playbook) => readTypicalDurations(store, playbook),
-  };
-}
+        [engineId, instance, id, engineId, engineId],
+      );
+      const wasSuspended = before?.["parked"] === 1;
+      return row && { epoch: Number(row["turn"]), wasSuspended, input: JSON.parse(String(row["input"])) as Json };
+    });
+  }
 
-async function suspend({ store, queues }: Options, id: string, lease: RunLease, isUnapproved: boolean): Promise<void> {
-  const run = isUnapproved ? await store.get("select line from runs where id = ?", [id]) : undefined;
-  const release = (sql: Sql, change = "") =>
-    sql.get(
-      `update runs set instance = null, parked = 1 ${change} where id = ? and instance = ? and turn = ? returning id`,
-      [id, lease.instance, lease.epoch],
-    );
-  const stepAside = `, begun_at = case when exists
+  /** Records the end of a run and starts the next in its queue. @throws LeaseLostError */
+  async finish(id: string, ending: RunEnding, lease: RunLease): Promise<void> {
+    const { store, journal, queues, now } = this.#options;
+    const run = await store.get("select line from runs where id = ?", [id]);
+    const finish = (transaction: JournalTransaction) => finishRun(transaction, id, ending, lease, now());
+    if (run?.["line"] === null) return journal.transaction(finish);
+    return queues.transaction(String(run?.["line"]), async (transaction) => {
+      await finish(transaction);
+      await transaction.advance(shouldAnnounceMove);
+    });
+  }
+
+  typicalDurations(playbook: string): Promise<TypicalDurations> {
+    return readTypicalDurations(this.#options.store, playbook);
+  }
+
+  /**
+   * Releases the lease until the run is woken. One that waits for the approval of its plan lets others of its queue go first.
+   * @throws LeaseLostError
+   */
+  async suspend(id: string, lease: RunLease, isUnapproved: boolean): Promise<void> {
+    const { store, queues } = this.#options;
+    const run = isUnapproved ? await store.get("select line from runs where id = ?", [id]) : undefined;
+    const release = (sql: Sql, change = "") =>
+      sql.get(
+        `update runs set instance = null, parked = 1 ${change} where id = ? and instance = ? and turn = ? returning id`,
+        [id, lease.instance, lease.epoch],
+      );
+    const stepAside = `, begun_at = case when exists
     (select id from approvals where run_id = runs.id and verdict is null) then null else begun_at end`;
-  const row = await (run === undefined
-    ? release(store)
-    : queues.transaction(String(run["line"]), async (transaction) => {
-        const released = await release(transaction, stepAside);
-        await transaction.advance(shouldAnnounceMove);
-        return released;
-      }));
-  if (row !== undefined) return;
-  lease.revoke();
-  throw new LeaseLostError(id);
-}
+    const row = await (run === undefined
+      ? release(store)
+      : queues.transaction(String(run["line"]), async (transaction) => {
+          const released = await release(transaction, stepAside);
+          await transaction.advance(shouldAnnounceMove);
+          return released;
+        }));
+    if (row !== undefined) return;
+    lease.revoke();
+    throw new LeaseLostError(id);
+  }
 
-async function enqueue({ store, queues }: Options, approvalId: string): Promise<void> {
-  const run = await store.get(
-    `select line, place from runs where line is not null and ${isWaiting}
+  /** Gives the run of an approved plan its turn, or its place in the queue. */
+  async enqueue(approvalId: string): Promise<void> {
+    const { store, queues } = this.#options;
+    const run = await store.get(
+      `select line, place from runs where line is not null and ${isWaiting}
        and id = (select run_id from approvals where id = ?)`,
-    [approvalId],
-  );
-  if (run === undefined) return;
-  const isOwn = (_position: number, ticket: number) => ticket === Number(run["place"]);
-  await queues.transaction(String(run["line"]), (transaction) => transaction.advance(isOwn));
-}
-
-/** Runs that only read start without a queue. */
-async function admitRead(
-  { journal, submit, now }: Options,
-  request: RunRequest,
-  channelRefs: readonly ChannelRef[],
-): ReturnType<Runs["admit"]> {
-  const at = new Date(now()).toISOString();
-  const id = await journal.transaction(async (transaction) => {
-    const id = await insertRun(transaction, request, { queue: null, ticket: null, at, startedAt: at });
-    for (const channelRef of channelRefs) await transaction.showCard(id, channelRef);
-    return id;
-  });
-  await submit(id);
-  return { id, joined: false };
-}
-
-function admitChange(
-  queues: RunQueues,
-  request: RunRequest,
-  channelRefs: readonly ChannelRef[],
-  { isUrgent, isApart }: Order,
-): ReturnType<Runs["admit"]> {
-  const queue = queueKeyOf(request.cluster, isApart);
-  return queues.transaction(queue, async (transaction) => {
-    const same = await transaction.get(
-      "select id from runs where line = ? and outcome is null and playbook = ? and input = ?",
-      [queue, request.playbook, canonicalJson(request.input)],
+      [approvalId],
     );
-    const last = await transaction.get("select max(abs(place)) as place from runs where line = ?", [queue]);
-    const number = Number(last?.["place"] ?? 0) + 1;
-    const ticket = isUrgent ? -number : number;
-    const id =
-      same === undefined
-        ? await insertRun(transaction, request, { queue, ticket, at: transaction.at, startedAt: null })
-        : String(same["id"]);
-    for (const channelRef of channelRefs) await transaction.showCard(id, channelRef);
-    if (same === undefined) await transaction.advance((_position, other) => other === ticket);
-    return { id, joined: same !== undefined };
-  });
+    if (run === undefined) return;
+    const isOwn = (_position: number, ticket: number) => ticket === Number(run["place"]);
+    await queues.transaction(String(run["line"]), (transaction) => transaction.advance(isOwn));
+  }
+
+  /** Ends a queued run; marks any other as cancelled and notifies the instance that executes it. */
+  async cancel(id: string, actor: string): Promise<CancelTiming> {
+    const { store, queues } = this.#options;
+    const run = await store.get("select line from runs where id = ?", [id]);
+    return queues.transaction(String(run?.["line"] ?? ""), async (transaction) => {
+      const queued = await transaction.get(
+        `update runs set outcome = 'cancelled', seconds = 0, changed = 0, cancelled_by = ?
+       where id = ? and ${isWaiting} returning place`,
+        [actor, id],
+      );
+      if (queued !== undefined) {
+        const message = `${actor} cancelled it while it was queued.`;
+        const failure = { code: "cancelled", message, state: "Nothing was changed." };
+        const ending = { outcome: "cancelled", result: null, failure, changed: 0, seconds: 0 } as const;
+        await transaction.append(id, { kind: "run.finished", ...ending });
+        const ticket = Number(queued["place"]);
+        await transaction.advance((position, number) => number > ticket && shouldAnnounceMove(position, number));
+        return "at once";
+      }
+      const marked = await transaction.get(
+        "update runs set cancelled_by = ? where id = ? and outcome is null and cancelled_by is null returning id",
+        [actor, id],
+      );
+      if (marked !== undefined) await transaction.append(id, { kind: "run.stopping", actor });
+      await transaction.announce("nonet_cancelled", id);
+      return "at the next safe point";
+    });
+  }
 }
 
 async function insertRun(
   transaction: JournalTransaction,
   request: RunRequest,
-  entry: {
-    readonly queue: string | null;
-    readonly ticket: number | null;
-    readonly at: string;
-    readonly startedAt: string | null;
-  },
+  entry: { queue: string | null; ticket: number | null; at: string; startedAt: string | null },
 ): Promise<string> {
   const { playbook, version, cluster, risk, actor, resumes } = request;
   const { queue, ticket, at, startedAt } = entry;
@@ -202,31 +202,4 @@ async function insertRun(
   const usual = await readTypicalDurations(transaction, playbook);
   await transaction.append(id, { kind: "run.queued", ...request, usual });
   return id;
-}
-
-async function cancel({ store, queues }: Options, id: string, actor: string): Promise<CancelTiming> {
-  const run = await store.get("select line from runs where id = ?", [id]);
-  return queues.transaction(String(run?.["line"] ?? ""), async (transaction) => {
-    const queued = await transaction.get(
-      `update runs set outcome = 'cancelled', seconds = 0, changed = 0, cancelled_by = ?
-       where id = ? and ${isWaiting} returning place`,
-      [actor, id],
-    );
-    if (queued !== undefined) {
-      const message = `${actor} cancelled it while it was queued.`;
-      const failure = { code: "cancelled", message, state: "Nothing was changed." };
-      const ending = { outcome: "cancelled", result: null, failure, changed: 0, seconds: 0 } as const;
-      await transaction.append(id, { kind: "run.finished", ...ending });
-      const ticket = Number(queued["place"]);
-      await transaction.advance((position, number) => number > ticket && shouldAnnounceMove(position, number));
-      return "at once";
-    }
-    const marked = await transaction.get(
-      "update runs set cancelled_by = ? where id = ? and outcome is null and cancelled_by is null returning id",
-      [actor, id],
-    );
-    if (marked !== undefined) await transaction.append(id, { kind: "run.stopping", actor });
-    await transaction.announce("nonet_cancelled", id);
-    return "at the next safe point";
-  });
 }
