@@ -1,6 +1,7 @@
 import type { RequestedAction } from "../auth/evaluate.ts";
 import { parseActionId } from "../core/action.ts";
 import type { BotApi } from "../core/bot-api.ts";
+import type { BotEngine } from "../core/bot-engine.ts";
 import type { AuditedRequest } from "../core/request.ts";
 import type { Caller } from "../core/caller.ts";
 import { runCard } from "../core/cards/run-card.ts";
@@ -8,7 +9,7 @@ import type { RunView } from "../core/run-events.ts";
 import { answerApproval, cancelRun } from "./approvals.ts";
 import { findButton, pressButton } from "./buttons.ts";
 import { completeOption, getCommandForm } from "./completion.ts";
-import { findRun, type BotApiContext, type BotApiOptions, type BotEngine } from "./context.ts";
+import { findRun, type BotApiContext, type BotApiOptions } from "./context.ts";
 import { getLastStatus, getOverview, getRun } from "./overview.ts";
 import { createRequestAudit, type ApiRequest } from "./request-audit.ts";
 import { resultOf } from "./results.ts";
@@ -39,7 +40,7 @@ export function createBotApi(options: BotApiOptions): BotApi {
       handle(createRequest(caller, "call", "Command"), (request) => submitForm(context, name, values, request)),
     formFor: (text, caller) => getCommandForm(context, text, caller),
     complete: (question, caller) => completeOption(context, question, caller),
-    findButton: async (id, messageRef) => findButton(context, id, messageRef),
+    findButton: (id, messageRef) => findButton(context, id, messageRef),
     press: (id, messageRef, values, caller) => {
       const button = parseActionId(id);
       const kind = button?.action === "acknowledge" ? "acknowledge" : null;

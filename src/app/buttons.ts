@@ -6,6 +6,7 @@ import {
   type SuggestedCommand,
 } from "../core/action.ts";
 import { webChannel, type FormValues, type MessageRef, type SubmitResult } from "../core/bot-api.ts";
+import type { BotEngine } from "../core/bot-engine.ts";
 import { noticeCard } from "../core/cards/notice-card.ts";
 import { formatPlan } from "../core/cards/plan-lines.ts";
 import { runCard } from "../core/cards/run-card.ts";
@@ -15,7 +16,7 @@ import { OpsError } from "../core/errors.ts";
 import type { Notice } from "../core/notice.ts";
 import type { RunView } from "../core/run-events.ts";
 import { answerApproval, cancelRun } from "./approvals.ts";
-import { getCommand, noOpenApprovalError, type BotApiContext, type BotEngine } from "./context.ts";
+import { getCommand, noOpenApprovalError, type BotApiContext } from "./context.ts";
 import { acknowledgeNotice } from "./notice-actions.ts";
 import type { ApiRequest } from "./request-audit.ts";
 import { resultCard } from "./results.ts";

@@ -1,3 +1,4 @@
+import { attempt } from "../core/attempt.ts";
 import type { BotApi, CommandForm, FormValues, Suggestion } from "../core/bot-api.ts";
 import type { Caller } from "../core/caller.ts";
 import { commandLineOf } from "../core/cards/run-queue-position.ts";
@@ -18,21 +19,12 @@ export function getCommandForm(
   text: string,
   caller: Caller,
 ): CommandForm | undefined {
-  const command = parseCommandName(text, commands);
-  if (command === undefined || !may(caller, { kind: "use", command, input: null })) return undefined;
+  const { command, rest = "" } = attempt(() => findCommand(text, commands, () => [])) ?? {};
+  if (command === undefined || rest.trim() !== "") return undefined;
+  if (!may(caller, { kind: "use", command, input: null })) return undefined;
+  const { name, summary } = command;
   const options = optionsOf(command);
-  return options.some(({ required }) => required)
-    ? { command: command.name, summary: command.summary, options }
-    : undefined;
-}
-
-function parseCommandName(text: string, commands: readonly Command[]): Command | undefined {
-  try {
-    const { command, rest } = findCommand(text, commands, () => []);
-    return rest.trim() === "" ? command : undefined;
-  } catch {
-    return undefined;
-  }
+  return options.some(({ required }) => required) ? { command: name, summary, options } : undefined;
 }
 
 /** See `BotApi.complete`. */

@@ -14,12 +14,10 @@ export function createNoticeActions(context: BotApiContext, caller: Caller, acto
     taken: async (cluster) => (await notices.taken()).filter(isAbout(cluster)),
     closedChannels: () => notices.closedChannels(),
     unreached: async () => (await context.findUnreached?.()) ?? [],
-    acknowledge: async (id) =>
-      acknowledgeNotice(
-        context,
-        requireOneMatch("notice", id, await notices.beginning(id), ({ title }) => title),
-        caller,
-      ),
+    acknowledge: async (id) => {
+      const notice = requireOneMatch("notice", id, await notices.beginning(id), ({ title }) => title);
+      return acknowledgeNotice(context, notice, caller);
+    },
     // These were authorized with the command, whose option names the cluster.
     mutes: (cluster) => mutes.list(cluster),
     mute: (mute, milliseconds) => mutes.set({ ...mute, actor }, milliseconds),

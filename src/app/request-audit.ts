@@ -1,4 +1,5 @@
 import type { Audit } from "../core/audit.ts";
+import type { Caller } from "../core/caller.ts";
 import { describeRefusal, isDenied, type AuditedRequest, type BotRequest } from "../core/request.ts";
 import { toFailure } from "../core/errors.ts";
 
@@ -14,17 +15,17 @@ export interface RequestAudit {
   /** Handles a request, and records it as denied or failed when it is. */
   recordFailure<T>(request: ApiRequest, handler: () => Promise<T>): Promise<T>;
   /** Records that somebody was turned away before it was known what the request is. Never rejects. */
-  readonly recordDenial: (caller: BotRequest["caller"], reason: string) => Promise<void>;
+  readonly recordDenial: (caller: Caller, reason: string) => Promise<void>;
 }
 
 /** `slack:U1`; `console:alice as bob` where alice uses the rights of bob. */
-const describeAccount = ({ via, id, login }: BotRequest["caller"]): string =>
+const describeAccount = ({ via, id, login }: Caller): string =>
   login === undefined || login === id ? `${via}:${id}` : `${via}:${login} as ${id}`;
 
 /** `nameOf` is a caller's name in the configuration, `null` for a stranger. */
 export function createRequestAudit(
   audit: Pick<Audit, "record">,
-  nameOf: (caller: BotRequest["caller"]) => string | null,
+  nameOf: (caller: Caller) => string | null,
 ): RequestAudit {
   const write = async ({ caller, audited }: ApiRequest, suffix = "", reason = {}): Promise<void> => {
     if (audited === null) return;

@@ -3,7 +3,7 @@ import { ClusterName } from "../core/cluster.ts";
 import { suggestName } from "../core/command-words.ts";
 import { currentOptionName } from "../core/option.ts";
 import type { Command } from "../core/command.ts";
-import { Name, Principals, requireUnique } from "./principals.ts";
+import { Name, Principals, requireUnique, discordId } from "./principals.ts";
 import { builtInRoles, isBuiltIn, matchesCommand, Roles } from "./rules.ts";
 
 /** A chat channel in which people can change and approve things. */
@@ -15,9 +15,7 @@ const Channel = z
       .regex(/^[CG][A-Z0-9]+$/, "a Slack channel id is like C024BE91L")
       .meta({ description: "Slack channel id.", examples: ["C024BE91L"] })
       .optional(),
-    discord: z
-      .string("a Discord channel id is 17 to 20 digits; quote it")
-      .regex(/^\d{17,20}$/, "a Discord channel id is 17 to 20 digits; quote it")
+    discord: discordId("channel")
       .meta({ description: "Discord channel id, in quotes.", examples: ["323456789012345678"] })
       .optional(),
     clusters: z
@@ -63,6 +61,16 @@ export interface ConfigProblem {
 /** The names of entries, of which one may have been meant. */
 export const listNames = (entries: readonly { readonly name: string }[]): string[] => entries.map(({ name }) => name);
 
+/** Reports a name that is not among the `known` ones, with the one that was probably meant. */
+export function findUnknownName(
+  kind: string,
+  path: ConfigProblem["path"],
+  name: string,
+  known: readonly string[],
+): ConfigProblem[] {
+  return known.includes(name) ? [] : [{ path, message: `there is no ${kind} ${name}${suggestName(name, known)}` }];
+}
+
 /** Finds names of roles, commands, channels and options that do not exist, so that a typing error does not remove a right. */
 export function findUnknownNames(
   { people, roles, channels }: AccessConfig,
@@ -73,14 +81,10 @@ export function findUnknownNames(
     if (!known) problems.push({ path, message });
   };
   const names = listNames(commands);
+  const roleNames = [...builtInRoles, ...Object.keys(roles)];
   for (const [position, person] of people.entries()) {
     for (const [index, { role }] of person.roles.entries()) {
-      const known = isBuiltIn(role) || Object.hasOwn(roles, role);
-      expect(
-        known,
-        ["people", position, "roles", index],
-        `there is no role ${role}${suggestName(role, [...builtInRoles, ...Object.keys(roles)])}`,
-      );
+      problems.push(...findUnknownName("role", ["people", position, "roles", index], role, roleNames));
     }
   }
   for (const [role, rules] of Object.entries(roles)) {
@@ -92,12 +96,7 @@ export function findUnknownNames(
         expect(known, [...path, "allow", index], `there is no command /${pattern}${suggestName(pattern, names)}`);
       }
       for (const [index, name] of where.entries()) {
-        const known = channels.some((channel) => channel.name === name);
-        expect(
-          known,
-          [...path, "channels", index],
-          `there is no channel ${name}${suggestName(name, listNames(channels))}`,
-        );
+        problems.push(...findUnknownName("channel", [...path, "channels", index], name, listNames(channels)));
       }
       const allowed = commands.filter(({ name }) => allow.some((pattern) => matchesCommand(pattern, name)));
       for (const option of Object.keys(limits)) {

@@ -117,13 +117,13 @@ export function openAuthorizer(parts: {
 
 /** The rules for approvals, which the engine checks when it requests one and again before the change. */
 export function createApprovalPolicy(
-  { approvers, approvalChannelsOf, reviewersOf, isPerson, mayApprove, mayRequest }: Authorizer,
+  authorizer: Authorizer,
   current: () => AccessConfig,
   isMember: (identity: Identity) => Promise<boolean> = () => Promise.resolve(true),
 ) {
   return {
+    ...authorizer,
     findClosedAccounts: (names: readonly string[]) => findClosedAccounts(current().people, names, isMember),
-    ...{ approvers, approvalChannelsOf, reviewersOf, isPerson, mayApprove, mayRequest },
     /** Whether approvals of data loss need a one-time code: from everybody (`null`), or from this person. */
     needsCode: (person: string | null) => {
       const { dataloss, people } = current();

@@ -1,5 +1,5 @@
 import type { Identity } from "../core/caller.ts";
-import type { Principal } from "./principals.ts";
+import { type Principal, accountsOf } from "./principals.ts";
 
 /** Milliseconds after which a question does not wait for a chat's word: it may be needed because that chat is away. */
 const patienceMs = 2000;
@@ -10,12 +10,10 @@ export async function findClosedAccounts(
   names: readonly string[],
   isMember: (identity: Identity) => Promise<boolean>,
 ): Promise<readonly string[]> {
-  const closed = people.map(async ({ name, slack, discord, console }) => {
-    const accounts = Object.entries({ slack, discord }).flatMap(([via, id]) =>
-      id === undefined ? [] : [{ via: via as "slack" | "discord", id }],
-    );
-    if (!names.includes(name) || console !== undefined) return [];
-    const answers = await Promise.all(accounts.map((account) => unlessSlow(isMember(account))));
+  const closed = people.map(async (person) => {
+    const { name } = person;
+    if (!names.includes(name) || person.console !== undefined) return [];
+    const answers = await Promise.all(accountsOf(person).map((account) => unlessSlow(isMember(account))));
     return answers.includes(true) ? [] : [name];
   });
   return (await Promise.all(closed)).flat();

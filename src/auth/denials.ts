@@ -13,7 +13,7 @@ import {
   ruleApplies,
   type PolicyContext,
 } from "./evaluate.ts";
-import type { Principal } from "./principals.ts";
+import { type Principal, formatGrant } from "./principals.ts";
 import { rolesWith } from "./rules.ts";
 
 /** The denial for a person without an account in the configuration. It reveals nothing about other people. */
@@ -69,7 +69,7 @@ function reason(
     case "role": {
       if (denial.near.length > 0) return `is not allowed for ${name}: ${denial.near.map(describeNearMiss).join("; ")}`;
       const needed = joinWithOr(rolesWith(accessConfig.roles, (rule) => ruleApplies(rule, action)));
-      const has = roles.map(({ role, cluster }) => (cluster === null ? role : `${role} on ${cluster}`));
+      const has = roles.map(formatGrant);
       return `needs the role ${needed}, and ${name} ${has.length === 0 ? "has none" : `is ${joinWithAnd(has)}`}`;
     }
   }

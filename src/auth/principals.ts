@@ -5,6 +5,12 @@ import { ClusterName } from "../core/cluster.ts";
 /** Name of a person, role or channel. */
 export const Name = z.string().regex(/^[a-z][a-z0-9._-]{0,31}$/, "a name is lower-case letters, digits, dots, dashes");
 
+/** An id of Discord. Without quotes, YAML would round it. */
+export function discordId(of: "user" | "channel" | "server" | "application") {
+  const message = `a Discord ${of} id is 17 to 20 digits; quote it`;
+  return z.string(message).regex(/^\d{17,20}$/, message);
+}
+
 /** `operator` or `operator on staging`: a role, everywhere or on one cluster. */
 const Grant = z
   .string()
@@ -34,9 +40,7 @@ const Principal = z
       .regex(/^[UW][A-Z0-9]+$/, "a Slack user id is like U024BE7LH")
       .meta({ description: "Slack user id.", examples: ["U024BE7LH"] })
       .optional(),
-    discord: z
-      .string("a Discord user id is 17 to 20 digits; quote it")
-      .regex(/^\d{17,20}$/, "a Discord user id is 17 to 20 digits; quote it")
+    discord: discordId("user")
       .meta({ description: "Discord user id, in quotes.", examples: ["123456789012345678"] })
       .optional(),
     console: z
@@ -96,3 +100,13 @@ export function findPrincipal(
   if (known !== undefined || (via !== "console" && via !== "web") || id !== owner) return known;
   return { name: owner, roles: [{ role: "admin", cluster: null }], console: owner };
 }
+
+/** A person's accounts, in this order of platforms. */
+export const accountsOf = (person: Principal): Identity[] =>
+  (["slack", "discord", "console"] as const).flatMap((via) =>
+    person[via] === undefined ? [] : [{ via, id: person[via] }],
+  );
+
+/** `viewer`, `operator on staging`. */
+export const formatGrant = ({ role, cluster }: RoleGrant): string =>
+  cluster === null ? role : `${role} on ${cluster}`;

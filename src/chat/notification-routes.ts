@@ -1,8 +1,8 @@
 import { z } from "zod";
 import { Name } from "../auth/principals.ts";
+import { attempt } from "../core/attempt.ts";
 import type { ChatSettings } from "./settings.ts";
-import { listNames, type AccessConfig, type ConfigProblem } from "../auth/access-config.ts";
-import { suggestName } from "../core/command-words.ts";
+import { listNames, type AccessConfig, type ConfigProblem, findUnknownName } from "../auth/access-config.ts";
 import { ClusterName } from "../core/cluster.ts";
 import { Duration } from "../core/duration.ts";
 import {
@@ -17,6 +17,7 @@ import {
 
 const TimeOfDay = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, "a time of day is like 07:00");
 
+const isTimezone = (timeZone: string): boolean => attempt(() => Intl.DateTimeFormat("en", { timeZone })) !== undefined;
 const Timezone = z.string().refine(isTimezone, "a time zone is like Europe/Berlin");
 
 /** Hours during which less severe notices are held back. */
@@ -97,24 +98,14 @@ export const platforms = [
 
 /** Reports channels and people in `notify` that the configuration does not define. */
 export function findUnknownTargets(notify: readonly Notify[], { channels, people }: AccessConfig): ConfigProblem[] {
+  const findUnknownPeople = (names: readonly string[], ...path: ConfigProblem["path"]) =>
+    names.flatMap((name, index) => findUnknownName("person", [...path, index], name, listNames(people)));
   return notify.flatMap(({ channel, mention, then }, at) => [
-    ...findUnknownName("channel", ["notify", at, "channel"], channel, channels),
-    ...mention.flatMap((name, index) => findUnknownName("person", ["notify", at, "mention", index], name, people)),
-    ...(then?.mention ?? []).flatMap((name, index) =>
-      findUnknownName("person", ["notify", at, "then", "mention", index], name, people),
-    ),
+    ...findUnknownName("channel", ["notify", at, "channel"], channel, listNames(channels)),
+    ...findUnknownPeople(mention, "notify", at, "mention"),
+    ...findUnknownPeople(then?.mention ?? [], "notify", at, "then", "mention"),
   ]);
 }
-
-const findUnknownName = (
-  kind: string,
-  path: ConfigProblem["path"],
-  wanted: string,
-  known: readonly { readonly name: string }[],
-): ConfigProblem[] =>
-  known.some(({ name }) => name === wanted)
-    ? []
-    : [{ path, message: `there is no ${kind} ${wanted}${suggestName(wanted, listNames(known))}` }];
 
 /** The channels that receive a notice, on every platform. Consoles receive all notices. `at` is in milliseconds since 1970. */
 export function routesFor({ notify, accessConfig, chat }: NotifySettings, notice: RoutingKey, at: number): Route[] {
@@ -170,12 +161,4 @@ function isWithin({ from, to, timezone }: QuietHours, at: number): boolean {
   const clock = new Intl.DateTimeFormat("en-GB", { timeZone: timezone, hour: "2-digit", minute: "2-digit" });
   const time = clock.format(at);
   return from < to ? from <= time && time < to : time >= from || time < to;
-}
-
-function isTimezone(name: string): boolean {
-  try {
-    return Intl.DateTimeFormat("en", { timeZone: name }).resolvedOptions().timeZone !== "";
-  } catch {
-    return false;
-  }
 }

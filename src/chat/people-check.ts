@@ -4,12 +4,20 @@ import { joinWithAnd } from "../core/format.ts";
 /** People with an account in a chat: their names in the configuration and their ids there. */
 export type ChatPeople = readonly { readonly name: string; readonly id: string }[];
 
+/** What the doctor checks about a chat. */
+export interface ChatCheck {
+  /** `Slack channel ops`. */
+  readonly what: string;
+  /** Returns the result. @throws OpsError with the problem and how to fix it. */
+  readonly run: () => Promise<string>;
+}
+
 /** The doctor's check that a chat still lets everybody in whom the configuration names there. */
 export function peopleChecks(
   chat: "Slack" | "Discord",
   people: ChatPeople,
   isMember: (id: string) => Promise<boolean>,
-): { readonly what: string; readonly run: () => Promise<string> }[] {
+): ChatCheck[] {
   const run = async (): Promise<string> => {
     const found = await Promise.all(people.map(async ({ name, id }) => ((await isMember(id)) ? [] : [name])));
     const gone = found.flat();

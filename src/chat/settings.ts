@@ -1,5 +1,6 @@
 import { z } from "zod";
 import type { ConfigProblem } from "../auth/access-config.ts";
+import { discordId } from "../auth/principals.ts";
 import { Secret, Token } from "../core/secret.ts";
 
 /** The only workspace whose requests are accepted, whatever the tokens allow. */
@@ -20,16 +21,13 @@ const SlackFile = z.strictObject({
     .meta({ description: "Enterprise id, if the workspace belongs to an Enterprise Grid.", examples: ["E024BE7LD"] }),
 });
 
-const snowflake = (what: string) =>
-  z.string(`${what} is 17 to 20 digits; quote it`).regex(/^\d{17,20}$/, `${what} is 17 to 20 digits; quote it`);
-
 /** The only server whose requests are accepted. */
 const DiscordFile = z.strictObject({
-  guild: snowflake("a Discord server id").meta({
+  guild: discordId("server").meta({
     description: "Id of the server, in quotes.",
     examples: ["223456789012345678"],
   }),
-  application: snowflake("a Discord application id").meta({
+  application: discordId("application").meta({
     description: "Id of the application, in quotes.",
     examples: ["123456789012345678"],
   }),
@@ -129,19 +127,11 @@ export function validateChatConfig({ slack, discord }: z.infer<typeof ChatConfig
 export function chatSettings({ slack, discord }: z.infer<typeof ChatConfig>, env: Environment): ChatSettings {
   const secret = (text: string | undefined) => (text === undefined ? null : new Secret(text));
   const [botToken, token] = [secret(env.SLACK_BOT_TOKEN), secret(env.DISCORD_TOKEN)];
+  const [appToken, signingSecret] = [secret(env.SLACK_APP_TOKEN), secret(env.SLACK_SIGNING_SECRET)];
   const key = secret(env.PAGERDUTY_INTEGRATION_KEY);
   return {
     pagerduty: key && { key, apiUrl: env.PAGERDUTY_API_URL },
-    slack:
-      slack === null || botToken === null
-        ? null
-        : {
-            ...slack,
-            botToken,
-            appToken: secret(env.SLACK_APP_TOKEN),
-            signingSecret: secret(env.SLACK_SIGNING_SECRET),
-            apiUrl: env.SLACK_API_URL,
-          },
-    discord: discord === null || token === null ? null : { ...discord, token, apiUrl: env.DISCORD_API_URL },
+    slack: slack && botToken && { ...slack, botToken, appToken, signingSecret, apiUrl: env.SLACK_API_URL },
+    discord: discord && token && { ...discord, token, apiUrl: env.DISCORD_API_URL },
   };
 }

@@ -27,6 +27,9 @@ export interface ActionField {
   readonly required: boolean;
 }
 
+/** Characters that a field takes; a code has six. */
+export const maxFieldLength: Readonly<Record<ActionField["name"], number>> = { typed: 100, code: 10, reason: 500 };
+
 /** A button. Chat only carries its id: what it does is looked up when it is pressed. */
 export interface CardAction {
   readonly id: string;

@@ -1,3 +1,4 @@
+import { sha256 } from "../core/hash.ts";
 import type { Json } from "../core/json.ts";
 import { commandLineOf } from "../core/cards/run-queue-position.ts";
 import type { ChangingRun, MonitorStore } from "../core/monitoring.ts";

@@ -1,8 +1,7 @@
 import { sha256 } from "../core/hash.ts";
 import type { ArchiveAddresses } from "../core/services.ts";
 import { Secret } from "../core/secret.ts";
-import { secret } from "./cluster-secrets.ts";
-import type { SecretRows } from "./secret-rows.ts";
+import { type SecretRows, secret } from "./secret-rows.ts";
 
 /** Before the name of what was hidden of an address. */
 const prefix = "address/";

@@ -1,14 +1,12 @@
 import { z } from "zod";
 import type { BackupAccess, IdleBackups } from "../core/backup.ts";
-import { Secret } from "../core/secret.ts";
 import type { BackupAccessStore } from "../core/services.ts";
-import type { SecretRows } from "./secret-rows.ts";
+import { type SecretRows, secret } from "./secret-rows.ts";
 
 /** The names under which backups are stored that are on, and those that are off. */
 export const backupName = "backup";
 export const idleBackupName = "idle-backup";
 
-const secret = z.string().transform((value) => new Secret(value));
 const bucket = z.object({
   bucket: z.string(),
   accessKey: z.string(),

@@ -12,18 +12,7 @@ import { refuseReservedNames } from "../core/reserved-names.ts";
 import type { ClusterStore } from "../core/services.ts";
 import type { Row, Store } from "./sql/store.ts";
 
-type BlueprintStore = Pick<
-  ClusterStore,
-  | "blueprint"
-  | "configured"
-  | "configure"
-  | "setWebCount"
-  | "setMachineType"
-  | "setStorageMb"
-  | "setRegion"
-  | "addSite"
-  | "removeSite"
->;
+type BlueprintStore = Omit<ClusterStore, "inventory" | "saveInventory" | "forgetCluster" | "list" | "locks">;
 
 /** Stores blueprints, with all versions. `at` returns the time in ISO 8601. */
 export function createBlueprintStore(store: Store, at: () => string): BlueprintStore {
@@ -63,11 +52,8 @@ export function createBlueprintStore(store: Store, at: () => string): BlueprintS
       const { name } = blueprint;
       const last = await configured(name);
       const version = await update(name, (known) => {
-        const next =
-          known === undefined
-            ? blueprint
-            : keepAdded(keepScaled(blueprint, last ?? known, known), last ?? known, known);
-        return refuseReservedNames(next, known);
+        const next = known && keepAdded(keepScaled(blueprint, last ?? known, known), last ?? known, known);
+        return refuseReservedNames(next ?? blueprint, known);
       });
       await store.run(
         `insert into configured (cluster, web, json) values (?, ?, ?)

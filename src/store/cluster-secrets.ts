@@ -11,11 +11,9 @@ import type { SiteCertificates } from "../core/site-certificates.ts";
 import { backupName, StoredBackupAccess } from "./backup-access.ts";
 import { newKeyPair } from "./login-keys.ts";
 import { loadOther } from "./secret-exchange.ts";
-import type { SecretRows } from "./secret-rows.ts";
+import { type SecretRows, secret } from "./secret-rows.ts";
 import { accountName, StoredAccount } from "./site-certificate.ts";
 
-/** Stored as text. */
-export const secret = z.string().transform((value) => new Secret(value));
 const certificate = z.object({ certificate: z.string(), key: secret, fingerprint: z.string() });
 export const StoredKeyPair = z.object({ publicKey: z.string(), privateKey: secret });
 const perPair = <T extends z.ZodType>(value: T) => z.object({ lb: value, db: value, nfs: value });

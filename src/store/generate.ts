@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { pairRoles, type PairRole } from "../core/cluster.ts";
+import type { PairRole } from "../core/cluster.ts";
 import { Secret } from "../core/secret.ts";
 import type { Certificate } from "../core/certificate.ts";
 import { webServerName, type GeneratedSecrets } from "../core/secrets.ts";
@@ -13,11 +13,7 @@ export const createSiteKey = password;
 /** A key for Corosync and Pacemaker: 256 bytes, as `corosync-keygen` creates them. */
 const clusterKey = (): Secret<string> => new Secret(randomBytes(256).toString("base64"));
 
-const perPair = <T>(make: (role: PairRole) => T): Record<PairRole, T> => ({
-  lb: make("lb"),
-  db: make("db"),
-  nfs: make("nfs"),
-});
+const clusterKeys = () => ({ lb: clusterKey(), db: clusterKey(), nfs: clusterKey() });
 
 /** Generates all secrets of a cluster. The site's certificate is for `domains`. `now` is in milliseconds since 1970. */
 export async function generateSecrets(
@@ -28,17 +24,16 @@ export async function generateSecrets(
   // Nodes trust two authorities while certificates are exchanged, and tell them apart by name.
   const authority = await createAuthority(`Nonet ${cluster} ${randomBytes(4).toString("hex")}`, now);
   const siteDomains = domains.length === 0 ? [cluster] : domains;
-  const [qnetd, site, web, ...qdevices] = await Promise.all([
+  const signQdevice = (role: PairRole) =>
+    authority.sign({ commonName: `${cluster}-${role}`, usage: "client", domains: [] });
+  const [qnetd, site, web, lb, db, nfs] = await Promise.all([
     authority.sign({ commonName: "Qnetd Server", usage: "server", domains: [] }),
     authority.sign({ commonName: siteDomains[0] ?? cluster, usage: "server", domains: siteDomains }),
     signWebCertificate(authority),
-    ...pairRoles.map((role) => authority.sign({ commonName: `${cluster}-${role}`, usage: "client", domains: [] })),
+    signQdevice("lb"),
+    signQdevice("db"),
+    signQdevice("nfs"),
   ]);
-  const qdeviceOf = (role: PairRole): Certificate => {
-    const certificate = qdevices[pairRoles.indexOf(role)];
-    if (certificate === undefined) throw new TypeError(`no qdevice certificate for ${role}`);
-    return certificate;
-  };
   return {
     rootPassword: password(),
     replicationPassword: password(),
@@ -46,11 +41,11 @@ export async function generateSecrets(
     monitorPassword: password(),
     siteKey: createSiteKey(),
     drbdSecret: password(),
-    corosyncKey: perPair(clusterKey),
-    pacemakerKey: perPair(clusterKey),
+    corosyncKey: clusterKeys(),
+    pacemakerKey: clusterKeys(),
     authority: authority.certificate,
     qnetd,
-    qdevice: perPair(qdeviceOf),
+    qdevice: { lb, db, nfs },
     site,
     web,
     sftp: newKeyPair(),

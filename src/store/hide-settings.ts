@@ -1,3 +1,4 @@
+import { attempt } from "../core/attempt.ts";
 import type { KnownSecrets, Secret } from "../core/secret.ts";
 import { parseSiteSettings } from "../core/site-settings.ts";
 
@@ -17,18 +18,10 @@ export function hideSettings(known: KnownSecrets, text: Secret<string>): void {
 }
 
 /** A file that somebody else wrote may hold lines that are none; the others count. */
-function readSettings(text: string): Map<string, string> {
-  try {
-    return parseSiteSettings(text);
-  } catch {
-    return new Map(text.split("\n").flatMap((line) => parseLine(line)));
-  }
-}
+const readSettings = (text: string): Map<string, string> =>
+  attempt(() => parseSiteSettings(text)) ?? new Map(text.split("\n").flatMap((line) => parseLine(line)));
 
 function parseLine(line: string): [string, string][] {
-  try {
-    return [...parseSiteSettings(line)];
-  } catch {
-    return [["secret", line.slice(line.indexOf("=") + 1).replaceAll(/^["'\s]+|["'\s]+$/g, "")]];
-  }
+  const value = line.slice(line.indexOf("=") + 1).replaceAll(/^["'\s]+|["'\s]+$/g, "");
+  return attempt(() => [...parseSiteSettings(line)]) ?? [["secret", value]];
 }

@@ -5,14 +5,8 @@ import type { LoginKeys } from "../core/services.ts";
 import { hostKeyPrefix, loadOther } from "./secret-exchange.ts";
 import type { SecretRows } from "./secret-rows.ts";
 
-/** The keys between the bot and nodes, of which there may be two while they are exchanged. */
-interface StoredLoginKeys {
-  botKey(cluster?: string): Promise<KeyPair>;
-  botPublicKeys(cluster: string): Promise<readonly string[]>;
-  loginKeys(cluster: string, node: string): Promise<LoginKeys>;
-}
-
 /**
+ * The keys between the bot and nodes, of which there may be two while they are exchanged.
  * @param read a stored value, if there is one
  * @param shared the key of clusters that have none of their own
  */
@@ -20,7 +14,7 @@ export function openLoginKeys(
   rows: SecretRows,
   read: (stored: unknown) => KeyPair | undefined,
   shared: () => Promise<KeyPair>,
-): StoredLoginKeys {
+) {
   /** The current one first. */
   const stored = async (cluster: string, name: string): Promise<KeyPair[]> => {
     const found = await Promise.all([rows.load(cluster, name), loadOther(rows, cluster, name)]);
@@ -31,9 +25,9 @@ export function openLoginKeys(
     return own.length === 0 ? [await shared()] : own;
   };
   return {
-    botKey: async (cluster) => (cluster === undefined ? undefined : (await botKeys(cluster))[0]) ?? shared(),
-    botPublicKeys: async (cluster) => (await botKeys(cluster)).map(({ publicKey }) => publicKey),
-    loginKeys: async (cluster, node) => ({
+    botKey: async (cluster?: string) => (cluster === undefined ? undefined : (await botKeys(cluster))[0]) ?? shared(),
+    botPublicKeys: async (cluster: string) => (await botKeys(cluster)).map(({ publicKey }) => publicKey),
+    loginKeys: async (cluster: string, node: string): Promise<LoginKeys> => ({
       keys: (await botKeys(cluster)).map(({ privateKey }) => privateKey),
       hostKeys: (await stored(cluster, `${hostKeyPrefix}${node}`)).map(({ publicKey }) => publicKey),
     }),

@@ -40,10 +40,8 @@ export function openMetricHistory(store: Store, now: () => number): WritableMetr
   const write = async (isDue: (bucket: Bucket) => boolean) => {
     const due = [...collected].filter(([, bucket]) => isDue(bucket));
     for (const [key] of due) collected.delete(key);
-    await writeBuckets(
-      store,
-      due.map(([, bucket]) => bucket),
-    );
+    const buckets = due.map(([, bucket]) => bucket);
+    await writeBuckets(store, buckets);
   };
   return {
     async add(cluster, samples, at) {

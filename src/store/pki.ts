@@ -1,7 +1,8 @@
 // oxlint-disable-next-line import/no-unassigned-import -- @peculiar/x509 needs it, and needs it first.
 import "reflect-metadata";
-import { createHash, webcrypto } from "node:crypto";
+import { webcrypto } from "node:crypto";
 import * as x509 from "@peculiar/x509";
+import { sha256 } from "../core/hash.ts";
 import { Secret } from "../core/secret.ts";
 import type { Certificate } from "../core/certificate.ts";
 
@@ -124,8 +125,7 @@ async function toCertificate(certificate: x509.X509Certificate, key: webcrypto.C
   };
 }
 
-const fingerprintOf = ({ rawData }: x509.X509Certificate): string =>
-  createHash("sha256").update(Buffer.from(rawData)).digest("hex");
+const fingerprintOf = ({ rawData }: x509.X509Certificate): string => sha256(Buffer.from(rawData));
 
 async function toPem(key: webcrypto.CryptoKey): Promise<Secret<string>> {
   const pkcs8 = await webcrypto.subtle.exportKey("pkcs8", key);

@@ -2,6 +2,7 @@ import { closeSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { z } from "zod";
+import { attempt } from "../core/attempt.ts";
 import { OpsError } from "../core/errors.ts";
 import { storeUnusableError } from "./sql/store.ts";
 import { localDiskHint } from "./sql/sqlite.ts";
@@ -42,13 +43,9 @@ function isBusy(error: unknown): boolean {
 }
 
 function storeInUse(stateDir: string, ownerFile: string, cause: unknown): OpsError {
-  let owner = "another process";
-  try {
-    const { pid, startedAt } = Owner.parse(JSON.parse(readFileSync(ownerFile, "utf8")));
-    owner = `process ${pid} (started ${startedAt})`;
-  } catch {
-    // The owner has not written the file yet.
-  }
+  // The owner may not have written the file yet.
+  const known = attempt(() => Owner.parse(JSON.parse(readFileSync(ownerFile, "utf8"))));
+  const owner = known === undefined ? "another process" : `process ${known.pid} (started ${known.startedAt})`;
   return new OpsError({
     code: "store_in_use",
     message: `Nonet is already running on ${stateDir}: ${owner} holds the store.`,

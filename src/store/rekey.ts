@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { chownSync, existsSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "../core/attempt.ts";
 import { OpsError } from "../core/errors.ts";
 import { decrypt, encrypt } from "./encryption.ts";
 import { keyFile, parseKey, readMasterKey, type MasterKey } from "./key.ts";
@@ -45,7 +46,9 @@ export async function finishRekey(store: Store, stateDir: string): Promise<void>
   if (!existsSync(path)) return;
   const key = parseKey(readFileSync(path, "utf8"), `the key file ${path}`);
   const row = await store.get("select sealed from secrets where cluster = '' and name = 'seal'");
-  if (opens(store, key, "/seal", row?.["sealed"])) renameSync(path, keyFile(stateDir));
+  const sealed = row?.["sealed"];
+  const opens = sealed instanceof Uint8Array && attempt(() => decrypt(store, key, "/seal", sealed)) !== undefined;
+  if (opens) renameSync(path, keyFile(stateDir));
 }
 
 function createNextKey(stateDir: string): MasterKey {
@@ -62,21 +65,10 @@ async function encryptAgain(sql: Sql, store: Store, old: MasterKey, next: Master
   for (const { cluster, name, sealed } of rows) {
     const label = `${String(cluster)}/${String(name)}`;
     const value = decrypt(store, old, label, sealed as Uint8Array);
-    await sql.run("update secrets set sealed = ? where cluster = ? and name = ?", [
-      encrypt(next, label, value),
-      String(cluster),
-      String(name),
-    ]);
+    const values = [encrypt(next, label, value), String(cluster), String(name)];
+    await sql.run("update secrets set sealed = ? where cluster = ? and name = ?", values);
   }
   return rows.length;
-}
-
-function opens(store: Store, key: MasterKey, label: string, sealed: unknown): boolean {
-  try {
-    return sealed instanceof Uint8Array && decrypt(store, key, label, sealed) !== undefined;
-  } catch {
-    return false;
-  }
 }
 
 /** Milliseconds after which a bot without a heartbeat is gone. */

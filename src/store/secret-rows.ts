@@ -1,6 +1,11 @@
+import { z } from "zod";
+import { Secret } from "../core/secret.ts";
 import { decrypt, encrypt } from "./encryption.ts";
 import type { MasterKey } from "./key.ts";
 import type { Store } from "./sql/store.ts";
+
+/** A secret, which is stored as text. */
+export const secret = z.string().transform((value) => new Secret(value));
 
 /** A value under its name; `undefined` deletes it. */
 export type Entry = readonly [name: string, value: unknown];
@@ -25,6 +30,7 @@ export interface SecretRows {
 
 /** `now` is in milliseconds since 1970. */
 export function openSecretRows(store: Store, key: MasterKey, now: () => number): SecretRows {
+  const at = () => new Date(now()).toISOString();
   const read = (cluster: string, name: string, sealed: unknown): unknown =>
     sealed instanceof Uint8Array ? decrypt(store, key, `${cluster}/${name}`, sealed) : undefined;
   return {
@@ -36,7 +42,7 @@ export function openSecretRows(store: Store, key: MasterKey, now: () => number):
       store.transaction(async (sql) => {
         const row = await sql.get(
           "insert into secrets values (?, ?, ?, ?) on conflict (cluster, name) do nothing returning name",
-          [cluster, name, encrypt(key, `${cluster}/${name}`, value), new Date(now()).toISOString()],
+          [cluster, name, encrypt(key, `${cluster}/${name}`, value), at()],
         );
         if (row !== undefined) await sql.announce("nonet_secrets", cluster);
         return row !== undefined;
@@ -52,12 +58,7 @@ export function openSecretRows(store: Store, key: MasterKey, now: () => number):
           await sql.run("delete from secrets where cluster = ? and name = ?", [cluster, name]);
           if (value === undefined) continue;
           const sealed = encrypt(key, `${cluster}/${name}`, value);
-          await sql.run("insert into secrets values (?, ?, ?, ?)", [
-            cluster,
-            name,
-            sealed,
-            new Date(now()).toISOString(),
-          ]);
+          await sql.run("insert into secrets values (?, ?, ?, ?)", [cluster, name, sealed, at()]);
         }
         await sql.announce("nonet_secrets", cluster);
       }),

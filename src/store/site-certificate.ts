@@ -1,10 +1,8 @@
 import { z } from "zod";
+import { attempt } from "../core/attempt.ts";
 import { parseCertificateValidity, type Validity } from "../core/certificate.ts";
-import { Secret } from "../core/secret.ts";
 import { sharedName, type PublicCertificate, type SiteCertificates } from "../core/site-certificates.ts";
-import type { SecretRows } from "./secret-rows.ts";
-
-const secret = z.string().transform((value) => new Secret(value));
+import { type SecretRows, secret } from "./secret-rows.ts";
 
 /** The name under which the account at the authority is stored. */
 export const accountName = "acme-account";
@@ -15,13 +13,8 @@ export const certificateName = "site-certificate";
 const problemsName = "certificate-problems";
 
 /** One that cannot be read has ended: another takes its place. */
-function readValidity(certificate: string): Validity {
-  try {
-    return parseCertificateValidity(certificate)[0] ?? { from: 0, until: 0 };
-  } catch {
-    return { from: 0, until: 0 };
-  }
-}
+const readValidity = (certificate: string): Validity =>
+  attempt(() => parseCertificateValidity(certificate))?.[0] ?? { from: 0, until: 0 };
 
 export const StoredAccount = z.object({
   key: secret,

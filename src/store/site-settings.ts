@@ -1,8 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { Secret } from "../core/secret.ts";
 import type { SiteSettings } from "../core/services.ts";
-import { secret } from "./cluster-secrets.ts";
-import type { SecretRows } from "./secret-rows.ts";
+import { type SecretRows, secret } from "./secret-rows.ts";
 
 /** Before the name of a site whose settings are stored. */
 export const settingsPrefix = "settings/";

@@ -2,19 +2,12 @@ import { z } from "zod";
 import type { LoginKeys, Vault } from "../core/services.ts";
 import { KnownSecrets, Secret } from "../core/secret.ts";
 import type { FencingAccess, KeyPair } from "../core/secrets.ts";
-import {
-  completeSecrets,
-  listSiteSecrets,
-  loadGenerator,
-  secret,
-  StoredKeyPair,
-  StoredSecrets,
-} from "./cluster-secrets.ts";
+import { completeSecrets, listSiteSecrets, loadGenerator, StoredKeyPair, StoredSecrets } from "./cluster-secrets.ts";
 import type { MasterKey } from "./key.ts";
 import { hasFullLength, newKeyPair, openLoginKeys } from "./login-keys.ts";
 import { currentName, deployKeyPrefix, hostKeyPrefix, openSecretExchange } from "./secret-exchange.ts";
 import { forgetSite } from "./removed-site.ts";
-import { openSecretRows, type SecretRows } from "./secret-rows.ts";
+import { openSecretRows, type SecretRows, secret } from "./secret-rows.ts";
 import {
   accountName,
   certificateName,
@@ -153,12 +146,7 @@ export async function openVault(
 /** Secrets that are generated when they are first needed. */
 function openGenerated(store: Store, rows: SecretRows, known: KnownSecrets) {
   const queue = createNamedQueue();
-  const getOrCreate = <T>(
-    cluster: string,
-    name: string,
-    schema: z.ZodType<T>,
-    create: () => Promise<T> | T,
-  ): Promise<T> =>
+  const getOrCreate = <T>(cluster: string, name: string, schema: z.ZodType<T>, create: () => Promise<T> | T) =>
     queue(`${cluster}/${name}`, async () => {
       const stored = await rows.load(cluster, name);
       // Loaded again, because another process may have been faster.

@@ -1,31 +1,15 @@
 import type { Metrics } from "./metrics.ts";
 
-/** Counts what goes in and out: to nodes, Linode and chat, and people's requests. */
-export interface IoMetrics {
-  /** A connection (`failed`: the code of its error, else `null`) or a script on a node. */
-  readonly roundTrip: (trip: {
-    readonly kind: "connect" | "run";
-    readonly milliseconds: number;
-    readonly failed: string | null;
-  }) => void;
-  /** `status`: HTTP status, `null` without a response. */
-  readonly linodeCall: (call: { readonly method: string; readonly status: number | null }) => void;
-  /** A message could not be delivered to a chat (`slack`). It is retried unless the error is permanent (`gone`). */
-  readonly chatFailure: (chat: string, gone: boolean) => void;
-  /** The result of a request: `ok`, or the code of its error. */
-  readonly request: (result: string) => void;
-  /** A chat (`slack`) limited the rate of requests. */
-  readonly rateLimit: (chat: string) => void;
-}
+/** A connection (`failed`: the code of its error, else `null`) or a script on a node. */
+type RoundTrip = Readonly<{ kind: "connect" | "run"; milliseconds: number; failed: string | null }>;
 
-export function createIoMetrics({ counter, histogram }: Metrics): IoMetrics {
+export type IoMetrics = ReturnType<typeof createIoMetrics>;
+
+/** Counts what goes in and out: to nodes, Linode and chat, and people's requests. */
+export function createIoMetrics({ counter, histogram }: Metrics) {
   const tripBuckets = [0.005, 0.02, 0.1, 0.5, 1, 5, 10, 60, 600];
-  const trips = histogram(
-    "nonet_ssh_round_trip_seconds",
-    "Time to connect to nodes and run scripts.",
-    tripBuckets,
-    "kind",
-  );
+  const tripHelp = "Time to connect to nodes and run scripts.";
+  const trips = histogram("nonet_ssh_round_trip_seconds", tripHelp, tripBuckets, "kind");
   const failures = counter("nonet_ssh_connect_failures_total", "Failed connections to nodes, by error.", "code");
   for (const code of ["unreachable", "ssh_denied", "host_key_changed"]) failures.inc({ code }, 0);
   const statusHelp = "status is a class such as 2xx, 429, or none without a response";
@@ -35,14 +19,19 @@ export function createIoMetrics({ counter, histogram }: Metrics): IoMetrics {
   const requests = counter("nonet_requests_total", "Requests of people; result is ok or the error.", "result");
   const limits = counter("nonet_chat_rate_limits_total", "Chat responses that limit the rate (429).", "chat");
   return {
-    roundTrip: ({ kind, milliseconds, failed }) => {
+    roundTrip: ({ kind, milliseconds, failed }: RoundTrip) => {
       if (failed === null) trips.observe({ kind }, milliseconds / 1000);
       else failures.inc({ code: failed });
     },
-    linodeCall: ({ method, status }) => calls.inc({ method, status: statusClass(status) }),
-    chatFailure: (chat, gone) => undelivered.inc({ chat, fate: gone ? "gone" : "again" }),
-    request: (result) => requests.inc({ result }),
-    rateLimit: (chat) => limits.inc({ chat }),
+    /** `status`: HTTP status, `null` without a response. */
+    linodeCall: ({ method, status }: Readonly<{ method: string; status: number | null }>) =>
+      calls.inc({ method, status: statusClass(status) }),
+    /** A message could not be delivered to a chat (`slack`). It is retried unless the error is permanent (`gone`). */
+    chatFailure: (chat: string, gone: boolean) => undelivered.inc({ chat, fate: gone ? "gone" : "again" }),
+    /** The result of a request: `ok`, or the code of its error. */
+    request: (result: string) => requests.inc({ result }),
+    /** A chat (`slack`) limited the rate of requests. */
+    rateLimit: (chat: string) => limits.inc({ chat }),
   };
 }
 

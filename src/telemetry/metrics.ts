@@ -13,31 +13,21 @@ interface GaugeSpec {
   readonly read: () => Reading | Promise<Reading>;
 }
 
-/** Creates the metrics of one bot. */
-export interface Metrics {
-  readonly registry: Registry;
-  readonly counter: <L extends string>(name: string, help: string, ...labelNames: L[]) => Counter<L>;
-  readonly histogram: <L extends string>(
-    name: string,
-    help: string,
-    buckets: readonly number[],
-    ...labelNames: L[]
-  ) => Histogram<L>;
-  /** @throws OpsError `bad_metric` if the name is taken. */
-  readonly gauge: (spec: GaugeSpec) => void;
-}
+export type Metrics = ReturnType<typeof openMetrics>;
 
-/** Begins with the metrics of the process and its event loop (`process_*`, `nodejs_*`). */
-export function openMetrics(): Metrics {
+/** Creates the metrics of one bot, beginning with those of the process and its event loop (`process_*`, `nodejs_*`). */
+export function openMetrics() {
   const registry = new Registry();
   const registers = [registry];
   collectDefaultMetrics({ register: registry });
   return {
     registry,
-    counter: (name, help, ...labelNames) => new Counter({ name, help, labelNames, registers }),
-    histogram: (name, help, buckets, ...labelNames) =>
+    counter: <L extends string>(name: string, help: string, ...labelNames: L[]) =>
+      new Counter({ name, help, labelNames, registers }),
+    histogram: <L extends string>(name: string, help: string, buckets: readonly number[], ...labelNames: L[]) =>
       new Histogram({ name, help, buckets: [...buckets], labelNames, registers }),
-    gauge: ({ name, help, label = "", read }) => {
+    /** @throws OpsError `bad_metric` if the name is taken. */
+    gauge: ({ name, help, label = "", read }: GaugeSpec) => {
       if (registry.getSingleMetric(name) !== undefined) {
         throw new OpsError({ code: "bad_metric", message: `There is a metric ${name} already.` });
       }

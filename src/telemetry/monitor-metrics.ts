@@ -31,11 +31,7 @@ export function createMonitorMetrics({ histogram, registry }: Metrics): (round: 
 }
 
 /** Without a time, there is no sample, instead of one of 1970. */
-function setOrRemove<L extends string>(
-  gauge: Gauge<L>,
-  labels: Record<L, string>,
-  at: number | null | undefined,
-): void {
+function setOrRemove<L extends string>(gauge: Gauge<L>, labels: Record<L, string>, at?: number | null): void {
   if (at === null || at === undefined) gauge.remove(labels);
   else gauge.set(labels, at / 1000);
 }

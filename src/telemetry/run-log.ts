@@ -70,13 +70,8 @@ function describeEvent(event: RunEvent): string {
   }
 }
 
-function describeEnd({
-  outcome,
-  result,
-  failure,
-  changed,
-  seconds,
-}: Extract<RunEvent, { kind: "run.finished" }>): string {
+function describeEnd(event: Extract<RunEvent, { kind: "run.finished" }>): string {
+  const { outcome, result, failure, changed, seconds } = event;
   const why = failure === null ? (result?.verdict ?? "") : describeFailure(failure);
   return `The run finished: ${outcome}, ${pluralize(changed, "change")}, ${seconds.toFixed(1)} s. ${why}`.trim();
 }

@@ -3,8 +3,7 @@ import type { FormValues, MessageRef, SubmitResult } from "../../core/bot-api.ts
 import { OpsError } from "../../core/errors.ts";
 import { withTimeout } from "../../core/with-timeout.ts";
 import type { Incoming, DiscordContext } from "./context.ts";
-import { knownRunMessage } from "./known-run.ts";
-import { isStillRelevant, replyWithError, replyLate } from "./late-replies.ts";
+import { knownRunMessage, isStillRelevant, replyLate, runAcknowledged } from "./requests.ts";
 import { replaceMentions } from "./mentions.ts";
 import { resultMessage, failureMessage } from "./messages.ts";
 import { actionModal, readFormValues } from "./modal.ts";
@@ -29,15 +28,13 @@ type Pressed = Incoming<ButtonInteraction | ModalSubmitInteraction>;
 export async function handleButtonClick(context: DiscordContext, incoming: Incoming<ButtonInteraction>): Promise<void> {
   const { api, now } = context;
   const { interaction } = incoming;
-  const [id, messageRef] = buttonOf(incoming);
-  const found = await withTimeout(lookupMs, api.findButton(id, messageRef), busy).then(
-    (action) => ({ action }),
-    (error: unknown) => ({ error }),
+  const action = await withTimeout(lookupMs, api.findButton(...buttonOf(incoming)), busy).catch(
+    async (error: unknown) => void (await replyPrivately(interaction, failureMessage(title, error, now()))),
   );
-  if ("error" in found) return void (await replyPrivately(interaction, failureMessage(title, found.error, now())));
-  if (found.action.fields.length === 0)
+  if (action === undefined) return;
+  if (action.fields.length === 0)
     return press(context, incoming, {}, await sendFirstAnswer(interaction, () => interaction.deferUpdate()));
-  const ack = await sendFirstAnswer(interaction, () => interaction.showModal(actionModal(found.action)));
+  const ack = await sendFirstAnswer(interaction, () => interaction.showModal(actionModal(action)));
   if (ack === "late" && isStillRelevant(context, incoming))
     await replyLate(context, incoming, "Nothing was done; please press the button again.");
 }
@@ -53,22 +50,12 @@ export async function handleModalSubmission(
   await press(context, incoming, values, ack);
 }
 
-async function press(context: DiscordContext, incoming: Pressed, values: FormValues, ack: Ack): Promise<void> {
-  const { api, session, userQueue } = context;
-  if (ack === "taken") return;
-  // Stored before anything is done, so that a new process does not do it again.
-  await session.save();
-  const isLate = ack === "late";
-  if (isLate && !isStillRelevant(context, incoming)) return;
-  const [id, messageRef] = buttonOf(incoming);
-  await userQueue.run(incoming.caller.id, async () => {
-    const outcome = await api.press(id, messageRef, values, incoming.caller).then(
-      (result) => ({ result }),
-      (error: unknown) => ({ error }),
-    );
-    if ("result" in outcome) return showResult(context, incoming, outcome.result, isLate);
-    const delivery = isLate ? "late" : followUp;
-    await replyWithError(context, incoming, { title, error: outcome.error, delivery });
+function press(context: DiscordContext, incoming: Pressed, values: FormValues, ack: Ack): Promise<void> {
+  return runAcknowledged(context, incoming, ack, {
+    title,
+    run: () => context.api.press(...buttonOf(incoming), values, incoming.caller),
+    showResult: (result, isLate) => showResult(context, incoming, result, isLate),
+    sendError: followUp,
   });
 }
 

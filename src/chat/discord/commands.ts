@@ -1,4 +1,5 @@
 import { ApplicationCommandOptionType, InteractionContextType } from "discord.js";
+import { z } from "zod";
 import type { Command } from "../../core/command.ts";
 import type { FormValues } from "../../core/bot-api.ts";
 import { OpsError } from "../../core/errors.ts";
@@ -17,19 +18,22 @@ const optionTypes = {
   number: ApplicationCommandOptionType.Number,
 } as const;
 
-/** An option as it is registered in Discord. */
-interface DiscordOption {
-  readonly type: number;
-  readonly name: string;
-  readonly description: string;
-  readonly required?: boolean;
-  readonly choices?: readonly { readonly name: string; readonly value: string | number }[];
-  readonly min_value?: number;
-  readonly max_value?: number;
-  readonly max_length?: number;
-  readonly autocomplete?: boolean;
-  readonly options?: readonly DiscordOption[];
-}
+/** An option as it is registered in Discord, without fields that Nonet never sets. */
+export type DiscordOption = z.infer<typeof DiscordOption>;
+export const DiscordOption = z.object({
+  type: z.int(),
+  name: z.string(),
+  description: z.string(),
+  required: z.boolean().optional(),
+  choices: z.array(z.object({ name: z.string(), value: z.union([z.string(), z.number()]) })).optional(),
+  min_value: z.number().optional(),
+  max_value: z.number().optional(),
+  max_length: z.number().optional(),
+  autocomplete: z.boolean().optional(),
+  get options() {
+    return z.array(DiscordOption).optional();
+  },
+});
 
 /** A slash command as it is registered in Discord. */
 export interface DiscordCommand {

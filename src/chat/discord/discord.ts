@@ -5,29 +5,22 @@ import type { BotApi } from "../../core/bot-api.ts";
 import { OpsError, toFailure } from "../../core/errors.ts";
 import type { Log } from "../../core/log.ts";
 import { RateLimitedError, type Notifier } from "../../core/notifier.ts";
-import type { Secret } from "../../core/secret.ts";
 import { cached } from "../cached.ts";
 import { discordCommands } from "./commands.ts";
 import { DiscordRejectedError } from "./errors.ts";
 import { Gateway } from "./gateway.ts";
 import { InteractionDispatcher } from "./dispatcher.ts";
+import type { AllowedServer } from "./interaction.ts";
 import { isInServer } from "./members.ts";
 import { PerUserQueue } from "./per-user-queue.ts";
 import { DiscordNotifier } from "./notifier.ts";
 import { Pictures } from "./pictures.ts";
 import { CommandRegistration } from "./register.ts";
-import { DiscordRest } from "./rest.ts";
+import { DiscordRest, type DiscordRestOptions } from "./rest.ts";
 import { type TextStore, Session } from "./session.ts";
 import { Threads } from "./threads.ts";
 
-export interface DiscordOptions {
-  readonly token: Secret<string>;
-  /** `https://discord.com/api`, without a version. */
-  readonly apiUrl: string;
-  /** Id of the only server whose interactions are accepted. */
-  readonly guild: string;
-  /** Id of the bot's application. */
-  readonly application: string;
+export interface DiscordOptions extends DiscordRestOptions, AllowedServer {
   readonly commands: readonly Command[];
   /** A person's user id in Discord; `undefined` when the configuration has none. */
   readonly idOf: (name: string) => string | undefined;
@@ -38,8 +31,6 @@ export interface DiscordOptions {
   /** Milliseconds since 1970. */
   readonly now: () => number;
   readonly log: Log;
-  /** Called at every rate limit. */
-  readonly onRateLimit: () => void;
   /** Milliseconds between attempts to register the commands while the bot is not in the server. */
   readonly inviteCheckMs?: number;
 }

@@ -2,31 +2,21 @@ import { Client, type Guild, RequestMethod, Routes } from "discord.js";
 import { z } from "zod";
 import type { Command } from "../../core/command.ts";
 import { OpsError } from "../../core/errors.ts";
-import type { Secret } from "../../core/secret.ts";
 import { joinWithAnd } from "../../core/format.ts";
 import { discordCommands } from "./commands.ts";
 import { DiscordRejectedError, throwTranslated, toClientError, wrongApplication } from "./errors.ts";
-import { peopleChecks, type ChatPeople } from "../people-check.ts";
+import { peopleChecks, type ChatPeople, type ChatCheck } from "../people-check.ts";
+import type { AllowedServer } from "./interaction.ts";
 import { isInServer } from "./members.ts";
 import { missingPermissions, notInvited } from "./permissions.ts";
 import { areRegistered } from "./register.ts";
-import { DiscordRest } from "./rest.ts";
+import { DiscordRest, type DiscordRestOptions } from "./rest.ts";
 
-export interface DoctorOptions {
-  readonly token: Secret<string>;
-  readonly apiUrl: string;
-  readonly guild: string;
-  readonly application: string;
+export interface DoctorOptions extends Omit<DiscordRestOptions, "onRateLimit">, AllowedServer {
   /** The configured channels that are in Discord. */
   readonly channels: readonly { readonly name: string; readonly id: string }[];
   readonly people?: ChatPeople;
   readonly commands: readonly Command[];
-}
-
-export interface DiscordCheck {
-  readonly what: string;
-  /** Returns the result. @throws OpsError with the problem and how to fix it. */
-  readonly run: () => Promise<string>;
 }
 
 const Application = z.object({
@@ -39,7 +29,7 @@ const Application = z.object({
 const Bot = z.object({ id: z.string() });
 
 /** Checks of the Discord app: token, server, channels and commands. They change nothing. */
-export function discordChecks(options: DoctorOptions): DiscordCheck[] {
+export function discordChecks(options: DoctorOptions): ChatCheck[] {
   const { application, guild: guildId, channels, commands, people = [] } = options;
   const rest = new DiscordRest({ ...options, onRateLimit: () => undefined });
   const client = new Client({ intents: [], rest: rest.clientOptions });

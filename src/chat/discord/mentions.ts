@@ -1,5 +1,6 @@
 import type { Interaction } from "discord.js";
 import type { BotApi, FormValues } from "../../core/bot-api.ts";
+import { formatDateTime } from "../../core/format.ts";
 
 /** What Discord's client puts in the place of a channel, a person, a role, an emoji, a time or a command. */
 const mention = /<(?:(#|@&|@!?)(\d{15,20})|a?(:\w+:)\d+|t:(-?\d{1,12})(?::\w)?|(\/[^:<>]+):\d+)>/g;
@@ -15,7 +16,7 @@ export function replaceMentions(values: FormValues, interaction: Interaction, ap
   const replace = (text: string): string =>
     text.replaceAll(mention, (_all, kind?: string, id = "", emoji?: string, seconds?: string, command?: string) => {
       if (kind !== undefined) return nameOf(kind, id);
-      return emoji ?? command ?? `${new Date(Number(seconds) * 1000).toISOString().slice(0, 16).replace("T", " ")} UTC`;
+      return emoji ?? command ?? formatDateTime(Number(seconds) * 1000);
     });
   return Object.fromEntries(Object.entries(values).map(([name, text]) => [name, replace(text)]));
 }

@@ -5,15 +5,12 @@ import {
   type APIModalInteractionResponseCallbackData,
   type ModalData,
 } from "discord.js";
-import type { ActionField, CardAction } from "../../core/action.ts";
+import { type ActionField, type CardAction, maxFieldLength } from "../../core/action.ts";
 import type { FormValues } from "../../core/bot-api.ts";
 import { sanitizeLine } from "../../render/message/text.ts";
 
 /** Discord allows five components. */
 const maxFields = 5;
-/** Characters; a code has six. */
-const maxLength: Record<ActionField["name"], number> = { typed: 100, code: 10, reason: 500 };
-
 /** A form with the fields of a button. The submission returns the button's id and message. */
 export function actionModal(action: CardAction): APIModalInteractionResponseCallbackData {
   return {
@@ -34,7 +31,7 @@ function fieldLabel({ name, label, hint, required }: ActionField): APILabelCompo
       custom_id: name,
       style: name === "reason" ? TextInputStyle.Paragraph : TextInputStyle.Short,
       required,
-      max_length: maxLength[name],
+      max_length: maxFieldLength[name],
     },
   };
 }

@@ -93,10 +93,8 @@ export class DiscordNotifier implements Notifier {
   reply(text: TextMessage, messageId: string, delivery: Delivery): Promise<void> {
     return deliver(async () => {
       const { idOf, threads } = this.#options;
-      const { body, files } = textMessage(
-        text,
-        text.mentions.flatMap((name) => idOf(name) ?? []),
-      );
+      const mentionIds = text.mentions.flatMap((name) => idOf(name) ?? []);
+      const { body, files } = textMessage(text, mentionIds);
       const channel = channelOf(delivery);
       const send = (target: string, reference: object = {}) =>
         this.#post(target, { body: { ...body, ...reference }, files }, delivery, text.tone === "log");

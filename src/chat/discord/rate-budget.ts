@@ -38,7 +38,7 @@ export class DiscordRateBudget {
     }
   }
 
-  /** Takes remainingMs the limits of a response. */
+  /** Records the limits of a response. */
   update(bucket: string, { status, isOldMessage, header }: RateLimitHeaders): void {
     const now = this.#now();
     const scope = header("x-ratelimit-scope");

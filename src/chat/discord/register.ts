@@ -4,31 +4,14 @@ import PQueue from "p-queue";
 import { z } from "zod";
 import { describeFailure, type OpsError, toFailure } from "../../core/errors.ts";
 import type { Log } from "../../core/log.ts";
-import type { DiscordCommand } from "./commands.ts";
+import { type DiscordCommand, DiscordOption } from "./commands.ts";
 import { isRejectedWith } from "./errors.ts";
 import type { AllowedServer } from "./interaction.ts";
 import { notInvited } from "./permissions.ts";
 import type { DiscordRest } from "./rest.ts";
 
-/** An option as Discord returns it, without fields that Nonet never sets. */
-type RegisteredOption = z.infer<typeof RegisteredOption>;
-const RegisteredOption = z.object({
-  type: z.int(),
-  name: z.string(),
-  description: z.string(),
-  required: z.boolean().optional(),
-  choices: z.array(z.object({ name: z.string(), value: z.union([z.string(), z.number()]) })).optional(),
-  min_value: z.number().optional(),
-  max_value: z.number().optional(),
-  max_length: z.number().optional(),
-  autocomplete: z.boolean().optional(),
-  get options() {
-    return z.array(RegisteredOption).optional();
-  },
-});
-
 const Registered = z.array(
-  RegisteredOption.extend({ default_member_permissions: z.string().nullish(), contexts: z.array(z.int()).nullish() }),
+  DiscordOption.extend({ default_member_permissions: z.string().nullish(), contexts: z.array(z.int()).nullish() }),
 );
 
 export interface RegistrationOptions {
@@ -126,7 +109,7 @@ const normalizeOption = ({
   options = [],
   choices = [],
   ...rest
-}: RegisteredOption): RegisteredOption => ({
+}: DiscordOption): DiscordOption => ({
   ...rest,
   required,
   autocomplete,

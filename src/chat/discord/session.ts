@@ -1,6 +1,7 @@
 import type { SessionInfo } from "discord.js";
 import { z } from "zod";
 import { toFailure } from "../../core/errors.ts";
+import { parseJson } from "../../core/json.ts";
 import type { Log } from "../../core/log.ts";
 
 /** Stores one text across restarts. */
@@ -48,8 +49,8 @@ export class Session {
 
   /** Starts without a session when the stored one cannot be read; the log then says that events may have been missed. */
   static async open(store: TextStore, log: Log): Promise<Session> {
-    const text = await store.read();
-    return new Session(parseSession(text) ?? noSession, store, log);
+    const stored = StoredSession.safeParse(parseJson((await store.read()) ?? ""));
+    return new Session(stored.data ?? noSession, store, log);
   }
 
   get info(): SessionInfo | null {
@@ -85,14 +86,5 @@ export class Session {
     await this.#store.write(JSON.stringify(this.#state)).catch((error: unknown) => {
       this.#log.warn({ reason: toFailure(error).message }, "the Discord session could not be stored");
     });
-  }
-}
-
-function parseSession(text: string | null): StoredSession | undefined {
-  if (text === null) return undefined;
-  try {
-    return StoredSession.parse(JSON.parse(text));
-  } catch {
-    return undefined;
   }
 }

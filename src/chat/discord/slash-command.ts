@@ -5,14 +5,13 @@ import {
   MessageFlags,
   PermissionFlagsBits,
 } from "discord.js";
-import type { SubmitResult, Suggestion } from "../../core/bot-api.ts";
+import type { SubmitResult } from "../../core/bot-api.ts";
 import { shortId } from "../../core/cards/run-summary.ts";
 import { withTimeout } from "../../core/with-timeout.ts";
 import { declaredName, readCommandOptions } from "./commands.ts";
 import type { Incoming, DiscordContext } from "./context.ts";
-import { commandOf, type InvokedCommand } from "./interaction.ts";
-import { knownRunMessage } from "./known-run.ts";
-import { isStillRelevant, replyWithError, replyLate } from "./late-replies.ts";
+import { commandOf } from "./interaction.ts";
+import { knownRunMessage, replyLate, runAcknowledged } from "./requests.ts";
 import { replaceMentions } from "./mentions.ts";
 import { infoMessage, resultMessage } from "./messages.ts";
 import { deleteReply, editReply, postPublicly, sendFirstAnswer } from "./reply.ts";
@@ -32,12 +31,19 @@ export async function handleSlashCommand(
 ): Promise<void> {
   const { interaction } = incoming;
   const ack = await sendFirstAnswer(interaction, () => interaction.deferReply({ flags: MessageFlags.Ephemeral }));
-  if (ack === "taken") return;
-  // Stored before the command runs, so that a new process does not run it again.
-  await context.session.save();
-  const isLate = ack === "late";
-  if (isLate && !isStillRelevant(context, incoming)) return;
-  await context.userQueue.run(incoming.caller.id, () => runCommand(context, incoming, commandOf(interaction), isLate));
+  const invoked = commandOf(interaction);
+  const run = () => {
+    const { api, commands } = context;
+    const command = commands.find(({ name }) => name === invoked.name);
+    const values = replaceMentions(readCommandOptions(invoked, command), interaction, api);
+    return api.submitForm(invoked.name, values, incoming.caller);
+  };
+  await runAcknowledged(context, incoming, ack, {
+    title: `/${invoked.name}`,
+    run,
+    showResult: (result, isLate) => showResult(context, incoming, result, isLate),
+    sendError: editReply,
+  });
 }
 
 /** Suggests values for an option; none to people without access to the command, or when it takes too long. */
@@ -57,8 +63,7 @@ export async function suggestValues(
     typed: String(focused.value ?? ""),
     given: readCommandOptions({ ...invoked, options: others }, command),
   };
-  const none: readonly Suggestion[] = [];
-  const suggestions = await withTimeout(suggestionMs, api.complete(query, caller)).catch(() => none);
+  const suggestions = await withTimeout(suggestionMs, api.complete(query, caller)).catch(() => []);
   const isNumber = focused.type !== ApplicationCommandOptionType.String;
   const choices = suggestions
     .filter(({ value }) => value !== "" && value.length <= maxSuggestions.length)
@@ -68,24 +73,6 @@ export async function suggestValues(
       value: isNumber ? Number(value) : value,
     }));
   await sendFirstAnswer(interaction, () => interaction.respond(choices));
-}
-
-async function runCommand(
-  context: DiscordContext,
-  incoming: Incoming<ChatInputCommandInteraction>,
-  invoked: InvokedCommand,
-  isLate: boolean,
-): Promise<void> {
-  const { commands, api } = context;
-  const command = commands.find(({ name }) => name === invoked.name);
-  const values = replaceMentions(readCommandOptions(invoked, command), incoming.interaction, api);
-  const outcome = await api.submitForm(invoked.name, values, incoming.caller).then(
-    (result) => ({ result }),
-    (error: unknown) => ({ error }),
-  );
-  if ("result" in outcome) return showResult(context, incoming, outcome.result, isLate);
-  const delivery = isLate ? "late" : editReply;
-  await replyWithError(context, incoming, { title: `/${invoked.name}`, error: outcome.error, delivery });
 }
 
 /** Queries are answered privately, changes in the channel. The outbox posts the cards of runs. */
@@ -105,11 +92,9 @@ async function showResult(
     const by = ["by", api.nameOf(caller) ?? caller.id] as const;
     const message = resultMessage({ ...result.card, facts: [...result.card.facts, by] }, now());
     const post = () => postPublicly(context, incoming, message);
-    const isPosted = await post().then(
-      () => true,
-      () => false,
-    );
-    if (!isPosted) {
+    try {
+      await post();
+    } catch {
       // The change is made: the caller gets the answer now, the channel as soon as possible.
       retryLater(post);
       return isLate ? undefined : editReply(interaction, message);

@@ -1,6 +1,6 @@
 import { WebClient, WebClientEvent, type Logger, LogLevel } from "@slack/web-api";
 import { OpsError } from "../../core/errors.ts";
-import type { Log } from "../../core/log.ts";
+import { type Log, silentLog } from "../../core/log.ts";
 import type { Secret } from "../../core/secret.ts";
 import { toDeliveryError, isUnauthorized } from "./errors.ts";
 
@@ -53,6 +53,14 @@ export function openSlackClient(
     },
   };
 }
+
+/** A client for checks and set-up, whose callers report errors themselves. */
+export const openSilentClient = (token: Secret<string>, apiUrl: string): Slack =>
+  openSlackClient(token, { apiUrl, log: silentLog, onRateLimit: () => undefined });
+
+/** All pages of a paginated method. */
+export const readPages = (slack: Slack, method: string, options: Record<string, unknown>): Promise<unknown[]> =>
+  slack.call("urgent", (web) => Array.fromAsync(web.paginate(method, options)));
 
 /**
  * Options of Slack's library. Its defaults would retry ten times within half an hour, post twice when only the answer was

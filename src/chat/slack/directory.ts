@@ -1,9 +1,10 @@
+import type { WebClient } from "@slack/web-api";
 import { z } from "zod";
 import { OpsError } from "../../core/errors.ts";
 import type { Secret } from "../../core/secret.ts";
 import { findByName, type ChatEntry } from "../find-by-name.ts";
-import { openSlackClient } from "./client.ts";
-import { toUserError } from "./errors.ts";
+import { openSilentClient, readPages } from "./client.ts";
+import { throwUserError } from "./errors.ts";
 import type { AllowedWorkspace } from "./origin.ts";
 import { slackPeople } from "./people.ts";
 
@@ -33,18 +34,10 @@ const limit = 200;
 
 /** @throws OpsError when Slack rejects the token. */
 export async function openSlackDirectory(botToken: Secret<string>, apiUrl: string): Promise<SlackDirectory> {
-  const log = { info: () => undefined, warn: () => undefined, error: () => undefined };
-  const slack = openSlackClient(botToken, { apiUrl, log, onRateLimit: () => undefined });
-  const call: typeof slack.call = (priority, work) =>
-    slack.call(priority, work).catch((error: unknown) => {
-      throw toUserError(error);
-    });
-  const {
-    bot_id: bot,
-    team_id: team,
-    enterprise_id: enterprise = null,
-  } = await call("urgent", (web) => web.auth.test());
-  const app = bot === undefined ? undefined : (await call("urgent", (web) => web.bots.info({ bot }))).bot?.app_id;
+  const slack = openSilentClient(botToken, apiUrl);
+  const call = <T>(work: (web: WebClient) => Promise<T>) => slack.call("urgent", work).catch(throwUserError);
+  const { bot_id: bot, team_id: team, enterprise_id: enterprise = null } = await call((web) => web.auth.test());
+  const app = bot === undefined ? undefined : (await call((web) => web.bots.info({ bot }))).bot?.app_id;
   if (team === undefined || app === undefined) {
     throw new OpsError({ code: "slack_wrong_token", message: "This is not the token of an app's bot." });
   }
@@ -52,25 +45,18 @@ export async function openSlackDirectory(botToken: Secret<string>, apiUrl: strin
   const people = slackPeople(slack, workspace, Date.now);
   return {
     workspace,
-    channels: () =>
-      call("urgent", async (web) => {
-        const found: ChatEntry[] = [];
-        const types = "public_channel,private_channel";
-        for await (const page of web.paginate("users.conversations", { types, exclude_archived: true, limit }))
-          for (const { id, name } of Channels.parse(page).channels) found.push({ id, names: [name] });
-        return found;
-      }),
+    async channels() {
+      const query = { types: "public_channel,private_channel", exclude_archived: true, limit };
+      const pages = await readPages(slack, "users.conversations", query).catch(throwUserError);
+      return pages.flatMap((page) => Channels.parse(page).channels).map(({ id, name }) => ({ id, names: [name] }));
+    },
     async findPerson(text) {
-      const users = await call("urgent", async (web) => {
-        const found: ChatEntry[] = [];
-        for await (const page of web.paginate("users.list", { limit })) {
-          for (const { id, name, deleted, profile } of Users.parse(page).members) {
-            const names = [name, profile.display_name, profile.real_name].filter((each) => each !== "");
-            if (!deleted) found.push({ id, names: [...new Set(names)] });
-          }
-        }
-        return found;
-      });
+      const pages = await readPages(slack, "users.list", { limit }).catch(throwUserError);
+      const active = pages.flatMap((page) => Users.parse(page).members).filter(({ deleted }) => !deleted);
+      const users = active.map(({ id, name, profile }) => ({
+        id,
+        names: [...new Set([name, profile.display_name, profile.real_name])].filter((each) => each !== ""),
+      }));
       const person = findByName("Slack user", text, users);
       await people.checkUser(person.id);
       return person;

@@ -1,10 +1,10 @@
 import { WebClient } from "@slack/web-api";
 import { OpsError } from "../../core/errors.ts";
-import type { Log } from "../../core/log.ts";
+import { silentLog } from "../../core/log.ts";
 import type { Secret } from "../../core/secret.ts";
-import { peopleChecks, type ChatPeople } from "../people-check.ts";
-import { openSlackClient, webOptions, type Slack } from "./client.ts";
-import { slackErrorCode, toUserError } from "./errors.ts";
+import { peopleChecks, type ChatPeople, type ChatCheck } from "../people-check.ts";
+import { webOptions, type Slack, openSilentClient } from "./client.ts";
+import { slackErrorCode, throwUserError } from "./errors.ts";
 import type { AllowedWorkspace } from "./origin.ts";
 import { slackPeople } from "./people.ts";
 import { createSlackReach } from "./reach.ts";
@@ -37,45 +37,24 @@ export interface DoctorOptions {
   readonly people?: ChatPeople;
 }
 
-export interface SlackCheck {
-  /** `Slack channel ops`. */
-  readonly what: string;
-  /** Returns the result. @throws OpsError with the problem and how to fix it. */
-  readonly run: () => Promise<string>;
-}
-
-const silent: Log = { info: () => undefined, warn: () => undefined, error: () => undefined };
-
 /** Checks of the Slack app: tokens, scopes and channels. */
-export function slackChecks(options: DoctorOptions): SlackCheck[] {
+export function slackChecks(options: DoctorOptions): ChatCheck[] {
   const { botToken, appToken, apiUrl, allowed, channels, people = [] } = options;
-  const slack = openSlackClient(botToken, { apiUrl, log: silent, onRateLimit: () => undefined });
-  return [
-    { what: "Slack bot token", run: () => explained(checkToken(slack, allowed)) },
-    ...(appToken === null
-      ? []
-      : [{ what: "Slack app token", run: () => explained(checkAppToken(appToken, apiUrl, allowed)) }]),
-    ...channels.map(({ name, id }) => ({
-      what: `Slack channel ${name}`,
-      run: () => explained(checkChannel(slack, id)),
-    })),
-    ...peopleChecks("Slack", people, slackPeople(slack, allowed, Date.now).isMember).map(({ what, run }) => ({
-      what,
-      run: () => explained(run()),
-    })),
+  const slack = openSilentClient(botToken, apiUrl);
+  const checks = [
+    { what: "Slack bot token", run: () => checkToken(slack, allowed) },
+    ...(appToken === null ? [] : [{ what: "Slack app token", run: () => checkAppToken(appToken, apiUrl, allowed) }]),
+    ...channels.map(({ name, id }) => ({ what: `Slack channel ${name}`, run: () => checkChannel(slack, id) })),
+    ...peopleChecks("Slack", people, slackPeople(slack, allowed, Date.now).isMember),
   ];
+  return checks.map(({ what, run }) => ({ what, run: () => run().catch(throwUserError) }));
 }
 
 /** For `findUnreachedPeople`, with the bot's token. */
 export function openSlackReach({ botToken, apiUrl, allowed }: Pick<DoctorOptions, "botToken" | "apiUrl" | "allowed">) {
-  const slack = openSlackClient(botToken, { apiUrl, log: silent, onRateLimit: () => undefined });
+  const slack = openSilentClient(botToken, apiUrl);
   return createSlackReach(slack, slackPeople(slack, allowed, Date.now));
 }
-
-const explained = (check: Promise<string>): Promise<string> =>
-  check.catch((error: unknown) => {
-    throw toUserError(error);
-  });
 
 async function checkToken(slack: Slack, { team, enterprise, app }: AllowedWorkspace): Promise<string> {
   const bot = await slack.call("urgent", (web) => web.auth.test());
@@ -108,7 +87,7 @@ async function checkToken(slack: Slack, { team, enterprise, app }: AllowedWorksp
 }
 
 async function checkAppToken(token: Secret<string>, apiUrl: string, { app }: AllowedWorkspace): Promise<string> {
-  const web = new WebClient(token.reveal(), webOptions(apiUrl, silent));
+  const web = new WebClient(token.reveal(), webOptions(apiUrl, silentLog));
   await web.apps.connections.open({}).catch((error: unknown) => {
     if (slackErrorCode(error) === undefined) throw error;
     throw new OpsError({

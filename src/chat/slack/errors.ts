@@ -137,3 +137,8 @@ export function toUserError(error: unknown): unknown {
     cause: error,
   });
 }
+
+/** For `catch`. @throws the result of `toUserError` */
+export function throwUserError(error: unknown): never {
+  throw toUserError(error);
+}

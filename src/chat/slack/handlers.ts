@@ -1,10 +1,10 @@
 import type { BlockAction, BlockElementAction, SlashCommand } from "@slack/bolt";
-import type { FormValues } from "../../core/bot-api.ts";
+import type { FormValues, MessageRef } from "../../core/bot-api.ts";
 import { OpsError } from "../../core/errors.ts";
 import type { SlackContext, RequestContext } from "./context.ts";
-import { lineField } from "./modal-views.ts";
-import { openFieldsModal, openOptionsModal, type ModalState } from "./modals.ts";
-import { respondToUser } from "./respond.ts";
+import { lineField, actionModal } from "./modal-views.ts";
+import { openOptionsModal, type ModalState, modalState } from "./modals.ts";
+import { respondToUser, openModal } from "./respond.ts";
 import { fallbackCommand, toCommandLine } from "./text.ts";
 
 /** Milliseconds after which a click is ignored: what the user saw may have changed. */
@@ -38,9 +38,12 @@ export async function handleButtonClick(
     });
   }
   const messageId = container["message_ts"];
-  const messageRef = { channelRef: `slack:${request.caller.channel}`, messageId };
+  const messageRef = messageRefOf(request, messageId);
   const action = await context.api.findButton(id, messageRef);
-  if (action.fields.length > 0) return openFieldsModal(context, request, { action, messageId }, triggerId);
+  if (action.fields.length > 0) {
+    const metadata = modalState(request, { kind: "action", id: action.id, messageId });
+    return openModal(context, triggerId, actionModal(action, metadata));
+  }
   const result = await context.api.press(id, messageRef, {}, request.caller);
   if (result !== undefined) await respondToUser(context, request, result, triggerId);
 }
@@ -61,14 +64,14 @@ export async function handleSubmission(
       case "line":
         return api.submit(toCommandLine(fallbackCommand, values[lineField] ?? ""), caller);
       case "action":
-        return api.press(
-          about.id,
-          { channelRef: `slack:${caller.channel}`, messageId: about.messageId },
-          values,
-          caller,
-        );
+        return api.press(about.id, messageRefOf(request, about.messageId), values, caller);
     }
   };
   const result = await submit();
   if (result !== undefined) await respondToUser(context, request, result, null);
 }
+
+const messageRefOf = ({ caller }: RequestContext, messageId: string): MessageRef => ({
+  channelRef: `slack:${caller.channel}`,
+  messageId,
+});

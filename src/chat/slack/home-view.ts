@@ -62,14 +62,12 @@ export function homeView(content: HomeContent, now: number): HomeView {
   };
   const waiting = runs.filter((run) => isWaitingFor(run, person));
   const others = runs.filter((run) => !waiting.includes(run));
-  const toRunLine = (run: RunView) => runLine(run, now);
+  const waitingLines = fitList(waiting, (run) => waitingLine(run, cardLinks.get(run.id), now));
+  const runLines = fitList(others, (run) => runLine(run, now));
+  const lockLines = fitList(locks, (lock) => textLine(describeLock(lock)));
   const [first, rest] = [clusters.slice(0, maxClusters), clusters.slice(maxClusters)];
   const blocks = [
-    ...section(
-      "Waiting for your approval",
-      fitList(waiting, (run) => waitingLine(run, cardLinks.get(run.id), now)),
-      "Nothing is waiting for your approval.",
-    ),
+    ...section("Waiting for your approval", waitingLines, "Nothing is waiting for your approval."),
     headerBlock("Clusters"),
     ...first.flatMap((cluster) => [
       ...prose([clusterLine(cluster), ...backupLine(cluster)]),
@@ -78,11 +76,8 @@ export function homeView(content: HomeContent, now: number): HomeView {
     ...prose(
       clusters.length === 0 ? [textLine("There are no clusters that you may see.")] : fitList(rest, clusterLine),
     ),
-    ...section("Active runs", fitList(others, toRunLine)),
-    ...section(
-      "Locks",
-      fitList(locks, (lock) => textLine(describeLock(lock))),
-    ),
+    ...section("Active runs", runLines),
+    ...section("Locks", lockLines),
     ...commandButtons(commands, null),
     ...prose([
       textLine("Changes are planned and approved in a channel, where the team sees them."),

@@ -6,11 +6,11 @@ import { skipRepeatedEvents, SeenKeys } from "./duplicates.ts";
 import { toUserError } from "./errors.ts";
 import { handleButtonClick, handleSlashCommand, handleSubmission } from "./handlers.ts";
 import { HomeTabs } from "./home-tab.ts";
-import { readFormValues } from "./modal-views.ts";
-import { findInputErrors, openCommandLineModal, type ModalState } from "./modals.ts";
+import { readFormValues, commandLineModal } from "./modal-views.ts";
+import { findInputErrors, type ModalState, modalState } from "./modals.ts";
 import { rejectForeignEvents, type AllowedWorkspace } from "./origin.ts";
 import type { People } from "./people.ts";
-import { plainMessage } from "./respond.ts";
+import { plainMessage, openModal } from "./respond.ts";
 import type { ReplyTarget } from "./responder.ts";
 
 /** Callback id of the entry in the menu of messages. */
@@ -72,7 +72,9 @@ export function addListeners(app: App, context: ListenerContext): void {
     await ack();
     const { user, channel, message, response_url: responseUrl, trigger_id: triggerId } = shortcut;
     const target = { user: user.id, channel: channel.id, thread: message.thread_ts ?? null, responseUrl };
-    await handle(target, (request) => openCommandLineModal(context, request, triggerId));
+    await handle(target, (request) =>
+      openModal(context, triggerId, commandLineModal(modalState(request, { kind: "line" }))),
+    );
   });
 
   app.event("app_home_opened", ({ event }) => homeTabs.open(event.user));

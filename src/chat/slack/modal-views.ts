@@ -1,6 +1,6 @@
 import type { InputBlock, KnownBlock, ModalView, PlainTextOption } from "@slack/types";
 import { z } from "zod";
-import type { ActionField, CardAction } from "../../core/action.ts";
+import { type ActionField, type CardAction, maxFieldLength } from "../../core/action.ts";
 import type { CommandForm, FormValues, Suggestion } from "../../core/bot-api.ts";
 import type { Card } from "../../core/cards/card.ts";
 import type { Option } from "../../core/option.ts";
@@ -18,8 +18,6 @@ const maxModalBytes = 40_000;
 /** Rows of a table in a modal. */
 const maxRows = 500;
 
-const maxLength: Record<ActionField["name"], number> = { typed: 100, code: 10, reason: 500 };
-
 /** The only field of `commandLineModal`. */
 export const lineField = "line";
 
@@ -30,7 +28,7 @@ export function actionModal({ label, fields }: CardAction, metadata: string): Mo
     element: {
       type: "plain_text_input",
       action_id: field.name,
-      max_length: maxLength[field.name],
+      max_length: maxFieldLength[field.name],
       multiline: field.name === "reason",
     },
   }));

@@ -1,8 +1,7 @@
-import type { CardAction } from "../../core/action.ts";
 import type { CommandForm } from "../../core/bot-api.ts";
 import { findOptionProblems } from "../../core/command-options.ts";
 import type { SlackContext, RequestContext } from "./context.ts";
-import { actionModal, commandLineModal, commandModal, readFormValues } from "./modal-views.ts";
+import { commandModal, readFormValues } from "./modal-views.ts";
 import { openModal } from "./respond.ts";
 import type { ReplyTarget } from "./responder.ts";
 
@@ -12,17 +11,6 @@ export interface ModalState extends Omit<ReplyTarget, "user"> {
     | { readonly kind: "action"; readonly id: string; readonly messageId: string }
     | { readonly kind: "command"; readonly name: string }
     | { readonly kind: "line" };
-}
-
-/** Opens a form with the fields of a button. */
-export function openFieldsModal(
-  context: SlackContext,
-  request: RequestContext,
-  { action, messageId }: { readonly action: CardAction; readonly messageId: string },
-  triggerId: string,
-): Promise<void> {
-  const metadata = modalState(request, { kind: "action", id: action.id, messageId });
-  return openModal(context, triggerId, actionModal(action, metadata));
 }
 
 /** Opens a form with the options of a command; what they name can be chosen from a list. */
@@ -44,13 +32,6 @@ export async function openOptionsModal(
   await openModal(context, triggerId, view);
 }
 
-/** Opens a form for a whole command line. */
-export const openCommandLineModal = (
-  context: SlackContext,
-  request: RequestContext,
-  triggerId: string,
-): Promise<void> => openModal(context, triggerId, commandLineModal(modalState(request, { kind: "line" })));
-
 /**
  * Checks the format of a submitted command's options, which needs no waiting; returns the errors by option. Other errors
  * are sent privately after the modal has closed.
@@ -71,7 +52,8 @@ export function findInputErrors(
   return Object.fromEntries(Object.entries(findOptionProblems(command, values)).filter(([field]) => field in values));
 }
 
-const modalState = ({ replyTarget }: RequestContext, about: ModalState["about"]): string => {
+/** The metadata of a form that is opened for a request. */
+export const modalState = ({ replyTarget }: RequestContext, about: ModalState["about"]): string => {
   const { channel, thread, responseUrl } = replyTarget;
   return JSON.stringify({ channel, thread, responseUrl, about } satisfies ModalState);
 };

@@ -62,7 +62,7 @@ export function createSlackNotifier(options: SlackNotifierOptions): Notifier {
   return {
     kind: "slack",
     minUpdateIntervalMs,
-    post: (card, delivery) => deliver(sender.postCard(card, delivery, delivery)),
+    post: (card, delivery) => deliver(sender.postCard(card, delivery)),
     update: (messageId, card, delivery) => deliver(sender.updateCard(messageId, card, delivery)),
     postDirect: (card, user, delivery) => deliver(postDirectMessage(options, card, user, delivery)),
     reply: (message, messageId, delivery) => deliver(sender.reply(message, messageId, delivery)),
@@ -93,15 +93,12 @@ class Sender {
     this.#updateBudget = new RateBudget(updateRate, now);
   }
 
-  postCard(
-    card: Card,
-    delivery: Delivery,
-    { key, mayBeDuplicate }: Pick<Delivery, "key" | "mayBeDuplicate">,
-  ): Promise<string> {
+  /** `key` identifies the message, where that is not the key of the delivery. */
+  postCard(card: Card, delivery: Delivery, key = delivery.key): Promise<string> {
     const location = { channel: channelOf(delivery), thread: null };
     return this.#sendCard(card, delivery, async (message) => {
       const post = { location, key, isUrgent: isUrgent(card), send: postMessage(location, key, message) };
-      const messageId = await this.#post(post, { ...delivery, mayBeDuplicate });
+      const messageId = await this.#post(post, delivery);
       if (delivery.runId !== null) this.#options.onCard(delivery.runId, location.channel, messageId);
       return messageId;
     });
@@ -119,7 +116,7 @@ class Sender {
     } catch (error) {
       if (!notEditable.has(slackErrorCode(error) ?? "")) throw error;
       // The same key for every replacement of this message, so that there is only one.
-      return this.postCard(card, delivery, { key: `instead-of:${ts}`, mayBeDuplicate: true });
+      return this.postCard(card, { ...delivery, mayBeDuplicate: true }, `instead-of:${ts}`);
     }
   }
 

@@ -2,7 +2,7 @@ import type { UsersInfoResponse } from "@slack/web-api";
 import { z } from "zod";
 import { OpsError } from "../../core/errors.ts";
 import { cached } from "../cached.ts";
-import type { Slack } from "./client.ts";
+import { type Slack, readPages } from "./client.ts";
 import { neededScope, slackErrorCode } from "./errors.ts";
 import type { AllowedWorkspace } from "./origin.ts";
 
@@ -39,25 +39,13 @@ export function slackPeople(slack: Slack, allowed: AllowedWorkspace, now: () => 
     const { user } = await slack.call("urgent", (web) => web.users.info({ user: id }));
     return user === undefined ? "Slack does not know this account." : denialReason(user, allowed);
   });
-  const accessTo = cached(
-    now,
-    (id) =>
-      readChannelAccess(slack, id).catch((error: unknown) => {
-        throw unconfirmed("this channel", error);
-      }),
-    // The bot may be invited at any moment.
-    ({ isMember }) => isMember,
-  );
-  const membersOf = cached(now, (id) =>
-    readMembers(slack, id).catch((error: unknown) => {
-      throw unconfirmed("who is in this channel", error);
-    }),
-  );
+  // The bot may be invited at any moment.
+  const isLasting = ({ isMember }: ChannelAccess) => isMember;
+  const accessTo = cached(now, (id) => readChannelAccess(slack, id).catch(unconfirmed("this channel")), isLasting);
+  const membersOf = cached(now, (id) => readMembers(slack, id).catch(unconfirmed("who is in this channel")));
   return {
     async checkUser(user) {
-      const message = await denialOf(user).catch((error: unknown) => {
-        throw unconfirmed("your account", error);
-      });
+      const message = await denialOf(user).catch(unconfirmed("your account"));
       if (message !== undefined) throw new OpsError({ code: "forbidden", message, state: "Nothing was done." });
     },
     isMember: async (user) => (await denialOf(user)) === undefined,
@@ -70,12 +58,8 @@ export function slackPeople(slack: Slack, allowed: AllowedWorkspace, now: () => 
 }
 
 async function readMembers(slack: Slack, channel: string): Promise<ReadonlySet<string>> {
-  const members = new Set<string>();
-  await slack.call("urgent", async (web) => {
-    for await (const page of web.paginate("conversations.members", { channel, limit: pageSize }))
-      for (const id of MemberPage.parse(page).members) members.add(id);
-  });
-  return members;
+  const pages = await readPages(slack, "conversations.members", { channel, limit: pageSize });
+  return new Set(pages.flatMap((page) => MemberPage.parse(page).members));
 }
 
 async function readChannelAccess(slack: Slack, id: string): Promise<ChannelAccess> {
@@ -96,14 +80,16 @@ async function readChannelAccess(slack: Slack, id: string): Promise<ChannelAcces
   }
 }
 
-const unconfirmed = (what: string, cause: unknown): OpsError =>
-  new OpsError({
+/** For `catch`. */
+const unconfirmed = (what: string) => (cause: unknown) => {
+  throw new OpsError({
     code: "identity_unknown",
     message: `Nonet could not check ${what} with Slack.`,
     state: "Nothing was done.",
     hint: "Try again in a moment. The console on the bot's machine works without Slack.",
     cause,
   });
+};
 
 type User = NonNullable<UsersInfoResponse["user"]>;
 

@@ -49,20 +49,14 @@ export async function respondToUser(
   if (result.kind === "run") return announceRun(context, request, result);
   const { card, shared } = result;
   if (!shared && triggerId !== null && textLength(card) > maxMessageText) {
-    const isOpen = await openModal(context, triggerId, resultModal(card, now())).then(
-      () => true,
-      (error: unknown) => {
-        log.warn({ err: error }, "Slack did not open an answer as a modal; it is sent as a message");
-        return false;
-      },
-    );
-    if (isOpen) return;
+    try {
+      return await openModal(context, triggerId, resultModal(card, now()));
+    } catch (error) {
+      log.warn({ err: error }, "Slack did not open an answer as a modal; it is sent as a message");
+    }
   }
-  await responder.send(
-    request.replyTarget,
-    slackMessage(card, { now: now(), revision: "answer" }),
-    shared ? "channel" : "caller",
-  );
+  const message = slackMessage(card, { now: now(), revision: "answer" });
+  await responder.send(request.replyTarget, message, shared ? "channel" : "caller");
 }
 
 /** The engine posts the cards of runs to channels. Where it cannot, the caller gets the result. */
@@ -72,28 +66,23 @@ async function announceRun(
   { runId, known }: Extract<SubmitResult, { kind: "run" }>,
 ): Promise<void> {
   const { channel, thread } = replyTarget;
+  const reply = (message: MessageContent) => responder.send(replyTarget, message, "caller");
   if (isMember && known !== undefined) {
-    const url = await cardLinks.renew(api, runId, channel);
-    return responder.send(replyTarget, linkMessage(knownRunLine(known, "this channel", url)), "caller");
+    return reply(linkMessage(knownRunLine(known, "this channel", await cardLinks.renew(api, runId, channel))));
   }
   if (isMember) {
     if (thread === null) return;
     const url = await cardLinks.waitFor(api, runId, channel);
-    return responder.send(
-      replyTarget,
-      linkMessage(cardLine(runId, "in the channel, outside of this thread", url)),
-      "caller",
-    );
+    return reply(linkMessage(cardLine(runId, "in the channel, outside of this thread", url)));
   }
   const invitation = channel.startsWith("D") ? "" : " Invite it with /invite @nonet to show cards to everybody.";
   const standing = known === undefined ? "" : `${known.title}: ${known.standing} `;
   const text = `${standing}The bot is not in this channel, so only you will see the result of run ${shortId(runId)}, when it has ended.${invitation}`;
-  await responder.send(replyTarget, plainMessage(text), "caller");
+  await reply(plainMessage(text));
   const stop = api.follow(runId, ({ card, result }) => {
     if (result === null) return;
     stop();
-    const message = slackMessage({ ...card, actions: [] }, { now: now(), revision: "answer" });
-    void responder.send(replyTarget, message, "caller");
+    void reply(slackMessage({ ...card, actions: [] }, { now: now(), revision: "answer" }));
   });
 }
 

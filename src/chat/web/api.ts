@@ -7,6 +7,7 @@ import type { Drawing } from "../../core/cards/drawing.ts";
 import { describeFailure, OpsError, toFailure } from "../../core/errors.ts";
 import { pictureOf } from "../../core/cards/run-card.ts";
 import { parseJson } from "../../core/json.ts";
+import { isDenied } from "../../core/request.ts";
 import { renderSvg } from "../../render/pictures/draw.ts";
 import { auditView } from "./audit-view.ts";
 import { completeLine } from "./complete-line.ts";
@@ -37,12 +38,12 @@ export function apiRoutes(api: BotApi, onChange: () => void): Hono<Authenticated
   const app = new Hono<AuthenticatedRequest>();
   app.post("/submit", async (context) => {
     const { text } = await readBody(Submit, context.req);
-    return context.json(toActionResult(await withChange(api.submit(text, context.var.caller), onChange)));
+    return context.json(toActionResult(await api.submit(text, context.var.caller).finally(onChange)));
   });
   app.post("/press", async (context) => {
     const { id, on, filled } = await readBody(Press, context.req);
     const at = { channelRef: webChannel, messageId: on };
-    return context.json(toActionResult(await withChange(api.press(id, at, filled, context.var.caller), onChange)));
+    return context.json(toActionResult(await api.press(id, at, filled, context.var.caller).finally(onChange)));
   });
   app.post("/complete", async (context) => {
     const { line } = await readBody(Complete, context.req);
@@ -83,16 +84,7 @@ export function toErrorBody(error: unknown): { readonly failure: object; readonl
     const message = "Nonet has an internal error. Its log has the details.";
     return { failure: { code, text: message }, status: 500 };
   }
-  const denied = code === "forbidden" || code === "needs_second_person";
-  return { failure: { code, text: describeFailure(failure) }, status: denied ? 403 : 400 };
-}
-
-async function withChange<T>(work: Promise<T>, onChange: () => void): Promise<T> {
-  try {
-    return await work;
-  } finally {
-    onChange();
-  }
+  return { failure: { code, text: describeFailure(failure) }, status: isDenied(code) ? 403 : 400 };
 }
 
 async function readBody<T>(schema: z.ZodType<T>, request: Pick<HonoRequest, "text">): Promise<T> {

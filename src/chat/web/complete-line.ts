@@ -1,3 +1,4 @@
+import { attempt } from "../../core/attempt.ts";
 import type { Caller } from "../../core/caller.ts";
 import type { Command } from "../../core/command.ts";
 import type { BotApi, FormValues } from "../../core/bot-api.ts";
@@ -69,10 +70,4 @@ function parseOptions(
 }
 
 /** Accepts a quote that is not closed yet. */
-function wordsOf(text: string): readonly string[] {
-  try {
-    return splitWords(text);
-  } catch {
-    return text.trim().split(/\s+/);
-  }
-}
+const wordsOf = (text: string): readonly string[] => attempt(() => splitWords(text)) ?? text.trim().split(/\s+/);

@@ -23,10 +23,11 @@ export interface StreamContext {
  * a slow reader gets the newest state, and no queue grows.
  */
 export async function streamState(stream: SSEStreamingApi, context: StreamContext): Promise<void> {
-  const signal = createSignal();
-  const stop = context.onChange(signal.set);
-  context.stopping.addEventListener("abort", signal.set);
-  stream.onAbort(signal.set);
+  let changed = Promise.withResolvers<void>();
+  const wake = () => changed.resolve();
+  const stop = context.onChange(wake);
+  context.stopping.addEventListener("abort", wake);
+  stream.onAbort(wake);
   const write = <E extends keyof Events>(event: E, data: Events[E], id?: string) =>
     stream.writeSSE({ event, data: JSON.stringify(data), ...(id === undefined ? {} : { id }) });
   let { lastId } = context;
@@ -34,37 +35,21 @@ export async function streamState(stream: SSEStreamingApi, context: StreamContex
     while (!stream.aborted && !stream.closed) {
       if (context.stopping.aborted) return await write("over", { why: "stopping" });
       if (!(await context.isSignedIn())) return await write("over", { why: "signed-out" });
-      signal.reset();
+      changed = Promise.withResolvers<void>();
       const state = await context.readState();
       const id = stateHash(state);
       if (id === lastId) await write("beat", { now: context.now() });
       else await write("state", { now: context.now(), state }, id);
       lastId = id;
-      await signal.wait(timing.heartbeatMs);
+      const heartbeat = setTimeout(wake, timing.heartbeatMs);
+      await changed.promise;
+      clearTimeout(heartbeat);
       await pause(timing.minIntervalMs);
     }
   } finally {
     stop();
-    context.stopping.removeEventListener("abort", signal.set);
+    context.stopping.removeEventListener("abort", wake);
   }
-}
-
-/** A signal that stays set until it is reset. */
-function createSignal() {
-  let isSet = Promise.withResolvers<void>();
-  return {
-    set: () => isSet.resolve(),
-    reset: () => {
-      isSet = Promise.withResolvers<void>();
-    },
-    /** Resolves when the signal is set, or after so many milliseconds. */
-    wait: async (milliseconds: number) => {
-      const timeout = Promise.withResolvers<void>();
-      const timer = setTimeout(timeout.resolve, milliseconds);
-      await Promise.race([isSet.promise, timeout.promise]);
-      clearTimeout(timer);
-    },
-  };
 }
 
 const pause = (milliseconds: number) => new Promise<void>((resolve) => void setTimeout(resolve, milliseconds));

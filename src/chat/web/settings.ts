@@ -1,7 +1,6 @@
 import { z } from "zod";
 import { Name } from "../../auth/principals.ts";
-import { listNames, type AccessConfig, type ConfigProblem } from "../../auth/access-config.ts";
-import { suggestName } from "../../core/command-words.ts";
+import { listNames, type AccessConfig, type ConfigProblem, findUnknownName } from "../../auth/access-config.ts";
 
 const loopback = /^(localhost|127(\.\d{1,3}){3}|::1|\[::1\])$/;
 
@@ -55,8 +54,5 @@ export type WebSettings = NonNullable<z.infer<typeof WebConfig.web>>;
 /** Reports a channel that `channels` does not define. */
 export function findUnknownChannel(web: WebSettings | null, { channels }: AccessConfig): ConfigProblem[] {
   const channel = web?.channel ?? null;
-  if (channel === null || channels.some(({ name }) => name === channel)) return [];
-  return [
-    { path: ["web", "channel"], message: `there is no channel ${channel}${suggestName(channel, listNames(channels))}` },
-  ];
+  return channel === null ? [] : findUnknownName("channel", ["web", "channel"], channel, listNames(channels));
 }

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import type { Caller } from "../../core/caller.ts";
-import type { BotApi } from "../../core/bot-api.ts";
+import type { BotApi, Overview } from "../../core/bot-api.ts";
 import { toFailure, type Failure } from "../../core/errors.ts";
 import type { RunView } from "../../core/run-events.ts";
 import { describeLock } from "../../core/cards/run-queue-position.ts";
@@ -29,9 +29,7 @@ export function createStateReader(api: BotApi, caller: Caller, runId: string | n
     const [overview, run] = await Promise.all([api.getOverview(caller), readRun()]);
     return {
       name: api.nameOf(caller) ?? "",
-      clusters: await Promise.all(
-        overview.clusters.map((name) => toClusterSummary(api, name, overview.sites.get(name) ?? [], caller)),
-      ),
+      clusters: await Promise.all(overview.clusters.map((name) => toClusterSummary(api, overview, name, caller))),
       runs: overview.runs.map(toRunSummary),
       ended: overview.ended.map(toRunSummary),
       locks: overview.locks.map(describeLock),
@@ -48,20 +46,18 @@ export const stateHash = (state: PageState): string =>
 
 async function toClusterSummary(
   api: BotApi,
+  overview: Overview,
   name: string,
-  sites: readonly string[],
   caller: Caller,
 ): Promise<ClusterSummary> {
+  const sites = overview.sites.get(name) ?? [];
   const look = await api.getLastStatus(name, caller);
   if (look === undefined) return { name, sites, look: null };
   const { drawing, backups: all, ...status } = look;
   const backups = all === null ? null : { ok: all.ok, text: all.text };
   const src = `/api/clusters/${name}/${drawing?.kind === "topology" ? drawing.at : look.at}/picture.svg`;
-  return {
-    name,
-    sites,
-    look: { ...status, backups, picture: drawing === null ? null : { src, alt: altText(drawing) } },
-  };
+  const picture = drawing === null ? null : { src, alt: altText(drawing) };
+  return { name, sites, look: { ...status, backups, picture } };
 }
 
 function toPictureRef(view: RunView): PictureRef | null {

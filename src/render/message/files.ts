@@ -1,5 +1,5 @@
-import { createHash } from "node:crypto";
 import type { Drawing } from "../../core/cards/drawing.ts";
+import { sha256 } from "../../core/hash.ts";
 import { canonicalJson } from "../../core/json.ts";
 import { renderPng, renderSvg } from "../pictures/draw.ts";
 import type { ThemeName } from "../pictures/theme.ts";
@@ -17,8 +17,7 @@ const maxBytes = 8 * 1024 * 1024;
 export const pictureName = "picture.png";
 
 /** Identifies a drawing, so that it is rendered and uploaded only once. */
-export const drawingHash = (drawing: Drawing): string =>
-  createHash("sha256").update(canonicalJson(drawing)).digest("hex");
+export const drawingHash = (drawing: Drawing): string => sha256(canonicalJson(drawing));
 
 /** Renders a drawing as PNG; `null` if the file is too large. */
 export async function pictureFile(drawing: Drawing, theme: ThemeName): Promise<ChatFile | null> {

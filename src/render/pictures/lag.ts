@@ -65,11 +65,8 @@ export function lagSvg(drawing: LagDrawing, theme: Theme): string {
 
 function frameOf({ from, to }: LagDrawing, lines: readonly Line[], top: number): Frame {
   const box = { x: plot.left, y: top, width: width - plot.left - plot.right, height: plot.height };
-  const most = lines.reduce(
-    (high, { segments }) =>
-      segments.reduce((top, { points }) => points.reduce((t, [, s]) => Math.max(t, s), top), high),
-    5,
-  );
+  const points = lines.flatMap(({ segments }) => segments).flatMap((segment) => segment.points);
+  const most = points.reduce((high, [, seconds]) => Math.max(high, seconds), 5);
   const step = timeStep(most, 5);
   const high = Math.ceil(most / step) * step;
   const lanesTop = top + plot.height + 16;

@@ -106,13 +106,13 @@ function laneOf(steps: readonly TimelineStep[], name: string, top: number, axis:
       return { step, box, label };
     });
   });
-  const box = {
-    x: timelineFrame.edge,
-    y: top,
-    width: timelineFrame.width - 2 * timelineFrame.edge,
-    height: rows.length * bar.row + 2,
-  };
-  return { name, box, bars };
+  return { name, box: rowBox(top, rows.length * bar.row + 2), bars };
+}
+
+/** A row over the whole width. */
+function rowBox(y: number, height: number): Box {
+  const { edge, width } = timelineFrame;
+  return { x: edge, y, width: width - 2 * edge, height };
 }
 
 /** Places a bar's label between `taken`, the end of the previous elements, and the `next` bar. */
@@ -134,18 +134,8 @@ function probeRowOf(probe: Probe, top: number, axis: Axis): ProbeRow {
     const x = Math.min(axis.x(from), timelineFrame.width - timelineFrame.right - minGapWidth);
     return { x, y, width: Math.max(axis.x(to) - x, minGapWidth), height: probeRow.thick };
   };
-  return {
-    probe,
-    noun: probeLabels[probe.name],
-    box: {
-      x: timelineFrame.edge,
-      y: top,
-      width: timelineFrame.width - 2 * timelineFrame.edge,
-      height: probeRow.height,
-    },
-    rail: on(probe),
-    gaps: probe.gaps.map(on),
-  };
+  const box = rowBox(top, probeRow.height);
+  return { probe, noun: probeLabels[probe.name], box, rail: on(probe), gaps: probe.gaps.map(on) };
 }
 
 /** Creates the time axis. Periods without work that exceed a sixth of the working time are shortened. */

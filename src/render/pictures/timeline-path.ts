@@ -5,18 +5,11 @@ import type { TimelineStep } from "../../core/cards/drawing.ts";
  * the one that ended last before it began. A step that contains others counts itself, not those.
  */
 export function longestPath(steps: readonly TimelineStep[]): TimelineStep[] {
-  const byEnd = steps.toSorted((a, b) => a.to - b.to || a.from - b.from);
   const path: TimelineStep[] = [];
-  let next = byEnd.pop();
-  while (next !== undefined) {
-    path.unshift(next);
-    const { from } = next;
-    // A step that ended exactly when this one began may have been rounded to slightly later.
-    next = undefined;
-    while (next === undefined && byEnd.length > 0) {
-      const step = byEnd.pop();
-      if (step !== undefined && step.to <= from + roundingMs) next = step;
-    }
+  for (const step of steps.toSorted((a, b) => a.to - b.to || a.from - b.from).toReversed()) {
+    const [next] = path;
+    // A step that ended exactly when the next one began may have been rounded to slightly later.
+    if (next === undefined || step.to <= next.from + roundingMs) path.unshift(step);
   }
   return path;
 }

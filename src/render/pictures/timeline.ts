@@ -79,22 +79,10 @@ function drawBar(svg: SvgBuilder, { step, box, label }: Bar, onPath: boolean, th
 
 function barStyle(svg: SvgBuilder, state: TimelineStep["state"], { conditions, card, faint, bar }: Theme) {
   const { degraded, split, fine } = conditions;
-  const solid = { dash: "none" };
-  switch (state) {
-    case "done":
-      return { ...solid, fill: bar, border: fine.fill, ground: bar };
-    case "open":
-      return { fill: card, border: faint, ground: card, dash: "4 3" };
-    case "asked":
-      return {
-        ...solid,
-        fill: svg.stripes(degraded.fill, degraded.tint),
-        border: degraded.fill,
-        ground: degraded.tint,
-      };
-    case "failed":
-      return { ...solid, fill: svg.stripes(split.fill, split.tint, true), border: split.fill, ground: split.tint };
-  }
+  if (state === "done") return { fill: bar, border: fine.fill, ground: bar, dash: "none" };
+  if (state === "open") return { fill: card, border: faint, ground: card, dash: "4 3" };
+  const { fill, tint } = state === "asked" ? degraded : split;
+  return { fill: svg.stripes(fill, tint, state === "failed"), border: fill, ground: tint, dash: "none" };
 }
 
 /** Draws a row with the outages of each probe. */

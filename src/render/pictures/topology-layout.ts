@@ -127,13 +127,8 @@ function layoutGroup({ nodes, duties: assignments }: TopologyDrawing, role: Role
 /** The distinct problems of resources, which often share their cause. */
 function describeProblems(assignments: readonly RoleAssignment[]): string[] {
   const wrong = assignments.filter(({ condition, holders }) => condition !== "fine" || holders.length !== 1);
-  return [
-    ...new Set(
-      wrong.map((assignment) =>
-        assignment.holders.length === 0 || assignment.says === "" ? formatAssignment(assignment) : assignment.says,
-      ),
-    ),
-  ];
+  const texts = wrong.map((one) => (one.holders.length === 0 || one.says === "" ? formatAssignment(one) : one.says));
+  return [...new Set(texts)];
 }
 
 function moveGroup({ box, nodes, ...rest }: Group, x: number, y: number, height: number): Group {

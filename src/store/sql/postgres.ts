@@ -37,10 +37,8 @@ export async function openPostgres(
   const sql = createStatements(pool);
   const transaction = <T>(work: (transaction: Transaction) => Promise<T>) => transact(pool, work);
   try {
-    await requireReachable(
-      url,
-      transaction((sql) => migrate(sql, name, report)),
-    );
+    const migrated = transaction((sql) => migrate(sql, name, report));
+    await requireReachable(url, migrated);
   } catch (error) {
     await pool.end();
     throw error;

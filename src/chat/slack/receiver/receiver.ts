@@ -4,7 +4,7 @@ import type { Log } from "../../../core/log.ts";
 import type { Secret } from "../../../core/secret.ts";
 import { slackHandler } from "./http.ts";
 import type { Receive } from "./socket-connection.ts";
-import { openSockets, type Sockets } from "./sockets.ts";
+import { Sockets } from "./sockets.ts";
 
 export interface ReceiverOptions {
   /** Socket Mode, or HTTP requests that Slack signs. */
@@ -46,8 +46,8 @@ export class SlackReceiver implements Receiver {
     const { inbound } = this.#options;
     this.#isListening = true;
     if (inbound.kind === "http") return;
-    this.#sockets = openSockets({ ...this.#options, ...inbound, receive: this.#receive });
-    await this.#sockets.ready;
+    this.#sockets = new Sockets({ ...this.#options, ...inbound, receive: this.#receive });
+    await this.#sockets.ready.promise;
   }
 
   /** Resolves when all received events are handled. */

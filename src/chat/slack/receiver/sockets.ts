@@ -21,36 +21,14 @@ export interface SocketOptions extends SocketConnectionOptions {
   readonly now: () => number;
 }
 
-/** The Socket Mode connections. */
-export interface Sockets {
-  /** Resolves when one is open, or after a first failed attempt. */
-  readonly ready: Promise<void>;
-  /** @throws OpsError `slack_deaf` when none is open. */
-  check(): void;
-  close(): Promise<void>;
-}
-
-/** Opens the connections and reopens them until closed. */
-export function openSockets(options: SocketOptions): Sockets {
-  const state = new State(options);
-  const keepers = Array.from({ length: connectionCount }, () => keepOpen(options, state));
-  return {
-    ready: state.ready.promise,
-    check: () => state.check(),
-    async close() {
-      state.closing.abort();
-      for (const connection of state.connections) connection.close();
-      await Promise.all(keepers);
-    },
-  };
-}
-
-/** State shared by all connections. */
-class State {
+/** The Socket Mode connections, which are reopened until they are closed. */
+export class Sockets {
   readonly connections = new Set<SocketConnection>();
   readonly closing = new AbortController();
+  /** Resolves when one is open, or after a first failed attempt. */
   readonly ready = Promise.withResolvers<void>();
   readonly #options: SocketOptions;
+  readonly #keepers: readonly Promise<void>[];
   /** Why the last connection failed; empty while one works. */
   #reason = "the first connection is being opened";
   /** When the last connection was lost, in milliseconds since 1970; `null` while one is open. */
@@ -60,8 +38,16 @@ class State {
 
   constructor(options: SocketOptions) {
     this.#options = options;
+    this.#keepers = Array.from({ length: connectionCount }, () => keepOpen(options, this));
   }
 
+  async close(): Promise<void> {
+    this.closing.abort();
+    for (const connection of this.connections) connection.close();
+    await Promise.all(this.#keepers);
+  }
+
+  /** @throws OpsError `slack_deaf` when none is open. */
   check(): void {
     if (this.connections.size > 0) return;
     throw new OpsError({
@@ -108,22 +94,22 @@ class State {
 }
 
 /** Keeps one connection open. When Slack announces its close, the next one is opened first, so that no event is lost. */
-async function keepOpen(options: SocketOptions, state: State): Promise<void> {
-  const { signal } = state.closing;
+async function keepOpen(options: SocketOptions, sockets: Sockets): Promise<void> {
+  const { signal } = sockets.closing;
   let [failures, previous]: [number, SocketConnection | undefined] = [0, undefined];
   while (!signal.aborted) {
     const startedAt = options.now();
     try {
       const connection = await openSocketConnection(options);
-      state.opened(connection);
+      sockets.opened(connection);
       previous?.close();
       previous = connection;
       // `close` may have been called while it was being opened.
       if (signal.aborted) break;
       const reason = await connection.leaving;
-      if (reason !== "warning" && reason !== "refresh_requested") state.lost(explainClose(reason));
+      if (reason !== "warning" && reason !== "refresh_requested") sockets.lost(explainClose(reason));
     } catch (error) {
-      state.lost(explainError(error));
+      sockets.lost(explainError(error));
     }
     failures = options.now() - startedAt < stableMs ? failures + 1 : 0;
     if (failures > 0) await pause(failures, signal);
