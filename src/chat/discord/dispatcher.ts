@@ -1,5 +1,4 @@
 import { type Client, Constants, Events, GatewayDispatchEvents, type Interaction } from "discord.js";
-import { z } from "zod";
 import { toFailure } from "../../core/errors.ts";
 import { withTimeout } from "../../core/with-timeout.ts";
 import { BoundedMap } from "../bounded-map.ts";
@@ -17,9 +16,10 @@ const maxRemembered = 5000;
 /** Milliseconds to look a member up; Discord waits three seconds for the first answer. */
 const memberMs = 1000;
 
-const Thread = z.object({
-  channel: z.object({ id: z.string(), parent_id: z.string(), type: z.literal(Constants.ThreadChannelTypes) }),
-});
+const threadTypes: ReadonlySet<number> = new Set(Constants.ThreadChannelTypes);
+
+/** The channel of an interaction as Discord sends it. Not parsed with a schema: that would run before each acknowledgement. */
+type EventChannel = Readonly<{ id: string; type: number; parent_id?: string | null }>;
 
 /** Receives all interactions, identifies the caller and channel, and calls the handler. */
 export class InteractionDispatcher {
@@ -34,9 +34,8 @@ export class InteractionDispatcher {
   }
 
   listenTo(client: Client): void {
-    client.ws.on(GatewayDispatchEvents.InteractionCreate, (event) => {
-      const thread = Thread.safeParse(event).data?.channel;
-      if (thread !== undefined) this.#parents.set(thread.id, thread.parent_id);
+    client.ws.on(GatewayDispatchEvents.InteractionCreate, ({ channel }: { readonly channel?: EventChannel }) => {
+      if (channel?.parent_id != null && threadTypes.has(channel.type)) this.#parents.set(channel.id, channel.parent_id);
     });
     client.on(Events.InteractionCreate, (interaction) => {
       const handling = this.#receive(interaction)

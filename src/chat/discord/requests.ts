@@ -27,8 +27,9 @@ export async function runAcknowledged<T>(
   ack: Ack,
   { title, run, showResult, sendError }: AcknowledgedRequest<T>,
 ): Promise<void> {
-  const { session, userQueue, log, now } = context;
+  const { rest, session, userQueue, log, now } = context;
   if (ack === "taken") return;
+  await rest.yieldToAcknowledgements();
   // Stored before anything is done, so that a new process does not do it again.
   await session.save();
   const isLate = ack === "late";

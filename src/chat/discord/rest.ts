@@ -16,8 +16,10 @@ import { isUnauthorized, unauthorized, toClientError } from "./errors.ts";
 
 /** Milliseconds a request may take; urgent requests pass a shorter signal. */
 const timeoutMs = 10_000;
-/** Concurrent requests, over connections that are reused. */
+/** Concurrent requests, over connections that are reused; as many again for acknowledgements. */
 const maxConnections = 64;
+/** Milliseconds for which work waits at most for the acknowledgements of other interactions. */
+const maxYieldMs = 500;
 
 export interface Call {
   readonly method: RequestMethod;
@@ -44,7 +46,10 @@ export class DiscordRest {
   readonly #rest: REST;
   readonly #budget = new DiscordRateBudget();
   readonly #queue = new PQueue({ concurrency: maxConnections });
+  /** They are due within three seconds, so they never wait for a connection that another request holds. */
+  readonly #acknowledgements = new PQueue({ concurrency: maxConnections });
   readonly #options: DiscordRestOptions;
+  #yielding: Promise<void> | undefined;
   #unauthorized = false;
 
   constructor(options: DiscordRestOptions) {
@@ -80,6 +85,18 @@ export class DiscordRest {
     }
   }
 
+  /** Await it before the work of an interaction: in a burst, that would delay the acknowledgements of the later ones. */
+  yieldToAcknowledgements(): Promise<void> {
+    this.#yielding ??= new Promise<void>((resolve) => {
+      const limit = setTimeout(resolve, maxYieldMs);
+      void this.#acknowledgements.onIdle().then(() => {
+        clearTimeout(limit);
+        resolve();
+      });
+    }).finally(() => (this.#yielding = undefined));
+    return this.#yielding;
+  }
+
   /** @throws OpsError `discord_unauthorized` after Discord has rejected the token. */
   check(): void {
     if (this.#unauthorized) throw unauthorized();
@@ -92,9 +109,8 @@ export class DiscordRest {
 
   async #request(...[url, init]: Parameters<RESTOptions["makeRequest"]>): Promise<ResponseLike> {
     const path = url.slice(`${this.#options.apiUrl}/v10`.length);
-    // Acknowledgements, which are due within three seconds, go first.
-    const priority = path.startsWith("/interactions/") ? 1 : 0;
-    const response = await this.#queue.add(() => DefaultRestOptions.makeRequest(url, init), { priority });
+    const queue = path.startsWith("/interactions/") ? this.#acknowledgements : this.#queue;
+    const response = await queue.add(() => DefaultRestOptions.makeRequest(url, init));
     const { status, headers } = response;
     const bucket = bucketOf(init.method ?? "GET", path);
     const isOldMessage = status === 429 && (await isAboutOldMessage(response));
