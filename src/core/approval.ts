@@ -26,7 +26,7 @@ export interface ApprovalQuestion {
 }
 
 /** The question of a run, as an approval holds it. */
-export type ApprovalQuestionDetails = Omit<ApprovalQuestion, "name" | "risk">;
+type ApprovalQuestionDetails = Omit<ApprovalQuestion, "name" | "risk">;
 
 /** A request to approve a plan before the first change, or to answer a question of the run. */
 export interface Approval {

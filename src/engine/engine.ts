@@ -52,10 +52,9 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
   const records = await openRecords(options, { now, onError });
   const { journal, audit, outbox } = records;
   const submit = (runId: string) => worker.submit(runId);
-  /** Whose turn has come may have waited for it since its plan was approved. */
-  const submitNext = (runId: string) => submit(runId).then(() => responses.wakeDecided());
   const wake = (signal: string) => worker.signal(signal);
-  const queues = openRunQueues(journal, submitNext, now);
+  // Whose turn has come may have waited for it since its plan was approved.
+  const queues = openRunQueues(journal, (runId) => submit(runId).then(() => responses.wakeDecided()), now);
   const runs = new Runs({ store, journal, queues, submit, now });
   const approvals = openApprovals(store, journal, services.clock);
   const cancellations = await openCancellations(store, journal, onError);
