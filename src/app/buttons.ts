@@ -75,7 +75,7 @@ const verdicts = { approve: "approved", refuse: "rejected", break: "break-glass"
 /** @throws OpsError `stale_button` unless the message has this button now. */
 async function resolveButton(engine: BotEngine, id: string, messageRef: MessageRef): Promise<FoundButton> {
   const actionRef = parseActionId(id);
-  if (actionRef === undefined) throw staleButtonError("Nonet did not make this button.");
+  if (actionRef === undefined) throw staleButtonError("This button was not created by Nonet.");
   const { action: kind, target, hash } = actionRef;
   const find = ({ actions }: { readonly actions: readonly CardAction[] }) => actions.find((action) => action.id === id);
   if (kind === "acknowledge" || kind === "next") {
@@ -83,7 +83,7 @@ async function resolveButton(engine: BotEngine, id: string, messageRef: MessageR
     if (notice?.id === target) {
       const action = find(noticeCard(notice));
       if (action !== undefined) return { action, actionRef, notice };
-      throw staleButtonError(`This notice is closed already: ${notice.title}.`);
+      throw staleButtonError(`This notice is already closed: ${notice.title}.`);
     }
     if (kind === "acknowledge") throw wrongMessageError();
   }
@@ -126,7 +126,7 @@ async function showPlan(context: BotApiContext, run: RunView, { caller }: ApiReq
   await context.engine.placements.planOpened(approval.id, context.allow(caller, { kind: "see", command, run }));
   const result = { ok: true, verdict: approval.plan.summary };
   const title = `The full plan of ${commandLineOf(run)}`;
-  const nextStep = "To approve it, press Approve on the card of the run.";
+  const nextStep = "To approve it, press Approve on the run's card.";
   const card = { ...resultCard(title, result), nextStep, diff: formatPlan(approval.plan) };
   return { kind: "answer", card, result, shared: false };
 }

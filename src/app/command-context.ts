@@ -122,7 +122,7 @@ function createSignInActions(
       }
       // A session that could create links could renew itself for ever.
       if (via === "web") {
-        const hint = "For another device, ask for a link in chat or at the console of the machine.";
+        const hint = "For another device, request a link in chat or at the console on the bot's machine.";
         throw new OpsError({ code: "signed_in", message: "You are already signed in.", hint });
       }
       // A link is for the person who types, not for the one whose rights are tried.

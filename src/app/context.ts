@@ -74,7 +74,7 @@ export function requireOneMatch<T extends { readonly id: string }>(
   if (match === undefined) throw new OpsError({ code: `no_such_${kind}`, message: `There is no ${kind} ${id}.`, hint });
   if (more.length === 0) return match;
   const found = matches.map((candidate) => `${candidate.id} (${describe(candidate)})`);
-  const message = isId(id) ? `Several ${kind}s begin with ${id}` : `${id} has several ${kind}s`;
-  const how = isId(id) ? "Type more of the id." : `Type the number of one, as /${kind}s list shows it.`;
+  const message = isId(id) ? `Several ${kind} ids start with ${id}` : `${id} has several ${kind}s`;
+  const how = isId(id) ? "Type more of the id." : `Type its number from /${kind}s list.`;
   throw new OpsError({ code: `ambiguous_${kind}`, message: `${message}: ${joinWithAnd(found)}.`, hint: how });
 }

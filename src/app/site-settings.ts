@@ -66,7 +66,7 @@ async function readSettings({ services }: BotApiContext, { cluster, site }: Site
 const fromFileError = (site: string, file: string): OpsError =>
   new OpsError({
     code: "bad_settings",
-    message: `The settings of ${site} come from ${file}, which lies beside nonet.yaml.`,
+    message: `The settings of ${site} come from ${file}, next to nonet.yaml.`,
     state: "Nothing was saved.",
-    hint: "Change them there, or take `settings` out of nonet.yaml first.",
+    hint: "Change them there, or remove `settings` from nonet.yaml first.",
   });

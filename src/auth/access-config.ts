@@ -9,10 +9,10 @@ import { builtInRoles, isBuiltIn, matchesCommand, Roles } from "./rules.ts";
 /** A chat channel in which people can change and approve things. */
 const Channel = z
   .strictObject({
-    name: Name.meta({ description: "What the configuration calls the channel.", examples: ["ops"] }),
+    name: Name.meta({ description: "Name of the channel in this configuration.", examples: ["ops"] }),
     slack: z
       .string()
-      .regex(/^[CG][A-Z0-9]+$/, "a Slack channel id is like C024BE91L")
+      .regex(/^[CG][A-Z0-9]+$/, "a Slack channel id looks like C024BE91L")
       .meta({ description: "Slack channel id.", examples: ["C024BE91L"] })
       .optional(),
     discord: discordId("channel")
@@ -34,7 +34,7 @@ export const AccessConfig = z.object({
     .array(Channel)
     .default([])
     .superRefine((channels, context) => requireUnique(channels, ["name", "slack", "discord"], context))
-    .describe("Where in chat people can change and approve things. Elsewhere they can only read."),
+    .describe("Chat channels in which people can make and approve changes. Elsewhere they can only read."),
   breakGlass: z
     .boolean()
     .default(false)

@@ -65,7 +65,7 @@ function reason(
     case "second":
       return `needs the approval of another person, because ${name} started it`;
     case "unnamed":
-      return `needs a person whom Nonet knows, and several may use the account ${name}`;
+      return `needs a named person, and the account ${name} may be shared`;
     case "role": {
       if (denial.near.length > 0) return `is not allowed for ${name}: ${denial.near.map(describeNearMiss).join("; ")}`;
       const needed = joinWithOr(rolesWith(accessConfig.roles, (rule) => ruleApplies(rule, action)));

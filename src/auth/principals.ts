@@ -37,7 +37,7 @@ const Principal = z
       }),
     slack: z
       .string()
-      .regex(/^[UW][A-Z0-9]+$/, "a Slack user id is like U024BE7LH")
+      .regex(/^[UW][A-Z0-9]+$/, "a Slack user id looks like U024BE7LH")
       .meta({ description: "Slack user id.", examples: ["U024BE7LH"] })
       .optional(),
     discord: discordId("user")
@@ -46,7 +46,7 @@ const Principal = z
     console: z
       .string()
       .min(1)
-      .meta({ description: "User of the machine that the bot runs on.", examples: ["alice"] })
+      .meta({ description: "Login name on the machine that the bot runs on.", examples: ["alice"] })
       .optional(),
     totp: z
       .boolean()

@@ -50,7 +50,7 @@ export const Roles = z
   .default({})
   .meta({
     description:
-      "Roles of your own, beside `viewer`, `operator` and `admin`: lists of rules, of which one has to match.",
+      "Custom roles, in addition to `viewer`, `operator` and `admin`: lists of rules, one of which must match.",
     examples: [
       {
         builder: [

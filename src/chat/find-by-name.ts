@@ -19,7 +19,7 @@ export function findByName<T extends ChatEntry>(kind: string, text: string, entr
   if (another === undefined) return only;
   throw new OpsError({
     code: "ambiguous",
-    message: `${found.length} have this name: ${found.map(({ id, names }) => `${names.join(", ")} (${id})`).join("; ")}.`,
+    message: `This name has ${found.length} matches: ${found.map(({ id, names }) => `${names.join(", ")} (${id})`).join("; ")}.`,
     hint: "Answer with the id.",
   });
 }

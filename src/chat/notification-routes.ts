@@ -15,20 +15,23 @@ import {
   type Route,
 } from "../core/notice.ts";
 
-const TimeOfDay = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, "a time of day is like 07:00");
+const TimeOfDay = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, "a time of day looks like 07:00");
 
 const isTimezone = (timeZone: string): boolean => attempt(() => Intl.DateTimeFormat("en", { timeZone })) !== undefined;
-const Timezone = z.string().refine(isTimezone, "a time zone is like Europe/Berlin");
+const Timezone = z.string().refine(isTimezone, "a time zone looks like Europe/Berlin");
 
 /** Hours during which less severe notices are held back. */
 const Quiet = z
   .strictObject({
-    from: TimeOfDay.meta({ description: "When they begin.", examples: ["22:00"] }),
-    to: TimeOfDay.meta({ description: "When they end.", examples: ["07:00"] }),
-    timezone: Timezone.default("UTC").meta({ description: "Time zone of both.", examples: ["Europe/Berlin"] }),
-    below: z.enum(["warning", "critical"]).default("critical").describe("What is less severe than this waits."),
+    from: TimeOfDay.meta({ description: "Start of the quiet hours.", examples: ["22:00"] }),
+    to: TimeOfDay.meta({ description: "End of the quiet hours.", examples: ["07:00"] }),
+    timezone: Timezone.default("UTC").meta({
+      description: "Time zone of the quiet hours.",
+      examples: ["Europe/Berlin"],
+    }),
+    below: z.enum(["warning", "critical"]).default("critical").describe("Notices below this severity are held back."),
   })
-  .refine(({ from, to }) => from !== to, "the hours end when they begin");
+  .refine(({ from, to }) => from !== to, "quiet hours cannot start and end at the same time");
 
 /** Who is called next. */
 const Then = z.strictObject({
@@ -39,7 +42,7 @@ const Then = z.strictObject({
   mention: z
     .array(Name)
     .min(1)
-    .meta({ description: "People who are mentioned then.", examples: [["alice"]] }),
+    .meta({ description: "People to mention after that time.", examples: [["alice"]] }),
 });
 
 /** A channel that receives notices. */
@@ -53,26 +56,26 @@ const Notify = z.strictObject({
         "Alerts (`watch`), failed runs (`failed`), all runs (`ended`), break-glass (`glass`), the audit log's daily hash (`audit`).",
       examples: [["failed", "glass", "audit", "watch"]],
     }),
-  severity: z.enum(severities).default("info").describe("Nothing less severe than this."),
+  severity: z.enum(severities).default("info").describe("Minimum severity."),
   clusters: z
     .array(ClusterName)
     .min(1)
-    .meta({ description: "Nothing about other clusters.", examples: [["prod"]] })
+    .meta({ description: "Only notices about these clusters.", examples: [["prod"]] })
     .optional(),
-  quiet: Quiet.describe("Hours in which notices wait, unless they are severe.").optional(),
+  quiet: Quiet.describe("Quiet hours, during which less severe notices are held back.").optional(),
   mention: z
     .array(Name)
     .default([])
     .meta({
-      description: "People who are mentioned when it is critical, so that their phones ring.",
+      description: "People to mention in critical notices, so that their phones ring.",
       examples: [["alice"]],
     }),
   page: z
     .enum(["warning", "critical", "never"])
     .default("critical")
-    .describe("What opens an incident at [PagerDuty](monitoring.md#pagerduty), if it is set up."),
+    .describe("Minimum severity that opens an incident in [PagerDuty](monitoring.md#pagerduty), if it is set up."),
   // oxlint-disable-next-line unicorn/no-thenable -- it holds no function, so nothing takes it for a promise
-  then: Then.describe("Whom a critical notice calls next, if nobody has acknowledged it.").optional(),
+  then: Then.describe("Escalation: who is mentioned next if nobody acknowledges a critical notice.").optional(),
 });
 type Notify = z.infer<typeof Notify>;
 

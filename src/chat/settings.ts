@@ -7,15 +7,15 @@ import { Secret, Token } from "../core/secret.ts";
 const SlackFile = z.strictObject({
   team: z
     .string()
-    .regex(/^T[A-Z0-9]+$/, "a Slack workspace id is like T024BE7LD")
+    .regex(/^T[A-Z0-9]+$/, "a Slack workspace id looks like T024BE7LD")
     .meta({ description: "Id of the workspace.", examples: ["T024BE7LD"] }),
   app: z
     .string()
-    .regex(/^A[A-Z0-9]+$/, "a Slack app id is like A024BE7LD")
+    .regex(/^A[A-Z0-9]+$/, "a Slack app id looks like A024BE7LD")
     .meta({ description: "Id of the Slack app.", examples: ["A024BE7LD"] }),
   enterprise: z
     .string()
-    .regex(/^E[A-Z0-9]+$/, "a Slack enterprise id is like E024BE7LD")
+    .regex(/^E[A-Z0-9]+$/, "a Slack enterprise id looks like E024BE7LD")
     .nullable()
     .default(null)
     .meta({ description: "Enterprise id, if the workspace belongs to an Enterprise Grid.", examples: ["E024BE7LD"] }),
@@ -52,15 +52,18 @@ export const ChatEnvironment = z.object({
     .meta({ description: "App token for Socket Mode. Without it, Slack sends HTTP requests.", examples: ["xapp-…"] })
     .optional(),
   SLACK_SIGNING_SECRET: Token.meta({
-    description: "Proves that HTTP requests come from Slack.",
+    description: "Signing secret that verifies HTTP requests from Slack.",
     examples: ["8f742231b10e8888…"],
   }).optional(),
-  SLACK_API_URL: z.url().default("https://slack.com/api/").describe("Another Slack, such as `npm run fake:slack`."),
+  SLACK_API_URL: z
+    .url()
+    .default("https://slack.com/api/")
+    .describe("URL of another Slack API, such as `npm run fake:slack`."),
   DISCORD_TOKEN: Token.meta({ description: "Token of the Discord bot.", examples: ["MTIzNDU2Nzg5…"] }).optional(),
   DISCORD_API_URL: z
     .url()
     .default("https://discord.com/api")
-    .describe("Another Discord, such as `npm run fake:discord`."),
+    .describe("URL of another Discord API, such as `npm run fake:discord`."),
   PAGERDUTY_INTEGRATION_KEY: Token.regex(/^[A-Za-z0-9]{32}$/, "an integration key has 32 letters and digits")
     .meta({
       description:
@@ -71,7 +74,7 @@ export const ChatEnvironment = z.object({
   PAGERDUTY_API_URL: z
     .url()
     .default("https://events.pagerduty.com/v2/")
-    .describe("Another address, such as https://events.eu.pagerduty.com/v2/ in the EU."),
+    .describe("URL of another PagerDuty endpoint, such as https://events.eu.pagerduty.com/v2/ in the EU."),
 });
 
 export interface SlackSettings extends z.infer<typeof SlackFile> {

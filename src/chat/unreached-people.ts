@@ -38,7 +38,7 @@ export async function findUnreachedPeople(
     const chats = platforms.filter(({ via }) => channel[via] !== undefined);
     if (chats.some(({ via }) => accounts[via] !== undefined)) return [];
     const where = joinWithAnd(chats.map((chat) => chat.name));
-    return [`${name} has no account in ${where}, so notices in #${channel.name} cannot call ${name}.`];
+    return [`${name} has no account in ${where}, so notices in #${channel.name} cannot reach ${name}.`];
   });
   // Whoever has an account in the other chat of the channel, too, is called there.
   const inSlack = called.filter(({ accounts, channel }) => {
@@ -49,7 +49,7 @@ export async function findUnreachedPeople(
   const asked = Promise.all([findStrangers(inSlack, slack), findSleepers(inSlack, slack, now)]);
   const answers = await withTimeout(askMs, asked).then(
     (found) => found.flat(),
-    () => ["Slack did not say whom it notifies now and in the coming night."],
+    () => ["Slack did not answer, so it is unknown who gets notifications now and tonight."],
   );
   return [...withoutAccount, ...answers];
 }
@@ -71,7 +71,7 @@ async function findStrangers(called: readonly CalledPerson[], slack: SlackReach)
     // A channel that the bot cannot see takes no notices either, which is said of the channel.
     (await slack.isInChannel(accounts.slack ?? "", channel.slack ?? "").catch(() => true))
       ? []
-      : [`${name} is not in #${channel.name} in Slack, so notices there cannot call ${name}.`],
+      : [`${name} is not in #${channel.name} in Slack, so notices there cannot reach ${name}.`],
   );
   return (await Promise.all(found)).flat();
 }
@@ -81,13 +81,13 @@ async function findSleepers(called: readonly CalledPerson[], slack: SlackReach, 
   const periods = await slack.readQuietPeriods([...people.keys()]);
   if (periods === "missing_scope") {
     return [
-      "Slack does not say whose notifications are off at night, because the app lacks the scope dnd:read: update it from docs/slack-manifest.yaml and reinstall it.",
+      "Nonet cannot read Do Not Disturb schedules, because the Slack app lacks the scope dnd:read: update it from docs/slack-manifest.yaml and reinstall it.",
     ];
   }
   return periods
     .filter(({ from, until }) => until > now && from < now + dayMs)
     .map(({ user, from, until }) => {
-      const since = from <= now ? "now and" : `from ${formatUtcTime(from)}`;
-      return `Slack notifies ${people.get(user)} of nothing ${since} until ${formatUtcTime(until)} (Do Not Disturb).`;
+      const since = from <= now ? "from now" : `from ${formatUtcTime(from)}`;
+      return `${people.get(user)} gets no Slack notifications ${since} until ${formatUtcTime(until)} (Do Not Disturb).`;
     });
 }

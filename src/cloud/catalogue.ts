@@ -48,7 +48,7 @@ export async function readRegions(client: LinodeClient): Promise<CloudRegion[]> 
 
 /** Ids of the plans that a region has none left of; only plans that are scarce are on Linode's list. */
 async function soldOutIn(client: LinodeClient, region: string): Promise<Set<string>> {
-  const stock = await client.all(`see what is left in ${region}`, availabilitySchema, (params) =>
+  const stock = await client.all(`check availability in ${region}`, availabilitySchema, (params) =>
     getRegionAvailabilities(params, { region }),
   );
   return new Set(stock.flatMap(({ plan, available }) => (available ? [] : [plan])));

@@ -122,7 +122,7 @@ export class LinodeClient {
         retry.kind === "busy" ? this.#pollPause(attempt) : pollMs * Math.min(2 ** (attempt - 1), longestUsualPause);
       const pause = retry.waitMs ?? usual;
       if (retry.kind !== "busy") {
-        const trouble = outcome.failure.status === 429 ? "limits us" : "does not answer";
+        const trouble = outcome.failure.status === 429 ? "is rate-limiting requests" : "is not responding";
         this.context.report(`the Linode API ${trouble}, waiting ${Math.ceil(pause / 1000)} s`);
       }
       await this.#pause(Math.min(pause, longestPauseMs));

@@ -42,9 +42,9 @@ async function ensureDisk(client: LinodeClient, linode: LinodeResponse, disk: Li
   const find = async (): Promise<Disk | null> =>
     (await listDisks(client, linode.id)).find((candidate) => candidate.label === disk.label) ?? null;
   if ((await find()) === null) {
-    client.context.report(`making the disk ${disk.label}`);
+    client.context.report(`creating the disk ${disk.label}`);
     const send = () => createLinodeDisk(linode.id, disk);
-    const what = `make the disk ${disk.label} of ${linode.label}`;
+    const what = `create the disk ${disk.label} of ${linode.label}`;
     await client.call(what, diskSchema, send, find);
   }
   // By the list: a disk that was just created is not found by its id.

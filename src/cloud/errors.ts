@@ -92,14 +92,14 @@ function unauthorized(failure: CallFailure): Words {
     return {
       code: "cloud_unauthorized",
       why: "Linode does not accept the API token",
-      hint: "Make a new personal access token in Linode's Cloud Manager and put it into LINODE_TOKEN.",
+      hint: "Create a new personal access token in Linode's Cloud Manager and set LINODE_TOKEN to it.",
     };
   const scope = failure.header("x-accepted-oauth-scopes");
   const written = scope?.startsWith("object_storage:") === true ? "Linodes, IPs and Object Storage" : "Linodes and IPs";
   return {
     code: "cloud_scope",
-    why: `the API token lacks the scope ${scope ?? "that this takes"}`,
-    hint: `Make a token with read and write access to ${written}, and read access to Events and Account.`,
+    why: `the API token lacks the scope ${scope ?? "required for this"}`,
+    hint: `Create a token with read and write access to ${written}, and read access to Events and Account.`,
   };
 }
 
@@ -133,7 +133,7 @@ function refusedRequest(failure: CallFailure): Words {
   const why = refusal(failure);
   const [words] = failure.reasons.flatMap(({ field }) => fieldWords[field ?? ""] ?? []);
   if (words !== undefined) return { ...words, why };
-  return { code: "cloud_refused", why, hint: "Correct what is named, then try again." };
+  return { code: "cloud_refused", why, hint: "Fix the reported problem, then try again." };
 }
 
 function explain(failure: CallFailure): Words {
@@ -142,27 +142,27 @@ function explain(failure: CallFailure): Words {
   const shortage = status === 400 || status === 403 ? outOfStockOrQuota(failure) : null;
   if (shortage !== null) return shortage;
   if (status === 403)
-    return { code: "cloud_forbidden", why: "the token's user may not do this", hint: "Grant it in Cloud Manager." };
+    return { code: "cloud_forbidden", why: "the token's user lacks permission", hint: "Grant it in Cloud Manager." };
   if (status === 404) return { code: "cloud_not_found", why: "it does not exist", hint: "It may have been deleted." };
   if (status === 429)
     return {
       code: "cloud_limited",
-      why: "the Linode API limits our requests for too long",
-      hint: "Wait a few minutes, then run the same command again; it carries on where it stopped.",
+      why: "the Linode API's rate limit was still exceeded after several retries",
+      hint: "Wait a few minutes, then run the same command again; it resumes where it stopped.",
     };
   if (retryable(failure)?.kind === "busy")
     return {
       code: "cloud_busy",
-      why: "another job of the Linode did not end",
-      hint: "Look at its events, then retry.",
+      why: "the Linode is still busy with another job",
+      hint: "Check its events in Cloud Manager, then try again.",
     };
   if (status === 503 && failure.header("x-maintenance-mode") !== null)
     return { code: "cloud_maintenance", why: "the Linode API is in maintenance", hint: "See status.linode.com." };
   if (status === null ? failure.code !== null : status >= 500 || failure.html)
     return {
       code: "cloud_down",
-      why: `the Linode API does not answer (${failure.text})`,
-      hint: "See status.linode.com, then run the same command again; it carries on where it stopped.",
+      why: `the Linode API is not responding (${failure.text})`,
+      hint: "See status.linode.com, then run the same command again; it resumes where it stopped.",
     };
   return refusedRequest(failure);
 }
@@ -181,7 +181,7 @@ export function parseAnswer<T>(what: string, schema: z.ZodType<T>, answer: unkno
   const where = issue === undefined ? "" : ` at ${issue.path.join(".")}: ${issue.message}`;
   throw new OpsError({
     code: "cloud_unexpected_answer",
-    message: `Could not ${what}: the Linode API answered something unexpected${where}.`,
+    message: `Could not ${what}: the Linode API sent an unexpected response${where}.`,
     hint: "The API may have changed. Please report it.",
   });
 }

@@ -32,7 +32,7 @@ function ended(event: EventResponse, label: string): boolean {
     throw new OpsError({
       code: "cloud_job_failed",
       message: `Linode's job ${event.action} for ${label} failed${event.message ? ` (${event.message})` : ""}.`,
-      hint: "Run the same command again; it carries on with what is there.",
+      hint: "Run the same command again; it resumes where it stopped.",
     });
   return !activeStatuses.has(event.status);
 }

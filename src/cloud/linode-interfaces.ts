@@ -27,7 +27,7 @@ export async function prepareLinodeInterfaces(
     throw new OpsError({
       code: "cloud_different_interfaces",
       node: label,
-      message: `Its machine was upgraded to Linode Interfaces, and has these: ${found.join(", ") || "none"}.`,
+      message: `Its machine was upgraded to Linode Interfaces, and has these interfaces: ${found.join(", ") || "none"}.`,
       state: "It is off.",
       hint: `In Linode's Cloud Manager, under Network, give it a public interface first${network}, and try again.`,
     });

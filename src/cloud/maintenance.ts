@@ -11,7 +11,7 @@ const underWay = new Set(["started", "in_progress"]);
 /** See `Cloud.maintenance`. */
 export async function announcements(client: LinodeClient): Promise<CloudAnnouncements> {
   const [maintenance, notifications] = await Promise.all([
-    client.all("read what maintenance Linode announced", maintenanceSchema, getAccountMaintenance),
+    client.all("read Linode's scheduled maintenance", maintenanceSchema, getAccountMaintenance),
     client.all("read Linode's notifications", notificationSchema, getNotifications),
   ]);
   return { maintenance: maintenance.flatMap(toMaintenance), notifications: notifications.map(toNotification) };

@@ -33,7 +33,7 @@ function requireOurs(linode: LinodeResponse, spec: NodeSpec): void {
   if (!hasTag(linode.tags, tag))
     throw new OpsError({
       code: "cloud_foreign_node",
-      message: `A Linode ${spec.label} (${id}) exists already and does not carry the tag ${tag}.`,
+      message: `A Linode ${spec.label} (${id}) already exists and does not have the tag ${tag}.`,
       node: spec.label,
       hint: "Give the cluster another name, or rename or delete that Linode.",
       state: "Nothing was changed.",
@@ -44,7 +44,7 @@ function requireOurs(linode: LinodeResponse, spec: NodeSpec): void {
     code: "cloud_different_node",
     message: `Linode ${id} is in ${linode.region}, not in ${spec.region}.`,
     node: spec.label,
-    hint: "Set the blueprint to what exists, or delete the node first.",
+    hint: "Change the blueprint to that region, or delete the node first.",
     state: "Nothing was changed.",
   });
 }

@@ -18,7 +18,7 @@ interface Words {
   readonly hint: string;
 }
 
-const newKey = "Make a new key in Linode's Cloud Manager, under Object Storage, and give it to Nonet.";
+const newKey = "Create a new key in Linode's Cloud Manager, under Object Storage, and give it to Nonet.";
 
 /** Refusals that have a cause of their own, by the code that S3 gives them. */
 const refusals: Readonly<Record<string, Words>> = {
@@ -49,12 +49,12 @@ const refusals: Readonly<Record<string, Words>> = {
   },
   TooManyBuckets: {
     code: "storage_quota",
-    why: "the account has as many buckets as it may",
+    why: "the account has reached its bucket limit",
     hint: "Delete one that is not needed, or ask Linode's support for a higher limit.",
   },
   InvalidBucketState: {
     code: "storage_no_lock",
-    why: "the bucket was made without Object Lock, which cannot be added later",
+    why: "the bucket was created without Object Lock, which cannot be added later",
     hint: "Use a new bucket.",
   },
 };
@@ -65,14 +65,14 @@ function describeClock(date: string | undefined, now: number): Words {
   return {
     code: "storage_clock",
     why: `this machine's clock is ${Number.isNaN(minutes) ? "more than 15 minutes wrong" : gap}`,
-    hint: "Set the clock, and see with `timedatectl` why it is not kept right.",
+    hint: "Set the clock, and check time synchronisation with `timedatectl`.",
   };
 }
 
 function explain(answer: StorageAnswer, now: number): Words {
   if (answer.status === null || isPassing(answer)) {
     const reason = answer.status === null ? answer.reason : `HTTP ${String(answer.status)}`;
-    const why = `it does not answer (${reason})`;
+    const why = `it is not responding (${reason})`;
     return { code: "storage_down", why, hint: "See status.linode.com, then try again." };
   }
   const { status, body, date } = answer;
@@ -82,17 +82,22 @@ function explain(answer: StorageAnswer, now: number): Words {
   const said = [code === "" ? `HTTP ${String(status)}` : code, ...(message === "" ? [] : [message])].join(": ");
   if (code === "AccessDenied") {
     // Only refused locks come with a message.
-    const hint = message === "" ? "Use a key without limits." : "Locks can only become longer, in the same mode.";
+    const hint =
+      message === ""
+        ? "Use an access key that is not limited to specific buckets."
+        : "A lock can only be extended, and only in the same mode.";
     return { code: "storage_forbidden", why: `it is forbidden (${said})`, hint };
   }
-  return refusals[code] ?? { code: "storage_refused", why: `it was refused (${said})`, hint: "Correct what is named." };
+  return (
+    refusals[code] ?? { code: "storage_refused", why: `it was refused (${said})`, hint: "Fix the reported problem." }
+  );
 }
 
 /** The one error of object storage: what failed, where, why, what was changed, and what to do. */
 export function storageError(what: string, host: string, answer: StorageAnswer, now: number): OpsError {
   const { code, why, hint } = explain(answer, now);
   const state = isPassing(answer)
-    ? "It is not known whether this was carried out; doing it again does no harm."
+    ? "It is unknown whether the request was carried out; it is safe to retry."
     : "This request changed nothing.";
   return new OpsError({ code, message: `Could not ${what} at ${host}: ${why}.`, state, hint });
 }
@@ -101,7 +106,7 @@ export function storageError(what: string, host: string, answer: StorageAnswer, 
 export function unexpectedAnswer(what: string, host: string, cause: unknown): OpsError {
   return new OpsError({
     code: "storage_unexpected_answer",
-    message: `Could not ${what}: ${host} answered something that is no such list.`,
+    message: `Could not ${what}: ${host} did not return a valid listing.`,
     state: "Nothing was changed.",
     hint: "Check that this is the address of an object storage; if it is, please report this.",
     cause,

@@ -130,7 +130,7 @@ export class S3Storage implements ObjectStorage {
       if (answer.status !== null && answer.status >= 200 && answer.status < 300) return answer.body;
       if (!isPassing(answer) || attempt === attempts) throw storageError(what, host, answer, Date.now());
       const pauseMs = this.#pauseMs * 2 ** (attempt - 1);
-      context.report(`${host} does not answer, waiting ${String(Math.ceil(pauseMs / 1000))} s`);
+      context.report(`${host} is not responding, waiting ${String(Math.ceil(pauseMs / 1000))} s`);
       await delay(pauseMs, undefined, { signal: context.signal }).catch(() => context.signal.throwIfAborted());
     }
   }

@@ -24,7 +24,7 @@ export async function placementGroupId(client: LinodeClient, label: string): Pro
   throw new OpsError({
     code: "cloud_unknown_placement_group",
     message: `There is no placement group ${label}.`,
-    hint: "Run the build again; it makes the group before the nodes.",
+    hint: "Run the build again; it creates the group before the nodes.",
   });
 }
 
@@ -47,7 +47,7 @@ export async function ensureGroup(client: LinodeClient, label: string, region: s
       // A pair that shares a host would be no pair: better none than such a one.
       placement_group_policy: "strict",
     });
-  const what = `make the placement group ${label}`;
+  const what = `create the placement group ${label}`;
   const found = (): Promise<CloudPlacementGroup | null> => find(client, label);
   return (await client.call(what, z.object({ id: z.number() }), send, found)).id;
 }

@@ -17,7 +17,7 @@ const createdSchema = z.object({ id: z.number(), access_key: z.string().min(1), 
 
 /** Where the object storage is; the lab's has no certificate, and says so by its address. */
 export async function listStorageEndpoints(client: LinodeClient): Promise<StorageEndpoint[]> {
-  const all = await client.all("list the endpoints of the object storage", endpointSchema, (params) =>
+  const all = await client.all("list the object storage endpoints", endpointSchema, (params) =>
     getObjectStorageEndpoints({ params }),
   );
   return all.flatMap(({ region, s3_endpoint: host }) =>
@@ -26,7 +26,7 @@ export async function listStorageEndpoints(client: LinodeClient): Promise<Storag
 }
 
 async function listKeyIds(client: LinodeClient, label: string): Promise<number[]> {
-  const keys = await client.all("list the keys of the object storage", listedSchema, getObjectStorageKeys);
+  const keys = await client.all("list the object storage keys", listedSchema, getObjectStorageKeys);
   return keys.filter((key) => key.label === label).map(({ id }) => id);
 }
 
@@ -45,7 +45,7 @@ export async function createStorageKey(
     for (const id of lost) await revokeStorageKey(client, id);
     return null;
   };
-  const created = await client.call(`create the key ${label} of the object storage`, createdSchema, send, revokeLost);
+  const created = await client.call(`create the object storage key ${label}`, createdSchema, send, revokeLost);
   return { id: created.id, accessKey: created.access_key, secretKey: new Secret(created.secret_key) };
 }
 

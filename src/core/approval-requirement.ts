@@ -108,7 +108,7 @@ export function validateResponse(
       code: "plan_is_stale",
       message: "The plan has changed since you opened it.",
       state: "Nothing was changed.",
-      hint: "Read the new plan on the card of this run, and answer that one.",
+      hint: "Review the new plan on this run's card and answer again.",
     });
   }
   if (response.verdict === "rejected") return undefined;
@@ -116,17 +116,17 @@ export function validateResponse(
   if (!requirement.self && actor === requester) {
     return new OpsError({
       code: "needs_second_person",
-      message: `You started this yourself; risk “${risk}” needs the approval of another person.`,
+      message: `You started this run; risk “${risk}” needs the approval of another person.`,
       hint:
         requirement.who.length === 0
-          ? "Ask a person with the role to approve it."
+          ? "Ask someone with the required role to approve it."
           : `Ask ${joinWithOr(requirement.who)}.`,
     });
   }
   if (votes.some((vote) => vote.actor === actor)) {
     return new OpsError({
       code: "already_answered",
-      message: "You have approved already; a second person must approve, too.",
+      message: "You have already approved; a second person must also approve.",
       hint: `Ask ${joinWithOr(requirement.who.filter((name) => name !== actor))}.`,
     });
   }
@@ -180,7 +180,7 @@ function validateBreakGlass(
   const hidden = describeHiddenCharacter(reason);
   return hidden === null
     ? undefined
-    : new OpsError({ code: "needs_reason", message: `The reason cannot be read as it is: ${hidden}.` });
+    : new OpsError({ code: "needs_reason", message: `The reason was not accepted: ${hidden}.` });
 }
 
 /** The vote in an answer. */
@@ -213,7 +213,7 @@ export function parseResponse(
   if (/^no?$/.test(word)) return { verdict: "rejected" };
   throw new OpsError({
     code: "unclear_answer",
-    message: `“${toSingleLine(text, 40)}” is no answer to this question, which stays open.`,
+    message: `“${toSingleLine(text, 40)}” is not a valid answer; the question is still open.`,
   });
 }
 
@@ -224,7 +224,7 @@ export function describeRequirement(
   requester: string,
 ): string {
   const missing = requirement.who.filter((name) => !votes.some(({ actor }) => actor === name));
-  const names = missing.length === 0 ? "a person with the role" : joinWithOr(missing);
+  const names = missing.length === 0 ? "someone with the required role" : joinWithOr(missing);
   const word = confirmationText(requirement, votes);
   const [first] = votes;
   const { gone = [] } = requirement;
@@ -232,9 +232,9 @@ export function describeRequirement(
     word === "yes" ? "" : `, and ${requirement.people === 1 ? "must type" : "one of them must type"} ${word}`;
   const sentences = [
     first !== undefined
-      ? `${votes.length} of ${requirement.people}: ${first.actor} has approved, ${names} must too${word === "yes" ? "" : ` and type ${word}`}.`
+      ? `${votes.length} of ${requirement.people}: ${first.actor} has approved, ${names} must also approve${word === "yes" ? "" : ` and type ${word}`}.`
       : requirement.alone
-        ? `${names} can approve it alone, because nobody else has the right${word === "yes" ? "" : `, and must type ${word}`}.`
+        ? `${names} can approve it alone, because nobody else has permission${word === "yes" ? "" : `, and must type ${word}`}.`
         : requirement.people === 2
           ? `Two people must approve: ${names}${typing}.`
           : requirement.self
@@ -242,9 +242,9 @@ export function describeRequirement(
             : `Another person must approve: ${names}.`,
     ...(gone.length === 0
       ? []
-      : [`No answer can come from ${joinWithAnd(gone)}, whom no chat lets in any more: correct people in nonet.yaml.`]),
+      : [`${joinWithAnd(gone)} can no longer sign in to chat and cannot answer: update people in nonet.yaml.`]),
     ...(requirement.code ? ["Each answer needs a one-time code."] : []),
-    ...(requirement.breakGlass ? [`In an emergency ${requester} can go on alone: break-glass REASON.`] : []),
+    ...(requirement.breakGlass ? [`In an emergency ${requester} can approve alone: break-glass REASON.`] : []),
   ];
   return sentences.join(" ");
 }

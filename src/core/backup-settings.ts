@@ -4,9 +4,9 @@ import type { LockMode } from "./object-storage.ts";
 /** A `BackupRetention`. */
 const Keep = z
   .strictObject({
-    days: z.int().min(1).max(3650).default(30).describe("Days of which any second can be restored."),
-    weeks: z.int().min(0).max(520).default(8).describe("Weeks before that of which one backup is kept."),
-    months: z.int().min(0).max(120).default(12).describe("Months of which one backup is kept."),
+    days: z.int().min(1).max(3650).default(30).describe("Days for which point-in-time recovery is possible."),
+    weeks: z.int().min(0).max(520).default(8).describe("Number of weekly backups kept before that."),
+    months: z.int().min(0).max(120).default(12).describe("Number of monthly backups kept."),
   })
   .prefault({});
 
@@ -24,35 +24,35 @@ const BackupKeys = z
   .strictObject({
     region: z
       .string()
-      .regex(/^[a-z]{2}-[a-z0-9-]{1,30}$/, "a region is called like us-east")
+      .regex(/^[a-z]{2}-[a-z0-9-]{1,30}$/, "a region looks like us-east")
       .optional()
       .meta({
-        description: "Linode region of the buckets; left out, that of admin1 if it has an object storage.",
+        description: "Linode region of the buckets. Default: the region of admin1, if it offers Object Storage.",
         examples: ["us-east"],
       }),
     lock: BackupLock.default("governance").describe(
-      "Who can delete backups before their lock ends: with `governance` the owner of the Linode account, with `compliance` nobody.",
+      "Who can delete backups before their lock expires: with `governance` the owner of the Linode account, with `compliance` nobody.",
     ),
     keep: Keep.describe("How long backups are kept."),
     endpoint: z
       .url({ protocol: /^https?$/ })
       .optional()
       .meta({
-        description: "Address of another object storage that speaks S3, for a bucket of your own.",
+        description: "URL of another S3-compatible object storage, for your own bucket.",
         examples: ["https://s3.example.org"],
       }),
     bucket: z
       .string()
-      .regex(/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/, "a bucket is called like example-backups")
+      .regex(/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/, "a bucket name looks like example-backups")
       .optional()
-      .meta({ description: "Your bucket there.", examples: ["example-backups"] }),
+      .meta({ description: "Name of your bucket at that endpoint.", examples: ["example-backups"] }),
     credentials: z
       .string()
       .regex(/^(?!-)[^\0\r\n]+$/)
       .optional()
       .meta({
         description:
-          "File beside `nonet.yaml` with the key of that bucket: the lines `aws_access_key_id=…` and `aws_secret_access_key=…`.",
+          "File next to `nonet.yaml` with the access key for that bucket: the lines `aws_access_key_id=…` and `aws_secret_access_key=…`.",
         examples: ["backup-key.ini"],
       }),
   })
@@ -63,10 +63,14 @@ const BackupKeys = z
       context.addIssue({
         code: "custom",
         path: [key],
-        message: `is missing: a bucket of your own needs ${ownBucket.join(", ")}`,
+        message: `is missing: your own bucket needs ${ownBucket.join(", ")}`,
       });
     if (settings.region !== undefined)
-      context.addIssue({ code: "custom", path: ["region"], message: "a bucket of your own has no region of Linode" });
+      context.addIssue({
+        code: "custom",
+        path: ["region"],
+        message: "a Linode region cannot be set for your own bucket",
+      });
   });
 
 /** The key `backup` of a cluster: `true` stands for everything as usual, `false` for no key. */

@@ -24,7 +24,7 @@ export function parseCertificateValidity(pem: string): Validity[] {
   const blocks = pem.match(/^-----BEGIN CERTIFICATE-----\n[A-Za-z0-9+/=\n]+-----END CERTIFICATE-----$/gm) ?? [];
   // Let's Encrypt leaves a line empty between them.
   if (blocks.join("") !== pem.replaceAll(/(?<=-----END CERTIFICATE-----)\n+/g, ""))
-    throw unreadable("there is something else between them");
+    throw unreadable("the file contains other text between them");
   return blocks.map((block) => {
     try {
       const { validFromDate, validToDate } = new X509Certificate(block);

@@ -146,7 +146,7 @@ export function withSite(blueprint: Blueprint, site: unknown): Blueprint {
   const reasons = parsed.error.issues.map(({ message }) => message);
   throw new OpsError({
     code: "bad_site",
-    message: `${blueprint.name} cannot have this site: ${[...new Set(reasons)].join("; ")}.`,
+    message: `${blueprint.name} cannot host this site: ${[...new Set(reasons)].join("; ")}.`,
     state: "Nothing was changed.",
   });
 }

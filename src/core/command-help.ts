@@ -17,7 +17,7 @@ const usual: Readonly<Record<string, string>> = {
   "inspect all": "look for problems",
   "inspect logs": "latest log entries",
   "node reboot": "restart a node",
-  "runs list": "what runs, what ran",
+  "runs list": "active and past runs",
   "runs cancel": "stop a run",
 };
 
@@ -35,7 +35,7 @@ export function explainCommands(commands: readonly Command[], topic: string, hel
   if (topic !== "") throw unknownCommand(words, commands);
   const known = Object.entries(usual).filter(([name]) => commands.some((each) => each.name === name));
   const table = { columns: ["command", "does"], rows: known.map(([name, does]) => [`/${name}`, does]) };
-  const verdict = `${helpCommand} WORD explains the commands that begin with it.`;
+  const verdict = `${helpCommand} WORD explains the commands that start with that word.`;
   return { ok: true, verdict, ...(known.length === 0 ? {} : { table }), text: listByFirstWord(commands) };
 }
 
@@ -58,7 +58,7 @@ function explainCommand(about: Command): Result {
   const rows = optionsOf(about).map(({ name, description, required }) => [
     name,
     description,
-    required ? "required" : "may be left out",
+    required ? "required" : "optional",
   ]);
   const table = rows.length === 0 ? {} : { table: { columns: ["option", "what", ""], rows } };
   const text = `For example:\n${examplesOf(about).join("\n")}`;

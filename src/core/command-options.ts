@@ -66,7 +66,7 @@ export function findOptionProblems(command: Command, values: OptionValues): Reco
     issues.map(({ path: [name], message }) => {
       const option = options.get(String(name));
       const value = values[String(name)];
-      if (option === undefined) return ["", message || "These options do not fit together."];
+      if (option === undefined) return ["", message || "These options cannot be combined."];
       if (value === undefined) return [option.name, `${option.name} is missing: ${describeValue(option)}.`];
       if (message !== "") return [option.name, `${option.name}: ${message}.`];
       return [option.name, `${option.name} is ${describeValue(option)}, not “${toSingleLine(value, 40)}”.`];

@@ -20,7 +20,7 @@ export function findNearest(word: string, names: readonly string[]): string[] {
   return near.filter(({ distance }) => distance === least).map(({ name }) => name);
 }
 
-/** `; did you mean staging?`, `; there is prod or staging`, or nothing. */
+/** `; did you mean staging?`, `; choose prod or staging`, or nothing. */
 export function suggestName(typed: string, known: readonly string[]): string {
   const word = typed.toLowerCase();
   const similar = [
@@ -29,7 +29,7 @@ export function suggestName(typed: string, known: readonly string[]): string {
     known.filter((name) => name.slice(0, 3) === word.slice(0, 3)),
   ].find((names) => names.length > 0 && names.length < 4);
   if (similar !== undefined) return `; did you mean ${joinWithOr(similar)}?`;
-  return known.length === 0 || known.length > 12 ? "" : `; there is ${joinWithOr(known)}`;
+  return known.length === 0 || known.length > 12 ? "" : `; choose ${joinWithOr(known)}`;
 }
 
 /** Letters to add, remove, replace or swap with their neighbour. */

@@ -15,7 +15,7 @@ const Domain = z
   .max(253)
   .regex(
     new RegExp(`^(?:\\*\\.)?${label}(?:\\.${label})*$`),
-    "a domain is like shop.example.org, or *.shop.example.org for all below it",
+    "a domain looks like shop.example.org, or *.shop.example.org for its subdomains",
   );
 
 export const isWildcard = (domain: string): boolean => domain.startsWith("*.");
@@ -23,4 +23,7 @@ export const isWildcard = (domain: string): boolean => domain.startsWith("*.");
 /** Domains of a site. Nonet visits it at the first one. */
 export const Domains = z
   .array(Domain)
-  .refine(([first = ""]) => !isWildcard(first), "name a whole domain first, at which Nonet visits the site");
+  .refine(
+    ([first = ""]) => !isWildcard(first),
+    "the first domain cannot be a wildcard, because Nonet uses it to check the site",
+  );

@@ -5,7 +5,7 @@ import { Network } from "./network.ts";
 export const FileKeeper = z.strictObject({
   name: z
     .string()
-    .regex(/^[a-z][a-z0-9._-]{0,31}$/, "a person is called like alice")
+    .regex(/^[a-z][a-z0-9._-]{0,31}$/, "a person's name looks like alice")
     .describe("Name of the person."),
   key: z
     .string()
@@ -15,7 +15,7 @@ export const FileKeeper = z.strictObject({
       "a public SSH key is one line, like ssh-ed25519 AAAA…: the content of ~/.ssh/id_ed25519.pub",
     )
     .describe("Public SSH key."),
-  from: z.array(Network).min(1, "name a network").describe("Networks that the person comes from."),
+  from: z.array(Network).min(1, "list at least one network").describe("Networks the person may connect from."),
 });
 
 export const keeperExample = {

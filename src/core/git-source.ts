@@ -5,7 +5,7 @@ export const GitRef = z
   .string()
   .regex(
     /^(?![-/.])(?!.*(?:\.\.|\/\/|\/$|\.lock$))[\w./-]{1,200}$/,
-    "a branch, tag or whole commit id is like main or v1.2",
+    "a branch, tag or full commit id looks like main or v1.2",
   );
 
 /** Without passwords: whoever reads the configuration would have them. */
@@ -13,5 +13,5 @@ export const GitAddress = z
   .string()
   .regex(
     /^(?:https:\/\/|ssh:\/\/(?:[\w.-]+@)?|[\w.-]+@)(?!-)[\w.-]+(?::\d+)?[:/][\w./~+-]+$/,
-    "a repository is like https://git.example.org/shop.git or git@git.example.org:shop.git, without a password: private ones take the deploy key in /site status",
+    "a repository URL looks like https://git.example.org/shop.git or git@git.example.org:shop.git, without a password: private repositories use the deploy key shown by /site status",
   );

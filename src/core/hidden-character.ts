@@ -26,7 +26,7 @@ const names: Readonly<Record<string, string>> = {
 };
 
 function nameCharacter(character: string): string {
-  if (/[\u202A-\u202E\u2066-\u2069]/.test(character)) return "a mark that changes the direction of text";
+  if (/[\u202A-\u202E\u2066-\u2069]/.test(character)) return "a text direction mark";
   return names[character] ?? (/\p{Cc}/u.test(character) ? "a control character" : "an invisible character");
 }
 
@@ -37,6 +37,6 @@ export function describeHiddenCharacter(text: string): string | null {
   const [character] = found;
   const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
   const before = /\S*\s*$/.exec(text.slice(0, found.index))?.[0].trim().slice(-30) ?? "";
-  const place = before === "" ? "at its beginning" : `behind “${before}”`;
-  return `${place} stands ${nameCharacter(character)} (U+${code}), which nobody sees; delete it, or type the text anew`;
+  const place = before === "" ? "at the start" : `after “${before}”`;
+  return `there is ${nameCharacter(character)} (U+${code}) ${place}; delete it, or retype the text`;
 }

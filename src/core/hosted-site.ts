@@ -17,29 +17,29 @@ export const siteApps = ["php", "wordpress", "laravel", "drupal", "static"] as c
 /** Neither hidden nor outside of the folder that it lies in. */
 const Folder = z
   .string()
-  .regex(/^(?![-.])[\w.-]+(?:\/(?![-.])[\w.-]+)*$/, "a folder of the site is like public or storage/app");
+  .regex(/^(?![-.])[\w.-]+(?:\/(?![-.])[\w.-]+)*$/, "a site folder looks like public or storage/app");
 
 /** What a site calls one of its own commands. */
 export const CommandName = z
   .string()
-  .regex(/^[a-z][a-z0-9-]{0,31}$/, "a command is called like clear-cache")
+  .regex(/^[a-z][a-z0-9-]{0,31}$/, "a command name looks like clear-cache")
   .describe("name of a command in nonet.yaml")
   .meta({ examples: ["clear-cache"] });
 
 /** A program and what it is given; never read by a shell. */
 const Words = z
-  .array(z.string().regex(/^[^\0\r\n]+$/, "a word of a command is one line"))
-  .min(1, "a command has words");
+  .array(z.string().regex(/^[^\0\r\n]+$/, "an argument of a command must be a single line"))
+  .min(1, "a command cannot be empty");
 
 /** A command of a site: its words alone, or with what it may do at worst. */
 const SiteCommand = z.union([
   Words,
   z.strictObject({
-    run: Words.describe("What runs, as a list of words."),
+    run: Words.describe("The program and its arguments, as a list."),
     risk: z
       .enum(["reversible", "outage", "dataloss"])
       .default("dataloss")
-      .describe("What it may do at worst, without a copy."),
+      .describe("The worst it can do when no backup copy exists."),
   }),
 ]);
 
@@ -57,33 +57,33 @@ export const HostedSite = z.strictObject({
     .enum(siteApps)
     .default("php")
     .describe(
-      "What it runs, which decides about all that is left out here: [applications](operations.md#applications).",
+      "The application it runs, which sets the defaults of the keys below: [applications](operations.md#applications).",
     ),
   source: z
     .strictObject({
-      git: GitAddress.describe("Repository; a private one by SSH.").meta({
+      git: GitAddress.describe("Git repository; use SSH for a private one.").meta({
         examples: ["https://git.example.org/shop.git"],
       }),
-      ref: GitRef.default("main").describe("Branch, tag or commit that `/site deploy` takes unless told another."),
+      ref: GitRef.default("main").describe("Branch, tag or commit that `/site deploy` uses by default."),
     })
     .optional()
-    .describe("Where its code comes from. Left out, its files lie on the storage, and people bring them by SFTP."),
+    .describe("Where its code comes from. If omitted, its files are on the shared storage and are uploaded by SFTP."),
   documentRoot: z
     .union([z.literal("."), Folder])
     .optional()
-    .describe("Folder that visitors see; `.` is all of it."),
+    .describe("Folder served to visitors; `.` is the whole site."),
   build: z
     .array(Words)
     .optional()
     .meta({
-      description: "Commands that complete the code before it is served, each a list of words.",
+      description: "Build commands that run before a release is served, each a list of arguments.",
       examples: [[["php", "bin/build.php"]]],
     }),
   shared: z
     .array(Folder)
     .optional()
     .meta({
-      description: "Folders that stay from one release to the next and that all web servers share, such as uploads.",
+      description: "Folders that persist across releases and are shared by all web servers, such as uploads.",
       examples: [["storage/app"]],
     }),
   settings: z
@@ -92,14 +92,14 @@ export const HostedSite = z.strictObject({
     .optional()
     .meta({
       description:
-        "File beside `nonet.yaml` with [settings and secrets](operations.md#settings-and-secrets): the `.env` of each release.",
+        "File next to `nonet.yaml` with [settings and secrets](operations.md#settings-and-secrets): the `.env` of each release.",
       examples: ["shop.env"],
     }),
   migrate: z
     .array(Words)
     .optional()
     .meta({
-      description: "Commands that change the database for a new release. They run once, after a copy was made.",
+      description: "Database migrations for a new release. They run once, after a backup copy is made.",
       examples: [[["php", "artisan", "migrate", "--force"]]],
     }),
   cron: z
@@ -108,38 +108,40 @@ export const HostedSite = z.strictObject({
         schedule: z
           .string()
           .trim()
-          .refine(isCronSchedule, "a schedule is like `*/5 * * * *`: minute, hour, day, month, day of the week")
+          .refine(isCronSchedule, "a schedule looks like `*/5 * * * *`: minute, hour, day, month, day of the week")
           .describe("When, in UTC: minute, hour, day, month and day of the week, as in a crontab."),
-        run: Words.describe("What runs then, as a list of words.").meta({ examples: [["php", "bin/send_mails.php"]] }),
+        run: Words.describe("The program and its arguments, as a list.").meta({
+          examples: [["php", "bin/send_mails.php"]],
+        }),
       }),
     )
     .optional()
     .meta({
-      description: "Jobs that run on one of the web servers.",
+      description: "Cron jobs; they run on one of the web servers.",
       examples: [[{ schedule: "*/5 * * * *", run: ["php", "bin/send_mails.php"] }]],
     }),
   workers: z
     .array(
       z.strictObject({
-        run: Words.describe("What never ends, as a list of words.").meta({
+        run: Words.describe("The long-running program and its arguments, as a list.").meta({
           examples: [["php", "artisan", "queue:work"]],
         }),
-        count: z.int().min(1).max(20).default(1).describe("How many of them run on each web server."),
+        count: z.int().min(1).max(20).default(1).describe("Number of processes on each web server."),
       }),
     )
     .default([])
     .meta({
-      description: "Programs that always run, such as those that work on a queue.",
+      description: "Long-running programs, such as queue workers.",
       examples: [[{ run: ["php", "artisan", "queue:work"], count: 2 }]],
     }),
   php: z
     .record(
-      z.string().regex(/^[a-z][a-z0-9_.]{1,60}$/, "a setting is called as in php.ini, like memory_limit"),
+      z.string().regex(/^[a-z][a-z0-9_.]{1,60}$/, "use the setting's name from php.ini, like memory_limit"),
       z.union([z.string().regex(/^[^\0\r\n"\\]{0,300}$/), z.number(), z.boolean()]),
     )
     .default({})
     .meta({
-      description: "PHP's own settings for this site, as in `php.ini`.",
+      description: "PHP settings for this site, as in `php.ini`.",
       examples: [{ memory_limit: "256M" }],
     }),
   commands: z
@@ -147,13 +149,13 @@ export const HostedSite = z.strictObject({
     .default({})
     .meta({
       description:
-        "What `/site run prod shop NAME` may run, by name: words, or `run` with its [risk](operations.md#what-can-be-put-back).",
+        "Commands for `/site run prod shop NAME`, by name: a list of arguments, or `run` with its [risk](operations.md#what-can-be-put-back).",
       examples: [{ "clear-cache": { run: ["php", "artisan", "cache:clear"], risk: "reversible" } }],
     }),
   files: z
     .array(FileKeeper)
     .default([])
-    .describe("Who may bring files [by SFTP](operations.md#files-by-sftp). They get no shell."),
+    .describe("Who may upload files [by SFTP](operations.md#files-by-sftp). They get no shell."),
   storageMb: z
     .int()
     .min(100)
@@ -161,14 +163,14 @@ export const HostedSite = z.strictObject({
     .optional()
     .meta({
       description:
-        "MB that it may take [of the storage](operations.md#room-on-the-storage). Left out, all that other sites leave, but for a tenth.",
+        "Its quota in MB [on the shared storage](operations.md#room-on-the-storage). Default: the space that other sites leave free, minus a tenth.",
       examples: [10_240],
     }),
   check: z
     .string()
-    .regex(/^\/[\w./~%?=&+-]*$/, "a page is like / or /up")
+    .regex(/^\/[\w./~%?=&+-]*$/, "a path looks like / or /up")
     .default("/")
-    .describe("Page that must answer before visitors get a release."),
+    .describe("Health check path that must respond before a release goes live."),
 });
 export type HostedSite = z.infer<typeof HostedSite>;
 
@@ -198,8 +200,7 @@ export const HostedSites = z
   })
   .default([])
   .meta({
-    description:
-      "[Sites](operations.md#sites) that share the cluster, each with a user, a database and a password of its own.",
+    description: "[Sites](operations.md#sites) that share the cluster, each with its own user, database and password.",
     examples: [
       [
         {
@@ -226,20 +227,20 @@ export const HostedSites = z
 
 const listContradictions = ({ source, settings }: HostedSite) =>
   source === undefined && settings !== undefined
-    ? [{ path: ["settings"], message: "a site without a repository has its .env among its files" }]
+    ? [{ path: ["settings"], message: "a site without a repository keeps its .env with its uploaded files" }]
     : [];
 
 function listConflicts(site: HostedSite, other: HostedSite) {
   const taken = new Set(other.domains.map((domain) => domain.toLowerCase()));
   const named = (message: string) => ({ path: ["name"], message });
   return [
-    ...(other.name === site.name ? [named(`there are two sites ${site.name}`)] : []),
+    ...(other.name === site.name ? [named(`two sites are named ${site.name}`)] : []),
     ...(other.name !== site.name && siteUser(other).number === siteUser(site).number
-      ? [named(`its user would have the number of that of ${other.name}; choose another name`)]
+      ? [named(`its Linux user would get the same UID as that of ${other.name}; choose another name`)]
       : []),
     ...site.domains.flatMap((domain, index) =>
       taken.has(domain.toLowerCase())
-        ? [{ path: ["domains", index], message: `${domain} is a domain of ${other.name} already` }]
+        ? [{ path: ["domains", index], message: `${domain} is already a domain of ${other.name}` }]
         : [],
     ),
   ];

@@ -38,7 +38,8 @@ function fromClock(clock: number, zone: string): number {
   const found = [...offsets].filter((minutes) => offsetAt(clock - minutes * 60_000, zone) === minutes);
   const [first, second] = found;
   const shown = formatClock(clock);
-  if (first === undefined) throw badTime(`Clocks in ${zone} never showed ${shown}: they were put forward then.`);
+  if (first === undefined)
+    throw badTime(`Clocks in ${zone} skipped ${shown} when they changed to daylight saving time.`);
   if (second === undefined) return clock - first * 60_000;
   const [one, other] = found.map((minutes) => `${shown} ${formatOffset(minutes)}`);
   throw twoReadings(shown, one ?? "", other ?? "");

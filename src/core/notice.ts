@@ -99,7 +99,7 @@ export const isTaken = ({ topic, severity, cluster, acknowledgedBy, resolvedAt }
   acknowledgedBy !== null &&
   resolvedAt === null;
 
-/** `#ops in Slack takes no messages from Nonet since 03:04 UTC (2 h): That channel is archived.` */
+/** `#ops in Slack is not accepting messages from Nonet since 03:04 UTC (2 h): That channel is archived.` */
 export const describeClosedChannel = ({ title, text, firstAt }: Notice, now: number): string =>
   `${title} since ${formatUtcTime(firstAt)} (${formatDuration(now - firstAt)}): ${text}`;
 

@@ -8,8 +8,8 @@ import type { Risk } from "./plan.ts";
 export const freeText = z
   .string()
   .trim()
-  .min(1, "a text is missing")
-  .max(500, "a text has at most 500 characters")
+  .min(1, "the text is missing")
+  .max(500, "the text can have at most 500 characters")
   .superRefine((text, context) => {
     const message = describeHiddenCharacter(text);
     if (message !== null) context.addIssue({ code: "custom", message });
@@ -40,7 +40,7 @@ export const ReviewId = listedId("review").describe("all, a cluster, a number in
 
 export const NodeName = z
   .string()
-  .regex(/^[a-z]{1,10}\d{1,3}$/, "a node has a name like db1")
+  .regex(/^[a-z]{1,10}\d{1,3}$/, "a node name looks like db1")
   .describe("name of a node, such as db1");
 
 /** One option of a command, for forms and completion. */

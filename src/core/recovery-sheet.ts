@@ -46,24 +46,24 @@ export function writeSheet({ region, endpoint, buckets, sheetPassword }: BackupA
 export const describeSheet = (access: BackupAccess, cluster: string, date: string): string => `\
 Recovery sheet of the cluster ${cluster}, ${date}
 
-Keep it where neither the bot nor Linode is. It opens everything that the cluster and its bot had.
+Store it away from the bot's machine and from Linode. It decrypts all backups of the cluster and its bot.
 
 ${writeSheet(access, cluster)
   .map((line) => `    ${line}`)
   .join("\n")}
 
-The last four letters of a line show a mistake in it. Capital letters make no difference, and no password or key
-has one of 0 1 i l o. The same password opens, with restic:
+The last four characters of each line are a checksum. Case does not matter, and no password or key
+contains 0 1 i l o. The same password opens these restic repositories:
 
     ${repositoryOf(access, "databases")}
     ${repositoryOf(access, "files")}
 
-The word of this sheet is ${wordOf(access, cluster)}. It shows Nonet that somebody has kept it.
+The word of this sheet is ${wordOf(access, cluster)}. Give it to Nonet to confirm that you have stored the sheet.
 
-When the bot is gone:
-1. Make sure that it runs nowhere any more. Install Nonet on another machine, in an empty folder.
-2. nonet restore asks for the lines above and for a token of Linode, and brings the bot back.
-3. It names the command that starts it. If the machines are gone as well, type /cluster restore ${cluster} then.
+If the bot is lost:
+1. Make sure it is no longer running anywhere. Install Nonet on another machine, in an empty folder.
+2. nonet restore asks for the lines above and a Linode API token, and restores the bot.
+3. It prints the command that starts the bot. If the nodes are lost too, then run /cluster restore ${cluster}.
 `;
 
 /** A word from the sheet that shows that somebody has it. It opens nothing. */

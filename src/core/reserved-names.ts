@@ -16,8 +16,8 @@ export function findReservedNames({ site: { database }, sites }: Pick<Blueprint,
     if (other !== undefined)
       return [{ key, value, message: `${value} belongs to the site ${other.name}; choose another name` }];
     if (!(reservedNames[key] as readonly string[]).includes(value)) return [];
-    const what = key === "name" ? "is a database of MariaDB itself" : "is an account of MariaDB or Nonet";
-    return [{ key, value, message: `${value} ${what}, whose rights the site would get; choose another name` }];
+    const what = key === "name" ? "is a MariaDB system database" : "is a MariaDB or Nonet account";
+    return [{ key, value, message: `${value} ${what}, whose privileges the site would get; choose another name` }];
   });
 }
 

@@ -26,14 +26,14 @@ export type SaidMoment =
     };
 
 const examples =
-  "Say it like 10:32, yesterday 18:00, monday 9:00, 2 hours ago, 2026-12-21 18:00 or 21.12. 18:00. A zone may follow: UTC, +01:00 or Europe/Berlin.";
+  "Use a time such as 10:32, yesterday 18:00, monday 9:00, 2 hours ago, 2026-12-21 18:00 or 21.12. 18:00. A time zone may follow: UTC, +01:00 or Europe/Berlin.";
 
 export const badTime = (message: string, hint = examples): OpsError =>
   new OpsError({ code: "bad_time", message, state: "Nothing was changed.", hint });
 
 /** What can mean two things. Each reading is written so that it can mean nothing else. */
 export const twoReadings = (said: string, one: string, other: string): OpsError =>
-  badTime(`“${said}” can mean two times.`, `Write ${one} or ${other}.`);
+  badTime(`“${said}” is ambiguous.`, `Write ${one} or ${other}.`);
 
 const weekdays = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
 const months = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
@@ -70,7 +70,7 @@ export function readSaidMoment(typed: string): SaidMoment {
     return isWholeDays ? { kind: "ago", days: seconds / 86_400, seconds: 0 } : { kind: "ago", days: 0, seconds };
   }
   const clock = readClock(typed, then);
-  if (!isWholeDays || clock.day.kind !== "last time") throw badTime(`“${typed}” is no time.`);
+  if (!isWholeDays || clock.day.kind !== "last time") throw badTime(`“${typed}” is not a valid time.`);
   return { ...clock, day: { kind: "ago", days: seconds / 86_400 } };
 }
 
@@ -100,7 +100,7 @@ function readClock(typed: string, text: string): Extract<SaidMoment, { kind: "cl
   const time = readTime(words);
   const day = readDay(words, typed);
   const seconds = time ?? readHour(words, typed);
-  if (words.rest !== "") throw badTime(`“${words.rest}” is no part of a time.`);
+  if (words.rest !== "") throw badTime(`“${words.rest}” is not part of a valid time.`);
   return { kind: "clock", day, seconds, zone };
 }
 
@@ -129,7 +129,7 @@ function readTime(words: Words): number | undefined {
     const [said = "", hour, minute = "", second = "", half] = found;
     const [h, m, s] = [Number(hour), Number(minute), Number(second)];
     const isTime = m < 60 && s < 60 && (half === undefined ? h < 24 : h > 0 && h <= 12);
-    if (!isTime) throw badTime(`There is no ${said} on a clock.`);
+    if (!isTime) throw badTime(`${said} is not a valid time of day.`);
     return (half === undefined ? h : (h % 12) + (half === "pm" ? 12 : 0)) * 3600 + m * 60 + s;
   }
   return words.take(/\bnoon\b/) && 12 * 3600;
@@ -141,7 +141,7 @@ function readHour(words: Words, typed: string): number {
   if (hour !== undefined && Number(hour) > 12 && Number(hour) < 24) return Number(hour) * 3600;
   if (hour !== undefined && Number(hour) > 0 && Number(hour) <= 12) throw twoReadings(typed, `${hour}am`, `${hour}pm`);
   if (/\bmidnight\b/.test(words.rest)) throw twoReadings(typed, "0:00 for its beginning", "23:59:59 for its end");
-  if (words.rest !== "") throw badTime(`“${words.rest}” is no time.`);
+  if (words.rest !== "") throw badTime(`“${words.rest}” is not a valid time.`);
   if (typed.trim() === "") throw badTime("The time is missing.");
   throw badTime(`“${typed}” is a whole day.`, `Add the time: ${typed} 18:00.`);
 }
@@ -174,7 +174,7 @@ function dateOf({ year, month, day }: Partial<Record<string, string>>, typed: st
   const date = { month: Number(month), day: Number(day), year: year === undefined ? null : Number(year) };
   const whole = { ...date, year: date.year !== null && date.year < 100 ? 2000 + date.year : date.year };
   const isThere = new Date(Date.UTC(whole.year ?? 2024, whole.month - 1, whole.day)).getUTCMonth() === whole.month - 1;
-  if (!isThere || whole.day === 0) throw badTime(`There is no such day as in “${typed}”.`);
+  if (!isThere || whole.day === 0) throw badTime(`The date in “${typed}” does not exist.`);
   return { kind: "date", ...whole };
 }
 
@@ -191,7 +191,7 @@ function readSlashes([, first = "", second = "", year]: readonly (string | undef
 /** An option that takes a moment as people say it. */
 export const MomentText = z
   .string()
-  .max(100, "a time has at most 100 characters")
+  .max(100, "a time can have at most 100 characters")
   .superRefine((text, context) => {
     try {
       readSaidMoment(text);
@@ -200,5 +200,5 @@ export const MomentText = z
       context.addIssue({ code: "custom", message: `${message} ${hint}`.replace(/\.$/, "") });
     }
   })
-  .describe("time as people say it, such as 10:32, yesterday 18:00 or before the last release")
+  .describe("a time, such as 10:32, yesterday 18:00 or before the last release")
   .meta({ ...severalWords, examples: ["yesterday 18:00"] });

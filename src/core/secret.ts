@@ -7,7 +7,7 @@ export const Token = z.string().regex(/^[!-~]+$/, {
   error: ({ input }) => {
     const odd = /[^!-~]/u.exec(String(input))?.[0] ?? "";
     const code = `U+${odd.codePointAt(0)?.toString(16).toUpperCase().padStart(4, "0")}`;
-    return `has a character that no token has: ${/[\p{L}\p{N}\p{P}\p{S}]/u.test(odd) ? odd : code}`;
+    return `has a character that is not valid in a token: ${/[\p{L}\p{N}\p{P}\p{S}]/u.test(odd) ? odd : code}`;
   },
 });
 

@@ -32,9 +32,9 @@ function badSettings(text: string, at: number): OpsError {
   const number = text.slice(0, at + blank).split("\n").length;
   return new OpsError({
     code: "bad_settings",
-    message: `Line ${number} is not like NAME=value.`,
+    message: `Line ${number} is not in the form NAME=value.`,
     state: "Nothing was saved.",
-    hint: "A name has letters, digits, _ and dots. A value with line breaks stands in quotes.",
+    hint: "Names may contain letters, digits, _ and dots. Put values with line breaks in quotes.",
   });
 }
 

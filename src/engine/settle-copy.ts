@@ -33,13 +33,13 @@ export async function settleCopy(
     for (const { id } of open) {
       const failure = {
         code: "bot_restored",
-        message: `The bot was restored from a copy of ${formatDateTime(Date.parse(madeAt))}, when this run had not ended.`,
-        state: "What it did later is not known.",
+        message: `The bot was restored from a copy of ${formatDateTime(Date.parse(madeAt))}, when this run was still unfinished.`,
+        state: "What it did after that is unknown.",
       };
       await finishRun(transaction, String(id), { outcome: "failed", result: null, failure }, undefined, now);
     }
     await sql.run("update runs set turn = turn + ? where turn = (select max(turn) from runs)", [skippedEpochs]);
-    const reason = `restored from a copy of ${formatDateTime(Date.parse(madeAt))}; unfreeze it once the old bot is gone for good`;
+    const reason = `restored from a copy of ${formatDateTime(Date.parse(madeAt))}; unfreeze it once the old bot is permanently stopped`;
     await sql.run(
       `insert into lines (line, actor, reason, at) values (?, ?, ?, ?)
        on conflict (line) do update set actor = excluded.actor, reason = excluded.reason, at = excluded.at`,

@@ -112,7 +112,8 @@ export async function openRecoveryCopy(text: string, password: Secret<string>): 
   } catch (cause) {
     throw new OpsError({
       code: "recovery_copy_unreadable",
-      message: "The copy of the bot's store does not open: it is damaged, or the password is that of another cluster.",
+      message:
+        "The backup of the bot's store cannot be decrypted: it is damaged, or the password belongs to another cluster.",
       cause,
     });
   }

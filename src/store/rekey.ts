@@ -31,7 +31,7 @@ export async function rekeyStore(
       code: "bad_usage",
       message: `The key comes from ${old.source}, where only you can replace it.`,
       state: "Nothing was changed.",
-      hint: "Put a new one, from openssl rand -hex 32, into NONET_NEW_KEY and try again.",
+      hint: "Generate a key with openssl rand -hex 32, set NONET_NEW_KEY to it and try again.",
     });
   }
   const next = given === undefined ? createNextKey(stateDir) : parseKey(given, "the environment (NONET_NEW_KEY)");
@@ -80,7 +80,7 @@ async function requireNoBots(store: Store): Promise<void> {
   if (alive === undefined) return;
   throw new OpsError({
     code: "store_in_use",
-    message: `Another bot works on the store ${store.name}, or did half a minute ago.`,
+    message: `Another bot is using the store ${store.name}, or was within the last 30 seconds.`,
     state: "Nothing was changed.",
     hint: "Stop all bots on this store, then try again.",
   });

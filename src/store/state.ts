@@ -54,7 +54,7 @@ export async function openState(
       return { domains: blueprint ? domainsOf(blueprint) : [], sites: blueprint?.sites.map(({ name }) => name) ?? [] };
     };
     const onError = (error: unknown) =>
-      report(`Secrets that another bot has made could not be read, so they are not hidden yet: ${String(error)}`);
+      report(`Secrets created by another bot could not be read, so they are not redacted yet: ${String(error)}`);
     const vault = await openVault(store, key, { served, now, onError });
     return {
       clusters: withSealedHostKeys(stored, vault),

@@ -29,7 +29,7 @@ export function openMetrics() {
     /** @throws OpsError `bad_metric` if the name is taken. */
     gauge: ({ name, help, label = "", read }: GaugeSpec) => {
       if (registry.getSingleMetric(name) !== undefined) {
-        throw new OpsError({ code: "bad_metric", message: `There is a metric ${name} already.` });
+        throw new OpsError({ code: "bad_metric", message: `The metric ${name} already exists.` });
       }
       const gauge = new Gauge({
         ...{ name, help, labelNames: label === "" ? [] : [label], registers },

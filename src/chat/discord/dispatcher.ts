@@ -74,7 +74,7 @@ export class InteractionDispatcher {
     const { rest, allowed } = this.#context;
     const isMember = await withTimeout(memberMs, isInServer(rest, allowed.guild, user.id)).catch(() => null);
     if (isMember === null || channelId === null)
-      return "Nonet could not check with Discord who you are. Press it again.";
+      return "Nonet could not verify your account with Discord. Press the button again.";
     return isMember
       ? { via: "discord", id: user.id, channel: channelId }
       : "Nonet works only for members of its server.";

@@ -85,7 +85,7 @@ async function checkChannel(guild: Guild, id: string, rest: DiscordRest): Promis
   if (!channel.isSendable()) {
     throw new OpsError({
       code: "discord_channel_type",
-      message: `The bot can send no messages there: #${channel.name} is no text channel.`,
+      message: `The bot cannot send messages there: #${channel.name} is not a text channel.`,
       hint: "Name a text channel in nonet.yaml.",
     });
   }

@@ -12,7 +12,7 @@ import { ChannelClosedError, RateLimitedError, UndeliverableError } from "../../
 
 /** Hints for errors that a person can fix. */
 const advice: Readonly<Record<number, string>> = {
-  [RESTJSONErrorCodes.UnknownChannel]: "Somebody deleted the channel: name another one in nonet.yaml.",
+  [RESTJSONErrorCodes.UnknownChannel]: "The channel was deleted; configure another one in nonet.yaml.",
   [RESTJSONErrorCodes.CannotSendMessagesToThisUser]:
     "That person has to allow direct messages from members of the server (Privacy Settings).",
   [RESTJSONErrorCodes.MissingAccess]: "Let the bot see the channel (View Channel) and read its history.",

@@ -19,7 +19,7 @@ export interface PagerDutyOptions {
 /** Opens an incident for each notice, and acknowledges and resolves it with the notice. */
 export function createPagerDutyNotifier(options: PagerDutyOptions): Notifier {
   const send = ({ notice, signal }: Delivery) => {
-    if (notice === undefined) throw new UndeliverableError("PagerDuty is told of notices only");
+    if (notice === undefined) throw new UndeliverableError("PagerDuty only receives notices");
     return sendEvent(options, toPagerDutyEvent(notice, options.linksOf(notice)), signal);
   };
   return {

@@ -39,7 +39,7 @@ export async function openSlackDirectory(botToken: Secret<string>, apiUrl: strin
   const { bot_id: bot, team_id: team, enterprise_id: enterprise = null } = await call((web) => web.auth.test());
   const app = bot === undefined ? undefined : (await call((web) => web.bots.info({ bot }))).bot?.app_id;
   if (team === undefined || app === undefined) {
-    throw new OpsError({ code: "slack_wrong_token", message: "This is not the token of an app's bot." });
+    throw new OpsError({ code: "slack_wrong_token", message: "This is not the bot token of a Slack app." });
   }
   const workspace = { team, enterprise, app };
   const people = slackPeople(slack, workspace, Date.now);

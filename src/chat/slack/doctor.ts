@@ -81,7 +81,7 @@ async function checkToken(slack: Slack, { team, enterprise, app }: AllowedWorksp
   const { bot: found } = await slack.call("urgent", (web) => web.bots.info({ bot: bot_id }));
   if (found?.app_id !== app) throw wrong("app", found?.app_id, app);
   const name = `${bot.user ?? "bot"} in ${bot.team ?? team}`;
-  if (scopes === undefined) return `${name}; its scopes are unknown, because Slack does not tell them`;
+  if (scopes === undefined) return `${name}; its scopes are unknown, because Slack does not report them`;
   const unneeded = scopes.filter((scope) => !(botScopes as readonly string[]).includes(scope));
   return unneeded.length === 0 ? name : `${name}; not needed: ${unneeded.join(", ")}`;
 }

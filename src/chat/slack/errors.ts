@@ -47,7 +47,7 @@ const ambiguous: ReadonlySet<string> = new Set([
 
 const archived = [
   "That channel is archived.",
-  "Unarchive it in Slack, or choose another one in nonet.yaml; what is still open then appears there.",
+  "Unarchive it in Slack, or choose another one in nonet.yaml; open notices will then be posted there.",
 ] as const;
 const restricted = [
   "The bot may not post in that channel.",
@@ -66,7 +66,7 @@ const explanations: Readonly<Record<string, readonly [message: string, hint: str
   restricted_action_read_only_channel: restricted,
   restricted_action_thread_only_channel: restricted,
   messages_tab_disabled: [
-    "The Slack app takes no direct messages.",
+    "The Slack app does not accept direct messages.",
     "Turn on its Messages tab (App Home) in Slack's app settings.",
   ],
   missing_scope: ["The Slack app lacks a scope.", "Update the app from docs/slack-manifest.yaml and reinstall it."],

@@ -103,7 +103,7 @@ export async function openModal({ slack }: SlackContext, trigger_id: string, vie
     if (code !== "expired_trigger_id" && code !== "exchanged_trigger_id") throw error;
     throw new OpsError({
       code: "form_late",
-      message: "Slack did not open the form, because it came too late.",
+      message: "Slack did not open the form, because the request had expired.",
       state: "Nothing was done.",
       hint: "Try again, or type the command with its options.",
     });

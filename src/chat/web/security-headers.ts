@@ -36,7 +36,10 @@ export const requireSameOrigin =
     const { origin, host } = new URL(url());
     const { req } = context;
     if (req.header("host") !== host)
-      return context.text("The web console has another address. Use the one in the link from /console link.\n", 421);
+      return context.text(
+        "The web console is at a different address. Use the one in the link from /console link.\n",
+        421,
+      );
     const reads = req.method === "GET" || req.method === "HEAD";
     const isJson = req.header("content-type")?.split(";", 1)[0] === "application/json";
     if (!reads && (req.header("origin") !== origin || !isJson)) {

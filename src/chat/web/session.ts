@@ -78,7 +78,7 @@ export function signInRoutes(
       return context.json({ code: "too_often", text }, 429);
     }
     log.warn({ address }, "a sign-in at the web console failed: invalid link");
-    const text = "This link was used already or is older than 5 minutes. Get a new one with /console link";
+    const text = "This link was already used or is older than 5 minutes. Get a new one with /console link";
     return context.json({ code: "bad_link", text }, 403);
   });
   app.post("/sign-out", async (context) => {

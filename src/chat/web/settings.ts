@@ -36,7 +36,7 @@ export const WebConfig = {
       channel: Name.nullable()
         .default(null)
         .meta({
-          description: "Channel that shows the runs started there, so that others can approve.",
+          description: "Channel that shows runs started in the web console, so that others can approve them.",
           examples: ["ops"],
         }),
     })
@@ -46,7 +46,7 @@ export const WebConfig = {
     )
     .nullable()
     .default(null)
-    .describe("The [web console](web.md); left out, there is none."),
+    .describe("The [web console](web.md); disabled if omitted."),
 };
 
 export type WebSettings = NonNullable<z.infer<typeof WebConfig.web>>;

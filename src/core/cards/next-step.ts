@@ -46,9 +46,9 @@ export function nextStepOfNotice(notice: Notice): string | null {
   // A run that only reads needs no acknowledgement, but who started it wants to know more.
   if (topic === "failed" && severity === "info" && help !== undefined && actor !== null)
     return `Next step for ${actor}: ${help.command}`;
-  if (isTaken(notice)) return `${acknowledgedBy} takes care of it${help === undefined ? "." : `: ${help.command}`}`;
+  if (isTaken(notice)) return `${acknowledgedBy} is handling it${help === undefined ? "." : `: ${help.command}`}`;
   if (!open || severity === "info")
-    return acknowledgedBy === null || resolvedAt !== null ? nothing : `${acknowledgedBy} takes care of it.`;
-  const who = topic === "glass" && actor !== null ? `anybody but ${actor}` : "whoever is on duty";
+    return acknowledgedBy === null || resolvedAt !== null ? nothing : `${acknowledgedBy} is handling it.`;
+  const who = topic === "glass" && actor !== null ? `anybody but ${actor}` : "whoever is on call";
   return `Next step for ${who}: acknowledge this${help === undefined ? "." : `, then ${help.command}`}`;
 }

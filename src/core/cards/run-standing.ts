@@ -5,17 +5,17 @@ import { describeRunState } from "./run-summary.ts";
 
 /** Who asked for a run, since when, and what it waits for. `reader` is a person's name, `now` in milliseconds since 1970. */
 export function describeStanding(run: RunView, reader: string, now: number): string {
-  const asked = `${run.actor === reader ? "You" : run.actor} asked for this ${formatAgo(now - Date.parse(run.queuedAt))}.`;
+  const asked = `${run.actor === reader ? "You" : run.actor} requested this ${formatAgo(now - Date.parse(run.queuedAt))}.`;
   return `${asked} ${describeWait(run, reader)}`;
 }
 
 function describeWait(run: RunView, reader: string): string {
   const { approval, state } = run;
-  if (state !== "waiting" || approval === null) return describeRunState(run) || "It is under way.";
+  if (state !== "waiting" || approval === null) return describeRunState(run) || "It is running.";
   const { need, votes, requester } = approval;
   const limit = `until ${approval.expiresAt.slice(11, 16)} UTC`;
   const isReaders = need.who.includes(reader) && votes.every(({ actor }) => actor !== reader);
   return isReaders
-    ? `It waits for your approval, ${limit}.`
+    ? `It is waiting for your approval ${limit}.`
     : `${describeRequirement(need, votes, requester)} It stays open ${limit}.`;
 }

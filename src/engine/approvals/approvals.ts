@@ -217,6 +217,6 @@ function approvalClosed(outcome: ApprovalOutcome | null): OpsError {
   return new OpsError({
     code: "approval_closed",
     message: outcome === null ? "There is no such approval." : `This was already ${outcome}.`,
-    hint: "Give the command again to request a new approval.",
+    hint: "Run the command again to request a new approval.",
   });
 }

@@ -54,7 +54,7 @@ async function isReviewed(
 const needsAnotherReview = ({ actor }: BreakGlassReview): OpsError =>
   new OpsError({
     code: "needs_second_person",
-    message: `Your review counts. Nobody knows who used the account of ${actor}, so another person must review it, too.`,
+    message: `Your review was recorded. It is unknown who used the account ${actor}, so a second person must also review it.`,
     state: "The review stays open.",
   });
 

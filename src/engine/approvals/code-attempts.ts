@@ -25,7 +25,7 @@ export async function consumeCode(
     return new OpsError({
       code: "too_many_codes",
       message: `After ${String(row?.["failures"])} wrong one-time codes you have to wait until ${formatUtcTime(blockedUntil + minute)}.`,
-      hint: "If those were not yours, somebody else uses your account: tell your team.",
+      hint: "If you did not enter them, someone else is using your account: tell your team.",
     });
   }
   if (code.kind === "right") {
@@ -48,12 +48,12 @@ export async function consumeCode(
     await transaction.raiseNotice({
       ...{ topic: "watch", key: `codes:${actor}`, severity: "critical", cluster: null },
       title: `${failures} wrong one-time codes from ${actor}`,
-      text: `Somebody who uses the account of ${actor} guesses one-time codes. Ask ${actor}; if it is somebody else, remove the account from nonet.yaml.`,
+      text: `Someone is guessing one-time codes with the account of ${actor}. Ask ${actor}; if it is someone else, remove the account from nonet.yaml.`,
     });
   }
   return new OpsError({
     code: "wrong_code",
-    message: code.kind === "right" ? "This one-time code was used before." : "This one-time code is wrong.",
+    message: code.kind === "right" ? "This one-time code has already been used." : "This one-time code is wrong.",
     hint: "Wait for the next code and answer again.",
   });
 }

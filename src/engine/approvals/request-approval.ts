@@ -115,8 +115,7 @@ async function findLostRight(context: ApprovalContext, approval: Approval): Prom
   const votes = await approvals.votes(approval.id);
   const run = { ...context.record, risk: approval.risk };
   const revoked = votes.find(({ actor }) => !rules.mayApprove(actor, run));
-  if (revoked !== undefined)
-    return `${revoked.actor} approved this but no longer has the right to; nothing was changed.`;
+  if (revoked !== undefined) return `${revoked.actor} approved this but no longer has permission; nothing was changed.`;
   if (votes.some(({ via }) => via === "break-glass")) {
     return rules.breakGlass() ? "" : "Break-glass approvals are no longer allowed; nothing was changed.";
   }

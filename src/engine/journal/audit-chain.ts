@@ -117,7 +117,8 @@ async function verify(
       if (known !== undefined && last.hash.startsWith(known)) isKnownFound = true;
       if (last.seq === head.seq) break;
     }
-    if (rows.length === 0) return { ok: false, seq: last.seq + 1, why: `is missing, and so is all up to ${head.seq}` };
+    if (rows.length === 0)
+      return { ok: false, seq: last.seq + 1, why: `is missing, as are all records up to ${head.seq}` };
   }
   if (last.hash !== head.hash) return { ok: false, seq: head.seq, why: "does not match the stored head" };
   if (isKnownFound) return { ok: true, head };

@@ -29,7 +29,7 @@ export async function runDailyTasks(store: Store, journal: Journal, now: number)
     const announce = `update audit_head set announced = ? where ${isDue} returning seq, hash`;
     const head = await transaction.get(announce, [today, today]);
     if (head === undefined) return;
-    const text = `The audit has ${String(head["seq"])} records; its head is ${String(head["hash"])}. ${size}`;
+    const text = `The audit log has ${String(head["seq"])} records; its head is ${String(head["hash"])}. ${size}`;
     // A key for each day, so that the heads of earlier days can still be read.
     const [key, title] = [`audit:${today}`, `Audit head of ${today}`];
     await transaction.raiseNotice({ topic: "audit", key, severity: "info", cluster: null, title, text });

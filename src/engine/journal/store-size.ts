@@ -21,8 +21,8 @@ export async function reportStoreSize(store: Store, journal: Journal, now: numbe
   await store.run("delete from store_sizes where day < ?", [dayOf(now - growthDays * dayMs)]);
   const days = (now - Date.parse(String(before?.["day"] ?? dayOf(now)))) / dayMs;
   const monthly = days < 7 ? null : ((used - Number(before?.["bytes"])) / days) * growthDays;
-  const size = `The store has ${formatSize(used)}${monthly === null ? "" : growthText(monthly)}`;
-  const room = free === null ? "" : `; ${formatSize(free)} are free on its disk`;
+  const size = `The store uses ${formatSize(used)}${monthly === null ? "" : growthText(monthly)}`;
+  const room = free === null ? "" : `; ${formatSize(free)} is free on its disk`;
   await warnAboutRoom(journal, `${size}${room}.`, free !== null && free < used);
   return `${size}${room}.`;
 }
@@ -37,7 +37,7 @@ async function warnAboutRoom(journal: Journal, text: string, isShort: boolean): 
       ? transaction.raiseNotice({
           ...{ topic: "watch", key, severity: "warning", cluster: null },
           title: "The disk of Nonet's store is nearly full",
-          text: `${text} Backups and upgrades need room for a copy. When the disk is full, no command that changes something runs.`,
+          text: `${text} Backups and upgrades need space for a copy. Once the disk is full, commands that make changes cannot run.`,
         })
       : transaction.resolveNotice(key),
   );

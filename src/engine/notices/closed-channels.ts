@@ -46,7 +46,7 @@ export async function reportClosed(
     if (name !== null && !isKnown) {
       await transaction.raiseNotice({
         ...{ topic: "watch", key, severity: "critical", cluster: null },
-        title: `${name} takes no messages from Nonet`,
+        title: `${name} is not accepting messages from Nonet`,
         text: describeFailure(toFailure(error)),
       });
       // Tried until the channel takes it, so that its end is noticed.

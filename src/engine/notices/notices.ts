@@ -64,7 +64,7 @@ export function openNotices(
 }
 
 function notOpen(notice: Notice | undefined, id: string): OpsError {
-  const hint = "/notices list shows all that need to be acknowledged.";
+  const hint = "/notices list shows all notices that need acknowledging.";
   if (notice === undefined) {
     return new OpsError({ code: "no_such_notice", message: `There is no notice ${id}.`, hint });
   }

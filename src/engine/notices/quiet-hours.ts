@@ -1,6 +1,5 @@
 import { randomUUID } from "node:crypto";
-import type { QuietHours, Notice } from "../../core/notice.ts";
-import { severities } from "../../core/notice.ts";
+import { type QuietHours, type Notice, severities } from "../../core/notice.ts";
 import { shortId } from "../../core/cards/run-summary.ts";
 import { pluralize } from "../../core/format.ts";
 import { noticeFromRow } from "./notice-row.ts";
@@ -65,7 +64,7 @@ async function createDigest(
   const rows = held.map(({ notice, hours }) => digestRow(notice, hours));
   const table = JSON.stringify({ columns: ["when", "what", "times", "now", "id"], rows });
   const title = `${pluralize(held.length, "notice")} between ${from} and ${to}`;
-  const text = `Times are in ${timezone}. /notices list shows all that need to be acknowledged.`;
+  const text = `Times are in ${timezone}. /notices list shows all notices that need acknowledging.`;
   const row = await sql.get(
     `insert into notices (id, key, topic, severity, title, text, listing, first_at, last_at, said_at, open)
        values (?, ?, 'digest', ?, ?, ?, ?, ?, ?, ?, 0) returning *`,

@@ -20,7 +20,7 @@ export function describeRequest(
   const effect = question?.question ?? splitSentence(plan?.summary ?? "")[0];
   const minutes = Math.ceil((Date.parse(expiresAt) - now) / minuteMs);
   const limit = `Answer within ${formatDuration(minutes * minuteMs)}, by ${formatUtcTime(Date.parse(expiresAt))}.`;
-  return [`${command} needs ${approval}, asked for by ${requester}:`, effect, limit].join(" ");
+  return [`${command} needs ${approval}, requested by ${requester}:`, effect, limit].join(" ");
 }
 
 /** Calls everybody once more whose answer is missing shortly before it is too late. `now` in milliseconds since 1970. */

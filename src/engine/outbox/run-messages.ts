@@ -52,7 +52,7 @@ function messageFor(event: RunEventBody, run: Row, at: number): TextMessage | un
     case "approval.requested":
       return news(describeRequest(event.approval, run, at), event.approval.need.who);
     case "approval.voted":
-      return news(`${event.actor} approved; another person must approve, too.`);
+      return news(`${event.actor} approved; a second person must also approve.`);
     case "approval.decided": {
       const text = event.actor === null ? "The approval expired." : `${event.actor} ${event.verdict} it.`;
       return news(text, event.actor === requester ? [] : [requester]);

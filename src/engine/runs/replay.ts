@@ -90,6 +90,6 @@ export class Replay {
       if (this.#missing.size < size || this.#working > 0 || !isAnswered) look = -1;
     }
     const [first = ""] = this.#missing;
-    this.#end(`it no longer comes to “${first}”`);
+    this.#end(`it no longer reaches the step “${first}”`);
   }
 }

@@ -38,7 +38,7 @@ function openSource(path: string): DatabaseSync {
     source.prepare("pragma user_version").get();
     return source;
   } catch (cause) {
-    throw storeUnusableError(path, cause, "Is NONET_STATE_DIR the folder of the bot, and may this user read it?");
+    throw storeUnusableError(path, cause, "Is NONET_STATE_DIR the folder of the bot, and can this user read it?");
   }
 }
 
@@ -48,7 +48,7 @@ function createEmptyFile(target: string, size: number): void {
     closeSync(openSync(target, "wx", 0o600));
   } catch (cause) {
     const exists = cause instanceof Error && "code" in cause && cause.code === "EEXIST";
-    throw backupError(exists ? `${target} exists already` : `${target} cannot be created`, exists ? undefined : cause);
+    throw backupError(exists ? `${target} already exists` : `${target} cannot be created`, exists ? undefined : cause);
   }
   const { bavail, bsize } = statfsSync(dirname(resolve(target)));
   if (bavail * bsize > size) return;
@@ -92,8 +92,8 @@ function backupError(what: string, cause?: unknown): OpsError {
   return new OpsError({
     code: "backup_failed",
     message: cause instanceof Error ? `${what}: ${cause.message}.` : `${what}.`,
-    state: "The store is as it was, and no copy was made.",
-    hint: "Name a new file on a disk with enough room.",
+    state: "The store is unchanged, and no copy was made.",
+    hint: "Choose a new file name on a disk with enough free space.",
     cause,
   });
 }

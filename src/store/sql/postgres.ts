@@ -86,7 +86,7 @@ async function requireReachable<T>(url: Secret<string>, firstQuery: Promise<T>):
     // Errors of the server, the network and certificates have a code, as our own do.
     if (cause instanceof OpsError || !(cause instanceof Error && "code" in cause)) throw cause;
     const hint = cause.message.includes("unsupported startup parameter")
-      ? "DATABASE_URL has to lead to PostgreSQL itself. PgBouncer and other pools share connections, and Nonet needs its own."
+      ? "DATABASE_URL must point directly to PostgreSQL. PgBouncer and other pools share connections, and Nonet needs its own."
       : "Check DATABASE_URL, and that the server runs and accepts connections from this machine.";
     throw storeUnusableError(nameOf(url), cause, hint);
   }

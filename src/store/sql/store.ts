@@ -54,7 +54,7 @@ export function storeFullError(name: string, cause: unknown): OpsError {
     code: "store_full",
     message: `The disk of the store ${name} is full.`,
     state: "Nothing was changed.",
-    hint: "Free some disk space, then give the command again. Unfinished runs resume automatically.",
+    hint: "Free some disk space, then run the command again. Unfinished runs resume automatically.",
     cause,
   });
 }

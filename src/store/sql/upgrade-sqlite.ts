@@ -40,10 +40,11 @@ function keepCopy(connection: DatabaseSync, path: string, format: number): strin
   rmSync(unfinished, { force: true });
   const { bavail, bsize } = statfsSync(folder);
   // The upgrade itself needs room, too.
-  if (bavail * bsize < 2 * statSync(path).size) return "There is no room to keep a copy of its old state.";
+  if (bavail * bsize < 2 * statSync(path).size)
+    return "There is not enough disk space to keep a copy of the old store.";
   // SQLite writes into an empty file, too, and this one is private.
   closeSync(openSync(unfinished, "wx", 0o600));
   connection.prepare("vacuum into ?").run(unfinished);
   renameSync(unfinished, copy);
-  return `Its old state is kept in ${copy}, with which the version before can be started again.`;
+  return `The old store is kept in ${copy}; use it to roll back to the previous version.`;
 }

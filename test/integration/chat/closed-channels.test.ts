@@ -24,12 +24,12 @@ it("brings an alarm whose channel is archived to the people directly and to othe
   await alarm("db1 is off");
   await slack.until(() => inSlack(team, "D0ALICE", "db1 is off") !== undefined);
   await discord.until(() => inDiscord(team, ids.dev, "db1 is off") !== undefined);
-  await slack.until(() => inSlack(team, "D0ALICE", "#ops in Slack takes no messages from Nonet") !== undefined);
+  await slack.until(() => inSlack(team, "D0ALICE", "#ops in Slack is not accepting messages from Nonet") !== undefined);
   clock.pass(60_000);
   const status = await api.submit("/watch status", { via: "slack", id: "U0ALICE", channel: "D0ALICE" });
   expect(status).toMatchObject({
     card: {
-      verdict: expect.stringContaining("#ops in Slack takes no messages from Nonet."),
+      verdict: expect.stringContaining("#ops in Slack is not accepting messages from Nonet."),
       text: expect.stringMatching(/since 00:00 UTC \(1 min\): That channel is archived.* Unarchive it/),
     },
   });
@@ -44,8 +44,8 @@ it("brings an alarm whose channel is archived to the people directly and to othe
   const card = inSlack(team, "D0ALICE", "db1 is off");
   if (card === undefined) throw new Error("alice has no card");
   await slack.as("U0ALICE").in("D0ALICE").clicks(card, "Acknowledge");
-  await slack.until(() => inSlack(team, "C0OPS", "alice takes care of it") !== undefined);
-  await slack.until(() => inSlack(team, "D0ALICE", "alice takes care of it") !== undefined);
+  await slack.until(() => inSlack(team, "C0OPS", "alice is handling it") !== undefined);
+  await slack.until(() => inSlack(team, "D0ALICE", "alice is handling it") !== undefined);
   expect(slack.messages("D0ALICE").filter(({ text }) => text.includes("db1 is off"))).toHaveLength(1);
   expect(inSlack(team, "C0OPS", "web1 is off")).toBeUndefined();
   expect([...slack.problems, ...discord.problems]).toEqual([]);
@@ -71,14 +71,14 @@ it("reaches people in Discord, where they can acknowledge it, and in another cha
   const [forBob] = slack.workspace.messages.filter(({ text }) => text.includes("db1 is off"));
   expect(slack.workspace.channels.get(forBob?.channel ?? "")?.members).toEqual(new Set(["U0NONET", "U0BOB"]));
   expect((await engine.notices.closedChannels()).map(({ title }) => title)).toEqual([
-    "#ops in Discord takes no messages from Nonet",
-    "bob in Discord takes no messages from Nonet",
+    "#ops in Discord is not accepting messages from Nonet",
+    "bob in Discord is not accepting messages from Nonet",
   ]);
   const card = inDiscord(team, ids.dm, "db1 is off");
   if (card === undefined) throw new Error("alice has no card");
   discord.as(ids.alice).in(ids.dm).clicks(card, "Acknowledge");
-  await discord.until(() => inDiscord(team, ids.dm, "alice takes care of it") !== undefined);
-  await slack.until(() => inSlack(team, forBob?.channel ?? "", "alice takes care of it") !== undefined);
+  await discord.until(() => inDiscord(team, ids.dm, "alice is handling it") !== undefined);
+  await slack.until(() => inSlack(team, forBob?.channel ?? "", "alice is handling it") !== undefined);
   expect([...slack.problems, ...discord.problems]).toEqual([]);
 });
 

@@ -46,7 +46,7 @@ it("gives no rights to whoever took another person's name", () => {
     { id: "U2", names: ["mallory", "Alice"] },
   ];
   expect(() => findByName("user", "alice", people)).toThrow(
-    "2 have this name: alice, Alice Ardent (U1); mallory, Alice (U2).",
+    "This name has 2 matches: alice, Alice Ardent (U1); mallory, Alice (U2).",
   );
   expect(findByName("user", "u1", people).id).toBe("U1");
 });

@@ -106,7 +106,7 @@ it("says in chat that PagerDuty does not accept the key, without showing it", as
   const { paging, engine, alarm, slack, slackCard, state } = await openPaged(onCall);
   Object.assign(paging, { key: "0".repeat(32) });
   await alarm("db1 is off");
-  await slack.until(() => slackCard("PagerDuty takes no messages from Nonet") !== undefined);
+  await slack.until(() => slackCard("PagerDuty is not accepting messages from Nonet") !== undefined);
   const [closed] = await engine.notices.closedChannels();
   expect(closed?.text).toContain("Set PAGERDUTY_INTEGRATION_KEY");
   const stored = JSON.stringify([

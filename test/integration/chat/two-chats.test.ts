@@ -34,7 +34,7 @@ it("names who can no longer answer and a channel that others read, in the chat w
   expect(await areMembers("U0ALICE", ids.alice)).toEqual([true, true]);
   const alice = discord.as(ids.alice).in(ids.ops);
   alice.types("cluster build");
-  const asked = "No answer can come from bob, whom no chat lets in any more";
+  const asked = "bob can no longer sign in to chat and cannot answer";
   const notice = "People of another organisation can read #ops";
   await discord.until(() => team.discordCard(asked) !== undefined && team.discordCard(notice) !== undefined);
   await slack.until(() => team.slackCard("An answer is needed") !== undefined);
@@ -55,15 +55,15 @@ it("says in other channels that one takes no alarms, and delivers them once it i
   if (ops === undefined) throw new Error("there is no channel");
   ops.archived = true;
   discord.as(ids.alice).in(ids.ops).types("cluster build");
-  await discord.until(() => team.discordCard("#ops in Slack takes no messages from Nonet") !== undefined);
+  await discord.until(() => team.discordCard("#ops in Slack is not accepting messages from Nonet") !== undefined);
   expect(slack.messages("C0OPS")).toEqual([]);
   const ready = await fetch(`${team.bot.httpUrl}/readyz`);
   const note = expect.stringMatching(
-    /^#ops in Slack takes no messages from Nonet since ..:.. UTC \(.*: That channel is/,
+    /^#ops in Slack is not accepting messages from Nonet since ..:.. UTC \(.*: That channel is/,
   );
   expect([ready.status, await ready.json()]).toMatchObject([200, { parts: { notices: { note } } }]);
   ops.archived = false;
-  await slack.until(() => team.slackCard("#ops in Slack takes no messages from Nonet") !== undefined);
+  await slack.until(() => team.slackCard("#ops in Slack is not accepting messages from Nonet") !== undefined);
   await slack.until(() => team.slackCard("Approve") !== undefined);
 });
 

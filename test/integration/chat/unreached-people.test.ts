@@ -33,9 +33,9 @@ it("names whom no call would reach: without an account, outside of the channel, 
   sleeps("U0BOB", 30, 38);
   slack.workspace.channels.get("C0OPS")?.members.delete("U0BOB");
   expect(await listUnreached(team)).toEqual([
-    "carol has no account in Slack, so notices in #ops cannot call carol.",
-    "bob is not in #ops in Slack, so notices there cannot call bob.",
-    expect.stringMatching(/^Slack notifies alice of nothing now and until ..:.. UTC \(Do Not Disturb\)\.$/),
+    "carol has no account in Slack, so notices in #ops cannot reach carol.",
+    "bob is not in #ops in Slack, so notices there cannot reach bob.",
+    expect.stringMatching(/^alice gets no Slack notifications from now until ..:.. UTC \(Do Not Disturb\)\.$/),
   ]);
 });
 
@@ -48,6 +48,8 @@ it("names the scope that an older installation of the app lacks, and says when S
   expect(await listUnreached(team)).toEqual([expect.stringContaining("the app lacks the scope dnd:read: update it")]);
   slack.tokens.scopes = scopes;
   slack.faults.fail(1, 503, ["dnd.teamInfo"]);
-  expect(await listUnreached(team)).toEqual(["Slack did not say whom it notifies now and in the coming night."]);
+  expect(await listUnreached(team)).toEqual([
+    "Slack did not answer, so it is unknown who gets notifications now and tonight.",
+  ]);
   expect(await listUnreached(team)).toEqual([]);
 });

@@ -82,7 +82,7 @@ onBothStores((store) => {
     const { approval: next } = await eventOf(engine, runId, "approval.requested", 2);
     expect(await eventOf(engine, runId, "approval.refused")).toMatchObject({ id: approval.id, why: "no_rights" });
     expect((await card()).question?.text).toMatch(
-      /^bob approved this but no longer has the right to; nothing was changed./,
+      /^bob approved this but no longer has permission; nothing was changed./,
     );
     await engine.decide({ ...yes(next), actor: "carol" });
     expect(await engine.finished(runId, never)).toMatchObject({ state: "done", approval: { by: "carol" } });
@@ -138,7 +138,7 @@ onBothStores((store) => {
       breakGlass: () => true,
     });
     again();
-    expect((await card()).question?.text).toContain("In an emergency alice can go on alone");
+    expect((await card()).question?.text).toContain("In an emergency alice can approve alone");
     await expect(engine.decide({ ...yes(approval), ...breaking, actor: "bob" })).rejects.toThrow(
       refusal("no_break_glass"),
     );
@@ -203,7 +203,7 @@ onBothStores((store) => {
       return { ...next, answer, reject };
     };
     const repeated = await ask();
-    await expect(repeated.answer("alice", used)).rejects.toThrow("used before");
+    await expect(repeated.answer("alice", used)).rejects.toThrow("already been used");
     await repeated.reject();
     // A new question gives no new tries, and each wrong code costs twice the wait of the one before.
     for (const minutes of [1, 2, 4, 8, 16]) {

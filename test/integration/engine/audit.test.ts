@@ -5,8 +5,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { AuditRecord } from "../../../src/core/audit.ts";
-import { canonicalJson } from "../../../src/core/json.ts";
-import type { Json } from "../../../src/core/json.ts";
+import { canonicalJson, type Json } from "../../../src/core/json.ts";
 import { runCard } from "../../../src/core/cards/run-card.ts";
 import { freshDir, secondInstance, never, openTestEngine, testPlan, testPlaybook } from "../../support/engine.ts";
 import { dropTriggers, literal, openSecondConnection } from "../../support/second-connection.ts";
@@ -187,7 +186,7 @@ onBothStores(({ kind, location: newLocation }) => {
     const raw = await openSecondConnection(location);
     await dropTriggers(raw, location);
     await raw.run("delete from audit where seq > 1");
-    expect(await engine.audit.verify()).toEqual({ ok: false, seq: 2, why: "is missing, and so is all up to 3" });
+    expect(await engine.audit.verify()).toEqual({ ok: false, seq: 2, why: "is missing, as are all records up to 3" });
     await raw.run("update audit_head set seq = 1, hash = (select hash from audit)");
     expect(await engine.audit.verify()).toMatchObject({ ok: true });
     await engine.audit.record(fact("forged"));

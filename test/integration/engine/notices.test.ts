@@ -61,7 +61,7 @@ onBothStores((store) => {
     expect(both.map(({ status }) => status).toSorted()).toEqual(["fulfilled", "rejected"]);
     const by = both[0].status === "fulfilled" ? "bob" : "carol";
     await expect(notices.acknowledge(id, "dave")).rejects.toThrow(`${by} has already acknowledged it.`);
-    await notifier.waitUntil(() => last(notifier)?.nextStep === `${by} takes care of it.`);
+    await notifier.waitUntil(() => last(notifier)?.nextStep === `${by} is handling it.`);
     expect(last(notifier)?.state).toBe("asking");
     expect(factOf(notifier, "acknowledged")).toBe(`by ${by} at 00:16 UTC`);
     expect(last(notifier)?.actions).toEqual([]);

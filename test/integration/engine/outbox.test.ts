@@ -77,7 +77,7 @@ onBothStores(({ location: newLocation }) => {
     expect(notifier.messages.map(({ place }) => place).toSorted()).toEqual(["fake:C1", "fake:C2"]);
     for (const { lines } of notifier.messages)
       expect(lines).toEqual([
-        "/cluster test demo needs approval, asked for by alice: One node is created. Answer within 15 min, by 00:15 UTC.",
+        "/cluster test demo needs approval, requested by alice: One node is created. Answer within 15 min, by 00:15 UTC.",
         "bob approved it.",
         "consistent",
       ]);
@@ -194,7 +194,7 @@ onBothStores(({ location: newLocation }) => {
       cards: [
         {
           verdict: expect.stringMatching(
-            new RegExp(`^The audit has 3 records; its head is ${hash}\\. The store has \\d+ [kM]B`),
+            new RegExp(`^The audit log has 3 records; its head is ${hash}\\. The store uses \\d+ [kM]B`),
           ),
           actions: [],
         },

@@ -166,7 +166,7 @@ onBothStores((store) => {
       state: "failed",
       failure: {
         code: "playbook_changed",
-        message: expect.stringContaining("it no longer comes to “"),
+        message: expect.stringContaining("it no longer reaches the step “"),
         state: expect.stringMatching(
           /^[12] changes? (was|were) made \(“make”.*“Hold” was interrupted and may be incomplete\.$/,
         ),

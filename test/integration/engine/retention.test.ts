@@ -111,14 +111,14 @@ onBothStores(({ location: newLocation }) => {
     });
     const report = (used: number, free: number | null) =>
       reportStoreSize({ ...state.store, size: async () => ({ used, free }) }, journal, clock.now());
-    expect(await report(200e6, 40e9)).toBe("The store has 200 MB; 40.0 GB are free on its disk.");
+    expect(await report(200e6, 40e9)).toBe("The store uses 200 MB; 40.0 GB is free on its disk.");
     clock.pass(10 * day);
     expect(await report(204e6, 100e6)).toBe(
-      "The store has 204 MB and grows by 12 MB a month; 100 MB are free on its disk.",
+      "The store uses 204 MB and grows by 12 MB a month; 100 MB is free on its disk.",
     );
     expect(await engine.notices.open()).toMatchObject([{ title: "The disk of Nonet's store is nearly full" }]);
     clock.pass(day);
-    expect(await report(204e6, null)).toBe("The store has 204 MB and grows by 11 MB a month.");
+    expect(await report(204e6, null)).toBe("The store uses 204 MB and grows by 11 MB a month.");
     expect(await engine.notices.open()).toEqual([]);
     await journal.close();
     await close();

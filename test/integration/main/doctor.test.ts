@@ -92,8 +92,8 @@ it("names people whom Slack no longer lets in, or does not notify at night", { t
     { "nonet.yaml": `${people}${notify}slack: { team: T0ACME, app: A0NONET }\n` },
     { SLACK_BOT_TOKEN: slack.tokens.bot, SLACK_APP_TOKEN: slack.tokens.app, SLACK_API_URL: slack.apiUrl },
   );
-  expect(report).toContain("✗ Slack people: Slack does not let gone in any more. Remove the account");
-  expect(report).toMatch(/^! Slack notifies alice of nothing from ..:.. UTC until ..:.. UTC \(Do Not Disturb\)\.$/m);
+  expect(report).toContain("✗ Slack people: gone can no longer sign in to Slack. Remove the account");
+  expect(report).toMatch(/^! alice gets no Slack notifications from ..:.. UTC until ..:.. UTC \(Do Not Disturb\)\.$/m);
 });
 
 it("says that there is no configuration", { timeout }, async () => {
@@ -103,8 +103,8 @@ it("says that there is no configuration", { timeout }, async () => {
 it("tells where a wrong variable comes from: the file, or the shell, which precedes it", { timeout }, async () => {
   const files = { ".env": "# Linode\nLINODE_TOKEN=“abc\nLINODE_FENCE_TOKEN=abc\n" };
   const report = await examine(files, { LINODE_FENCE_TOKEN: "abc”" });
-  expect(report).toContain("- .env, line 2: `LINODE_TOKEN` has a character that no token has: “\n");
-  expect(report).toContain("- `LINODE_FENCE_TOKEN` has a character that no token has: ”\n");
+  expect(report).toContain("- .env, line 2: `LINODE_TOKEN` has a character that is not valid in a token: “\n");
+  expect(report).toContain("- `LINODE_FENCE_TOKEN` has a character that is not valid in a token: ”\n");
 });
 
 it("says what it waits for", { timeout }, async () => {
@@ -117,7 +117,7 @@ it("says what it waits for", { timeout }, async () => {
   onTestFinished(() => void service.close());
   const { port } = service.address() as AddressInfo;
   const report = await examine({}, { LINODE_API_URL: `http://127.0.0.1:${port}`, LINODE_TOKEN: "abc" });
-  expect(report).toMatch(/^· Linode API: the Linode API does not answer, waiting 1 s\n✗ Linode API: /m);
+  expect(report).toMatch(/^· Linode API: the Linode API is not responding, waiting 1 s\n✗ Linode API: /m);
 });
 
 it(

@@ -85,7 +85,7 @@ test("a bot that is gone comes back on another machine, and changes nothing befo
   writeFileSync(join(machine, "photo.txt"), sheet);
   const done = await restore(machine, "photo.txt", environment);
   expect(done).toEqual({ code: 0, output: expect.stringContaining("/unfreeze the old bot is gone") });
-  expect(done.output).toMatch(/✗ 2026-12-22T00-00-00Z: .* does not open/);
+  expect(done.output).toMatch(/✗ 2026-12-22T00-00-00Z: .* cannot be decrypted/);
   for (const name of ["nonet.yaml", "secrets/shop.env", "mine/commands/hello.ts"])
     expect(readFileSync(join(machine, name), "utf8")).toBe(readFileSync(join(folder, name), "utf8"));
   expect(existsSync(join(machine, "mine/node_modules"))).toBe(false);

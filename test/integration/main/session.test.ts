@@ -121,5 +121,5 @@ it("cancels a queued run immediately, and freezes all clusters", { timeout: 60_0
 
 it("explains ids that are unknown or too short", async () => {
   await expect(type("/runs show 00000000")).rejects.toThrow("There is no run 00000000.");
-  await expect(type("/runs show 1234")).rejects.toThrow("its first 8 characters are enough");
+  await expect(type("/runs show 1234")).rejects.toThrow("the first 8 characters of its id");
 });

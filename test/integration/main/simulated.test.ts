@@ -188,7 +188,9 @@ it("shows what Pacemaker would do, and finds nothing to repair", async () => {
 });
 
 it("destroys a cluster only after its name was typed, and leaves only what others created", async () => {
-  await expect(type(bot.api, "/cluster destroy demo", "yes")).rejects.toThrow("is no answer to this question");
+  await expect(type(bot.api, "/cluster destroy demo", "yes")).rejects.toThrow(
+    "is not a valid answer; the question is still open",
+  );
   const { id } = await callInstances("POST", "", unknownMachine("demo-files"));
   const gone = await type(bot.api, "/cluster destroy demo");
   expect(gone.verdict).toContain("except for machines that Nonet did not create");

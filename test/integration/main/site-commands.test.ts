@@ -37,7 +37,7 @@ test("what chat added outlives a restart, and the configuration may not describe
 });
 
 test.each([
-  ["/site add demo news shop.example.org", "shop.example.org is a domain of shop already"],
+  ["/site add demo news shop.example.org", "shop.example.org is already a domain of shop"],
   ["/site add demo shop other.example.org", "There is a site shop already"],
   [
     "/site add demo news news.example.org php http://example.org/site.zip",
@@ -61,7 +61,7 @@ test("commands that the configuration names run once, and show what they said", 
   expect([cleared.result.next, titles(cleared)]).toEqual([[], expect.not.arrayContaining(["Name the copy"])]);
   expect(await ended("/site run demo shop fails")).toMatchObject({ ok: false, verdict: "fails of shop failed" });
   expect(JSON.stringify((await harness.type("/site run demo shop restart")).asked[0])).toContain(
-    "because nobody else has the right",
+    "because nobody else has permission",
   );
 });
 

@@ -50,7 +50,7 @@ test("a site comes back beside the one of today, and its plan repeats the moment
 
 test("it takes the place of the one of today after one more backup, with the approval of an import", async () => {
   const replaced = await harness.type("/site restore demo blog 2 hours ago replace");
-  expect(question(replaced)).toContain("because nobody else has the right");
+  expect(question(replaced)).toContain("because nobody else has permission");
   expect(question(replaced)).toContain("The current state is backed up first.");
   expect(replaced.result).toMatchObject({ ok: true, next: [{ label: "Restore the previous version" }] });
   expect(replaced.result.verdict).toMatch(/^Restored blog from the backup of \d{4}-.*$/);
@@ -142,7 +142,7 @@ test("the moment before the last release is the second in which that began", asy
   await harness.type("/site deploy demo shop");
   await harness.type("/site rollback demo shop");
   const { card } = await harness.type("/site restore shop before the last release");
-  expect(JSON.stringify(card)).toContain("can mean two times");
+  expect(JSON.stringify(card)).toContain("is ambiguous");
 });
 
 test("the card of a deploy that failed leads there where no copy could be made before", async () => {

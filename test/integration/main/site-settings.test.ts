@@ -151,7 +151,7 @@ describe("settings of a site", () => {
     const unreadable = "A=1\n\nsk_live_0123456789\n";
     await expect(change(unreadable)).rejects.toMatchObject({
       code: "bad_settings",
-      message: "Line 3 is not like NAME=value.",
+      message: "Line 3 is not in the form NAME=value.",
     });
     await expect(change("A=1", [], "blog")).rejects.toThrow("come from blog.env");
     await expect(change("A=1", [], "none")).rejects.toThrow("demo has no site none");

@@ -54,7 +54,7 @@ test("a copy of a store in use is one private file, and a bot works with it", as
 test("an existing file is never replaced", async () => {
   const { stateDir, state, file } = await openUsedStore();
   writeFileSync(file, "precious");
-  expect(await backUp(stateDir, file)).toEqual({ code: 1, output: expect.stringContaining("exists already") });
+  expect(await backUp(stateDir, file)).toEqual({ code: 1, output: expect.stringContaining("already exists") });
   expect(readFileSync(file, "utf8")).toBe("precious");
   await state.close();
 });

@@ -40,7 +40,7 @@ test("a new cluster gets no name that belongs to MariaDB or Nonet, and one from 
   const json = JSON.stringify(named({ name: "mysql" }));
   await state.store.run("insert into blueprints values (?, ?, ?, ?)", ["demo", 1, json, "2026-01-01"]);
   expect(await clusters.configure(named({ name: "mysql" }, { storageMb: 512 }))).toBe(2);
-  await expect(clusters.configure(named({ name: "sys" }))).rejects.toThrow("sys is a database of MariaDB itself");
+  await expect(clusters.configure(named({ name: "sys" }))).rejects.toThrow("sys is a MariaDB system database");
   expect(await clusters.configure(named({ name: "shop" }))).toBe(3);
   await expect(clusters.configure(named({ name: "mysql" }))).rejects.toThrow("`site.database.name`");
   await state.close();

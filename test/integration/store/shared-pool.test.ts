@@ -17,6 +17,6 @@ test("PgBouncer in the place of PostgreSQL is named, with what to do", async () 
   const url = `postgres://nonet@127.0.0.1:${(bouncer.address() as AddressInfo).port}/nonet`;
   await expect(openPostgres(new Secret(url))).rejects.toMatchObject({
     code: "store_unusable",
-    hint: expect.stringContaining("DATABASE_URL has to lead to PostgreSQL itself"),
+    hint: expect.stringContaining("DATABASE_URL must point directly to PostgreSQL"),
   });
 });

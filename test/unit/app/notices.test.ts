@@ -41,7 +41,7 @@ it("is acknowledged once by button, by a person who can see the cluster, and rec
   expect(await api.findButton(acknowledge, at)).toMatchObject({ fields: [] });
   await expect(api.press(acknowledge, at, {}, noticed("U9"))).rejects.toMatchObject({ code: "forbidden" });
   await api.press(acknowledge, at, {}, noticed("U3"));
-  await inSlack.waitUntil(() => last()?.nextStep === "carol takes care of it.");
+  await inSlack.waitUntil(() => last()?.nextStep === "carol is handling it.");
   expect(last()).toMatchObject({ state: "asking", actions: [] });
   expect(last()?.facts).toContainEqual(["acknowledged", "by carol at 00:00 UTC"]);
   await world.engine.notices.resolve(lag.key);
@@ -90,7 +90,7 @@ it("keeps its state and its help while somebody takes care of an alert, who is n
   const [taken] = await world.engine.notices.taken();
   expect(taken && noticeCard(taken)).toMatchObject({
     state: "failed",
-    nextStep: "bob takes care of it: /inspect all prod",
+    nextStep: "bob is handling it: /inspect all prod",
     actions: [{ label: "Inspect all" }],
   });
   expect(await answer("/notices list", console("root"))).toMatchObject({

@@ -111,7 +111,7 @@ it("cannot be the second person for somebody else's run without a name", async (
   const runId = await ask(alice);
   await expect(api.answer(runId, owner(), "yes")).rejects.toMatchObject({
     ...refusal,
-    message: expect.stringContaining("several may use the account nonet"),
+    message: expect.stringContaining("the account nonet may be shared"),
     hint: expect.stringContaining("Ask bob or dave"),
   });
   await api.answer(runId, owner("bob"), "yes");
@@ -127,7 +127,7 @@ it("cannot review its own break-glass approval at the console, either", async ()
   await expect(acknowledge(consoleCaller("bob", "unknown"))).rejects.toMatchObject(refusal);
   await expect(acknowledge(owner("unknown"))).rejects.toMatchObject({
     ...refusal,
-    message: expect.stringContaining("several may use the account nonet"),
+    message: expect.stringContaining("the account nonet may be shared"),
     hint: expect.stringContaining("Ask bob or dave"),
   });
   expect(await acknowledge(bob)).toMatchObject({ result: { verdict: expect.stringContaining("by alice") } });
@@ -176,7 +176,7 @@ it("takes two reviews where nobody knows who approved alone, as it may be one of
   expect(records.find(({ kind }) => kind === "glass.broken")).toMatchObject({ actor: "nonet", data: { login: "zoe" } });
   const acknowledge = (caller: Caller) => api.submit(`/reviews ack ${review}`, caller);
   for (let times = 0; times < 2; times += 1)
-    await expect(acknowledge(alice)).rejects.toThrow("another person must review it, too");
+    await expect(acknowledge(alice)).rejects.toThrow("a second person must also review it");
   expect(await world.engine.reviews.open()).toHaveLength(1);
   await acknowledge(bob);
   expect(await world.engine.reviews.open()).toEqual([]);

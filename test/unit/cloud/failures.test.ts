@@ -5,11 +5,9 @@ import { createLinode, getProfile } from "@linode/api-v4";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { LinodeCall } from "../../../src/cloud/client.ts";
 import { linodeCloud } from "../../../src/cloud/linode.ts";
-import { toFailure } from "../../../src/core/errors.ts";
-import type { OpsError } from "../../../src/core/errors.ts";
+import { toFailure, type OpsError } from "../../../src/core/errors.ts";
 import { Secret } from "../../../src/core/secret.ts";
-import { publicKey, startBench, token } from "../../../packages/lab/test/api/harness.ts";
-import type { Bench } from "../../../packages/lab/test/api/harness.ts";
+import { publicKey, startBench, token, type Bench } from "../../../packages/lab/test/api/harness.ts";
 import { cloudOn, dbSpec, failure, testContext, webSpec } from "./cloud.ts";
 
 let bench: Bench;
@@ -70,7 +68,7 @@ describe("calls are repeated", () => {
     const context = testContext();
     expect(await cloudOn(bench).listNodes("nonet:demo", context)).toEqual([]);
     expect(bench.exchanges).toHaveLength(3);
-    expect(context.said[0]).toMatch(/^the Linode API (does not answer|limits us), waiting \d+ s$/);
+    expect(context.said[0]).toMatch(/^the Linode API (is not responding|is rate-limiting requests), waiting \d+ s$/);
   });
 
   test("after the documented limit on creations, when it says so", async () => {
@@ -79,7 +77,7 @@ describe("calls are repeated", () => {
     const cloud = cloudOn(strict);
     await Promise.all(["demo-web1", "demo-web2"].map((label) => cloud.ensureNode({ ...webSpec, label }, context)));
     expect(await cloud.listNodes("nonet:demo", context)).toHaveLength(2);
-    expect(context.said).toContain("the Linode API limits us, waiting 1 s");
+    expect(context.said).toContain("the Linode API is rate-limiting requests, waiting 1 s");
     await strict.close();
   });
 

@@ -1,7 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { NodeSpec } from "../../../src/core/cloud.ts";
-import { startBench } from "../../../packages/lab/test/api/harness.ts";
-import type { Bench } from "../../../packages/lab/test/api/harness.ts";
+import { startBench, type Bench } from "../../../packages/lab/test/api/harness.ts";
 import { cloudOn, dbSpec, failure, testContext, webSpec } from "./cloud.ts";
 
 let bench: Bench;
@@ -41,7 +40,7 @@ test("it is not booted without its VLAN, and the error says how to add it", asyn
   const { cloud, context, id } = await upgraded({ ...webSpec, vlan: null });
   expect(await failure(cloud.ensureNode(webSpec, context))).toMatchObject({
     code: "cloud_different_interfaces",
-    message: expect.stringContaining("has these: public."),
+    message: expect.stringContaining("has these interfaces: public."),
     hint: expect.stringContaining("on the VLAN demo with the address 10.10.0.21/24"),
   });
   expect(await bench.hypervisor.isRunning(id)).toBe(false);

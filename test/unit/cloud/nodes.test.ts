@@ -1,7 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { NodeSpec } from "../../../src/core/cloud.ts";
-import { at, deployBody, idOf, startBench, until } from "../../../packages/lab/test/api/harness.ts";
-import type { Bench } from "../../../packages/lab/test/api/harness.ts";
+import { at, deployBody, idOf, startBench, until, type Bench } from "../../../packages/lab/test/api/harness.ts";
 import { cloudOn, dbSpec, failure, testContext, webSpec } from "./cloud.ts";
 
 let bench: Bench;
@@ -138,7 +137,7 @@ describe("ensureNode", () => {
     await bench.raw("POST", "/v4/linode/instances", deployBody("demo-web1", { tags: ["other"] }));
     const error = await failure(cloudOn(bench).ensureNode(webSpec, testContext()));
     expect(error).toMatchObject({ code: "cloud_foreign_node", state: "Nothing was changed." });
-    expect(error.message).toContain("does not carry the tag nonet:demo");
+    expect(error.message).toContain("does not have the tag nonet:demo");
     expect(bench.exchanges.every((exchange) => exchange.method === "GET")).toBe(true);
   });
 

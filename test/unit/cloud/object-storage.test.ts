@@ -149,7 +149,7 @@ describe("a request is repeated", () => {
     const error = await failure(storage.createBucket("backups", testContext()));
     expect(error.code).toBe("storage_down");
     expect(error.message).toContain("HTTP 503");
-    expect(error.state).toContain("not known");
+    expect(error.state).toContain("unknown whether");
     expect(fake.calls).toHaveLength(6);
   });
 
@@ -211,7 +211,7 @@ describe("an error says what to do", () => {
     const error = await failure(storage.lockVersion("backups", { name: "config", versionId }, lock, testContext()));
     expect(error.code).toBe("storage_forbidden");
     expect(error.message).toContain("shortens an existing retention period");
-    expect(error.hint).toContain("longer");
+    expect(error.hint).toContain("only be extended");
   });
 
   test("when bucket, object or version do not exist", async () => {

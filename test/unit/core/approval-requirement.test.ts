@@ -39,24 +39,26 @@ it("says who can approve, how, and who still has to", () => {
     describeRequirement(requirementFor(risk, { ...parts, who, breakGlass: risk === "outage" }), votes, "alice");
   expect(words("reversible", ["alice"])).toBe("alice can approve it.");
   expect(words("outage", team)).toBe(
-    "Another person must approve: bob or carol. In an emergency alice can go on alone: break-glass REASON.",
+    "Another person must approve: bob or carol. In an emergency alice can approve alone: break-glass REASON.",
   );
   expect(words("dataloss", team)).toBe(
     "Two people must approve: alice, bob, or carol, and one of them must type demo.",
   );
-  expect(words("dataloss", team, vote("alice", true))).toBe("1 of 2: alice has approved, bob or carol must too.");
+  expect(words("dataloss", team, vote("alice", true))).toBe(
+    "1 of 2: alice has approved, bob or carol must also approve.",
+  );
   expect(words("dataloss", team, vote("alice"))).toBe(
-    "1 of 2: alice has approved, bob or carol must too and type demo.",
+    "1 of 2: alice has approved, bob or carol must also approve and type demo.",
   );
   expect(words("dataloss", ["alice"])).toBe(
-    "alice can approve it alone, because nobody else has the right, and must type demo.",
+    "alice can approve it alone, because nobody else has permission, and must type demo.",
   );
 });
 
 it("names those from whom no answer can come", () => {
   const need = { ...requirementFor("outage", { ...parts, who: team }), gone: ["bob"] };
   expect(describeRequirement(need, [], "alice")).toBe(
-    "Another person must approve: bob or carol. No answer can come from bob, whom no chat lets in any more: correct people in nonet.yaml.",
+    "Another person must approve: bob or carol. bob can no longer sign in to chat and cannot answer: update people in nonet.yaml.",
   );
 });
 
@@ -77,10 +79,10 @@ it("takes only the exact name, or a second person's yes, for a loss of data, and
   expect(parseResponse(requirement, "demo ２６６-８７４")).toMatchObject({ typed: "demo", code: "２６６-８７４" });
   for (const no of ["no", "N", "No."]) expect(parseResponse(requirement, no)).toEqual({ verdict: "rejected" });
   for (const unclear of ["", "Demo", "demo!", "`demo`", "y", "yes please", "123456"]) {
-    expect(() => parseResponse(requirement, unclear)).toThrow("is no answer to this question, which stays open.");
+    expect(() => parseResponse(requirement, unclear)).toThrow("is not a valid answer; the question is still open.");
   }
   const alone = requirementFor("dataloss", { ...parts, who: ["alice"] });
-  expect(() => parseResponse(alone, "yes")).toThrow("is no answer");
+  expect(() => parseResponse(alone, "yes")).toThrow("is not a valid answer");
   expect(confirmationText(requirement, [])).toBe("demo");
   expect(confirmationText(requirement, [vote("bob", true)])).toBe("yes");
 });

@@ -39,7 +39,7 @@ describe("the validity of certificates", () => {
     }
     expect(() =>
       parseCertificateValidity(`${pem}-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n`),
-    ).toThrow("else");
+    ).toThrow("other text");
     expect(() => parseCertificateValidity("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n")).toThrow(
       "damaged",
     );

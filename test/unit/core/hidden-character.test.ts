@@ -26,14 +26,14 @@ test.each([
 ])("a reason may be pasted with %s", (_, text) => expect(freeze(text)).toBe(text));
 
 test.each([
-  ["disk\u200B full", "reason: behind “disk” stands a zero-width space (U+200B), which nobody sees"],
-  ["\u2060no more", "reason: at its beginning stands a word joiner (U+2060)"],
-  ["all is \u202Ellew", "behind “is” stands a mark that changes the direction of text (U+202E)"],
-  ["a\u0007b", "behind “a” stands a control character (U+0007)"],
-  ["yes\u{E0041}\u{E0042}", "behind “yes” stands an invisible character (U+E0041)"],
-  ["two\u200C\u200C marks", "behind “two” stands a zero-width non-joiner (U+200C)"],
-  ["be \u00AD careful", "behind “be” stands a soft hyphen (U+00AD)"],
-  ["🙂\uFE0F\uFE01", "stands an invisible character (U+FE01)"],
+  ["disk\u200B full", "reason: there is a zero-width space (U+200B) after “disk”; delete it"],
+  ["\u2060no more", "reason: there is a word joiner (U+2060) at the start"],
+  ["all is \u202Ellew", "there is a text direction mark (U+202E) after “is”"],
+  ["a\u0007b", "there is a control character (U+0007) after “a”"],
+  ["yes\u{E0041}\u{E0042}", "there is an invisible character (U+E0041) after “yes”"],
+  ["two\u200C\u200C marks", "there is a zero-width non-joiner (U+200C) after “two”"],
+  ["be \u00AD careful", "there is a soft hyphen (U+00AD) after “be”"],
+  ["🙂\uFE0F\uFE01", "there is an invisible character (U+FE01)"],
 ])("a reason with a character that nobody sees is refused, with its name and place: %j", (text, said) =>
   expect(freeze(text)).toContain(said),
 );

@@ -57,9 +57,9 @@ describe("sites in nonet.yaml", () => {
 
   test("differ in their names and domains, also from the single site", () => {
     const blog = { ...shop, name: "blog" };
-    expect(mistakes([shop, blog])).toEqual(["sites.1.domains.0: shop.example.org is a domain of shop already"]);
+    expect(mistakes([shop, blog])).toEqual(["sites.1.domains.0: shop.example.org is already a domain of shop"]);
     expect(mistakes([shop, { ...shop, domains: ["b.example.org"] }])).toEqual([
-      "sites.1.name: there are two sites shop",
+      "sites.1.name: two sites are named shop",
     ]);
     expect(mistakes([shop], { site: { domains: ["shop.example.org"], database: { name: "site_shop" } } })).toEqual([
       "sites.0.name: site_shop is the database of `site`",

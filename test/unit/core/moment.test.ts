@@ -94,16 +94,16 @@ describe("a moment as people say it", () => {
   });
 
   it.each([
-    ["2026-03-29 2:30", "never showed 2026-03-29 02:30:00"],
+    ["2026-03-29 2:30", "skipped 2026-03-29 02:30:00"],
     ["yesterday", "Add the time: yesterday 18:00"],
-    ["25:00", "no 25:00 on a clock"],
-    ["13pm", "no 13pm on a clock"],
-    ["31.2. 9:00", "no such day"],
-    ["10:32 CET", "“cet” is no part of a time. Say it like"],
+    ["25:00", "25:00 is not a valid time of day"],
+    ["13pm", "13pm is not a valid time of day"],
+    ["31.2. 9:00", "does not exist"],
+    ["10:32 CET", "“cet” is not part of a valid time. Use a time such as"],
     ["10:32 Europe/Berlim", "no time zone europe/berlim"],
-    ["shop 10:32", "“shop” is no part"],
-    ["soon", "“soon” is no time"],
-    ["", "Say it like"],
+    ["shop 10:32", "“shop” is not part"],
+    ["soon", "“soon” is not a valid time"],
+    ["", "Use a time such as"],
   ])("refuses %s with what is wrong", (text, said) => expect(refuse(text)).toContain(said));
 
   it("is repeated with all that tells a wrong reading", () => {

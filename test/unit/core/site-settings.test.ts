@@ -18,6 +18,6 @@ test.each([
 });
 
 test("what is no setting is refused by its line, without a word of it", () => {
-  expect(() => parseSiteSettings("A=1\nsk_live_secret")).toThrow("Line 2 is not like NAME=value.");
+  expect(() => parseSiteSettings("A=1\nsk_live_secret")).toThrow("Line 2 is not in the form NAME=value.");
   expect(formatSiteSettings(new Map())).toBeNull();
 });

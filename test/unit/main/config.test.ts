@@ -132,12 +132,12 @@ it.each([
   [
     "no time of day",
     "notify: [{ channel: ops, on: [failed], quiet: { from: 22, to: '24:00', timezone: Mars/Olympus } }]",
-    "line 1: `notify.quiet.to`: a time of day is like 07:00",
+    "line 1: `notify.quiet.to`: a time of day looks like 07:00",
   ],
   [
     "no time zone",
     "notify: [{ channel: ops, on: [failed], quiet: { from: 22:00, to: 07:00, timezone: Mars/Olympus } }]",
-    "line 1: `notify.quiet.timezone`: a time zone is like Europe/Berlin",
+    "line 1: `notify.quiet.timezone`: a time zone looks like Europe/Berlin",
   ],
   [
     "quiet hours that hold everything back",
@@ -163,7 +163,7 @@ it.each([
   [
     "an address for a network",
     "clusters: [{ name: prod, operators: [198.51.100.7] }]",
-    "cluster prod, line 1: `operators`: a network needs its size, like 198.51.100.7/32",
+    "cluster prod, line 1: `operators`: a network needs a prefix length, like 198.51.100.7/32",
   ],
   [
     "a network for a list",
@@ -208,7 +208,7 @@ watch: { off: [staging, stag] }
   const { warnings } = await config;
   expect(warnings.map((warning) => warning.replace(/^.*nonet\.yaml, /, ""))).toEqual([
     "person bob, line 3: `roles`: there is no cluster stage; did you mean staging?",
-    "role builder, line 4: `clusters`: there is no cluster prod; there is staging",
+    "role builder, line 4: `clusters`: there is no cluster prod; choose staging",
     "channel ops, line 5: `clusters`: there is no cluster stagin; did you mean staging?",
     "line 6: `notify.clusters`: there is no cluster stagign; did you mean staging?",
     "line 7: `watch.off`: there is no cluster stag; did you mean staging?",

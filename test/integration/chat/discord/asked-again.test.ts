@@ -10,7 +10,7 @@ it("tells whoever asks for the same how it stands, and where its card is", async
   expect(card.history[0]?.content).toContain("/cluster restart prod");
   const typed = discord.as(ids.bob).in(ids.ops).types("cluster restart", { name: "prod" });
   await discord.until(() => typed.original?.loading === false);
-  expect(read(typed.original)).toContain("alice asked for this just now. It waits for your approval, until");
+  expect(read(typed.original)).toContain("alice requested this just now. It is waiting for your approval until");
   expect(read(typed.original)).toContain(`https://discord.com/channels/${ids.guild}/${ids.ops}/${card.id}`);
   expect(typed.original?.ephemeralFor).toBe(ids.bob);
 });

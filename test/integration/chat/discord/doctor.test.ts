@@ -45,7 +45,7 @@ it("reports missing permissions for each channel", async () => {
     "Discord channel news": expect.stringContaining("lacks Send Messages and Send Messages in Threads."),
     "Discord channel private": expect.stringMatching(/^✗ .*View Channel/),
     "Discord channel elsewhere": expect.stringMatching(/^✗/),
-    "Discord channel ideas": expect.stringMatching(/^✗ .*#ideas is no text channel/),
+    "Discord channel ideas": expect.stringMatching(/^✗ .*#ideas is not a text channel/),
     "Discord commands": expect.stringContaining("will be registered at the next start"),
   });
   expect(discord.context.commands.of(ids.guild)).toEqual([]);
@@ -72,5 +72,5 @@ it("invites the bot with only the needed permissions", () => {
 
 it("names people who have left the server", async () => {
   const people = [{ name: "gone", id: "999999999999999999" }];
-  expect((await findings({ people }))["Discord people"]).toMatch(/^✗ Discord does not let gone in any more\. Remove /);
+  expect((await findings({ people }))["Discord people"]).toMatch(/^✗ gone can no longer sign in to Discord\. Remove /);
 });

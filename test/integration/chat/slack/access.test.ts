@@ -145,7 +145,7 @@ it("rejects forged buttons, and real ones under another message, channel or run"
   ];
   for (const [count, each] of forged.entries()) {
     await slack.deliver("interactive", each);
-    expect(await privately(slack, "U0BOB", count + 1)).toMatch(/does not belong|did not make this button|has changed/);
+    expect(await privately(slack, "U0BOB", count + 1)).toMatch(/does not belong|was not created by Nonet|has changed/);
   }
   expect(await unanswered(harness)).toBe("waiting");
   await slack.as("U0BOB").in("C0OPS").clicks(asking, "Approve");
@@ -206,5 +206,5 @@ it("reports a form that Slack did not open in time", async () => {
     throw new Refusal("expired_trigger_id");
   };
   await slack.as("U0ALICE").in("C0OPS").types("/cluster scale");
-  expect(await privately(slack, "U0ALICE")).toContain("too late");
+  expect(await privately(slack, "U0ALICE")).toContain("the request had expired");
 });

@@ -8,10 +8,10 @@ it("tells whoever asks for the same who asked before, what it waits for, and whe
   await slack.as("U0BOB").in("C0OPS").types("/cluster restart prod");
   const answer = await privately(slack, "U0BOB");
   expect(answer).toContain("/cluster restart prod");
-  expect(answer).toContain("alice asked for this just now. It waits for your approval, until");
+  expect(answer).toContain("alice requested this just now. It is waiting for your approval until");
   expect(answer).toContain(`/archives/C0OPS/p${asking.ts.replace(".", "")}`);
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
-  expect(await privately(slack, "U0ALICE")).toContain("You asked for this just now. Another person must");
+  expect(await privately(slack, "U0ALICE")).toContain("You requested this just now. Another person must");
   expect(slack.messages("C0OPS").filter((each) => shows(each, "Approve"))).toHaveLength(1);
 });
 

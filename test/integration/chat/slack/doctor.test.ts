@@ -1,6 +1,5 @@
 import { beforeEach, expect, it, onTestFinished } from "vitest";
-import { slackChecks, type DoctorOptions } from "../../../../src/chat/slack/doctor.ts";
-import { botScopes } from "../../../../src/chat/slack/doctor.ts";
+import { slackChecks, type DoctorOptions, botScopes } from "../../../../src/chat/slack/doctor.ts";
 import { describeFailure, toFailure } from "../../../../src/core/errors.ts";
 import { Secret } from "../../../../src/core/secret.ts";
 import { openFakeSlack } from "../../../../packages/fake-slack/src/open.ts";
@@ -44,7 +43,7 @@ it("names people whom Slack does not let in any more", async () => {
     { name: "gone", id: "U0GONE" },
   ];
   expect((await findings({ people: people.slice(0, 1) }))["Slack people"]).toBe("alice");
-  expect((await findings({ people }))["Slack people"]).toMatch(/^✗ Slack does not let gone in any more\. Remove /);
+  expect((await findings({ people }))["Slack people"]).toMatch(/^✗ gone can no longer sign in to Slack\. Remove /);
 });
 
 it("reports a wrong bot token, missing scopes and unneeded ones", async () => {
@@ -65,7 +64,7 @@ it("reports a wrong bot token, missing scopes and unneeded ones", async () => {
 it("reports unknown scopes as unknown", async () => {
   slack.tokens.tellsScopes = false;
   expect((await findings())["Slack bot token"]).toBe(
-    "nonet in Acme; its scopes are unknown, because Slack does not tell them",
+    "nonet in Acme; its scopes are unknown, because Slack does not report them",
   );
 });
 

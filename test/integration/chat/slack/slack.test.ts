@@ -141,7 +141,7 @@ it("runs a command from a thread through the message menu", async () => {
   await slack.until(() => alice.modal !== null);
   await alice.submits(alice.modal, { line: "/cluster restart prod" });
   const withoutLink = await privately(slack, "U0ALICE", 3);
-  expect(withoutLink).toContain("You asked for this just now.");
+  expect(withoutLink).toContain("You requested this just now.");
   expect(withoutLink).toContain("Its card is in this channel.");
   expect(withoutLink).not.toContain("https://");
 });

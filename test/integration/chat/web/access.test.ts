@@ -43,7 +43,7 @@ it("signs in once by a link, as the person who requested it", async () => {
   expect(cookie).toMatch(/^nonet=[A-Za-z0-9_-]{43}; Max-Age=43200; Path=\/; HttpOnly; SameSite=Strict$/);
   expect(await visitor.get("/api/who")).toMatchObject({ status: 200, text: JSON.stringify({ name: "alice" }) });
   const again = await new Visitor(harness.url).signIn(link);
-  expect(again).toMatchObject({ status: 403, text: expect.stringContaining("used already") });
+  expect(again).toMatchObject({ status: 403, text: expect.stringContaining("already used") });
   expect(again.headers["set-cookie"]).toBeUndefined();
   expect(await newestRecords(2)).toEqual(["web.link alice slack:U0ALICE", "web.signed-in alice slack:U0ALICE"]);
 });

@@ -62,7 +62,7 @@ it("does not count one person's approvals from console and web page twice", { ti
   if (asking === undefined) throw new Error("the run asks for no approval");
   expect(await press(alice, asking, "Approve", { typed: "demo" })).toMatchObject({ status: 400 });
   await expect(harness.bot.api.answer(run.id, consoleCaller("alice"), "demo")).rejects.toThrow(
-    "You have approved already",
+    "You have already approved",
   );
   expect(await press(bob, asking, "Approve")).toMatchObject({ status: 200 });
   expect((await alice.until(ended(run.id))).ended[0]?.card.verdict).toContain("No machine is left");

@@ -13,7 +13,7 @@ const notice: Notice = {
 
 it("says what is needed from whom, and repeats nothing", () => {
   expect(noticeCard(notice)).toMatchObject({
-    nextStep: "Next step for whoever is on duty: acknowledge this, then /inspect replication demo",
+    nextStep: "Next step for whoever is on call: acknowledge this, then /inspect replication demo",
     facts: [["severity", "critical"]],
     actions: [{ label: "Inspect replication", style: "primary" }, { label: "Acknowledge" }],
   });

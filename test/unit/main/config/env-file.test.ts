@@ -92,6 +92,6 @@ it.each([
   const failure = await readConfig({ NONET_CONFIG: "/dev/null", LINODE_TOKEN: token }, []).catch(toFailure);
   expect(failure).toMatchObject({ code: "bad_config" });
   const { message } = failure as { message: string };
-  expect(message).toContain(`\`LINODE_TOKEN\` has a character that no token has: ${character}`);
+  expect(message).toContain(`\`LINODE_TOKEN\` has a character that is not valid in a token: ${character}`);
   expect(message).not.toContain("abc");
 });

@@ -37,9 +37,9 @@ const taken = `clusters:
     site: { database: { user: replication } }
 `;
 const takenNames = [
-  "cluster prod, line 7: `site.database.name`: mysql is a database of MariaDB itself, whose rights the site would get; choose another name",
+  "cluster prod, line 7: `site.database.name`: mysql is a MariaDB system database, whose privileges the site would get; choose another name",
   "cluster prod, line 8: `site.database.user`: site_shop belongs to the site shop; choose another name",
-  "cluster staging, line 11: `site.database.user`: replication is an account of MariaDB or Nonet, whose rights the site would get; choose another name",
+  "cluster staging, line 11: `site.database.user`: replication is a MariaDB or Nonet account, whose privileges the site would get; choose another name",
 ];
 
 it.each([
