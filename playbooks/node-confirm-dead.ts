@@ -6,7 +6,7 @@ import { notObserved, type Observed } from "../src/core/fact.ts";
 import { desiredItem } from "../src/core/operation.ts";
 import { playbook, nodeStep, type PlanContext } from "../src/core/playbook.ts";
 import { otherPairAddresses } from "../src/desired/fencing.ts";
-import { confirmedDead, type ConfirmedDead } from "../src/ops/confirmed-dead.ts";
+import { confirmedDead } from "../src/ops/confirmed-dead.ts";
 import { databaseState } from "../src/ops/facts/database.ts";
 import { arpReplies } from "../src/ops/facts/arp.ts";
 import { quorumState } from "../src/ops/facts/quorum.ts";
@@ -149,7 +149,7 @@ async function observeSilence(context: PlanContext, cluster: Cluster, node: Node
   const options = { signal: context.signal, deadlineMs: 20_000 };
   const [state] = await connectNode(context, cluster, peer).check([notAwaited(node)], options);
   if (state === undefined) return notObserved(`Pacemaker on ${peer.name} does not report its state`);
-  const { awaited } = state as ConfirmedDead;
+  const { awaited } = confirmedDead.state.parse(state);
   // `stopped` is what a machine is while Linode repairs its host.
   const isOff = status === "offline" || status === "stopped";
   return { known: true, value: { peer, isOff, awaited, isQuorate: quorum?.quorate === true, status } };

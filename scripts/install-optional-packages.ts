@@ -10,6 +10,14 @@ const [major = ""] = process.version.split(".");
 if (npm !== undefined && node !== undefined && !agent.includes(`node/${major}.`)) {
   const version = JSON.stringify(process.version);
   const program = `Object.defineProperty(process, "version", { value: ${version} }); require(process.argv[1]);`;
-  const install = ["install", "--no-save", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
+  const install = [
+    "install",
+    "--no-save",
+    "--include=dev",
+    "--ignore-scripts",
+    "--no-audit",
+    "--no-fund",
+    "--loglevel=error",
+  ];
   process.exitCode = spawnSync(node, ["--eval", program, npm, ...install], { stdio: "inherit" }).status ?? 1;
 }

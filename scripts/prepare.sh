@@ -16,6 +16,8 @@ if [ ! -e node_modules/.bin/node ]; then
   echo "npm cannot build Nonet with -g. Install it from the git URL without -g, or make a package with npm pack." >&2
   exit 1
 fi
+# The package bundles its libraries, so they are devDependencies; a clone runs from source, and needs them even with --omit=dev.
+[ -e node_modules/rolldown ] || npm install --no-save --include=dev --ignore-scripts --no-audit --no-fund
 node scripts/install-optional-packages.ts
 link_node
 node scripts/build.ts

@@ -38,7 +38,7 @@ Words fill the options in their order; \`key=value\` and \`--key value\` name th
 together. In the usage, an option in brackets may be left out.
 
 In a shell, \`nonet cluster status prod\` runs one command, in the bot that is running or, if there is none, by itself
-(in a checkout: \`npm run nonet -- cluster status prod\`). \`--yes\` also approves the plan, \`--as USER\` tries the rights of
+(in a clone: \`bin/nonet\`). \`--yes\` also approves the plan, \`--as USER\` tries the rights of
 another user of this machine, and \`--help\` explains the command. \`--json\` prints one line of JSON with the whole answer:
 \`ok\`, \`verdict\`, \`table\`, \`text\`, \`diff\` and the command's own data; after an error, \`failure\` with its \`code\`.
 

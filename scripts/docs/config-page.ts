@@ -47,7 +47,7 @@ export function configPage(): string {
 Nonet reads \`nonet.yaml\` and the environment. [nonet.example.yaml](../nonet.example.yaml) is a file to begin with. Secrets
 belong into the environment: into a file \`.env\` in the folder where Nonet starts (mode 0600), or into systemd credentials.
 An empty variable counts as not set; one of the shell precedes that of the file. Every mistake is reported with its line and
-a right value before anything is touched; \`npm run doctor\` checks tokens, regions and plans as well.
+a right value before anything is touched; \`nonet doctor\` checks tokens, regions and plans as well.
 
 Editors with a YAML language server complete and check \`nonet.yaml\` if \`nonet.schema.json\` lies beside it and the first line
 is that of the example.
@@ -55,7 +55,7 @@ is that of the example.
 \`systemctl reload nonet\` or \`kill -HUP\` reads \`nonet.yaml\` again. Changes of \`slack\`, \`discord\`, \`web\`, \`http\`,
 \`extensions\` and variables count from the next start on.
 
-This page is written from \`src/main/config-schema.ts\` by \`npm run docs\`.
+This page is generated from \`src/main/config-schema.ts\`.
 
 ## nonet.yaml
 

@@ -10,6 +10,7 @@ import { isFinished, type RunView } from "../core/run-events.ts";
 import { requireOneMatch, type BotApiContext } from "./context.ts";
 import { listPeople } from "./people.ts";
 import { createNoticeActions, createReviewActions } from "./notice-actions.ts";
+import { docsPath } from "../core/command-line.ts";
 
 /** What the code of a command works with, under the rights of the person who uses it. */
 export function createCommandContext(
@@ -117,7 +118,7 @@ function createSignInActions(
     link: async () => {
       const url = webUrl?.() ?? null;
       if (url === null) {
-        const hint = "To enable it, add web: to nonet.yaml (docs/web.md).";
+        const hint = `To enable it, add web: to nonet.yaml (${docsPath("web.md")}).`;
         throw new OpsError({ code: "no_web_console", message: "The web console is not enabled.", hint });
       }
       // A session that could create links could renew itself for ever.

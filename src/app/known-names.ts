@@ -9,6 +9,7 @@ import { optionsOf } from "../core/option.ts";
 import type { Result } from "../core/playbook.ts";
 import type { Services } from "../core/services.ts";
 import type { BotApiContext } from "./context.ts";
+import { formatCommandLine } from "../core/command-line.ts";
 
 /** Options whose clusters and nodes exist, or the question what was meant. */
 type Choice =
@@ -104,5 +105,8 @@ const noClusterError = (configured: number): OpsError =>
   new OpsError({
     code: "unknown_cluster",
     message: configured === 0 ? "There is no cluster yet." : "There is no cluster that you can use this command on.",
-    hint: configured === 0 ? "Define one under “clusters” in nonet.yaml." : "Roles are assigned in nonet.yaml.",
+    hint:
+      configured === 0
+        ? `Define one with ${formatCommandLine("init")}, or under “clusters” in nonet.yaml.`
+        : "Roles are assigned in nonet.yaml.",
   });

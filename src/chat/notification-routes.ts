@@ -120,7 +120,8 @@ export function routesFor({ notify, accessConfig, chat }: NotifySettings, notice
   const paging = matching.filter(({ page }) => page !== "never" && isAtLeast(notice.severity, page));
   const pages = chat?.pagerduty != null && paging.length > 0;
   return [
-    { channelRef: "console", quiet: null, calls: [] },
+    // The daily hash of the audit log is for a place that keeps it.
+    ...(notice.topic === "audit" ? [] : [{ channelRef: "console", quiet: null, calls: [] }]),
     ...(pages ? [{ channelRef: "pagerduty", quiet: quietHoursOf(paging, notice, at), calls: [] }] : []),
     ...inChannels,
   ];

@@ -58,12 +58,12 @@ export const ChatEnvironment = z.object({
   SLACK_API_URL: z
     .url()
     .default("https://slack.com/api/")
-    .describe("URL of another Slack API, such as `npm run fake:slack`."),
+    .describe("URL of another Slack API, such as a stand-in for tests."),
   DISCORD_TOKEN: Token.meta({ description: "Token of the Discord bot.", examples: ["MTIzNDU2Nzg5…"] }).optional(),
   DISCORD_API_URL: z
     .url()
     .default("https://discord.com/api")
-    .describe("URL of another Discord API, such as `npm run fake:discord`."),
+    .describe("URL of another Discord API, such as a stand-in for tests."),
   PAGERDUTY_INTEGRATION_KEY: Token.regex(/^[A-Za-z0-9]{32}$/, "an integration key has 32 letters and digits")
     .meta({
       description:

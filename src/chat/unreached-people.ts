@@ -1,6 +1,7 @@
 import { formatUtcTime, joinWithAnd } from "../core/format.ts";
 import { withTimeout } from "../core/with-timeout.ts";
 import { platforms, type NotifySettings } from "./notification-routes.ts";
+import { docsPath } from "../core/command-line.ts";
 
 const dayMs = 24 * 3_600_000;
 /** Milliseconds to ask Slack: at night, the rest of the answer is worth more. */
@@ -81,7 +82,7 @@ async function findSleepers(called: readonly CalledPerson[], slack: SlackReach, 
   const periods = await slack.readQuietPeriods([...people.keys()]);
   if (periods === "missing_scope") {
     return [
-      "Nonet cannot read Do Not Disturb schedules, because the Slack app lacks the scope dnd:read: update it from docs/slack-manifest.yaml and reinstall it.",
+      `Nonet cannot read Do Not Disturb schedules, because the Slack app lacks the scope dnd:read: update it from ${docsPath("slack-manifest.yaml")} and reinstall it.`,
     ];
   }
   return periods

@@ -165,7 +165,7 @@ const BlueprintKeys = z.strictObject({
   files: z
     .array(FileKeeper)
     .default([])
-    .describe("People who may bring and fetch files of all `sites` [by SFTP](operations.md#files-by-sftp).")
+    .describe("People who may bring and fetch files of all `sites` [by SFTP](sites.md#files-by-sftp).")
     .meta({ examples: [[keeperExample]] }),
   zones: Domains.optional().meta({
     description:
@@ -198,7 +198,7 @@ const BlueprintKeys = z.strictObject({
     })
     .optional()
     .describe(
-      "Has Nonet [order and renew](operations.md#certificates) a certificate for each site, under the terms of the authority.",
+      "Has Nonet [order and renew](sites.md#certificates) a certificate for each site, under the terms of the authority.",
     )
     .meta({
       examples: [

@@ -48,9 +48,14 @@ const list = (commands: readonly Command[]) => ({
 function listByFirstWord(commands: readonly Command[]): string {
   const groups = Map.groupBy(commands, ({ name }) => name.split(" ")[0]);
   return [...groups]
-    .map(([first = "", group]) =>
-      `/${first} ${group.map(({ name }) => name.slice(first.length + 1)).join(", ")}`.trim(),
-    )
+    .flatMap(([first = "", group]) => {
+      const actions = group.map(({ name }) => name.slice(first.length + 1));
+      // Lines fit a terminal of 80 columns.
+      const lines = Map.groupBy(actions, (_, at) =>
+        Math.floor(`${first} ${actions.slice(0, at + 1).join(", ")}`.length / 60),
+      );
+      return [...lines.values()].map((some) => `/${first} ${some.join(", ")}`.trim());
+    })
     .join("\n");
 }
 

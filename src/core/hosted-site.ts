@@ -57,7 +57,7 @@ export const HostedSite = z.strictObject({
     .enum(siteApps)
     .default("php")
     .describe(
-      "The application it runs, which sets the defaults of the keys below: [applications](operations.md#applications).",
+      "The application it runs, which sets the defaults of the keys below: [applications](sites.md#applications).",
     ),
   source: z
     .strictObject({
@@ -92,7 +92,7 @@ export const HostedSite = z.strictObject({
     .optional()
     .meta({
       description:
-        "File next to `nonet.yaml` with [settings and secrets](operations.md#settings-and-secrets): the `.env` of each release.",
+        "File next to `nonet.yaml` with [settings and secrets](sites.md#settings-and-secrets): the `.env` of each release.",
       examples: ["shop.env"],
     }),
   migrate: z
@@ -149,13 +149,13 @@ export const HostedSite = z.strictObject({
     .default({})
     .meta({
       description:
-        "Commands for `/site run prod shop NAME`, by name: a list of arguments, or `run` with its [risk](operations.md#what-can-be-put-back).",
+        "Commands for `/site run prod shop NAME`, by name: a list of arguments, or `run` with its [risk](sites.md#what-can-be-undone).",
       examples: [{ "clear-cache": { run: ["php", "artisan", "cache:clear"], risk: "reversible" } }],
     }),
   files: z
     .array(FileKeeper)
     .default([])
-    .describe("Who may upload files [by SFTP](operations.md#files-by-sftp). They get no shell."),
+    .describe("Who may upload files [by SFTP](sites.md#files-by-sftp). They get no shell."),
   storageMb: z
     .int()
     .min(100)
@@ -163,7 +163,7 @@ export const HostedSite = z.strictObject({
     .optional()
     .meta({
       description:
-        "Its quota in MB [on the shared storage](operations.md#room-on-the-storage). Default: the space that other sites leave free, minus a tenth.",
+        "Its quota in MB [on the shared storage](sites.md#room-on-the-storage). Default: the space that other sites leave free, minus a tenth.",
       examples: [10_240],
     }),
   check: z
@@ -200,7 +200,7 @@ export const HostedSites = z
   })
   .default([])
   .meta({
-    description: "[Sites](operations.md#sites) that share the cluster, each with its own user, database and password.",
+    description: "[Sites](sites.md) that share the cluster, each with its own user, database and password.",
     examples: [
       [
         {

@@ -55,7 +55,7 @@ export const ConfigFile = z.strictObject({
     .nullable()
     .default(null)
     .describe(
-      "[Health and metrics](operations.md) over HTTP, and [pushes](operations.md#deploy-on-push) of repositories; left out, nothing listens.",
+      "[Health and metrics](operations.md) over HTTP, and [pushes](sites.md#deploy-on-push) of repositories; left out, nothing listens.",
     ),
   ...Extensions.shape,
 });
@@ -77,7 +77,7 @@ export const SafeApiUrl = ApiUrl.refine(
 /** All environment variables, also those that are read elsewhere. */
 export const Environment = z.object({
   LINODE_TOKEN: Token.meta({
-    description: "Linode token; `npm run doctor` names the [scopes](security.md#secrets) it lacks.",
+    description: "Linode token; `nonet doctor` names the [scopes](security.md#secrets) it lacks.",
     examples: ["0123456789abcdef…"],
   }).optional(),
   LINODE_FENCE_TOKEN: Token.meta({

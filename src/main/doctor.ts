@@ -32,7 +32,7 @@ const patienceMs = 60_000;
 const pollMs = 200;
 const fencingScope = "linodes:read_write";
 
-/** `npm run doctor`: checks configuration, tokens and connections, and changes nothing; 0 if all checks pass. */
+/** `nonet doctor`: checks configuration, tokens and connections, and changes nothing; 0 if all checks pass. */
 export async function main(): Promise<number> {
   let failures = 0;
   const check: Check = async (what, run) => {

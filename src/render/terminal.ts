@@ -40,12 +40,16 @@ export function cardLines(card: Card, style: TerminalStyle): string[] {
     ...card.facts,
     ...(details === undefined ? [] : [["details", `/runs details ${shortId(details.target)}`] as const]),
   ];
+  // A terminal has no button that opens a long plan.
+  const run = shortId(card.facts.find(([name]) => name === "run")?.[1] ?? "");
+  const nextStep =
+    card.nextStep?.replace(/^Open the full plan before you approve/, `/runs details ${run} has the full plan`) ?? null;
   const [mark, color] = stateSymbols[card.state];
   const elapsed = card.startedAt === null ? "" : formatElapsed((card.endedAt ?? style.now) - card.startedAt);
   return [
     `${paint(color, mark)} ${paint("bold", truncateToWidth(card.title, style.width - 12))}  ${paint("gray", elapsed)}`,
     ...(card.verdict === "" ? [] : wrap(card.verdict, style.width - 2).map((line) => paint(color, `  ${line}`))),
-    ...(card.nextStep === null ? [] : wrap(card.nextStep, style.width - 2).map((line) => `  ${line}`)),
+    ...(nextStep === null ? [] : wrap(nextStep, style.width - 2).map((line) => `  ${line}`)),
     ...facts.flatMap(([name, value]) =>
       wrap(value, style.width - 14).map(
         (line, index) =>

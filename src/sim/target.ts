@@ -5,6 +5,7 @@ import { requireFencingToken, rejectStaleToken } from "../core/fencing-token.ts"
 import type { FencingToken, Target } from "../core/target.ts";
 import { simulatedAnswers } from "./answers.ts";
 import { grownStorage, stateName, type NodeState, type SimulatedCluster } from "./cluster-state.ts";
+import { docsPath } from "../core/command-line.ts";
 
 /** Duration of a simulated round trip in milliseconds: slow enough to follow the checklist. */
 const defaultRoundTripMs = 20;
@@ -77,7 +78,7 @@ const notSimulated = ({ name: node }: Node, fact: string): OpsError =>
     code: "not_simulated",
     node,
     message: `Simulated nodes do not support the fact “${fact}”.`,
-    hint: "Declare it with fact(), which takes a simulated answer; docs/extending.md has an example.",
+    hint: `Declare it with fact(), which takes a simulated answer; ${docsPath("extending.md")} has an example.`,
   });
 
 /** Rejects with the signal's reason. */

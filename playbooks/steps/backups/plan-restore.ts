@@ -14,6 +14,7 @@ import { checkCreation } from "../machines/check-creation.ts";
 import { loadBlueprint } from "../load-cluster.ts";
 import { missingMachines } from "../build/plan-changes.ts";
 import { formatSeconds } from "./restore-data.ts";
+import { docsPath } from "../../../src/core/command-line.ts";
 
 interface Wanted {
   readonly cluster: string;
@@ -133,7 +134,7 @@ async function findNewest({ cloud }: Services, access: BackupAccess, context: Cl
     throw new OpsError({
       code: "no_backups",
       message: `The bucket ${bucket.bucket} has no backups of ${kind}.`,
-      hint: "If somebody has deleted them, locked versions are still there: see docs/runbooks.md.",
+      hint: `If somebody has deleted them, locked versions are still there: see ${docsPath("runbooks.md")}.`,
     });
   });
   return `The newest backups: ${joinWithAnd(await Promise.all(found))}.`;

@@ -15,6 +15,7 @@ import { connectionStage, replicationStages } from "../../../src/desired/replica
 import { convergeStep } from "../converge-step.ts";
 import { fetchPages } from "../status-page.ts";
 import { waitForCheck } from "../wait-until-true.ts";
+import { docsPath } from "../../../src/core/command-line.ts";
 
 /**
  * Makes all generated secrets of a cluster anew while it serves: what is asked accepts both values before anybody uses the new
@@ -170,4 +171,4 @@ export const plannedSecrets = ({ nodes }: Cluster): PlannedChange[] =>
 
 /** Who can get in after an exchange of secrets, and what it leaves as it is. */
 export const describeRekey = ({ blueprint }: Cluster): string =>
-  `Only Nonet's new key${(blueprint.rootKeys ?? []).length === 0 ? "" : " and those in `rootKeys`"} can log in as root afterwards. Not rotated: tokens for Linode and chats, settings of sites, and people's one-time codes (see docs/security.md).`;
+  `Only Nonet's new key${(blueprint.rootKeys ?? []).length === 0 ? "" : " and those in `rootKeys`"} can log in as root afterwards. Not rotated: tokens for Linode and chats, settings of sites, and people's one-time codes (see ${docsPath("security.md")}).`;

@@ -1,6 +1,7 @@
 import { OpsError } from "../../core/errors.ts";
 import type { NotifySettings } from "../notification-routes.ts";
 import { sendEvent, type PagerDutyOptions } from "./notifier.ts";
+import { docsPath } from "../../core/command-line.ts";
 
 /** Milliseconds for an answer. */
 const answerMs = 10_000;
@@ -19,7 +20,7 @@ export const pagerDutyCheck = (
     throw new OpsError({
       code: "nothing_pages",
       message: "The integration key is accepted, but no entry of notify opens incidents.",
-      hint: "Add one to notify in nonet.yaml; docs/monitoring.md has an example.",
+      hint: `Add one to notify in nonet.yaml; ${docsPath("monitoring.md")} has an example.`,
     });
   },
 });

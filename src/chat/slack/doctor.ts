@@ -8,6 +8,7 @@ import { slackErrorCode, throwUserError } from "./errors.ts";
 import type { AllowedWorkspace } from "./origin.ts";
 import { slackPeople } from "./people.ts";
 import { createSlackReach } from "./reach.ts";
+import { docsPath } from "../../core/command-line.ts";
 
 /** Scopes of the bot's token. The history is read only to find the bot's own messages. */
 export const botScopes = [
@@ -73,7 +74,7 @@ async function checkToken(slack: Slack, { team, enterprise, app }: AllowedWorksp
     throw new OpsError({
       code: "slack_missing_scope",
       message: `The app lacks ${missing.join(", ")}.`,
-      hint: "Update the app from docs/slack-manifest.yaml and reinstall it.",
+      hint: `Update the app from ${docsPath("slack-manifest.yaml")} and reinstall it.`,
     });
   }
   const { bot_id } = bot;

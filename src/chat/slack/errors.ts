@@ -1,5 +1,5 @@
 import { WebAPIHTTPError, WebAPIPlatformError, WebAPIRateLimitedError, WebAPIRequestError } from "@slack/web-api";
-import { formatCommandLine } from "../../core/command-line.ts";
+import { docsPath, formatCommandLine } from "../../core/command-line.ts";
 import { OpsError } from "../../core/errors.ts";
 import { ChannelClosedError, RateLimitedError, UndeliverableError } from "../../core/notifier.ts";
 
@@ -69,7 +69,10 @@ const explanations: Readonly<Record<string, readonly [message: string, hint: str
     "The Slack app does not accept direct messages.",
     "Turn on its Messages tab (App Home) in Slack's app settings.",
   ],
-  missing_scope: ["The Slack app lacks a scope.", "Update the app from docs/slack-manifest.yaml and reinstall it."],
+  missing_scope: [
+    "The Slack app lacks a scope.",
+    `Update the app from ${docsPath("slack-manifest.yaml")} and reinstall it.`,
+  ],
 };
 
 /** Slack's error code, such as `not_in_channel`; `undefined` when Slack did not answer. */

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { Name } from "../../auth/principals.ts";
 import { listNames, type AccessConfig, type ConfigProblem, findUnknownName } from "../../auth/access-config.ts";
+import { docsPath } from "../../core/command-line.ts";
 
 const loopback = /^(localhost|127(\.\d{1,3}){3}|::1|\[::1\])$/;
 
@@ -14,11 +15,14 @@ const PublicUrl = z
     (text) => URL.canParse(text) && new URL(text).href === `${new URL(text).origin}/`,
     "an address without a path",
   )
-  .refine((text) => {
-    if (!URL.canParse(text)) return true;
-    const { protocol, hostname } = new URL(text);
-    return protocol === "https:" || loopback.test(hostname);
-  }, "plain HTTP would expose sessions on the network: use https://, with a proxy in front (docs/web.md)")
+  .refine(
+    (text) => {
+      if (!URL.canParse(text)) return true;
+      const { protocol, hostname } = new URL(text);
+      return protocol === "https:" || loopback.test(hostname);
+    },
+    `plain HTTP would expose sessions on the network: use https://, with a proxy in front (${docsPath("web.md")})`,
+  )
   .transform((text) => new URL(text).origin);
 
 /** The part of `nonet.yaml` about the web console; without it there is none. */

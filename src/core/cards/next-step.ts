@@ -9,9 +9,14 @@ const nothing = "No action is needed.";
 /** What a run needs now, and from whom; `null` while its question says it. */
 export function nextStepOfRun(view: RunView): string | null {
   const { state, actor, failure, result, approval } = view;
+  const behind = view.waits?.behind;
   const forActor = (step: string): string => `Next step for ${actor}: ${step}`;
   switch (state) {
     case "queued":
+      if (behind === undefined) return nothing;
+      if (behind.kind === "lock")
+        return `It starts after ${behind.cluster === null ? "/unfreeze" : `/unlock ${behind.cluster}`}.`;
+      return `It starts when that run has ended; /runs show ${shortId(behind.id)} shows what it is waiting for.`;
     case "running":
     case "rejected":
       return nothing;

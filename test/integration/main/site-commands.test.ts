@@ -71,9 +71,7 @@ test("people take a site along by SFTP, and the plan says who can", async () => 
     "For 30 days alice can download it by SFTP, with all passwords and keys in its settings, such as its .env.",
   );
   const { text = "", data } = result;
-  expect(text).toBe(
-    `Download it with: sftp -P 2022 site-shop@198.18.128.10:export/${(data as { file: string }).file}`,
-  );
+  expect(text).toBe(`Download it with: sftp -P 2022 site-shop@198.18.128.10:export/${(data as { file: string }).file}`);
 });
 
 const versionOf = (result: { data?: unknown }) => (result.data as { version: string }).version;

@@ -66,3 +66,12 @@ it("never draws as fine what is not known", () => {
   const silent: ClusterObservation = { ...healthy, provider: notObserved("it answered 503") };
   expect(new Set(Object.values(conditions(silent)))).toEqual(new Set(["unknown"]));
 });
+
+it("draws two primary disks as a split", () => {
+  const [first] = healthy.observations.filter(({ node }) => node.role === "nfs");
+  const both = {
+    ...healthy,
+    observations: healthy.observations.map((one) => (one.node.role === "nfs" ? { ...one, drbd: first?.drbd } : one)),
+  };
+  expect(draw(both as ClusterObservation).duties.at(-1)).toMatchObject({ what: "DRBD primary", condition: "split" });
+});

@@ -131,6 +131,18 @@ it.each([
     "Next step for alice: /cluster status demo",
   ],
   ["a run in progress", [], "", "No action is needed."],
+  [
+    "a run behind a lock",
+    [
+      {
+        kind: "run.waiting",
+        position: 1,
+        behind: { kind: "lock", cluster: "demo", actor: "bob", reason: "disk", since: "2026-01-01T14:03:00Z" },
+      } as const,
+    ],
+    expect.stringContaining("demo is locked by bob"),
+    "It starts after /unlock demo.",
+  ],
 ])("%s says its result, and what is needed from whom", (_, events, verdict, nextStep) => {
   expect(runCard(after(queued, started, ...events))).toMatchObject({ title: "/cluster build demo", verdict, nextStep });
 });
