@@ -110,7 +110,11 @@ function summarize(name: string, { until, tables, compared, noted, stays }: Foun
   };
   if (bad.length === 0 && stays === "") {
     const sites = `${pluralize(compared.length, "site")} and ${pluralize(tables, "table")}`;
-    return { ok: true, verdict: `Restored all of ${name} up to ${formatSecond(until)}: ${sites}.`, ...result };
+    return {
+      ok: true,
+      verdict: `The restore test of ${name} passed, with data up to ${formatSecond(until)}: ${sites}.`,
+      ...result,
+    };
   }
   const since = bad.map((site) => `${site.name} (since ${formatSecond(site.since ?? noted.at)})`);
   const lost = bad.length === 0 ? "" : `${joinWithAnd(since)} differed from the cluster after the restore.`;

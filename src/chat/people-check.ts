@@ -24,7 +24,7 @@ export function peopleChecks(
     if (gone.length === 0) return joinWithAnd(people.map(({ name }) => name));
     throw new OpsError({
       code: "person_gone",
-      message: `${joinWithAnd(gone)} can no longer sign in to ${chat}.`,
+      message: `${joinWithAnd(gone)} no longer ${gone.length === 1 ? "has" : "have"} full access to the team in ${chat}.`,
       hint: "Remove the account or the person from nonet.yaml: others may wait for an approval that cannot come.",
     });
   };

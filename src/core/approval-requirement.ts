@@ -242,7 +242,9 @@ export function describeRequirement(
             : `Another person must approve: ${names}.`,
     ...(gone.length === 0
       ? []
-      : [`${joinWithAnd(gone)} can no longer sign in to chat and cannot answer: update people in nonet.yaml.`]),
+      : [
+          `${joinWithAnd(gone)} no longer ${gone.length === 1 ? "has" : "have"} access to the chat and cannot answer: update people in nonet.yaml.`,
+        ]),
     ...(requirement.code ? ["Each answer needs a one-time code."] : []),
     ...(requirement.breakGlass ? [`In an emergency ${requester} can approve alone: break-glass REASON.`] : []),
   ];

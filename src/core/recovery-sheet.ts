@@ -46,7 +46,8 @@ export function writeSheet({ region, endpoint, buckets, sheetPassword }: BackupA
 export const describeSheet = (access: BackupAccess, cluster: string, date: string): string => `\
 Recovery sheet of the cluster ${cluster}, ${date}
 
-Store it away from the bot's machine and from Linode. It decrypts all backups of the cluster and its bot.
+Store it away from the bot's machine and from Linode. It decrypts all backups of the cluster and its bot,
+including all passwords and SSH keys.
 
 ${writeSheet(access, cluster)
   .map((line) => `    ${line}`)

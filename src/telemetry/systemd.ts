@@ -29,7 +29,7 @@ const status = (text: string): string => `STATUS=${toSingleLine(text, 1000)}`;
 
 /** Lets `systemctl status` say why the service does not start. The log says it as well. */
 export const showStartFailure = (env: NodeJS.ProcessEnv, reason: string): Promise<void> =>
-  notifySystemd(env, status(`Failed to start, retrying every few seconds: ${reason}`)).catch(() => undefined);
+  notifySystemd(env, status(`Does not start, and retries every few seconds: ${reason}`)).catch(() => undefined);
 
 /** Reads `NOTIFY_SOCKET` and `WATCHDOG_USEC`. */
 export function createServiceManager(env: NodeJS.ProcessEnv, log: Log): ServiceManager {

@@ -44,7 +44,9 @@ export async function renewBackupKeys(run: Run, cluster: Cluster): Promise<void>
   });
   await run.step({ name: "old backup keys", title: "Revoke the old bucket keys" }, async (context) => {
     const access = await vault.backups.read(name);
-    if (access !== null) await revokeOtherKeys(context, access);
+    if (access === null || access.region === null)
+      return { sentence: "Nonet cannot revoke the key of your own bucket." };
+    await revokeOtherKeys(context, access);
     return { sentence: "Revoked the old bucket keys.", changed: 1 };
   });
 }

@@ -53,7 +53,7 @@ export async function fillStorage(run: Run, cluster: Cluster): Promise<number> {
       throw new OpsError({
         code: "no_holder",
         message: "No node serves the storage, so its file system cannot grow.",
-        state: "The disks were resized.",
+        state: "The file system was not changed.",
         hint: `See /inspect pacemaker ${name}, then run the command again; it continues here.`,
       });
     }

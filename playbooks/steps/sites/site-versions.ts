@@ -157,12 +157,13 @@ export async function switchVersion(
   if (next.hasPages) await compileVersion(run, cluster, site, version);
   await serve(version, "switch", `Serve version ${version.name}`);
   await run.step({ name: "switched", title: "Verify the active version" }, async (context) => {
-    const { value } = await askWebServer(context, cluster, siteVersions(site));
-    if (value.served?.name === version.name) return { sentence: `The web servers serve version ${version.name}.` };
+    const found = await observeValue(context, () => askWebServer(context, cluster, siteVersions(site)));
+    if (found.known && found.value.value.served?.name === version.name)
+      return { sentence: `The web servers serve version ${version.name}.` };
     throw new OpsError({
-      code: "not_switched",
-      message: `The web servers do not see version ${version.name} of ${site.name}.`,
-      state: "The live site is unchanged.",
+      code: found.known ? "not_switched" : "no_web_server",
+      message: found.known ? `The web servers do not see version ${version.name} of ${site.name}.` : found.why,
+      state: "The switch was ordered, so visitors may get either version. Both are kept.",
       hint: "The storage may be failing over. Run the same command again.",
     });
   });

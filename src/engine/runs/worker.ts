@@ -77,7 +77,10 @@ export async function openWorker(
     return isStarted && !closing.aborted && !self.lost.aborted && (await worker.tick()) > 0;
   };
   const loop = startPollingLoop(poll, pollIntervalMs, onError);
-  await store.listen("nonet_freed", loop.wake, loop.wake);
+  const release = () => releaseAbandoned(store, backend).then(loop.wake);
+  // Whoever removed an instance may not get as far as releasing its runs.
+  const onFreed = () => void (closing.aborted || release().catch(onError));
+  await store.listen("nonet_freed", onFreed, onFreed);
   return {
     submit: async (runId) => {
       submitted.add(runId);
@@ -91,10 +94,7 @@ export async function openWorker(
       return workflowRunIds.length > 0;
     },
     setInstance: (instance) => void (self = instance),
-    releaseAbandoned: async () => {
-      await releaseAbandoned(store, backend);
-      loop.wake();
-    },
+    releaseAbandoned: release,
     start: () => {
       isStarted = true;
       loop.wake();
@@ -128,18 +128,28 @@ const availableAt = new Date(0);
  * The backend as an instance uses it. OpenWorkflow draws random names for its workers; they get that of the instance in front, so that
  * those of a dead one can be found. `onFree` is called when a run ends or is suspended: its slot is free, and a signal may have woken it.
  */
-const workAs = (self: () => Instance, backend: Backend, closing: AbortSignal, onFree: () => void): Backend =>
-  wrapBackend(backend, async (name, params, call) => {
+function workAs(self: () => Instance, backend: Backend, closing: AbortSignal, onFree: () => void): Backend {
+  /** For whom each worker has taken its workflow. */
+  const owners = new Map<string, Instance>();
+  return wrapBackend(backend, async (name, params, call) => {
+    if (name === "getWorkflowRun") {
+      const found = await backend.getWorkflowRun({ workflowRunId: "", ...params });
+      return found && { ...found, workerId: found.workerId?.replace(/^.*\//, "") ?? null };
+    }
     if (params?.workerId === undefined) return call(params);
-    const own = { workflowRunId: "", ...params, workerId: `${self().id}/${params.workerId}` };
-    // What this instance gave up has not failed, so the next one need not pause before it goes on.
-    const isGivenUp = name === "failWorkflowRun" && (closing.aborted || self().lost.aborted);
+    if (name === "claimWorkflowRun") owners.set(params.workerId, self());
+    const { id, lost } = owners.get(params.workerId) ?? self();
+    const own = { workflowRunId: "", ...params, workerId: `${id}/${params.workerId}` };
+    const isFailure = /^(fail|reschedule)WorkflowRun/.test(name);
     try {
+      // What this instance gave up has not failed, so the next one need not pause before it goes on.
+      const isGivenUp = isFailure && (closing.aborted || lost.aborted);
       return await (isGivenUp ? backend.sleepWorkflowRun({ ...own, availableAt }) : call(own));
     } finally {
-      if (/^(complete|fail|sleep)WorkflowRun$/.test(name)) setImmediate(onFree);
+      if (isFailure || /^(complete|sleep)WorkflowRun$/.test(name)) setImmediate(onFree);
     }
   });
+}
 
 async function releaseAbandoned(store: Store, backend: Backend): Promise<void> {
   for (let after: string | null = ""; after !== null;) {

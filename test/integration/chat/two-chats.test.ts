@@ -34,7 +34,7 @@ it("names who can no longer answer and a channel that others read, in the chat w
   expect(await areMembers("U0ALICE", ids.alice)).toEqual([true, true]);
   const alice = discord.as(ids.alice).in(ids.ops);
   alice.types("cluster build");
-  const asked = "bob can no longer sign in to chat and cannot answer";
+  const asked = "bob no longer has access to the chat and cannot answer";
   const notice = "People of another organisation can read #ops";
   await discord.until(() => team.discordCard(asked) !== undefined && team.discordCard(notice) !== undefined);
   await slack.until(() => team.slackCard("An answer is needed") !== undefined);

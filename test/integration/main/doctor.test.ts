@@ -92,7 +92,7 @@ it("names people whom Slack no longer lets in, or does not notify at night", { t
     { "nonet.yaml": `${people}${notify}slack: { team: T0ACME, app: A0NONET }\n` },
     { SLACK_BOT_TOKEN: slack.tokens.bot, SLACK_APP_TOKEN: slack.tokens.app, SLACK_API_URL: slack.apiUrl },
   );
-  expect(report).toContain("✗ Slack people: gone can no longer sign in to Slack. Remove the account");
+  expect(report).toContain("✗ Slack people: gone no longer has full access to the team in Slack. Remove the account");
   expect(report).toMatch(/^! alice gets no Slack notifications from ..:.. UTC until ..:.. UTC \(Do Not Disturb\)\.$/m);
 });
 

@@ -129,7 +129,7 @@ describe.skipIf(noNotify !== null)(`systemd's socket${skipped(noNotify)}`, () =>
     });
     processes.push(bot);
     expect(await once(bot, "exit")).toEqual([1, null]);
-    await vi.waitFor(() => expect(count("STATUS=Failed to start, retrying every few seconds: ")).toBe(1));
+    await vi.waitFor(() => expect(count("STATUS=Does not start, and retries every few seconds: ")).toBe(1));
     expect(count("console.sock")).toBe(1);
   });
 });

@@ -72,5 +72,7 @@ it("invites the bot with only the needed permissions", () => {
 
 it("names people who have left the server", async () => {
   const people = [{ name: "gone", id: "999999999999999999" }];
-  expect((await findings({ people }))["Discord people"]).toMatch(/^✗ gone can no longer sign in to Discord\. Remove /);
+  expect((await findings({ people }))["Discord people"]).toMatch(
+    /^✗ gone no longer has full access to the team in Discord\. Remove /,
+  );
 });

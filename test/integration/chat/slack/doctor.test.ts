@@ -43,7 +43,9 @@ it("names people whom Slack does not let in any more", async () => {
     { name: "gone", id: "U0GONE" },
   ];
   expect((await findings({ people: people.slice(0, 1) }))["Slack people"]).toBe("alice");
-  expect((await findings({ people }))["Slack people"]).toMatch(/^✗ gone can no longer sign in to Slack\. Remove /);
+  expect((await findings({ people }))["Slack people"]).toMatch(
+    /^✗ gone no longer has full access to the team in Slack\. Remove /,
+  );
 });
 
 it("reports a wrong bot token, missing scopes and unneeded ones", async () => {
