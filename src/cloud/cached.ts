@@ -1,4 +1,4 @@
-import { LinodeClient } from "./client.ts";
+import type { LinodeClient } from "./client.ts";
 
 /** Milliseconds for which an answer counts as true. */
 const trueForMs = 10 * 60_000;

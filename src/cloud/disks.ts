@@ -8,7 +8,7 @@ import {
   updateLinodeConfig,
   type LinodeDiskCreationData,
 } from "@linode/api-v4";
-import { z } from "zod";
+import type { z } from "zod";
 import { smallestRootMb, swapMb, type NodeSpec } from "../core/cloud.ts";
 import { OpsError } from "../core/errors.ts";
 import type { LinodeClient } from "./client.ts";

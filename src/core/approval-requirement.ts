@@ -240,11 +240,7 @@ export function describeRequirement(
           : requirement.self
             ? `${names} can approve it.`
             : `Another person must approve: ${names}.`,
-    ...(gone.length === 0
-      ? []
-      : [
-          `${joinWithAnd(gone)} no longer ${gone.length === 1 ? "has" : "have"} access to the chat and cannot answer: update people in nonet.yaml.`,
-        ]),
+    ...(gone.length === 0 ? [] : [`No longer in the chat: ${joinWithAnd(gone)}. Update people in nonet.yaml.`]),
     ...(requirement.code ? ["Each answer needs a one-time code."] : []),
     ...(requirement.breakGlass ? [`In an emergency ${requester} can approve alone: break-glass REASON.`] : []),
   ];

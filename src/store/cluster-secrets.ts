@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { Secret } from "../core/secret.ts";
+import type { Secret } from "../core/secret.ts";
 import {
   sitePassword,
   sitePushSecret,

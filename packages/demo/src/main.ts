@@ -19,20 +19,15 @@ import { choosePort, describeTunnel } from "./screen.ts";
 
 const simulatedNote = "This demo uses simulated nodes; nothing real is built.";
 
+const flag = { type: "boolean" } as const;
+const options = { real: flag, simulated: flag, once: flag, picture: { type: "string" } } as const;
+
 /**
  * `nonet demo` plays in the browser. With `--real` (`npm run demo`), `--simulated`, `--once` or `--picture`, it builds a
  * cluster in the terminal, then opens a prompt; 0 only if all checks of the build passed.
  */
 export async function main(args: readonly string[]): Promise<number> {
-  const { values } = parseArgs({
-    args: [...args],
-    options: {
-      real: { type: "boolean" },
-      simulated: { type: "boolean" },
-      once: { type: "boolean" },
-      picture: { type: "string" },
-    },
-  });
+  const { values } = parseArgs({ args: [...args], options });
   if (Object.keys(values).length === 0) return (await import("./chat.ts")).runChatDemo();
   // Mistakes in the configuration are told before anything is started.
   const { chat } = await loadConfig(process.env);
@@ -71,11 +66,7 @@ export async function main(args: readonly string[]): Promise<number> {
     ok = result.ok;
     if (values.picture !== undefined) await writeFile(values.picture, await pictureOf(card));
     if (prompt !== null) {
-      console.log("The cluster exists until you leave with exit. Try /cluster status, /failover db or /help.");
-      console.log(`Web console: ${bot.webUrl} (sign in with /console link)`);
-      const address = ok ? /Public address: ([\d.]+\d)/.exec(result.verdict)?.[1] : undefined;
-      const forSites = address === undefined ? [] : ((await hosting?.serve(address)) ?? []);
-      for (const line of [...describeTunnel([bot.webUrl]), ...forSites]) console.log(line);
+      await welcome(bot.webUrl, ok ? result.verdict : "", hosting);
       await prompt.run();
     } else {
       if (environment.kind === "simulated") console.log(simulatedNote);
@@ -94,6 +85,15 @@ export async function main(args: readonly string[]): Promise<number> {
     }
   }
   return ok ? 0 : 1;
+}
+
+/** Says what there is to try, after a build that ended with this verdict. */
+async function welcome(webUrl: string | null, verdict: string, hosting: Hosting | null): Promise<void> {
+  console.log("The cluster exists until you leave with exit. Try /cluster status, /failover db or /help.");
+  console.log(`Web console: ${webUrl} (sign in with /console link)`);
+  const address = /Public address: ([\d.]+\d)/.exec(verdict)?.[1];
+  const forSites = address === undefined ? [] : ((await hosting?.serve(address)) ?? []);
+  for (const line of [...describeTunnel([webUrl]), ...forSites]) console.log(line);
 }
 
 /** The card as a console of 132 columns shows it. */

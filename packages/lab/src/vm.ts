@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { chmod, mkdir, rm, writeFile } from "node:fs/promises";
+import { chmod, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Machine, MachineDisk } from "./hypervisor.ts";
 import type { Image } from "./images.ts";
@@ -52,6 +52,15 @@ const kernelOptions = [
   ...unneededUnits.map((unit) => `systemd.mask=${unit}`),
 ].join(" ");
 
+/**
+ * How fast the time stamp counter of this computer runs, which machines get as it is. One that measures it by itself while the
+ * processor is busy has been four times off, and so was its clock. BogoMIPS are twice that frequency on x86.
+ */
+async function readClockKhz(): Promise<number> {
+  const [, bogomips = "0"] = /^bogomips\s*: ([\d.]+)/m.exec(await readFile("/proc/cpuinfo", "utf8")) ?? [];
+  return Math.round(Number(bogomips) * 500);
+}
+
 /** Everything that is not disk or network: console, power button, agent, randomness. */
 const channels =
   `-serial stdio -qmp unix:${sockets.control},server=on,wait=off ` +
@@ -103,7 +112,7 @@ export async function startVm(
     "-initrd",
     initrd,
     "-append",
-    kernelOptions,
+    `${kernelOptions} tsc_early_khz=${await readClockKhz()}`,
     ...channels.split(" "),
     ...drives.flatMap(driveArguments),
     ...machine.interfaces.flatMap(({ mac }, index) => cardArguments(names.port(machine.id, index), index, mac)),

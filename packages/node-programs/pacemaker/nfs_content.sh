@@ -95,6 +95,8 @@ start() {
 }
 
 stop() {
+  # Once the server is gone, nfsdcld logs an error as fast as it can, and would slow down the rest until systemd gets to it.
+  if is_serving && echo 0 >/proc/fs/nfsd/threads; then systemctl kill nfsdcld; fi
   systemctl stop nfs-server nfsdcld || failed "the NFS server does not stop; see journalctl -u nfs-server" || return
   tries=0
   while is_mounted; do

@@ -10,7 +10,8 @@ import { joinSentences } from "../join-text.ts";
 import { bootNode, returnToService } from "../maintenance/return-to-service.ts";
 import { findProviderMachine } from "../load-cluster.ts";
 import { withOutageMeasurement } from "../maintenance/measure-outage.ts";
-import { Condition, waitForCondition } from "../wait-until-true.ts";
+import type { Condition } from "../wait-until-true.ts";
+import { waitForCondition } from "../wait-until-true.ts";
 import { withNagiosDowntime } from "../maintenance/with-nagios-downtime.ts";
 
 /** What is lost with the memory of a machine, and what is not. */

@@ -44,25 +44,14 @@ export async function openWorker(
 ): Promise<DurableWorker> {
   const backend = await store.openBackend();
   let self: Instance = { id: "", lost: closing };
-  const client = new OpenWorkflow({
-    backend: workAs(
-      () => self,
-      backend,
-      closing,
-      () => loop.wake(),
-    ),
-  });
-  const workflow = client.defineWorkflow<{ runId: string }, null>(
-    { name: "run", retryPolicy: storeRetryPolicy },
-    async ({ input, step, run }) => {
-      await handler(input.runId, run.id, step).catch(async (error: unknown) => {
-        // Without the store not even the retry could be recorded, and the worker's lease would have to expire first.
-        await waitForStore(store, closing);
-        throw error;
-      });
-      return null;
-    },
+  const ownBackend = workAs(
+    () => self,
+    backend,
+    closing,
+    () => loop.wake(),
   );
+  const client = new OpenWorkflow({ backend: ownBackend });
+  const workflow = defineRun(client, handler, () => waitForStore(store, closing));
   const worker = client.newWorker({ concurrency });
   let isStarted = false;
   const submitted = new Set<string>();
@@ -108,6 +97,20 @@ export async function openWorker(
     },
   };
 }
+
+/** The one workflow, which executes a run. */
+const defineRun = (client: OpenWorkflow, handler: RunHandler, untilStoreAnswers: () => Promise<void>) =>
+  client.defineWorkflow<{ runId: string }, null>(
+    { name: "run", retryPolicy: storeRetryPolicy },
+    async ({ input, step, run }) => {
+      await handler(input.runId, run.id, step).catch(async (error: unknown) => {
+        // Without the store not even the retry could be recorded, and the worker's lease would have to expire first.
+        await untilStoreAnswers();
+        throw error;
+      });
+      return null;
+    },
+  );
 
 /** Resolves once the store answers, or when the signal is aborted; tries twice a second. */
 async function waitForStore(store: Store, signal: AbortSignal): Promise<void> {

@@ -34,7 +34,7 @@ it("names who can no longer answer and a channel that others read, in the chat w
   expect(await areMembers("U0ALICE", ids.alice)).toEqual([true, true]);
   const alice = discord.as(ids.alice).in(ids.ops);
   alice.types("cluster build");
-  const asked = "bob no longer has access to the chat and cannot answer";
+  const asked = "No longer in the chat: bob.";
   const notice = "People of another organisation can read #ops";
   await discord.until(() => team.discordCard(asked) !== undefined && team.discordCard(notice) !== undefined);
   await slack.until(() => team.slackCard("An answer is needed") !== undefined);

@@ -58,7 +58,7 @@ it("says who can approve, how, and who still has to", () => {
 it("names those from whom no answer can come", () => {
   const need = { ...requirementFor("outage", { ...parts, who: team }), gone: ["bob"] };
   expect(describeRequirement(need, [], "alice")).toBe(
-    "Another person must approve: bob or carol. bob no longer has access to the chat and cannot answer: update people in nonet.yaml.",
+    "Another person must approve: bob or carol. No longer in the chat: bob. Update people in nonet.yaml.",
   );
 });
 
