@@ -6,7 +6,7 @@ import { compileCache } from "./test/support/compile-cache.ts";
 Object.assign(process.env, compileCache);
 
 /** Tests of `integration` and `chaos` mostly wait for servers, so more of them run at once than there are cores. */
-const sideBySide = { maxWorkers: 3, sequence: { groupOrder: 2 } };
+const sideBySide = { maxWorkers: 4, sequence: { groupOrder: 2 } };
 
 /** Tests that boot the lab's machines. */
 const machines = ["test/system/lab/**/*.test.ts", "packages/lab/test/machines/**/*.test.ts"];
@@ -38,7 +38,7 @@ export default defineConfig({
         resolve: { alias: { nonet: join(import.meta.dirname, "src/nonet.ts") } },
         test: {
           ...{ name: "integration", include: ["test/integration/**/*.test.ts", "packages/*/test/**/*.test.ts"] },
-          ...{ exclude: machines, ...sideBySide },
+          ...{ exclude: machines, ...sideBySide, isolate: false, restoreMocks: true },
           ...{ testTimeout: 180_000, hookTimeout: 180_000 },
           // These tests wait for a state; how soon it comes is not what they check.
           expect: { poll: { timeout: 30_000 } },

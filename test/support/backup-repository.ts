@@ -7,6 +7,7 @@ import { onTestFinished } from "vitest";
 import { Bucket } from "../../packages/fake-object-storage/src/bucket.ts";
 import { FakeObjectStorage } from "../../packages/fake-object-storage/src/object-storage.ts";
 import { lockDays } from "../../src/core/backup.ts";
+import { createRepository } from "./restic-repository.ts";
 
 const programs = join(import.meta.dirname, "../../packages/node-programs/backup");
 const run = promisify(execFile);
@@ -40,7 +41,7 @@ export async function openBackupRepository(kind: "databases" | "files") {
   };
   const restic = async (...words: string[]): Promise<string> =>
     (await run("restic", ["--quiet", ...words], { env })).stdout;
-  await restic("init");
+  createRepository(bucket, kind, "node");
   return {
     ...{ storage, bucket, root, accessKey, restic },
     /** Runs a program with the settings of the node; returns what it printed. */

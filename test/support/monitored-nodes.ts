@@ -69,8 +69,10 @@ export function watchedNodes(cluster: Cluster): WatchedNodes {
     };
   };
   const cloud = {
-    listNodes: async () =>
-      cluster.nodes.map(({ name, linodeId: id }) => ({ id, status: machines.get(name) ?? "running" })),
+    listNodes: async (tag: string) =>
+      cluster.nodes
+        .filter(() => tag === `ha:${cluster.blueprint.name}`)
+        .map(({ name, linodeId: id }) => ({ id, status: machines.get(name) ?? "running" })),
     maintenance: async () => ({ maintenance: [], notifications: [] }),
     addresses: async (id: number) => {
       const own = cluster.nodes.find(({ linodeId }) => linodeId === id)?.ipv4.address ?? "";

@@ -1,10 +1,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { get, type IncomingMessage } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { onTestFinished } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import type { Cluster } from "../../src/core/cluster.ts";
 import { siteUser, type HostedSite } from "../../src/core/hosted-site.ts";
 import { contentPath } from "../../src/desired/content.ts";
@@ -116,5 +117,6 @@ export async function startFpm(): Promise<number> {
     if (php.exitCode === null && php.kill()) await once(php, "exit");
     rmSync(folder, { recursive: true });
   });
+  await expect.poll(() => readFile(join(folder, "log"), "utf8").catch(String)).toContain("ready to handle");
   return port;
 }

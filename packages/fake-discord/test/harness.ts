@@ -12,16 +12,10 @@ import type {
   RESTPutAPIApplicationGuildCommandsJSONBody,
 } from "discord-api-types/v10";
 import { DiscordAPIError, REST } from "discord.js";
-import { afterEach } from "vitest";
+import { onTestFinished } from "vitest";
 import { openFakeDiscord } from "../src/fake.ts";
 import type { FakeDiscord, FakeDiscordOptions } from "../src/fake.ts";
 import { ids } from "../src/sample.ts";
-
-const opened: (() => Promise<void>)[] = [];
-
-afterEach(async () => {
-  for (const close of opened.splice(0).toReversed()) await close();
-});
 
 /** A clock that stands still until it is put forward. */
 export class Clock {
@@ -36,7 +30,7 @@ export class Clock {
 /** Starts a Discord that is closed after the test. */
 export async function discordFor(options: FakeDiscordOptions = {}): Promise<FakeDiscord> {
   const discord = await openFakeDiscord(options);
-  opened.push(() => discord.close());
+  onTestFinished(() => discord.close());
   return discord;
 }
 
@@ -45,7 +39,7 @@ export function restFor(discord: FakeDiscord, token = discord.token): REST {
   const rest = new REST({ api: discord.apiUrl, version: "10", retries: 0, rejectOnRateLimit: () => true }).setToken(
     token,
   );
-  opened.push(async () => {
+  onTestFinished(async () => {
     rest.clearHandlerSweeper();
     rest.clearHashSweeper();
   });
@@ -70,7 +64,7 @@ export function gatewayFor(discord: FakeDiscord, rest: REST, intents = GatewayIn
     discord.hub.changed();
   });
   manager.on(WebSocketShardEvents.Error, () => undefined);
-  opened.push(async () => {
+  onTestFinished(async () => {
     await manager.destroy();
   });
   return { manager, heard, interactions };

@@ -49,10 +49,11 @@ def find_unread(said, folder):
             continue
         found = json.loads(line)
         error = found.get("error") or {}
-        # restic 0.14 gives the number of the error, later versions its text.
+        # restic 0.14 gives the number of the error, later versions its text; of some errors it gives neither.
         number = error.get("Err")
         cause = os.strerror(number) if isinstance(number, int) else error.get("message", "it has changed")
-        if not cause.lower().endswith("no such file or directory"):
+        is_gone = not os.path.lexists(os.path.join(folder, found["item"]))
+        if not cause.lower().endswith("no such file or directory") and not (is_gone and not error):
             return f"{found['item'].removeprefix(f'{folder}/')} could not be read: {cause}"
     return None
 

@@ -57,8 +57,9 @@ def store_logs(repository):
         if int(end) > FILE_SIZE:
             pair.ask("FLUSH LOCAL BINARY LOGS")
     since, reached = stored.covered()
-    if reached == until:
-        return {"since": since, "until": until}
+    # A copy that ended in this very second leaves nothing for the log to add.
+    if reached == until or any(0 <= copy.at - until <= 1 for copy in stored.copies):
+        return {"since": since, "until": reached}
     # A server that was made anew knows nothing of what was before.
     start_job("copies")
     problem = "The log begins after the last copy, so what was written since can be restored only after the next copy."

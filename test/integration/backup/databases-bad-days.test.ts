@@ -127,6 +127,7 @@ describe.runIf(hasDatabasePrograms)("backups of databases on bad days", { timeou
       "The backups have no complete copy of the databases yet.\n",
     );
     await run(2, "copy_databases.py");
+    for (let second = 0; second < 2; second++) pair.nextSecond();
     await run(2, "store_logs.py");
     const early = (note(2, "logs")?.since ?? 0) - 1;
     expect((await run(2, "restore_databases.py", early)).problem).toMatch(

@@ -133,6 +133,7 @@ describe.runIf(hasDatabasePrograms)("databases come back", { timeout: 300_000 },
     await run(2, "store_logs.py");
     const until = note(1, "logs")?.until;
     expect(note(2, "logs")).toMatchObject({ problem: expect.stringContaining("begins after the last copy"), until });
+    pair.nextSecond();
     await run(2, "copy_databases.py");
     await run(2, "store_logs.py");
     expect(note(2, "logs")?.problem).toBeNull();

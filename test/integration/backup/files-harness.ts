@@ -6,6 +6,7 @@ import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
+import { Bucket } from "../../../packages/fake-object-storage/src/bucket.ts";
 import { FakeObjectStorage } from "../../../packages/fake-object-storage/src/object-storage.ts";
 import { siteUser } from "../../../src/core/hosted-site.ts";
 import type { DesiredItem } from "../../../src/core/operation.ts";
@@ -17,6 +18,7 @@ import { BackupNote } from "../../../src/ops/facts/backup-notes.ts";
 import { aCluster, aSite } from "../../fixtures/cluster.ts";
 import { present } from "../../support/rendered-files.ts";
 import { scriptOf, statesIn } from "../../support/read-state.ts";
+import { createRepository } from "../../support/restic-repository.ts";
 
 const run = promisify(execFile);
 const programs = fileURLToPath(new URL("../../../packages/node-programs/backup", import.meta.url));
@@ -57,12 +59,9 @@ export class StorageNode {
     chmodSync(root, 0o755);
     mkdirSync(join(root, "state"));
     const repository = `s3:${objects.url}/${bucket}/files`;
-    // The first call makes the bucket, which nodes may not.
-    const owner = objects.keys.create();
-    const environment = { AWS_ACCESS_KEY_ID: owner.accessKey, AWS_SECRET_ACCESS_KEY: owner.secretKey };
-    await run("restic", ["--no-cache", "-r", repository, "init"], {
-      env: { PATH: process.env["PATH"], RESTIC_PASSWORD: "password", ...environment },
-    });
+    const stored = new Bucket(bucket, false);
+    objects.buckets.set(bucket, stored);
+    createRepository(stored, "files", "password");
     const { accessKey, secretKey } = objects.keys.create({ [bucket]: "read_write" });
     const access = { repository, password: "password", accessKey, secretKey };
     const node = new StorageNode(objects, root, { ...access, cluster: "prod", node: "nfs1", patience: 20 });

@@ -45,7 +45,7 @@ it("names the scope that an older installation of the app lacks, and says when S
   const { slack } = team;
   const { scopes } = slack.tokens;
   slack.tokens.scopes = scopes.filter((scope) => scope !== "dnd:read");
-  expect(await listUnreached(team)).toEqual([expect.stringContaining("the app lacks the scope dnd:read: update it")]);
+  expect(await listUnreached(team)).toEqual([expect.stringContaining("the Slack app lacks the scope dnd:read")]);
   slack.tokens.scopes = scopes;
   slack.faults.fail(1, 503, ["dnd.teamInfo"]);
   expect(await listUnreached(team)).toEqual([

@@ -134,8 +134,8 @@ onBothStores(({ kind, location: newLocation }) => {
     writeFileSync(exported, JSON.stringify({ records: await engine.audit.records() }));
     await close();
     const manual = readFileSync(join(import.meta.dirname, "../../../docs/operations.md"), "utf8");
-    const script = /```sh\n(npm run -s nonet -- '\/audit export' --json \|[^]*?)```/.exec(manual)?.[1] ?? "";
-    const check = script.replace("npm run -s nonet -- '/audit export' --json", `cat ${exported}`);
+    const script = /```sh\n(nonet run '\/audit export' --json \|[^]*?)```/.exec(manual)?.[1] ?? "";
+    const check = script.replace("nonet run '/audit export' --json", `cat ${exported}`);
     expect(execFileSync("bash", ["-c", check], { encoding: "utf8" })).toBe("4 records read\n");
   });
 

@@ -1,15 +1,10 @@
-import { afterEach } from "vitest";
+import { onTestFinished } from "vitest";
 import { z } from "zod";
 import { AccessConfig } from "../../../src/auth/access-config.ts";
 import { NotifyConfig, routesFor } from "../../../src/chat/notification-routes.ts";
 import type { NoticeInput } from "../../../src/core/notice.ts";
 import { FakeNotifier } from "../../support/fake-notifier.ts";
-import { openTestEngine, type TestEngine } from "../../support/engine.ts";
-
-const opened: Pick<TestEngine, "close">[] = [];
-afterEach(async () => {
-  for (const one of opened.splice(0)) await one.close();
-});
+import { openTestEngine } from "../../support/engine.ts";
 
 const accessConfig = AccessConfig.parse({
   channels: [
@@ -36,11 +31,9 @@ export async function open(
 ) {
   const notifier = options.notifier ?? Object.assign(new FakeNotifier(), { kind: "slack" });
   const testEngine = await openTestEngine(playbooks, { ...options, notifiers: [notifier] });
-  opened.push(testEngine);
-  const close = async () => {
-    opened.splice(opened.indexOf(testEngine), 1);
-    await testEngine.close();
-  };
+  let closed: Promise<void> | undefined;
+  const close = () => (closed ??= testEngine.close());
+  onTestFinished(close);
   return { ...testEngine, notifier, notices: testEngine.engine.notices, close };
 }
 

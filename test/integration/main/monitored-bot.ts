@@ -1,4 +1,4 @@
-import { afterEach } from "vitest";
+import { onTestFinished } from "vitest";
 import { openAuthorizer } from "../../../src/auth/authorize.ts";
 import { AccessConfig } from "../../../src/auth/access-config.ts";
 import { createBotApi } from "../../../src/app/bot-api.ts";
@@ -25,11 +25,6 @@ const accessConfig = AccessConfig.parse({
   channels: [{ name: "ops", slack: "C1" }],
 });
 export const [alice, carol] = [slack("U1"), slack("U3")];
-
-const closing: (() => Promise<void>)[] = [];
-afterEach(async () => {
-  for (const close of closing.splice(0).toReversed()) await close();
-});
 
 /** A bot that watches a simulated cluster when the test says so; nothing waits for time to pass. */
 export async function openWatched(
@@ -103,7 +98,7 @@ export async function openWatched(
     if (isOpen) await world.close();
     isOpen = false;
   };
-  closing.push(close);
+  onTestFinished(close);
   return {
     ...{
       world,

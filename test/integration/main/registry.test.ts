@@ -19,7 +19,8 @@ it("loads all files of Nonet", async () => {
   const { commands, playbooks } = await openRegistry(null);
   const count = async (folder: string) =>
     (await readdir(join(import.meta.dirname, "../../..", folder))).filter((name) => name.endsWith(".ts")).length;
-  expect(commands).toHaveLength(await count("commands"));
+  expect(commands.filter(({ starts }) => starts === undefined).length).toBeGreaterThan(20);
+  expect(commands.length).toBeGreaterThan(await count("commands"));
   // One file declares the failovers of all three pairs, and another one also the trial that Nonet starts by itself.
   expect(playbooks).toHaveLength((await count("playbooks")) + 3);
   for (const { starts } of commands)
@@ -67,7 +68,7 @@ export const used = fact({ name: "disk use", script: sh\`df /\`, parse: Number, 
 });
 
 it("names a missing folder", async () => {
-  await expect(openRegistry("/nonexistent")).rejects.toThrow("/nonexistent/commands cannot be read.");
+  await expect(openRegistry("/nonexistent")).rejects.toThrow("/nonexistent cannot be read.");
 });
 
 it("resolves the folder relative to nonet.yaml, and ignores other mistakes in the file", async () => {

@@ -96,7 +96,7 @@ describe("nonet service install", () => {
     host.onStart = () => {
       throw serviceError("The database is away.");
     };
-    const state = expect.stringContaining("retrying every few seconds");
+    const state = expect.stringContaining("tries again every few seconds");
     await expect(installService(host, (await openUsedFolder()).env)).rejects.toMatchObject({ state });
     expect(host.calls).toContain("systemctl enable nonet");
   });

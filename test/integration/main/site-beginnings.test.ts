@@ -33,7 +33,7 @@ test("a site with a repository takes what its releases share and its database th
 test("a new site had nothing before, and is empty where WordPress cannot be fetched", async () => {
   const { text = "", next } = await ended("/site add demo old second.example.org php https://example.org/moved.zip");
   expect(text).toContain("import it with address=old.example.org");
-  expect([text.includes("The previous state is kept"), next?.length]).toEqual([false, 1]);
+  expect([text.includes("The previous state is kept"), next?.length]).toEqual([false, 2]);
   harness.script().facts = { "site look": { state: "failed", why: "Could not resolve host: wordpress.org." } };
   const empty = await ended("/site add demo trial trial.example.org wordpress");
   expect(empty).toMatchObject({

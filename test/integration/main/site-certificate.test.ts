@@ -28,7 +28,7 @@ test("balancers learn to answer an authority, and people hear which record is mi
     .poll(() => list("/notices list"), { timeout: 40_000 })
     .toContain("cannot get a certificate for localhost");
   const overview = await bot.api.getOverview(consoleCaller(machineOwner));
-  expect(JSON.stringify(overview)).toContain("it takes an A record with 198.18.128.10");
+  expect(JSON.stringify(overview)).toContain("DNS needs an A record with 198.18.128.10");
   expect(await list("/runs list")).toContain("install certificate");
 });
 

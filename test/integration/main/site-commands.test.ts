@@ -135,7 +135,7 @@ test("the address that a site had before can be changed in its data", async () =
   const { next = [] } = moved.result;
   expect(JSON.stringify(moved.asked[0])).toContain("Its data refers to old.example.org, not blog.example.org: links");
   expect(next.map(({ label }) => label)).toEqual([
-    "Change old.example.org in its data",
+    "Replace old.example.org in its data",
     "Restore the previous version",
   ]);
   const changed = await harness.type(next[0]?.command ?? "");
@@ -145,7 +145,7 @@ test("the address that a site had before can be changed in its data", async () =
 
 test("a site waits for a look before visitors get it", async () => {
   const waits = await ended("/site import demo blog old.zip preview");
-  expect(waits.text).toMatch(/https:\/\/blog\.example\.org\/\.nonet\/preview\/[0-9a-f]{32} sees the new site/);
+  expect(waits.text).toMatch(/Open https:\/\/blog\.example\.org\/\.nonet\/preview\/[0-9a-f]{32} /);
   const switched = await ended(waits.next?.[0]?.command ?? "");
   expect(switched).toMatchObject({ ok: true, data: { version: versionOf(waits) } });
   expect(await ended("/site import demo blog 20200101000000").catch(String)).toMatchObject({ ok: false });
@@ -157,11 +157,7 @@ test.each([
   [{ site: holm, database: null, free: 17e6 }, "on the storage for the import: 142 MB required, 17 MB free", "nfs 1GB"],
   [{ site: null, database: dump, free: 17e6 }, "on the databases for the import: 2500.0 TB required,", "db PLAN"],
   // A dump alone goes on with the files of today.
-  [
-    { database: { ...dump, bytes: 1 }, site: null, free: 17e6, copied: 71e6 },
-    "takes 71 MB, and 17 MB are free",
-    "nfs 1GB",
-  ],
+  [{ database: { ...dump, bytes: 1 }, site: null, free: 17e6, copied: 71e6 }, "71 MB required, 17 MB free", "nfs 1GB"],
 ])("room is looked for before anything is copied: %j", async (given, reason, size) => {
   const found = { choices: [], leftOut: [], domain: null, notes: [], refusal: null, now: null, copied: 0, ...given };
   harness.script().facts = { "site look": { state: "done", found } };

@@ -3,11 +3,7 @@ import { Blueprint } from "../../../src/core/cluster.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import { builtStage, titles } from "./cluster-harness.ts";
 
-const shop = {
-  name: "shop",
-  domains: ["shop.example.org"],
-  source: { git: "git@git.example.org:shop.git" },
-};
+const shop = { name: "shop", domains: ["shop.example.org"], source: { git: "git@git.example.org:shop.git" } };
 const crm = {
   name: "crm",
   domains: ["crm.example.org"],
@@ -239,7 +235,7 @@ test("mail that would move with a domain is named first, and no record is writte
   const added = await harness.type("/site add demo old old.example.org");
   expect(JSON.stringify(added.asked[0])).toContain(wanted);
   expect(JSON.stringify(added.asked[0])).not.toContain("Adds a DNS record");
-  expect(added.result.text).toMatch(/old\.example\.org needs an A record with 198\.18\.128\.10.* Before old/);
+  expect(added.result.text).toMatch(/old\.example\.org needs an A record with 198\.18\.128\.10.* Before you point old/);
   expect(added.result.text).toContain(wanted);
   expect((await harness.type("/site import demo old old.zip")).result.text).toContain(wanted);
   expect((await sites()).text ?? "").not.toContain(wanted);

@@ -74,7 +74,7 @@ test("only a folder comes back, and the database stays the one of today", async 
 
 test("the second server is ended, too, when the database cannot come back or the run is cancelled", async () => {
   const mistyped = await harness.type("/site restore blog 2 hours ago table=wp_post");
-  expect(mistyped.result.verdict).toContain("The site had no table wp_post then.");
+  expect(mistyped.result.verdict).toContain("The site had no table wp_post at that time.");
   expect(mistyped.result.verdict).toContain("It had wp_posts.");
   expect(secondServers()).toEqual(bothTimes);
   calm();

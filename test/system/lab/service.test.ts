@@ -90,7 +90,7 @@ describe.skipIf(reason !== null)("nonet service", () => {
     await changeVersion("99.0.0");
     expect(await inside("nonet update /srv/nonet && nonet --version")).toMatch(/runs 99.0.0[^]*\n99.0.0\nexit code 0$/);
     await changeVersion("99.1.0");
-    const start = join(root, "srv/nonet/node_modules/nonet/dist/src/main/start.js");
+    const start = join(root, "srv/nonet/node_modules/nonet/dist/chunks/start.js");
     await writeFile(start, `throw new Error("broken on purpose");\n${await readFile(start, "utf8")}`);
     expect(await inside("nonet update /srv/nonet")).toMatch(
       /broken on purpose[^]*runs the old one again[^]*exit code 1$/,

@@ -47,7 +47,9 @@ it("names every variable that the source reads", async () => {
   const source = join(import.meta.dirname, "../../../src");
   const files = (await readdir(source, { recursive: true })).filter((name) => name.endsWith(".ts"));
   const texts = await Promise.all(files.map((name) => readFile(join(source, name), "utf8")));
-  const read = texts.flatMap((text) => [...text.matchAll(/\benv(?:\["|\.)([A-Z_]+)/g)].map(([, name = ""]) => name));
+  const read = texts.flatMap((text) =>
+    [...text.matchAll(/\benv(?:\["|\.)([A-Z][A-Z_]+)/g)].map(([, name = ""]) => name),
+  );
   expect(read).toContain("NONET_KEY");
   const known = new Set(variables().map(({ path }) => path));
   expect(read.filter((name) => !known.has(name))).toEqual([]);

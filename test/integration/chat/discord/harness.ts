@@ -1,4 +1,4 @@
-import { afterEach, expect } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import { z } from "zod";
 import clusterList from "../../../../commands/cluster.list.ts";
 import freeze from "../../../../commands/freeze.ts";
@@ -17,7 +17,7 @@ import { command } from "../../../../src/core/command.ts";
 import type { BotApi } from "../../../../src/core/bot-api.ts";
 import { type Run, playbook } from "../../../../src/core/playbook.ts";
 import { Secret } from "../../../../src/core/secret.ts";
-import { freshDir, openTestEngine, testPlan, type TestEngine } from "../../../support/engine.ts";
+import { freshDir, openTestEngine, testPlan } from "../../../support/engine.ts";
 import {
   type FakeDiscord,
   type FakeDiscordOptions,
@@ -93,11 +93,6 @@ export async function stored({ world }: Team, runId: string, messageId: string):
     .toBe(messageId);
 }
 
-const opened: { close(): Promise<void> }[] = [];
-afterEach(async () => {
-  for (const each of opened.splice(0).toReversed()) await each.close();
-});
-
 const input = z.object({ name: ClusterName, size: z.coerce.number().int().min(1).max(9).optional() });
 
 function playbooks(work: { now: Work }) {
@@ -143,7 +138,7 @@ export async function openTeam(
   const startedAt = Date.now();
   const now = () => (options.now?.() ?? startedAt) + offset;
   const discord = await openFakeDiscord({ limits: wideLimits, ...options, now });
-  opened.push(discord);
+  onTestFinished(() => discord.close());
   const work = { now: options.work ?? (async () => undefined) };
   const [restart, wipe] = playbooks(work);
   const commands = [
@@ -193,7 +188,7 @@ export async function openTeam(
     clusters: ["prod", "staging"],
     rules: createApprovalPolicy(authorizer, () => accessConfig),
   });
-  opened.push(world);
+  onTestFinished(() => world.close());
   const { engine, services } = world;
   const api = createBotApi({ commands, services, engine, authorizer });
   const team: Team = {
@@ -213,7 +208,7 @@ export async function openTeam(
     another(changes = {}) {
       const emptyStore = { read: async () => null, write: async () => undefined };
       const other = openDiscord({ ...adapter, keep: emptyStore, ...changes });
-      opened.push(other);
+      onTestFinished(() => other.close());
       return other;
     },
     pass: (milliseconds) => void (offset += milliseconds),
@@ -232,7 +227,7 @@ export async function openTeam(
     },
   };
   await bot.listen(api);
-  opened.push({ close: () => team.bot.close() });
+  onTestFinished(() => team.bot.close());
   await discord.until(() => discord.context.commands.of(ids.guild).length > 0);
   return team;
 }

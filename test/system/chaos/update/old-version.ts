@@ -42,9 +42,8 @@ export function checkOut(commit: string, folder: string): void {
 
 /** Loads the version whose files are in a folder. */
 export async function loadVersion(folder = repository): Promise<Version> {
-  const names = ["bot", "config", "demo-environment", "registry", "reload"];
-  const parts = await Promise.all(
-    names.map(async (name) => (await import(join(folder, "src/main", `${name}.ts`))) as object),
-  );
+  const environment = folder === repository ? "packages/demo/src/environment" : "src/main/demo-environment";
+  const names = [environment, ...["bot", "config", "registry", "reload"].map((name) => `src/main/${name}`)];
+  const parts = await Promise.all(names.map(async (name) => (await import(join(folder, `${name}.ts`))) as object));
   return Object.assign({}, ...parts) as Version;
 }
