@@ -8,6 +8,15 @@ Object.assign(process.env, compileCache);
 /** Tests of `integration` and `chaos` mostly wait for servers, so more of them run at once than there are cores. */
 const sideBySide = { maxWorkers: 4, sequence: { groupOrder: 2 } };
 
+const withServers = {
+  ...{ ...sideBySide, testTimeout: 180_000, hookTimeout: 180_000 },
+  // These tests wait for a state; how soon it comes is not what they check.
+  expect: { poll: { timeout: 30_000 } },
+};
+
+/** Tests of what runs on nodes. Their helpers make a folder for each test file, so they share no modules. */
+const nodes = ["test/integration/desired/**/*.test.ts"];
+
 /** Tests that boot the lab's machines. */
 const machines = ["test/system/lab/**/*.test.ts", "packages/lab/test/machines/**/*.test.ts"];
 
@@ -38,12 +47,10 @@ export default defineConfig({
         resolve: { alias: { nonet: join(import.meta.dirname, "src/nonet.ts") } },
         test: {
           ...{ name: "integration", include: ["test/integration/**/*.test.ts", "packages/*/test/**/*.test.ts"] },
-          ...{ exclude: machines, ...sideBySide, isolate: false, restoreMocks: true },
-          ...{ testTimeout: 180_000, hookTimeout: 180_000 },
-          // These tests wait for a state; how soon it comes is not what they check.
-          expect: { poll: { timeout: 30_000 } },
+          ...{ exclude: [...machines, ...nodes], ...withServers, isolate: false, restoreMocks: true },
         },
       },
+      { test: { name: "nodes", include: nodes, ...withServers } },
       {
         test: {
           ...{ name: "chaos", include: ["test/system/chaos/**/*.test.ts"], ...sideBySide },

@@ -2,7 +2,7 @@
 import { createCipheriv, createHash, randomBytes, scryptSync } from "node:crypto";
 import type { Bucket } from "../../packages/fake-object-storage/src/bucket.ts";
 
-const toNumber = (bytes: Buffer): bigint => BigInt(`0x${Buffer.from(bytes).reverse().toString("hex")}`);
+const toNumber = (bytes: Buffer): bigint => BigInt(`0x${Buffer.from(bytes.toReversed()).toString("hex")}`);
 const hash = (kind: string, bytes: Buffer): string => createHash(kind).update(bytes).digest("hex");
 
 /** AES-256-CTR with Poly1305-AES. The 64 bytes of `keys` are the key of the cipher, and `k` and `r` of the MAC. */
@@ -15,7 +15,7 @@ function seal(keys: Buffer, content: object): Buffer {
     sum = ((sum + toNumber(Buffer.concat([text.subarray(at, at + 16), Buffer.of(1)]))) * r) % (2n ** 130n - 5n);
   }
   sum += toNumber(createCipheriv("aes-128-ecb", keys.subarray(32, 48), null).update(nonce));
-  const mac = Buffer.from((sum % 2n ** 128n).toString(16).padStart(32, "0"), "hex").reverse();
+  const mac = Buffer.from((sum % 2n ** 128n).toString(16).padStart(32, "0"), "hex").toReversed();
   return Buffer.concat([nonce, text, mac]);
 }
 

@@ -2,18 +2,14 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { afterAll, vi } from "vitest";
+import { afterAll } from "vitest";
 import { readNodeProgram } from "../../../src/core/node-program.ts";
 
 /** Stands for the root of a web server. */
 export const root = mkdtempSync(join(tmpdir(), "nonet-release-"));
 export const repository = join(root, "shop.git");
 export const [storage, code] = [join(root, "srv/www/sites"), join(root, "srv/sites")];
-afterAll(() => {
-  rmSync(root, { recursive: true });
-  // Test files share their modules, but the next one gets a web server of its own.
-  vi.resetModules();
-});
+afterAll(() => rmSync(root, { recursive: true }));
 
 /** Programs that stand in for systemd and for another user: they run what they are given. */
 const standIns = {

@@ -39,6 +39,6 @@ test("a new site had nothing before, and is empty where WordPress cannot be fetc
   expect(empty).toMatchObject({
     ...{ ok: true, verdict: "trial is empty: demo serves trial.example.org as soon as it has files" },
     text: expect.stringMatching(/^Import them with \/site import demo trial ADDRESS\..*\n.*wordpress\.org\./),
-    next: [{ label: "Retry installing WordPress" }],
+    next: [{ label: "Retry installing WordPress" }, { label: "Build with certificates" }],
   });
 });

@@ -50,7 +50,9 @@ describe("a push", () => {
     return { status: response.status, text: await response.text() };
   }
   const ended = async () =>
-    (await simulated.bot.api.getOverview(owner)).ended.filter(({ playbook }) => playbook === "site push");
+    (await simulated.bot.api.getOverview(owner)).ended.filter(
+      ({ playbook, result }) => playbook === "site push" && result !== null,
+    );
 
   test("to the branch of a site deploys it, with nothing to approve", async () => {
     const answer = await push({ ref: "refs/heads/main", after: commit("abc1234") });

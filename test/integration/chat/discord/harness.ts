@@ -17,7 +17,7 @@ import { command } from "../../../../src/core/command.ts";
 import type { BotApi } from "../../../../src/core/bot-api.ts";
 import { type Run, playbook } from "../../../../src/core/playbook.ts";
 import { Secret } from "../../../../src/core/secret.ts";
-import { freshDir, openTestEngine, testPlan } from "../../../support/engine.ts";
+import { freshDir, openTestEngine, testPlan, type TestEngine } from "../../../support/engine.ts";
 import {
   type FakeDiscord,
   type FakeDiscordOptions,

@@ -39,7 +39,7 @@ it.each(["a running bot", "a bot that was restarted"])(
     const change = alice.types("freeze", { reason: "the switch is replaced" });
     await discord.until(() => change.ack !== null && change.replies.length === 0);
     expect(discord.messages(thread).map(read).join("\n")).toMatch(/freeze[^]*alice/);
-    expect(discord.messages(ids.ops).map(read).join("\n")).not.toContain("freeze");
+    expect(discord.messages(ids.ops).map(({ id }) => id)).toEqual([thread]);
     alice.types("runs cancel", { id: runId });
     expect(await world.engine.finished(runId, never)).toMatchObject({ state: "cancelled" });
     expect(discord.problems).toEqual([]);
