@@ -1,4 +1,4 @@
-import { execFile, execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -101,13 +101,3 @@ test("a store is encrypted with another key of one's own", async () => {
   await expect(readKey(old)).rejects.toMatchObject({ code: "wrong_key" });
 });
 
-test("the package has the library with its types, and no tests", () => {
-  const options = ["--dry-run", "--json", "--ignore-scripts", "--offline"];
-  const told = execFileSync("npm", ["pack", ...options], { cwd: repository, encoding: "utf8" });
-  const [packed] = JSON.parse(told) as readonly { readonly files: readonly { readonly path: string }[] }[];
-  const paths = packed?.files.map(({ path }) => path) ?? [];
-  expect(paths).toEqual(
-    expect.arrayContaining(["dist/src/nonet.js", "dist/src/nonet.d.ts", "nonet.schema.json", "bin/nonet"]),
-  );
-  expect(paths.filter((path) => /(^|\/)test\//.test(path))).toEqual([]);
-});

@@ -81,6 +81,7 @@ it("plans nine machines with their price", async () => {
   const plan = await type(bot.api, "/cluster plan demo");
   expect(plan.table?.rows.filter(([, what]) => what === "machine")).toHaveLength(9);
   expect(plan.verdict).toMatch(/\$\d+\.\d\d a month/);
+  expect(plan.next).toMatchObject([{ command: "/cluster build demo" }]);
 });
 
 it("changes nothing if the plan is rejected", async () => {

@@ -112,3 +112,9 @@ it("reports people and channels that the configuration does not define", () => {
     { path: ["notify", 0, "then", "mention", 0], message: expect.stringContaining("there is no person bob") },
   ]);
 });
+
+it("keeps the daily hash of the audit log away from the prompt", () => {
+  const parsed = z.object(NotifyConfig).parse({ notify: [{ channel: "night", on: ["audit"] }] });
+  const found = routesFor({ ...parsed, accessConfig }, { topic: "audit", severity: "info", cluster: null }, noon);
+  expect(found.map(({ channelRef }) => channelRef)).toEqual(["slack:C2"]);
+});

@@ -56,3 +56,8 @@ it("names no command that the person may not use", async () => {
   expect(shown).toContain("/cluster status");
   for (const word of ["build", "destroy", "scale", "/failover", "/freeze"]) expect(shown).not.toContain(word);
 });
+
+it("breaks no word at 80 columns", async () => {
+  const lines = cardLines(await helpCard("console"), { width: 80, color: false, now: 0 });
+  expect(lines.filter((line) => line.length > 80)).toEqual([]);
+});

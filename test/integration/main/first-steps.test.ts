@@ -1,0 +1,82 @@
+import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { dependencies } from "../../../package.json" with { type: "json" };
+import { freePort } from "../../../packages/fake-authority/src/free-port.ts";
+import { freshDir } from "../../support/engine.ts";
+import { noPty, openPty } from "../../support/terminal.ts";
+import { openTeam, teamEnvironment, teamFile } from "../../support/two-chats/people.ts";
+
+const repository = join(import.meta.dirname, "../../..");
+const home = freshDir();
+const root = join(home, "lib/node_modules/nonet");
+const env = { PATH: `${home}/bin:/usr/bin:/bin`, HOME: home };
+
+// As npm installs it: the files of the package, and beside them nothing but its dependencies.
+const words = ["pack", "--dry-run", "--json", "--ignore-scripts", "--offline"];
+const [{ files }] = JSON.parse(execFileSync("npm", words, { cwd: repository, encoding: "utf8" }));
+const paths: string[] = files.map(({ path }: { path: string }) => path);
+for (const path of paths) cpSync(join(repository, path), join(root, path));
+for (const name of [...Object.keys(dependencies), "node"]) {
+  mkdirSync(dirname(join(root, "node_modules", name)), { recursive: true });
+  symlinkSync(join(repository, "node_modules", name), join(root, "node_modules", name));
+}
+mkdirSync(join(home, "bin"));
+symlinkSync(join(root, "bin/nonet"), join(home, "bin/nonet"));
+
+function run(command: string, cwd = freshDir()): string {
+  const { stdout, stderr } = spawnSync("sh", ["-c", command], { cwd, env, encoding: "utf8" });
+  return `${stdout}${stderr}`.replaceAll(/\s+/g, " ");
+}
+
+test("the package has the library with its types, and no tests", () => {
+  expect(paths).toEqual(expect.arrayContaining(["dist/src/nonet.js", "dist/src/nonet.d.ts", "nonet.schema.json"]));
+  expect(paths.filter((path) => /(^|\/)test\//.test(path))).toEqual([]);
+});
+
+test("messages name commands as they were typed, and pages that are there", () => {
+  const cwd = freshDir();
+  expect(run("nonet /cluster build")).toContain("nonet init");
+  const clone = relative(cwd, join(repository, "bin/nonet"));
+  expect(run(`${clone} /cluster build`, cwd)).toContain(`${clone} init`);
+  writeFileSync(join(cwd, "nonet.yaml"), "clusters: 3\n");
+  const [, page = ""] = / (\S+configuration\.md) explains/.exec(run("nonet doctor", cwd)) ?? [];
+  expect([page, existsSync(page)]).toEqual([join(root, "docs/configuration.md"), true]);
+});
+
+test("/nonet COMMAND works outside of Slack too", () => {
+  expect(run("nonet run '/nonet help'")).toContain("/cluster build");
+});
+
+test("the package says where it is connected, and serves the web console", async () => {
+  const [team, cwd, port] = [await openTeam(), freshDir(), await freePort()];
+  writeFileSync(join(cwd, "nonet.yaml"), JSON.stringify({ ...teamFile, web: { port } }));
+  const bot = spawn("nonet", ["start"], { cwd, env: { ...env, ...teamEnvironment(team) } });
+  onTestFinished(async () => {
+    if (bot.kill()) await once(bot, "exit");
+    await team.close();
+  });
+  let said = "";
+  bot.stdout.on("data", (part) => (said += part));
+  await expect.poll(() => said).toMatch(/Connected to Slack\. Type \/\S+ \S+ in #ops\./);
+  await expect.poll(() => said).toContain("Connected to Discord");
+  for (const path of ["/", "/assets/lit-html/lit-html.js", "/assets/page/main.ts"]) {
+    expect([path, (await fetch(`http://127.0.0.1:${port}${path}`)).status]).toEqual([path, 200]);
+  }
+});
+
+test.skipIf(noPty !== null)("over SSH the demo names a tunnel, draws, and ends with its terminal", async () => {
+  const variables = { ...env, SSH_CONNECTION: "192.0.2.1 50000 203.0.113.7 2222", SUDO_USER: "ann" };
+  const pty = openPty(["env", ...Object.entries(variables).map((pair) => pair.join("=")), "nonet", "demo"], 200);
+  onTestFinished(() => pty.close());
+  let shown = "";
+  await pty.until((screen) => (shown = screen.join("\n")).includes("nonet>"));
+  expect(shown).toContain("ssh -N -L 9380:127.0.0.1:9380 -L 9381:127.0.0.1:9381 -p 2222 ann@203.0.113.7");
+  expect(shown).not.toContain("Audit head");
+  const read = async () => (await fetch("http://127.0.0.1:9380/page/frames?who=U0BOB&at=C0OPS")).text();
+  await expect.poll(read).toContain("<img");
+  await pty.close();
+  await expect.poll(() => read().catch(() => "ended")).toBe("ended");
+});
