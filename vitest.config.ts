@@ -14,16 +14,19 @@ const withServers = {
   expect: { poll: { timeout: 30_000 } },
 };
 
-/** Tests of what runs on nodes. Their helpers make a folder for each test file, so they share no modules. */
-const nodes = ["test/integration/desired/**/*.test.ts"];
+/**
+ * Tests that share no modules with others. The helpers of what runs on nodes make a folder for each test file, and the
+ * tests of the lab's API reconfigure the one HTTP client that Linode's package has.
+ */
+const isolated = ["test/integration/desired/**/*.test.ts", "packages/lab/test/api/**/*.test.ts"];
 
 /** Tests that boot the lab's machines. */
 const machines = ["test/system/lab/**/*.test.ts", "packages/lab/test/machines/**/*.test.ts"];
 
 /**
- * `unit` needs nothing but Node and takes half a minute. `integration` starts servers, databases, browsers and bots, beside
- * `chaos`, which kills bots. `lab` builds real machines, takes minutes, and runs alone, because Pacemaker's time limits are
- * real.
+ * `unit` needs nothing but Node and takes half a minute. `integration` and `isolated` start servers, databases, browsers
+ * and bots, beside `chaos`, which kills bots. `lab` builds real machines, takes minutes, and runs alone, because
+ * Pacemaker's time limits are real.
  */
 export default defineConfig({
   test: {
@@ -47,10 +50,10 @@ export default defineConfig({
         resolve: { alias: { nonet: join(import.meta.dirname, "src/nonet.ts") } },
         test: {
           ...{ name: "integration", include: ["test/integration/**/*.test.ts", "packages/*/test/**/*.test.ts"] },
-          ...{ exclude: [...machines, ...nodes], ...withServers, isolate: false, restoreMocks: true },
+          ...{ exclude: [...machines, ...isolated], ...withServers, isolate: false, restoreMocks: true },
         },
       },
-      { test: { name: "nodes", include: nodes, ...withServers } },
+      { test: { name: "isolated", include: isolated, ...withServers } },
       {
         test: {
           ...{ name: "chaos", include: ["test/system/chaos/**/*.test.ts"], ...sideBySide },
