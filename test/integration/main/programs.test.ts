@@ -100,4 +100,3 @@ test("a store is encrypted with another key of one's own", async () => {
   expect(await readKey(next)).toBe(before);
   await expect(readKey(old)).rejects.toMatchObject({ code: "wrong_key" });
 });
-

@@ -182,5 +182,7 @@ describe("a table that is wider than the terminal", () => {
 
 it("names the command that shows a long plan, since a terminal has no button for it", () => {
   const asking = card({ nextStep: "Open the full plan before you approve.", facts: [["run", "b90870f8-9d7f-4411"]] });
-  expect(cardLines(asking, { width: 80, color: false, now: 0 })).toContain("  /runs details b90870f8 has the full plan.");
+  expect(cardLines(asking, { width: 80, color: false, now: 0 })).toContain(
+    "  /runs details b90870f8 has the full plan.",
+  );
 });
