@@ -61,7 +61,8 @@ test.runIf(present("nginx"))("a web server says 502 for the site until its conte
   const root = join(web.folder, "content", cluster.blueprint.site.documentRoot);
   mkdirSync(root, { recursive: true });
   writeFileSync(join(root, "index.html"), "page");
-  expect(await visit("/")).toBe(200);
+  // The server for the storage may start later than the one before it.
+  await expect.poll(() => visit("/")).toBe(200);
   expect(await visit("/missing.php")).toBe(404);
 });
 

@@ -9,10 +9,24 @@ type Screenshots = Pick<Camera, "slack" | "discord" | "screen">;
 const skip = () => Promise.resolve();
 const noScreenshots: Screenshots = { slack: skip, discord: skip, screen: skip };
 
+/** What never comes fails here, with what the chats have instead. */
+async function waitFor(team: Team, chat: "slack" | "discord", isThere: () => boolean): Promise<void> {
+  const late = new Error("The chat does not show it.");
+  // Without faults of its own, the team has the machines of the lab.
+  const patienceMs = "faults" in team ? 90_000 : 1_100_000;
+  const { promise, reject } = Promise.withResolvers<void>();
+  const timer = setTimeout(() => {
+    const card = chat === "slack" ? team.slackCard("")?.blocks : team.discordCard("")?.wire.components;
+    const missed = team.discord.interactions.filter((one) => one.late || one.unanswered).length;
+    reject(Object.assign(late, { cause: JSON.stringify({ problems: team[chat].problems, missed, card }) }));
+  }, patienceMs);
+  await Promise.race([team[chat].until(isThere), promise]).finally(() => clearTimeout(timer));
+}
+
 /** Waits until the cards in both chats show a text. */
 async function waitForBoth(harness: Team, screenshots: Screenshots, name: string, text: string): Promise<void> {
-  await harness.slack.until(() => harness.slackCard(text) !== undefined);
-  await harness.discord.until(() => harness.discordCard(text) !== undefined);
+  await waitFor(harness, "slack", () => harness.slackCard(text) !== undefined);
+  await waitFor(harness, "discord", () => harness.discordCard(text) !== undefined);
   await screenshots.slack(name, harness.slackCard(text), text);
   await screenshots.discord(name, harness.discordCard(text), text);
 }
@@ -31,7 +45,7 @@ export async function buildIt(
   discord.as(ids.bob).in(ids.ops).clicks(card, "Approve");
   await waitForBoth(harness, screenshots, "running", "steps done");
   // The picture of the finished run is uploaded after its text.
-  await slack.until(() => hasPicture(harness.slackCard(verdict)));
+  await waitFor(harness, "slack", () => hasPicture(harness.slackCard(verdict)));
   await waitForBoth(harness, screenshots, "done", verdict);
 }
 
@@ -54,37 +68,37 @@ export async function useIt(harness: Team, screenshots: Screenshots = noScreensh
   const { slack, discord } = harness;
   const alice = slack.as("U0ALICE").in("C0OPS");
   await alice.types("/cluster status demo");
-  await slack.until(() => harness.slackCard("all 9 nodes are up") !== undefined);
+  await waitFor(harness, "slack", () => harness.slackCard("all 9 nodes are up") !== undefined);
   await screenshots.slack("status", harness.slackCard("/cluster status demo"), "all 9 nodes are up");
   const inDiscord = discord.as(ids.alice).in(ids.ops);
   inDiscord.types("cluster status");
-  await discord.until(() => harness.discordCard("all 9 nodes are up") !== undefined);
+  await waitFor(harness, "discord", () => harness.discordCard("all 9 nodes are up") !== undefined);
   await screenshots.discord("status", harness.discordCard("/cluster status demo"), "all 9 nodes are up");
   const helpReply = inDiscord.types("help");
-  await discord.until(() => helpReply.original?.loading === false);
+  await waitFor(harness, "discord", () => helpReply.original?.loading === false);
   await screenshots.discord("answer", helpReply.original ?? undefined, "cluster status");
   const helped = await alice.types("/nonet help");
-  await slack.until(() => helped.answers.length > 0);
+  await waitFor(harness, "slack", () => helped.answers.length > 0);
   await screenshots.slack("answer", helped.answers[0], "/cluster status");
   const denied = await slack.as("U0CAROL").in("C0OPS").types("/cluster destroy demo");
-  await slack.until(() => denied.answers.length > 0);
+  await waitFor(harness, "slack", () => denied.answers.length > 0);
   await screenshots.screen("denied", "U0CAROL", "C0OPS", "needs the role admin");
   await alice.types("/cluster destroy demo");
   await waitForBoth(harness, screenshots, "dataloss", "Break-glass approval");
   const asked = harness.slackCard("Break-glass approval");
   if (asked === undefined) throw new Error("nothing is asked in Slack");
   await alice.clicks(asked, "Approve");
-  await slack.until(() => slack.as("U0ALICE").modal !== null);
+  await waitFor(harness, "slack", () => slack.as("U0ALICE").modal !== null);
   await screenshots.screen("typed", "U0ALICE", "C0OPS", "Type demo to approve");
   const { modal } = slack.as("U0ALICE");
   if (modal !== null) await slack.as("U0ALICE").closes(modal);
   await slack.as("U0ALICE").opensHome();
-  await slack.until(() => slack.as("U0ALICE").home !== null);
+  await waitFor(harness, "slack", () => slack.as("U0ALICE").home !== null);
   await screenshots.screen("home", "U0ALICE", "home", "/cluster destroy demo");
   const card = harness.discordCard("Break-glass approval");
   if (card === undefined) throw new Error("nothing is asked in Discord");
   const broken = inDiscord.clicks(card, "Break-glass approval");
-  await discord.until(() => broken.modal !== null);
+  await waitFor(harness, "discord", () => broken.modal !== null);
   inDiscord.submits(broken, { reason: "the provider asks for it" });
   await waitForBoth(harness, screenshots, "destroyed", "BREAK-GLASS");
   await waitForBoth(harness, screenshots, "notice", "Acknowledge");
