@@ -51,15 +51,14 @@ export async function startAuthority({ folder, httpPort, lifeSeconds = 90 * 24 *
   writeFileSync(join(folder, "pebble.json"), JSON.stringify({ pebble }));
   const start = (program: string, args: readonly string[]) => {
     const env = { ...process.env, PEBBLE_VA_NOSLEEP: "1", PEBBLE_AUTHZREUSE: "0" };
-    return spawn(program, args, { env, stdio: ["ignore", "ignore", "inherit"] });
+    // It ends with this process, also when that is killed.
+    return spawn("setpriv", ["--pdeathsig", "KILL", program, ...args], { env, stdio: ["ignore", "ignore", "inherit"] });
   };
   const off = ["-http01", "", "-https01", "", "-tlsalpn01", "", "-defaultIPv6", ""];
   const children = [
     start("pebble-challtestsrv", ["-dns01", `127.0.0.1:${dns}`, "-management", `127.0.0.1:${control}`, ...off]),
     start("pebble", ["-config", join(folder, "pebble.json"), "-dnsserver", `127.0.0.1:${dns}`]),
   ];
-  // Also when a trial fails.
-  process.once("exit", () => children.forEach((child) => child.kill()));
   const rules = usualRules();
   const front = await openAuthorityFront({
     ...{ innerPort: inner, certificate: own.certificate, key: own.key.reveal() },

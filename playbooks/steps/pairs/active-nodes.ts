@@ -1,5 +1,5 @@
 import { observeCluster } from "../../../src/checks/collect/observe-cluster.ts";
-import { queryFact } from "../../../src/checks/collect/query-node.ts";
+import { observeValue, queryFact, readFact } from "../../../src/checks/collect/query-node.ts";
 import type { ClusterObservation } from "../../../src/checks/consistency/observation.ts";
 import { currentHolder } from "../../../src/checks/readiness.ts";
 import { nodesWith, type Cluster, type Node, type PairRole } from "../../../src/core/cluster.ts";
@@ -22,7 +22,14 @@ export async function findActiveNode(
   role: PairRole,
 ): Promise<Node | undefined> {
   const active = activeNodes(await observeCluster(context, cluster));
-  return nodesWith(cluster, role).find(({ name }) => active.has(name));
+  const nodes = nodesWith(cluster, role);
+  const found = nodes.find(({ name }) => active.has(name));
+  if (found !== undefined) return found;
+  // A busy node misses the few seconds that a status gives it, which does not mean that none is active.
+  const answers = await Promise.all(
+    nodes.map((node) => observeValue(context, () => readFact(context, cluster, node, pairStatus))),
+  );
+  return nodes.find(({ name }) => answers.some((answer) => activeNodeOf(answer) === name));
 }
 
 /** Whether a node reports itself as active; one that does not answer is not. */

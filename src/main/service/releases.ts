@@ -1,13 +1,12 @@
 import { cpSync, existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { findPackageJSON } from "node:module";
 import { basename, dirname, extname, join, resolve } from "node:path";
 import { z } from "zod";
 import { type Host, serviceError } from "./host.ts";
 
-/** The folder of the program that runs: a checkout, or a package that npm installed. */
-export const ownPackage = dirname(findPackageJSON(import.meta.url) ?? "");
 const isCheckout = extname(import.meta.filename) === ".ts";
+/** The folder of the program that runs: a checkout, or a package that npm installed. */
+export const ownPackage = join(import.meta.dirname, isCheckout ? "../../.." : "../../../..");
 
 const Manifest = z.object({
   version: z.string().default(""),
