@@ -34,10 +34,22 @@ const goals: readonly { what: string; value: number; most: number; words: (value
     value: Math.max(...[false, true].map((warm) => numberIn(fullFleet(warm), "loop_delay_max_ms"))),
     ...{ most: 50, words: inSeconds },
   },
+  { what: "a command without a running bot", value: started("command, no bot runs"), most: 500, words: inSeconds },
   {
-    what: "command through a running bot",
-    value: started("command, a bot runs"),
-    ...{ most: 3 * started("node empty.ts"), words: inSeconds },
+    what: "start of the bot, until Slack and Discord are connected",
+    ...{ value: started("bot, until Slack and Discord are connected"), most: 1200, words: inSeconds },
+  },
+  {
+    what: "first answer in Discord, p99 of 500 at once",
+    value: numberIn(
+      linesOf("ack").find((line) => line["platform"] === "discord"),
+      "p99_ms",
+    ),
+    ...{ most: 200, words: inSeconds },
+  },
+  {
+    what: "`/cluster status` of nine containers, p95",
+    ...{ value: numberIn(linesOf("inspect").at(-1), "p95_ms"), most: 700, words: inSeconds },
   },
   {
     what: "configuring nine new nodes; goal: half of Ansible's time",

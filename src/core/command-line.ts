@@ -20,6 +20,9 @@ export function formatCommandLine(program: string, options = ""): string {
   return `${typed ?? (isCheckout ? "bin/nonet" : "nonet")} ${program} ${options}`.trimEnd();
 }
 
-/** The full path of a file of the manual in this installation: `docsPath("web.md")`. */
-export const docsPath = (file: string): string =>
-  decodeURIComponent(new URL(`${isCheckout ? "" : "../"}../../docs/${file}`, import.meta.url).pathname);
+/** The full path of a file of this installation: a checkout, or a package that npm installed. */
+export const packagePath = (file: string): string =>
+  decodeURIComponent(new URL(`${isCheckout ? "" : "../"}../../${file}`, import.meta.url).pathname);
+
+/** The same for a file of the manual: `docsPath("web.md")`. */
+export const docsPath = (file: string): string => packagePath(`docs/${file}`);

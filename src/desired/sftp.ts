@@ -54,11 +54,14 @@ ${systems[os].sshSettings}${sites.map((site) => `Match User ${siteUser(site).nam
 const withFiles = ({ blueprint }: Cluster): HostedSite[] =>
   blueprint.sites.filter((site) => listFileKeepers(blueprint, site).length > 0);
 
+/** Also before the first site: the firewall lets it in from then on, and adding a site in chat changes no balancer. */
+const hasSftp = (cluster: Cluster): boolean => cluster.blueprint.files.length > 0 || withFiles(cluster).length > 0;
+
 /** SFTP on a web server, once the storage is there. */
 export function sftpStages(cluster: Cluster, node: Node, { sftp }: ClusterSecrets): Stage[] {
-  if (cluster.blueprint.sites.length === 0) return [];
+  const isWanted = hasSftp(cluster);
+  if (cluster.blueprint.sites.length === 0 && !isWanted) return [];
   const sites = withFiles(cluster);
-  const isWanted = sites.length > 0;
   const validate = ["/usr/sbin/sshd", "-t", "-f", conf];
   const keys = (site: HostedSite) =>
     listFileKeepers(cluster.blueprint, site)
@@ -87,8 +90,7 @@ export function sftpStages(cluster: Cluster, node: Node, { sftp }: ClusterSecret
  * the log here says from where people came.
  */
 export function sftpProxy(cluster: Cluster): string {
-  // Also before the first site: adding one in chat changes no balancer.
-  if (cluster.blueprint.files.length === 0 && withFiles(cluster).length === 0) return "";
+  if (!hasSftp(cluster)) return "";
   const webs = nodesWith(cluster, "web").map(
     ({ privateIp }, at) => `    server ${privateIp}:${sftpPort}${at === 0 ? "" : " backup"};\n`,
   );

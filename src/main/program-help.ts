@@ -1,7 +1,6 @@
 import { readFileSync } from "node:fs";
-import { findPackageJSON } from "node:module";
 import { parseArgs, type ParseArgsOptionsConfig } from "node:util";
-import { badUsage, formatCommandLine } from "../core/command-line.ts";
+import { badUsage, formatCommandLine, packagePath } from "../core/command-line.ts";
 import { findNearest } from "../core/command-words.ts";
 import { OpsError } from "../core/errors.ts";
 import { programs, type Program } from "./programs.ts";
@@ -104,7 +103,6 @@ export function checkArguments(name: string, args: readonly string[]): CheckedAr
 
 /** The version in `package.json`. */
 export function readVersion(): string {
-  const file = findPackageJSON(import.meta.url);
-  const content: unknown = file === undefined ? null : JSON.parse(readFileSync(file, "utf8"));
+  const content: unknown = JSON.parse(readFileSync(packagePath("package.json"), "utf8"));
   return typeof content === "object" && content !== null && "version" in content ? String(content.version) : "unknown";
 }

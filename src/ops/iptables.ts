@@ -12,6 +12,8 @@ const Firewall = z.strictObject({
   v6: Rules.or(z.literal("")),
   /** The files that are loaded at boot say the same. */
   saved: z.boolean(),
+  /** The node is about to revert them, because an interrupted change never confirmed them. */
+  isUnconfirmed: z.literal(true).optional(),
   /** Port of SSH that must answer a new connection under the new rules. */
   provePort: z.int(),
 });
@@ -38,7 +40,8 @@ echo @saved-v4
 cat ${saved("v4")} - ${saved("v6")} 2>/dev/null <<end || true
 @saved-v6
 end
-echo @end`,
+echo @end
+[ ! -e ${folder}/old.v4 ] || echo @unconfirmed`,
   parse(output, wants) {
     const part = (name: string, next: string): string =>
       output.slice(output.indexOf(`@${name}\n`) + name.length + 2, output.indexOf(`@${next}\n`));
@@ -50,11 +53,13 @@ echo @end`,
       v6,
       saved: normalizeRules(files.v4) === want.v4 && normalizeRules(files.v6) === want.v6,
       provePort: want.provePort,
+      ...(output.includes("@end\n@unconfirmed") && { isUnconfirmed: true as const }),
     }));
   },
   diff(have, want) {
     const changes = ipFamilies.flatMap((family) => diffField(`rules ip${family}`, have?.[family], want[family]));
     if (have?.saved !== want.saved) changes.push({ field: "at boot", have: "other rules", want: "these rules" });
+    if (have?.isUnconfirmed) changes.push({ field: "confirmed", have: "no", want: "yes" });
     return changes;
   },
   apply(want, changes) {

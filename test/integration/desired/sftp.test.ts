@@ -153,3 +153,9 @@ test.runIf(present("nginx"))("a client reads through a balancer what a web serve
   const readLog = () => readFileSync(join(conf, "../sftp.log"), "utf8");
   await expect.poll(readLog).toMatch(/^\d{4}-\S+ 127\.0\.0\.1 was connected to 127\.0\.0\.1:\d+ for /);
 });
+
+test("a web server listens for SFTP as soon as the firewall lets it in, also before the first site", () => {
+  const cluster = aCluster({ files: [keeper] });
+  const items = sftpStages(cluster, theNode(cluster, "web1"), secrets).flatMap((stage) => stage.items);
+  expect(items.at(-1)?.want).toMatchObject({ unit: "nonet-sftp.service", running: true });
+});

@@ -93,3 +93,16 @@ describe.skipIf(why !== "")(`firewall${why}`, () => {
     expect(v4).toContain(":INPUT ACCEPT");
   });
 });
+
+test("rules that an interrupted change left unconfirmed are proved again, or the node would go back to its old ones", () => {
+  const rules = "*filter\n:INPUT DROP [0:0]\nCOMMIT\n";
+  const want = { v4: rules, v6: rules, saved: true, provePort: 322 };
+  const listActions = (end: string) => {
+    const output = `${["v4", "v6", "saved-v4", "saved-v6"].map((part) => `@${part}\n${rules}`).join("")}@end\n${end}`;
+    const have = firewall.fromAnswer(firewall.source.parse(output, [want])[0], want);
+    const changes = firewall.diff(have, want);
+    return changes.length === 0 ? [] : firewall.apply(want, changes, have).map(({ kind }) => kind);
+  };
+  expect(listActions("")).toEqual([]);
+  expect(listActions("@unconfirmed\n")).toContain("prove");
+});
