@@ -2,11 +2,12 @@ import { cpSync, existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, re
 import { renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, dirname, extname, join, resolve } from "node:path";
 import { z } from "zod";
+import { packagePath } from "../../core/command-line.ts";
 import { type Host, serviceError } from "./host.ts";
 
 const isCheckout = extname(import.meta.filename) === ".ts";
 /** The folder of the program that runs: a checkout, or a package that npm installed. */
-export const ownPackage = join(import.meta.dirname, isCheckout ? "../../.." : "../../../..");
+export const ownPackage = resolve(packagePath(""));
 
 const Manifest = z.object({
   version: z.string().default(""),
