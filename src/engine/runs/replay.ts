@@ -21,7 +21,7 @@ export class Replay {
   readonly #readStore: () => Promise<unknown>;
   readonly #complete = Promise.withResolvers<void>();
   #isWatched = false;
-  /** Number of steps under way: what comes after them may be missing until they end. */
+  /** Number of earlier steps under way: what comes after them may be missing until they end. */
   #working = 0;
 
   /**
@@ -54,8 +54,9 @@ export class Replay {
     return this.#complete.promise;
   }
 
-  /** Does the work of a step. */
-  async during<T>(work: () => Promise<T>): Promise<T> {
+  /** Does all of a step, with its reads and writes of the store: after an outage, they can take many seconds. */
+  async during<T>(step: string, work: () => Promise<T>): Promise<T> {
+    if (!this.#known.has(step)) return work();
     this.#working += 1;
     try {
       return await work();

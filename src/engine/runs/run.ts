@@ -68,14 +68,15 @@ export class DurableRun implements Run {
     this.#activeSteps += 1;
     let isNew = false;
     try {
-      const record = await this.#dependencies.inFlight.track(async () => {
+      const execute = async () => {
         const record = await this.#executeOnce(name, (context) => {
           isNew = true;
           return work(context);
         });
         await this.#journalEnd(name.name, record);
         return record;
-      });
+      };
+      const record = await this.replay.during(name.name, () => this.#dependencies.inFlight.track(execute));
       const value = record.ok ? await this.replay.read(name.name, schema, record.value, isNew) : undefined;
       this.replay.pass(name.name);
       if (!record.ok) throw new OpsError(record.failure);
@@ -104,12 +105,12 @@ export class DurableRun implements Run {
     }
   }
 
-  /** Does work of the engine itself, whose failure is not a failure of the run. */
-  async guard<T>(work: () => Promise<T>): Promise<T> {
+  /** Does work whose failure is one of the engine, and not of the run, where `isFault` says so. */
+  async guard<T>(work: () => Promise<T>, isFault = (error: unknown) => !(error instanceof OpsError)): Promise<T> {
     try {
       return await work();
     } catch (fault) {
-      if (!(fault instanceof OpsError)) this.fault ??= fault;
+      if (isFault(fault)) this.fault ??= fault;
       throw fault;
     }
   }
@@ -134,7 +135,7 @@ export class DurableRun implements Run {
   }
 
   parallel<A, T>(items: readonly A[], work: (item: A) => Promise<T>): Promise<T[]> {
-    return runInParallel(items, work);
+    return runInParallel(items, (item) => this.guard(() => work(item), isUnavailable));
   }
 
   #reserveName(name: string): void {
@@ -177,7 +178,7 @@ export class DurableRun implements Run {
         await inFlight.pause(this.replay.admit(name.name));
         // While the engine drains, no step starts; it does when the run is resumed.
         if (inFlight.draining.aborted) return inFlight.pause(forever());
-        const record = await this.replay.during(() => this.#attempt(name, work));
+        const record = await this.#attempt(name, work);
         // The end of a halted step does not count: it is repeated when the run is resumed.
         return halted.aborted ? inFlight.pause(forever()) : record;
       });

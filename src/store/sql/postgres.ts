@@ -169,6 +169,8 @@ const diskFull = "53100";
 
 function isConnectionLoss(error: unknown): boolean {
   if (error instanceof postgres.PostgresError) return ["FATAL", "PANIC"].includes(error.severity);
+  // One for each address of a host that has several, such as `localhost`.
+  if (error instanceof AggregateError) return error.errors.every(isConnectionLoss);
   return error instanceof Error && "errno" in error;
 }
 

@@ -1,8 +1,9 @@
+import dns from "node:dns";
 import { chownSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { getCACertificates, setDefaultCACertificates } from "node:tls";
 import postgres from "postgres";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Secret } from "../../../src/core/secret.ts";
 import { describePostgres, openPostgres } from "../../../src/store/sql/postgres.ts";
 import { openState } from "../../../src/store/state.ts";
@@ -94,6 +95,23 @@ onPostgres((kind) => {
     await other.end();
     expect((await all).filter(({ status }) => status === "rejected")).toHaveLength(lost.length);
     expect(await look()).toEqual([]);
+    await store.close();
+  });
+
+  test("a host with several addresses that all refuse is an outage like any other", async () => {
+    const server = await postgresServer();
+    const [{ pathname }, port] = [new URL((await server.database()).reveal()), await freePort()];
+    await server.restart(() => Promise.resolve(), ["listen_addresses=127.0.0.1", `port=${port}`]);
+    const addresses = ["127.0.0.1", "127.0.0.2"].map((address) => ({ address, family: 4 }));
+    vi.spyOn(dns, "lookup").mockImplementation(((
+      _host: string,
+      _options: object,
+      answer: (...found: unknown[]) => void,
+    ) => setImmediate(() => answer(null, addresses))) as never);
+    const store = await openPostgres(new Secret(`postgres://nonet@store.test:${port}${pathname}`));
+    await server.restart(() => Promise.resolve());
+    for (let tries = 0; tries < 6; tries += 1)
+      await expect(store.get("select 1")).rejects.toMatchObject({ code: "store_away" });
     await store.close();
   });
 
