@@ -45,7 +45,8 @@ class StoredDatabases:
         The logs that lead from a copy as far as they go, or to the first that is enough. Mostly that is one. Where a
         server was made anew, it takes two, each of which goes on where the last one ended, as replication does.
         """
-        found, position, until = [], dict(copy.position), copy.at
+        # A log up to the second in which the copy ended may have what the copy has not.
+        found, position, until = [], dict(copy.position), copy.at - 1
         while not (found and is_enough(found[-1])):
             fitting = [
                 log
