@@ -1,5 +1,6 @@
 #!/bin/sh
-# Run by npm after `npm ci`, and before it packs what it installs from a git URL.
+# Run by npm after `npm ci`, before `npm pack`, and in its clone of a git URL. As `prepare`, npm would warn of it whenever
+# the package is installed, although it does not run then.
 set -eu
 
 # Puts the Node.js of this system where npm looks for programs first. npm 10 and older lose their own link when they leave
@@ -12,8 +13,7 @@ link_node() {
 
 link_node
 if [ ! -e node_modules/.bin/node ]; then
-  # `npm install -g URL` does not install what a build needs (https://github.com/npm/cli/issues/8440).
-  echo "npm cannot build Nonet with -g. Install it from the git URL without -g, or make a package with npm pack." >&2
+  echo "Nonet's own Node.js is missing: run npm ci first, without --omit=optional." >&2
   exit 1
 fi
 # The package bundles its libraries, so they are devDependencies; a clone runs from source, and needs them even with --omit=dev.

@@ -1,6 +1,6 @@
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { dependencies } from "../../../package.json" with { type: "json" };
@@ -34,6 +34,11 @@ function run(command: string, cwd = freshDir()): string {
 test("the package has the library with its types, and no tests", () => {
   expect(paths).toEqual(expect.arrayContaining(["dist/src/nonet.js", "dist/src/nonet.d.ts", "nonet.schema.json"]));
   expect(paths.filter((path) => /(^|\/)test\//.test(path))).toEqual([]);
+});
+
+test("the package has no script of which npm warns when it installs it", () => {
+  const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
+  expect(Object.keys(scripts).filter((name) => /^(prepare|(pre|post)?install)$/.test(name))).toEqual([]);
 });
 
 test("messages name commands as they were typed, and pages that are there", () => {
