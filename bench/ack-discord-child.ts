@@ -21,13 +21,16 @@ async function measure(discord: FakeDiscord): Promise<object> {
   const alice = discord.as(ids.alice).in(ids.ops);
   const warm = alice.types("help");
   await discord.until(() => warm.original?.loading === false);
-  const begun = performance.now();
+  const [begun, used] = [performance.now(), process.threadCpuUsage()];
   const sent = Array.from({ length: burst }, () => alice.types("help"));
   await discord.until(() => sent.every(({ ack, late }) => ack !== null || late));
   const seconds = (performance.now() - begun) / 1000;
+  const { user, system } = process.threadCpuUsage(used);
   const times = sent.map(({ ackMs }) => ackMs ?? deadlineMs).toSorted((a, b) => a - b);
   const at = (share: number) => times[Math.ceil(share * burst) - 1] ?? deadlineMs;
   const late = sent.filter((each) => each.late).length;
   const rps = Math.round(burst / seconds);
-  return { bench: "ack", platform: "discord", rps, p50_ms: at(0.5), p99_ms: at(0.99), late };
+  // It has one thread, so the last acknowledgement cannot come sooner.
+  const stand_in_cpu_ms = Math.round((user + system) / 1000);
+  return { bench: "ack", platform: "discord", rps, p50_ms: at(0.5), p99_ms: at(0.99), late, stand_in_cpu_ms };
 }

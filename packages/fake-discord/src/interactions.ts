@@ -85,6 +85,8 @@ export class Interaction {
 }
 
 const callbackForm = z.object({ type: z.enum(Response), data: z.unknown().optional() });
+const choicesForm = z.object({ choices: z.array(choice).max(25) });
+const deferredForm = z.looseObject({ flags: z.number().int().nullish() });
 
 /** All interactions, and the rules by which they are answered. */
 export class Interactions {
@@ -141,7 +143,7 @@ export class Interactions {
       if (type === Response.UpdateMessage && source !== null)
         this.#messages.edit(source, readMessage(data, { files, at, before: source.before }), uploads);
     } else if (type === Response.ApplicationCommandAutocompleteResult) {
-      interaction.choices = readForm(z.object({ choices: z.array(choice).max(25) }), data, at).choices;
+      interaction.choices = readForm(choicesForm, data, at).choices;
     } else if (type === Response.Modal) {
       const modal = readForm(modalForm, data, at);
       refuseFields(ofTree(modal.components, []).map((problem) => ({ ...problem, path: [...at, ...problem.path] })));
@@ -151,7 +153,7 @@ export class Interactions {
 
   /** A deferred reply takes only the EPHEMERAL flag; Discord drops all else without a word. */
   #deferredFlags(interaction: Interaction, data: unknown): number {
-    const form = readForm(z.looseObject({ flags: z.number().int().nullish() }), data, ["data"]);
+    const form = readForm(deferredForm, data, ["data"]);
     const flags = form.flags ?? 0;
     const dropped = Object.keys(form).filter((name) => name !== "flags");
     if ((flags & ~MessageFlags.Ephemeral) !== 0 || dropped.length > 0)
