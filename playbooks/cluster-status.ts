@@ -12,14 +12,14 @@ import { clusterConsistency } from "../src/checks/consistency/rows.ts";
 import { observeCluster } from "../src/checks/collect/observe-cluster.ts";
 import { describeBackups } from "../src/checks/collect/observe-backups.ts";
 import { observeValue } from "../src/checks/collect/query-node.ts";
-import { findLeftOut } from "../src/checks/collect/observe-left-out.ts";
 import { findFailingSites } from "../src/checks/collect/observe-sites.ts";
 import type { ActiveAlert, CheckRound } from "../src/core/monitoring.ts";
 import { formatDuration, formatUtcTime } from "../src/core/format.ts";
 import { ConsistencyRow } from "../src/checks/consistency/observation.ts";
-import { alertKeyOf, diskSpaceRows, helpfulCommands } from "../src/checks/alerts/consistency.ts";
+import { alertKeyOf, diskSpaceRows, helpfulCommands, leftOutRows } from "../src/checks/alerts/consistency.ts";
 import { findWayOut } from "../src/checks/ways-out.ts";
 import { fileSystems } from "../src/ops/facts/file-systems.ts";
+import { leftOut } from "../src/ops/facts/left-out.ts";
 import { nodeTable } from "../src/checks/consistency/node-table.ts";
 
 const Health = z.object({
@@ -46,12 +46,12 @@ export const status = playbook({
     const cluster = await loadCluster(run.services, name);
     const step = { name: "look", title: `Query all nodes of ${name}`, value: Health };
     const health = await run.step(step, async (context) => {
-      const [observation, sites, unused, backups] = await Promise.all([
-        observeCluster(context, cluster, { disks: fileSystems }),
+      const [observation, sites, backups] = await Promise.all([
+        observeCluster(context, cluster, { disks: fileSystems, leftOut }),
         findFailingSites(context, cluster),
-        findLeftOut(context, cluster),
         observeValue(context, () => describeBackups(context, cluster)),
       ]);
+      const unused = leftOutRows(observation);
       const rows = [...clusterConsistency(observation), ...diskSpaceRows(observation), ...unused, ...sites];
       const answered = observation.observations.filter(({ failure }) => failure === null).length;
       const locks = (await run.services.clusters.locks()).filter(({ cluster: of }) => of === null || of === name);

@@ -1,7 +1,7 @@
 import { peerOf } from "../../core/cluster.ts";
 import { severities } from "../../core/notice.ts";
 import type { SuggestedCommand } from "../../core/action.ts";
-import { createFinding, type Finding } from "../finding.ts";
+import { createFinding, degraded, type Finding } from "../finding.ts";
 import { clusterConsistency } from "../consistency/rows.ts";
 import {
   emptyCell,
@@ -88,6 +88,14 @@ export const diskSpaceRows = (observation: ClusterObservation): ConsistencyRow[]
       node: facts.map(([name, value]) => `${name} ${value}`).join(", ") || emptyCell,
       findings: [createFinding(severity === "critical" ? "degraded" : "note", title, path.join(" "))],
     });
+  });
+
+/** Web servers that load balancers leave out, and why; a row for each. */
+export const leftOutRows = ({ observations }: ClusterObservation): (ConsistencyRow & { readonly web: string })[] =>
+  observations.flatMap(({ node: { name }, leftOut: why }) => {
+    if (why?.known !== true || why.value === null) return [];
+    const findings = [degraded(`the load balancers took ${name} out of rotation: ${why.value}`)];
+    return { web: name, ...createRow({ key: `use ${name}`, what: `use of ${name}`, node: why.value, findings }) };
   });
 
 /** Commands offered for the problems of one cluster. */

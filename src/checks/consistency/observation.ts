@@ -26,6 +26,8 @@ export interface NodeObservation {
   readonly wire?: Observed<ArpReplies>;
   /** Only for a status: monitoring reads them less often. */
   readonly disks?: Observed<readonly FileSystem[]>;
+  /** Only for a status: why load balancers do not use it. */
+  readonly leftOut?: Observed<string | null>;
   /** Why the node is unreachable; `null` when it answered. */
   readonly failure: string | null;
 }

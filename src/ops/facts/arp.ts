@@ -28,7 +28,8 @@ export function arpReplies(targets: readonly ArpTarget[]): Fact<ArpReplies> {
     name: "wire",
     script: joinScripts([
       ...routed.map((address) => sh`( ${includeScript(askBalancerName(address))} ) &`),
-      sh`python3 -IS -c ${program} ${local} || exit`,
+      // It starts before the other facts of a check, which then run while it waits for replies.
+      sh`nice -n -10 python3 -IS -c ${program} ${local} || exit`,
       sh`wait`,
     ]),
     parse(output) {

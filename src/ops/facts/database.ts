@@ -59,7 +59,8 @@ SELECT 'yes' AS complete\\G`;
 /** MariaDB's own word on its role, its position and its replication; `null` when there is no server to answer. */
 export const databaseState: Fact<DatabaseState | null> = {
   name: "database state",
-  script: sh`mariadb --batch --connect-timeout=3 -e ${question} 2>&1 || true`,
+  // TLS on the local socket protects nothing, and doubles the client's processor time.
+  script: sh`mariadb --skip-ssl --batch --connect-timeout=3 -e ${question} 2>&1 || true`,
   parse(output) {
     if (/^ERROR 200[23] /m.test(output)) return null;
     const refused = /^ERROR .*$/m.exec(output)?.[0];

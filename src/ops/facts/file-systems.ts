@@ -21,9 +21,8 @@ export const fileSystems: Fact<readonly FileSystem[]> = {
   name: "file systems",
   script: sh`found=$(df -l -B1 -x tmpfs -x devtmpfs -x squashfs -x iso9660 -x efivarfs \
   --output=source,size,used,avail,itotal,iavail,target) || exit 1
-printf '%s\n' "$found" | sed -n '2,$s/^/df /p'
-awk '{ print "mount", $2, $4 }' /proc/self/mounts
-sed 's/#.*//' /etc/fstab 2>/dev/null | awk 'NF >= 4 { print "fstab", $2, $4 }'
+printf '%s\n' "$found" | awk 'kind == "df" { if (FNR > 1) print kind, $0; next } kind == "fstab" { sub(/#.*/, "") } NF >= 4 { print kind, $2, $4 }' \
+  kind=df - kind=mount /proc/self/mounts kind=fstab /etc/fstab 2>/dev/null
 echo complete`,
   parse(output) {
     const lines = completeLines(output, "df");

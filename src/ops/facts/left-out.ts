@@ -7,6 +7,6 @@ export const leftOutReport = "/run/nonet-room/why";
 /** Why load balancers leave a web server out: `its disk has 12 MB left`; `null` when they use it. */
 export const leftOut: Fact<string | null> = {
   name: "left out",
-  script: sh`cat ${leftOutReport} 2>/dev/null || true`,
+  script: sh`[ ! -e ${leftOutReport} ] || cat ${leftOutReport} 2>/dev/null || true`,
   parse: (output) => output.trim() || null,
 };

@@ -13,7 +13,7 @@ export const mariadbReader: StateReader<Question, string> = {
   name: "the database server",
   read: (questions) =>
     joinScripts([
-      sh`told=$(mariadb --force --batch --raw -e ${questions.map(({ sql }, at) => `SELECT 1 AS '#${at}'; ${sql}`).join("\n")} 2>/dev/null)
+      sh`told=$(mariadb --skip-ssl --force --batch --raw -e ${questions.map(({ sql }, at) => `SELECT 1 AS '#${at}'; ${sql}`).join("\n")} 2>/dev/null)
 printf '%s\n' "$told"`,
       ...questions.flatMap(({ more }, at) => (more === undefined ? [] : [sh`echo ${`#${at}`}`, more])),
       sh`true`,
