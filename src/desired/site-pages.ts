@@ -15,10 +15,10 @@ import { systems } from "./debian.ts";
 import { webUser } from "./nginx.ts";
 import { phpFiles, poolLimits } from "./php.ts";
 import { toPhpValue } from "./php-value.ts";
-import { wallItems } from "./site-wall.ts";
+import { sandboxItems } from "./site-sandbox.ts";
 import { unitPath } from "./units.ts";
 
-/** PHP of a site: processes of its own user behind the wall, and a socket that belongs to nginx. */
+/** PHP of a site: processes of its own user in its sandbox, and a socket that belongs to nginx. */
 interface Pages {
   /** `shop` for the units `site-shop-pages.service` and `.socket`. */
   readonly name: string;
@@ -108,7 +108,7 @@ const previewService = (site: HostedSite, database: string): Service => ({
   serviceLines: `IPAddressDeny=any\nIPAddressAllow=${database}\n`,
 });
 
-/** Running requests may end before PHP begins anew. */
+/** Running requests may end before PHP restarts. */
 const poolConf = ({ pages: { name, pool }, socket }: Service): string => `[global]
 error_log = syslog
 process_control_timeout = 30s
@@ -116,7 +116,7 @@ process_control_timeout = 30s
 listen = ${socket}
 ${poolLimits}${pool}`;
 
-/** systemd holds the socket, so requests wait while PHP begins anew. */
+/** systemd holds the socket, so requests wait while PHP restarts. */
 const socketConf = ({ socket }: Service): string => `[Socket]
 ListenStream=${socket}
 SocketUser=${webUser}
@@ -185,7 +185,7 @@ export function pagesStages({ blueprint, floating }: Cluster, node: Node): Stage
     {
       name: "PHP of sites",
       items: [
-        ...wallItems,
+        ...sandboxItems,
         directoryItem(folder),
         ...both.flatMap((service) => [
           fileItem(`${folder}/${service.name}.conf`, poolConf(service), { group: service.pages.user, mode: "0640" }),

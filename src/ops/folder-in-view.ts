@@ -7,7 +7,7 @@ import { UnitName } from "./systemd.ts";
 const FolderInView = z.strictObject({ unit: UnitName, path: Path, seen: z.boolean() });
 
 /**
- * That a service behind the wall sees a folder as it is now. Which folders it has is settled when it begins, and that may have been before
+ * That a service in a sandbox sees a folder as it is now. Which folders it has is settled when it begins, and that may have been before
  * the storage was mounted or the folder made.
  */
 export const folderInView = operation({

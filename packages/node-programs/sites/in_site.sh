@@ -16,7 +16,7 @@ esac
 # Each version of a site has a database, which the name of its folder tells; elsewhere, that of the version which visitors get counts.
 case $folder in *.site-*) version=${folder#*.site-} && version=${version%%/*} ;; esac
 case ${version##*-} in '' | 0) database= ;; *) database=site_${site}_${version##*-} ;; esac
-# Jobs, builds, imports and commands stand behind the same wall as the pages of the site: systemd builds it around each `site-…`. What is built
+# Jobs, builds, imports and commands run in the same sandbox as the pages of the site: systemd applies it to each `site-…`. What is built
 # lies where no page sees it.
 folders="/srv/www/sites/$site /srv/sites/$site"
 case $folder in /var/lib/nonet/builds/*) folders="$folders /var/lib/nonet/builds/$site" ;; esac

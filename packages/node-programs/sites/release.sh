@@ -161,7 +161,7 @@ if [ $# -eq 1 ]; then
     name=${unit#site-} && name=${name%.service}
     grep -qs "keep_worker ${name%%-*} ${name#*-worker-} " /etc/cron.d/nonet-sites || systemctl stop --no-block "$unit"
   done
-  # Earlier versions began them outside of the wall; they are back within a minute.
+  # Earlier versions began them outside of the sandbox; they are back within a minute.
   systemctl stop --no-block 'worker-*.service' 2>/dev/null || true
   exit $result
 fi

@@ -44,7 +44,7 @@ export function parseYaml(bytes: Uint8Array, schema: z.ZodType): YamlFile {
     ),
     hidden: findHiddenCharacters(document).map(
       ([offset, code]) =>
-        `line ${lines.linePos(offset).line}: it has an invisible character, ${code}; type the text anew`,
+        `line ${lines.linePos(offset).line}: it has an invisible character, ${code}; type the text again`,
     ),
     valueAt: (path) => path.reduce<unknown>((value, key) => partOf(value, key), content),
     hasComment: (path) => /:\s+#/.test(text.split("\n")[(lineOf(path) ?? 0) - 1] ?? ""),

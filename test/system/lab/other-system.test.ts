@@ -41,7 +41,7 @@ describe.skipIf(reason !== null).each(others)("nine containers with %s", (os) =>
     expect(left.flat()).toEqual([]);
   });
 
-  it("have a wall around each site: code of one finds nothing of the others", async () => {
+  it("have a sandbox around each site: code of one finds nothing of the others", async () => {
     const cluster = await nodes.cluster();
     const sites = ["blog", "news"].map((name) => ({ name, domains: [`${name}.example.org`] }));
     const blueprint = Blueprint.parse({ ...cluster.blueprint, site: { domains: ["example.org"] }, sites });

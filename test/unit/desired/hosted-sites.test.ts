@@ -45,7 +45,7 @@ test.each([
 
 test("what runs for a site has limits, and the site's own rights", () => {
   const program = readNodeProgram("sites/in_site.sh");
-  // systemd has a wall for each unit of that name.
+  // systemd has a sandbox for each unit of that name.
   for (const limit of ['--uid="site-$site"', "RuntimeMaxSec=", '--unit="site-$site-', '--slice="sites-$site.slice"'])
     expect(program).toContain(limit);
 });

@@ -84,7 +84,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
   "Commands are checked against typed options": [
     "unit/app/bot-api.test.ts explains the options of a command only to people who can use it",
   ],
-  "An option holds no characters that nobody sees": [
+  "Options may contain no invisible characters": [
     "unit/core/hidden-character.test.ts a reason with a character that nobody sees is refused, with its name and place: %j",
     "unit/core/hostile-options.test.ts an option takes a text as it was typed, or refuses it with a reason",
     "unit/main/config/hostile-text.test.ts no key of nonet.yaml takes a text that shows as another one",
@@ -139,7 +139,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
   "Balancers pass requests on by TLS": [
     "integration/desired/balancer/nginx.test.ts no request goes to a server that is not one of the cluster's",
   ],
-  "Nodes of pairs switch each other off": [
+  "Nodes of pairs fence each other": [
     "integration/desired/fencing/service.test.ts a node can switch off its own peer, and no other machine",
     "integration/desired/fencing/service.test.ts who is no node of a pair can switch nothing off, nor can another pair",
     "integration/desired/services.test.ts the fencing token is on admin1 alone",
@@ -155,25 +155,25 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
   "Only root reads Linode's metadata service": [
     "unit/desired/firewall.test.ts only root reads the metadata, over every address they have",
   ],
-  "What lies on the shared content": [
+  "Files on the shared storage": [
     "integration/desired/web-content.test.ts nothing on the shared content gives rights on a web server, and a mount in use takes its options up",
   ],
-  "Each site runs as a Linux user of its own behind": [
-    "integration/desired/site-wall.test.ts visitors get nothing by a link that leads from one site to files of another",
-    "integration/desired/site-wall.test.ts PHP of each site, also of the single one, has processes of its own and answers nginx alone",
-    "integration/desired/site-wall.test.ts what runs for a site sees neither temporary files, memory and processes of others, nor their folders",
+  "Each site runs as a Linux user of its own in": [
+    "integration/desired/site-sandbox.test.ts visitors get nothing by a link that leads from one site to files of another",
+    "integration/desired/site-sandbox.test.ts PHP of each site, also of the single one, has processes of its own and answers nginx alone",
+    "integration/desired/site-sandbox.test.ts what runs for a site sees neither temporary files, memory and processes of others, nor their folders",
     "integration/playbooks/database/dropped.test.ts is one of several, one for each version: its account makes no others, and leaves room for those of others",
     "unit/desired/hosted-sites.test.ts a hosted site cannot look into the folders of others",
     "integration/desired/php.test.ts each hosted site has PHP of its own, with its database's password",
   ],
-  "Builds, jobs and commands of a site run behind the same wall": [
+  "Builds, jobs and commands of a site run in the same sandbox": [
     "unit/desired/hosted-sites.test.ts what runs for a site has limits, and the site's own rights",
   ],
   "A build has neither the deploy key": [
     "integration/desired/release-limits.test.ts is fetched by a user of its own, and built where neither its key nor data of the site are",
     "integration/desired/site-releases.test.ts is built without a password, which its cached settings have all the same, also once it was exchanged",
   ],
-  "People who bring files of a site by SFTP": [
+  "SFTP users of a site": [
     "integration/desired/sftp.test.ts people bring files of their site, and get nothing else; the log says which",
     "unit/desired/firewall.test.ts SFTP is closed where nobody may bring files, and open to their networks only",
   ],
@@ -181,7 +181,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
     "integration/desired/sftp.test.ts people bring files of their site, and get nothing else; the log says which",
     "integration/desired/sftp.test.ts a client reads through a balancer what a web server says, and is logged",
   ],
-  "Whom you take out of `files`": [
+  "A person removed from `files`": [
     "unit/main/reload-config.test.ts says who still gets in by SFTP, and the command that ends it",
   ],
   "New firewall rules are reverted": [

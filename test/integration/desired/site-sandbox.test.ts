@@ -93,8 +93,8 @@ test("PHP of each site, also of the single one, has processes of its own and ans
 });
 
 test("what runs for a site sees neither temporary files, memory and processes of others, nor their folders", () => {
-  const wall = read("/etc/systemd/system/site-.service.d/nonet.conf").split("\n");
-  const hidden = wall.find((line) => line.startsWith("TemporaryFileSystem="))?.replace(/^.*?=/, "");
+  const sandbox = read("/etc/systemd/system/site-.service.d/nonet.conf").split("\n");
+  const hidden = sandbox.find((line) => line.startsWith("TemporaryFileSystem="))?.replace(/^.*?=/, "");
   expect(hidden?.split(" ").map((path) => path.replace(":ro", ""))).toEqual(
     expect.arrayContaining(["/srv", "/run", "/var/lib", "/var/log", "/dev/shm"]),
   );
@@ -105,7 +105,7 @@ test("what runs for a site sees neither temporary files, memory and processes of
     "ProtectProc=invisible",
     "NoNewPrivileges=yes",
   ];
-  expect(wall).toEqual(expect.arrayContaining(own));
+  expect(sandbox).toEqual(expect.arrayContaining(own));
   const share = read("/etc/systemd/system/sites-.slice.d/nonet.conf");
   expect(share).toMatch(/^MemoryMax=\d+%$/m);
   expect(share).toMatch(/^TasksMax=\d+$/m);

@@ -2,11 +2,11 @@ import type { DesiredItem } from "../core/operation.ts";
 import { dropInItems } from "../ops/unit-files.ts";
 
 /**
- * The wall around each site, the single one too. It stands around every unit whose name begins with `site-`: pages, previews, jobs, workers,
+ * The sandbox of each site, the single one too. It applies to every unit whose name begins with `site-`: pages, previews, jobs, workers,
  * builds, imports and the commands of people. Such a unit names the folders that it needs. What else lies beside them is not there for it,
  * neither by a link nor by anybody's rights.
  */
-const wall = `[Service]
+const sandbox = `[Service]
 TemporaryFileSystem=/srv:ro /run:ro /var/lib:ro /var/log:ro /var/spool:ro /dev/shm
 BindReadOnlyPaths=/run/systemd/notify /run/systemd/journal -/run/systemd/resolve -/run/resolvconf
 ProtectSystem=strict
@@ -32,7 +32,7 @@ MemoryMax=60%
 TasksMax=400
 `;
 
-export const wallItems: readonly DesiredItem[] = [
-  ...dropInItems("site-.service", wall),
+export const sandboxItems: readonly DesiredItem[] = [
+  ...dropInItems("site-.service", sandbox),
   ...dropInItems("sites-.slice", share),
 ];
