@@ -66,11 +66,13 @@ const maskedUnits = [
 
 /**
  * One scope for both nodes lets clients claim their locks again after a failover (RFC 8881, section 2.10.4); nfsd takes
- * its host name for it.
+ * its host name for it. Told to stop when it has stopped, it would start once more, and wait a second for nfsdcld.
  */
-const serverScope = (cluster: Cluster): string => `[Service]
+const serverDropIn = (cluster: Cluster): string => `[Service]
 ExecStart=
 ExecStart=/usr/bin/unshare --uts /bin/sh -c 'hostname ${corosyncName(cluster, "nfs")} && exec /usr/sbin/rpc.nfsd'
+ExecStop=
+ExecStop=/bin/sh -c 'grep -qx 0 /proc/fs/nfsd/threads || exec /usr/sbin/rpc.nfsd 0'
 `;
 
 const powerOff = `${toolsFolder}/power_off_at_once`;
@@ -105,7 +107,7 @@ export function nfsStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
         // Pacemaker starts both.
         absentItem(`${boot}/nfs-server.service`),
         absentItem(`${boot}/drbd.service`),
-        ...dropInItems(nfsServer, serverScope(cluster)),
+        ...dropInItems(nfsServer, serverDropIn(cluster)),
         // Version 4 needs none of these, which would only take time when the storage moves. An empty unit is masked.
         ...maskedUnits.map((unit) => fileItem(unitPath(unit), "")),
         ...ocfAgentItems("nfs_content", nfsContentAgent),
