@@ -219,7 +219,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
     "integration/engine/audit.test.ts the store rejects changes and deletions of records",
     "integration/engine/audit.test.ts verification finds a record that was altered, deleted or moved",
   ],
-  "Who owns the database can still": [
+  "Whoever owns the database can still": [
     "integration/engine/audit.test.ts verification finds deleted last records by their number, or by an earlier head",
   ],
   "That shows against a hash kept elsewhere": [
