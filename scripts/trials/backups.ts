@@ -62,7 +62,12 @@ const watch = async (job: Job): Promise<void> => {
 const watching = Promise.all([watch("logs"), watch("files")]);
 const urls = [`https://${address}/`];
 const headers = { host: "shop.example.org" };
-const endVisits = visit(urls, 2, headers);
+// Otherwise the emulated web servers get only what storage and Nagios leave of two cores, and stop answering during a failover.
+const endPreference = await prefer(
+  stateDir,
+  harness.regionalNodes.map(({ name }) => name),
+);
+const endVisits = visit(urls, 1, headers);
 const begun = performance.now();
 const wait = (minute: number) => setTimeout(Math.max(0, begun + minute * 60_000 - performance.now()));
 const events = [
@@ -91,6 +96,7 @@ await wait(minutes);
 ended.abort();
 await watching;
 const { requests, ...visits } = await endVisits();
+await endPreference();
 
 /** How long 95 of 100 pages take at most, in turns without and with a backup of everything. */
 async function compareTurns() {
