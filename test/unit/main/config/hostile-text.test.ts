@@ -55,7 +55,7 @@ test("no key of nonet.yaml takes a text that shows as another one", async () => 
 test("an installation with such a text starts, and is told the line", async () => {
   const path = ["people", 0, "console"];
   await expect(read(path, "al\u202Eice")).rejects.toThrow(
-    /line 1: it has an invisible character, U\+202E; type the text anew/,
+    /line 1: it has an invisible character, U\+202E; type the text again/,
   );
   writeFileSync(join(folder, "nonet.home"), "");
   expect((await read(path, "al\u202Eice", folder)).warnings.join("\n")).toContain("an invisible character, U+202E");
