@@ -3,9 +3,6 @@ import { findMachine } from "../packages/lab/src/list.ts";
 import { childrenOf } from "../packages/lab/src/process.ts";
 import { onNode } from "./on-nodes.ts";
 
-/** From -20, first of all, to 19. Machines with disks of their own, which go before others in the lab, have -10. */
-const first = "-15";
-
 /** Has Nagios begin its checks, or none: on one computer those of nine nodes take a third of a processor. */
 const switchChecks = (stateDir: string, verb: "START" | "STOP"): Promise<unknown> =>
   onNode(stateDir, "admin1", [
@@ -17,8 +14,9 @@ const switchChecks = (stateDir: string, verb: "START" | "STOP"): Promise<unknown
 /**
  * Gives nodes the processor before all others until the function it returns is called. On Linode each has its own; here
  * what people notice would otherwise be the node's own waiting for those that have no part in it.
+ * @param nice from -20, first of all, to 19. Machines with disks of their own, which go before others in the lab, have -10.
  */
-export async function prefer(stateDir: string, nodes: readonly string[]): Promise<() => Promise<void>> {
+export async function prefer(stateDir: string, nodes: readonly string[], nice = -15): Promise<() => Promise<void>> {
   const before = new Map<string, string>();
   await switchChecks(stateDir, "STOP");
   const machines = await Promise.all(nodes.map((node) => findMachine(stateDir, node)));
@@ -27,14 +25,14 @@ export async function prefer(stateDir: string, nodes: readonly string[]): Promis
   for (const pid of [process.pid, ...(await Promise.all(trees)).flat()]) {
     // Of the whole session: sched(7), “The autogroup feature”. It reads as "/autogroup-25 nice 0".
     const file = `/proc/${pid}/autogroup`;
-    const [, nice] = /^\S+ nice (-?\d+)/.exec(await readFile(file, "utf8").catch(() => "")) ?? [];
-    if (nice === undefined || nice === first) continue;
-    before.set(file, nice);
-    await writeFile(file, first).catch(() => undefined);
+    const [, had] = /^\S+ nice (-?\d+)/.exec(await readFile(file, "utf8").catch(() => "")) ?? [];
+    if (had === undefined || Number(had) === nice) continue;
+    before.set(file, had);
+    await writeFile(file, String(nice)).catch(() => undefined);
   }
   return async () => {
     // What has ended meanwhile needs nothing any more.
-    for (const [file, nice] of before) await writeFile(file, nice).catch(() => undefined);
+    for (const [file, had] of before) await writeFile(file, had).catch(() => undefined);
     await switchChecks(stateDir, "START");
   };
 }

@@ -62,11 +62,11 @@ const watch = async (job: Job): Promise<void> => {
 const watching = Promise.all([watch("logs"), watch("files")]);
 const urls = [`https://${address}/`];
 const headers = { host: "shop.example.org" };
-// Otherwise the emulated web servers get only what storage and Nagios leave of two cores, and stop answering during a failover.
-const endPreference = await prefer(
-  stateDir,
-  harness.regionalNodes.map(({ name }) => name),
-);
+// On two cores, emulated machines miss the time limits of checks unless storage goes first, the others next, and Nagios rests.
+const preferences = [
+  await prefer(stateDir, jobs.files, -20),
+  await prefer(stateDir, [...harness.names("lb"), ...jobs.logs, ...webs]),
+];
 const endVisits = visit(urls, 1, headers);
 const begun = performance.now();
 const wait = (minute: number) => setTimeout(Math.max(0, begun + minute * 60_000 - performance.now()));
@@ -96,7 +96,7 @@ await wait(minutes);
 ended.abort();
 await watching;
 const { requests, ...visits } = await endVisits();
-await endPreference();
+for (const end of preferences.toReversed()) await end();
 
 /** How long 95 of 100 pages take at most, in turns without and with a backup of everything. */
 async function compareTurns() {
