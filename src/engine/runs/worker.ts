@@ -5,6 +5,7 @@ import { storeRetryPolicy } from "./run.ts";
 import type { Store } from "../../store/sql/store.ts";
 import { wrapBackend, type Backend } from "../../store/sql/backend.ts";
 import type { Instance } from "./instances.ts";
+import PQueue from "p-queue";
 
 /** How many runs may execute at once; suspended ones do not count. */
 export const concurrency = 32;
@@ -134,7 +135,11 @@ const availableAt = new Date(0);
 function workAs(self: () => Instance, backend: Backend, closing: AbortSignal, onFree: () => void): Backend {
   /** For whom each worker has taken its workflow. */
   const owners = new Map<string, Instance>();
-  return wrapBackend(backend, async (name, params, call) => {
+  // In PostgreSQL, a signal that is stored while its workflow is put to sleep would not wake it: neither sees the other's write.
+  const inTurn = new PQueue({ concurrency: 1 });
+  return wrapBackend(backend, async (name, params, callNow) => {
+    const mustWait = name === "sendSignal" || name === "sleepWorkflowRun";
+    const call: typeof callNow = (...given) => (mustWait ? inTurn.add(() => callNow(...given)) : callNow(...given));
     if (name === "getWorkflowRun") {
       const found = await backend.getWorkflowRun({ workflowRunId: "", ...params });
       return found && { ...found, workerId: found.workerId?.replace(/^.*\//, "") ?? null };

@@ -38,15 +38,13 @@ async function failOverAtPrompt(prompt: Pty, active: string): Promise<void> {
 /** Approves the open request, and waits for the end of its run. Messages of the run before may still arrive below it. */
 async function approveOnPage(page: Page, active: string): Promise<void> {
   const cards = page.locator("#main article");
-  const approve = page.getByRole("button", { name: "Approve" });
-  const request = cards.filter({ hasText: `Makes ${active} the active database`, has: approve });
-  const earlier = await request.evaluate((card) => [...(card.parentElement?.children ?? [])].indexOf(card));
-  await request.locator(approve).click();
-  await page
-    .locator(`#main article:nth-child(n + ${earlier + 1})`)
-    .filter({ hasText: `${active} is now the active database; all checks passed` })
-    .first()
-    .waitFor({ timeout: 60_000 });
+  const ends = cards.filter({ hasText: `${active} is now the active database; all checks passed` });
+  const earlier = await ends.count();
+  await cards
+    .filter({ hasText: `Makes ${active} the active database` })
+    .getByRole("button", { name: "Approve" })
+    .click();
+  await ends.nth(earlier).waitFor({ timeout: 60_000 });
 }
 
 test.skipIf(browserPath === undefined || noPty !== null)(
