@@ -120,9 +120,16 @@ start_beside() {
   [ "$opened" != stopped ] || ! was_last || opened=$(open_after '' 0 '')
 }
 
+# MariaDB would first wait for its attempts to connect to the peer, up to a minute where nobody answers.
+stop_receiving() {
+  mariadb --connect-timeout=3 -e 'STOP SLAVE IO_THREAD; SHOW SLAVE STATUS\G' 2>&1 &
+  while sleep 0.1 && kill -0 $! 2>/dev/null; do ss --kill state syn-sent dst "$1" >/dev/null 2>&1; done
+  wait
+}
+
 # The peer is gone: what was received is all there will be, and no write waits until a connection to it has timed out.
 start_alone() {
-  status=$(mariadb --connect-timeout=3 -e 'STOP SLAVE IO_THREAD; SHOW SLAVE STATUS\G' 2>&1)
+  status=$(stop_receiving "$1")
   if echo "$status" | grep -q ' Slave_SQL_Running: Yes'; then
     written=$(echo "$status" | awk '$1 == "Gtid_IO_Pos:" { print $2 }')
     ocf_log warn "$1 does not answer: applying $written, received from it, and replicating no more until the nodes were compared"

@@ -165,6 +165,16 @@ describe.runIf(here)("two real servers", { timeout: 60_000 }, () => {
     expect(last.code).toBe(0);
   });
 
+  test.runIf(process.getuid?.() === 0)("it does not wait for an attempt to connect to a silent peer", async () => {
+    expect(agent(1, "stop").code).toBe(0);
+    await using _ = await pair.silence(2);
+    sql(1, "START SLAVE");
+    await expect.poll(() => pair.onNode(1, `ss -H state syn-sent dst ${pair.address(2)}`).output).not.toBe("");
+    const done = pair.agent(1, "start", "timeout 30 env");
+    expect(done).toMatchObject({ code: 0, said: expect.stringContaining("does not answer: applying") });
+    expect(state(1)).toMatchObject({ readOnly: false, source: { receives: "No", applies: "No" } });
+  });
+
   test("a stop is done where no server is", () => {
     expect(agent(2, "stop").code).toBe(0);
     expect(agent(2, "monitor").code).toBe(7);

@@ -93,6 +93,20 @@ export function makePair() {
     await once(server, "exit");
   }
 
+  /** In the place of a server that was killed, nobody answers: the kernel drops what a full queue cannot take. */
+  async function silence(index: Index): Promise<AsyncDisposable> {
+    const place = `("${address(index)}", ${port})`;
+    const listen = `full = socket.create_server(${place}, backlog=0); first = socket.create_connection(${place})`;
+    const listener = spawn("python3", ["-uc", `import socket; ${listen}; print(); input()`]);
+    await once(listener.stdout, "data");
+    return {
+      async [Symbol.asyncDispose]() {
+        listener.kill();
+        await once(listener, "exit");
+      },
+    };
+  }
+
   /** Brings a server to a state as a build does, and returns how much differed. */
   function converge(index: Index, { operation, want }: DesiredItem): number {
     const look = () => statesIn(operation, onNode(index, scriptOf(operation, [want])).output, [want])[0];
@@ -114,6 +128,7 @@ export function makePair() {
     peerAccess: join(root, "peer.cnf"),
     start,
     kill,
+    silence,
     converge,
     onNode,
     /** Runs the agent on a node. @param more further variables, in the words of a shell */
