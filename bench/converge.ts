@@ -9,8 +9,8 @@ import { setUp } from "./set-up.ts";
 import { median, timed } from "./timed.ts";
 
 const times = 15;
-/** Of Ansible, which take two minutes each. */
-const plays = 5;
+/** Of Ansible, which take three minutes each. */
+const plays = 3;
 
 /**
  * A look at nine configured nodes that finds nothing to change: by Nonet, by Ansible with the same wanted state, and by

@@ -11,7 +11,7 @@ import type {
   InteractionResponseType,
   RESTPutAPIApplicationGuildCommandsJSONBody,
 } from "discord-api-types/v10";
-import { DiscordAPIError, REST } from "discord.js";
+import { DiscordAPIError, REST, type RESTOptions } from "discord.js";
 import { onTestFinished } from "vitest";
 import { openFakeDiscord } from "../src/fake.ts";
 import type { FakeDiscord, FakeDiscordOptions } from "../src/fake.ts";
@@ -36,9 +36,10 @@ export async function discordFor(options: FakeDiscordOptions = {}): Promise<Fake
 
 /** The real client of the REST API; what it must wait for it refuses at once, so that tests see it. */
 export function restFor(discord: FakeDiscord, token = discord.token): REST {
-  const rest = new REST({ api: discord.apiUrl, version: "10", retries: 0, rejectOnRateLimit: () => true }).setToken(
-    token,
-  );
+  // Its own way cannot send files once another test has loaded Slack's version of undici.
+  const makeRequest = fetch as RESTOptions["makeRequest"];
+  const rest = new REST({ api: discord.apiUrl, version: "10", retries: 0, rejectOnRateLimit: () => true, makeRequest });
+  rest.setToken(token);
   onTestFinished(async () => {
     rest.clearHandlerSweeper();
     rest.clearHashSweeper();

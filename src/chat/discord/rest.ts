@@ -110,7 +110,7 @@ export class DiscordRest {
   async #request(...[url, init]: Parameters<RESTOptions["makeRequest"]>): Promise<ResponseLike> {
     const path = url.slice(`${this.#options.apiUrl}/v10`.length);
     const queue = path.startsWith("/interactions/") ? this.#acknowledgements : this.#queue;
-    const response = await queue.add(() => DefaultRestOptions.makeRequest(url, init));
+    const response = await queue.add(async () => DefaultRestOptions.makeRequest(url, await encodeForm(init)));
     const { status, headers } = response;
     const bucket = bucketOf(init.method ?? "GET", path);
     const isOldMessage = status === 429 && (await isAboutOldMessage(response));
@@ -118,6 +118,15 @@ export class DiscordRest {
     this.#budget.update(bucket, { status, isOldMessage, header: (name) => headers.get(name) });
     return isOldMessage ? { ...response, status: 400, ok: false, json: async () => oldMessage } : response;
   }
+}
+
+type RequestOptions = Parameters<RESTOptions["makeRequest"]>[1];
+
+/** Turns files into bytes. Slack's library brings a version of undici that takes over all connections, and cannot send the forms of others. */
+async function encodeForm(init: RequestOptions): Promise<RequestOptions> {
+  if (!(init.body instanceof FormData)) return init;
+  const form = new Response(init.body);
+  return { ...init, body: await form.arrayBuffer(), headers: { ...init.headers, ...Object.fromEntries(form.headers) } };
 }
 
 /** Rate limits apply per method, route and channel: `PATCH /channels/1/messages/:id`. */

@@ -35,16 +35,15 @@ async function failOverAtPrompt(prompt: Pty, active: string): Promise<void> {
   await shows(`${active} is now the active database; all checks passed.`);
 }
 
-/** Approves the open request, and waits for the end of its run. Messages of the run before may still arrive below it. */
+/** Approves the open request, and waits until its own card shows the end: messages of the run before may still arrive. */
 async function approveOnPage(page: Page, active: string): Promise<void> {
-  const cards = page.locator("#main article");
-  const ends = cards.filter({ hasText: `${active} is now the active database; all checks passed` });
-  const earlier = await ends.count();
-  await cards
-    .filter({ hasText: `Makes ${active} the active database` })
-    .getByRole("button", { name: "Approve" })
-    .click();
-  await ends.nth(earlier).waitFor({ timeout: 60_000 });
+  const approve = page.getByRole("button", { name: "Approve" });
+  const asking = page.locator("#main article").filter({ hasText: `Makes ${active} the active database`, has: approve });
+  const card = page.locator(`#main article[data-ts="${await asking.getAttribute("data-ts")}"]`);
+  await card.locator(approve).click();
+  await card
+    .filter({ hasText: `${active} is now the active database; all checks passed` })
+    .waitFor({ timeout: 60_000 });
 }
 
 test.skipIf(browserPath === undefined || noPty !== null)(

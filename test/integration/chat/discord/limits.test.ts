@@ -1,5 +1,6 @@
 import { clusters } from "../../../support/sample-pictures.ts";
-import { expect, it } from "vitest";
+import { createRequire } from "node:module";
+import { expect, it, onTestFinished } from "vitest";
 import { DiscordRateBudget } from "../../../../src/chat/discord/rate-budget.ts";
 import { runCard } from "../../../../src/core/cards/run-card.ts";
 import { RateLimitedError, UndeliverableError, type Delivery } from "../../../../src/core/notifier.ts";
@@ -118,7 +119,16 @@ it("stops progress, and then all requests, long before Discord bans the address"
   expect(() => budget.check("POST /b", true)).not.toThrow();
 });
 
-it("uploads a picture once, and attaches long output to the thread as a file", async () => {
+/** The version of undici that is loaded first makes all connections of a process: Slack's, in a bot with both chats. */
+function connectAsWithSlack(): void {
+  const undici = createRequire(import.meta.resolve("@slack/bolt"))("undici");
+  const before = undici.getGlobalDispatcher();
+  undici.setGlobalDispatcher(new undici.Agent());
+  onTestFinished(() => undici.setGlobalDispatcher(before));
+}
+
+it("uploads a picture once, and attaches long output to the thread as a file, also beside Slack", async () => {
+  connectAsWithSlack();
   const team = await openTeam();
   const { discord } = team;
   const { notifier } = team.bot;
