@@ -11,7 +11,12 @@ import { waitUntilTrue } from "../wait-until-true.ts";
 const minIntervalMs = 10 * 60_000;
 
 /** Result of a comparison; stored until the next one. */
-const Comparison = z.object({ tables: z.int(), different: z.array(z.string()) });
+const Comparison = z.object({
+  tables: z.int(),
+  different: z.array(z.string()),
+  /** They were written to meanwhile, so their checksums say nothing. */
+  busy: z.array(z.string()).default([]),
+});
 
 /** Whether a node is in sync with its peer. `said` explains it, without a full stop. */
 export const RejoinOutcome = z.object({ ok: z.boolean(), said: z.string() });
@@ -42,13 +47,14 @@ async function compareNow(context: PlanContext, cluster: Cluster): Promise<Findi
   const { snapshots } = context.services;
   const { name } = cluster.blueprint;
   await snapshots.keep(name, "checksums", null);
-  const compared = await queryChecksums(context, cluster);
+  const compared = await findDifferences(context, cluster);
   if ("level" in compared) return [compared];
   await snapshots.keep(name, "checksums", compared);
   return comparisonFindings(compared, "compared just now");
 }
 
-async function queryChecksums(context: PlanContext, cluster: Cluster): Promise<z.infer<typeof Comparison> | Finding> {
+/** Those of each database. */
+async function queryChecksums(context: PlanContext, cluster: Cluster): Promise<Checksums[] | Finding> {
   const facts = { checksums: tableChecksums(cluster.blueprint.site.database.name) };
   const replies = await queryRole(context, cluster, "db", facts, { factSeconds: 240, deadlineMs: 270_000 });
   const sums: Checksums[] = [];
@@ -56,17 +62,31 @@ async function queryChecksums(context: PlanContext, cluster: Cluster): Promise<z
     if (!checksums.known) return { level: "unknown", message: `${node.name}: ${checksums.why}` };
     sums.push(checksums.value);
   }
-  const tables = [...new Set(sums.flatMap((checksums) => Object.keys(checksums)))].toSorted();
-  const different = tables.filter((table) => new Set(sums.map((checksums) => checksums[table])).size > 1);
-  return { tables: tables.length, different };
+  return sums;
 }
 
-function comparisonFindings({ tables, different }: z.infer<typeof Comparison>, when: string): Finding[] {
+/** Looks a second time where tables differ: one that is in use never has the same checksum on both databases. */
+async function findDifferences(context: PlanContext, cluster: Cluster): Promise<z.infer<typeof Comparison> | Finding> {
+  const first = await queryChecksums(context, cluster);
+  if ("level" in first) return first;
+  const tables = [...new Set(first.flatMap((checksums) => Object.keys(checksums)))].toSorted();
+  const differsIn = (sums: readonly Checksums[]) => (table: string) => new Set(sums.map((one) => one[table])).size > 1;
+  const second = tables.some(differsIn(first)) ? await queryChecksums(context, cluster) : first;
+  if ("level" in second) return second;
+  const unequal = tables.filter(differsIn(first)).filter(differsIn(second));
+  // Both have to move: a database that does not get the writes of the other one stands still.
+  const busy = unequal.filter((table) => first.every((checksums, at) => checksums[table] !== second[at]?.[table]));
+  return { tables: tables.length, different: unequal.filter((table) => !busy.includes(table)), busy };
+}
+
+function comparisonFindings({ tables, different, busy }: z.infer<typeof Comparison>, when: string): Finding[] {
   if (different.length > 0) {
     const message = `tables differ between the databases, or were written to during the comparison: ${different.join(", ")} (${when})`;
     return [createFinding("degraded", message)];
   }
-  return [{ level: "note", message: `${pluralize(tables, "table")} identical on both databases (${when})` }];
+  const skipped = busy.length === 0 ? "" : `; not compared, because they are being written to: ${busy.join(", ")}`;
+  const message = `${pluralize(tables - busy.length, "table")} identical on both databases (${when})${skipped}`;
+  return [{ level: "note", message }];
 }
 
 /** Milliseconds in which a comparison is repeated, because tables may be written to meanwhile. */
