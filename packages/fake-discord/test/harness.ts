@@ -37,7 +37,7 @@ export async function discordFor(options: FakeDiscordOptions = {}): Promise<Fake
 /** The real client of the REST API; what it must wait for it refuses at once, so that tests see it. */
 export function restFor(discord: FakeDiscord, token = discord.token): REST {
   // Its own way cannot send files once another test has loaded Slack's version of undici.
-  const makeRequest = fetch as RESTOptions["makeRequest"];
+  const makeRequest = fetch as unknown as RESTOptions["makeRequest"];
   const rest = new REST({ api: discord.apiUrl, version: "10", retries: 0, rejectOnRateLimit: () => true, makeRequest });
   rest.setToken(token);
   onTestFinished(async () => {

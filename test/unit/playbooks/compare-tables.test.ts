@@ -9,7 +9,7 @@ import { recordedCluster } from "../../fixtures/recorded.ts";
 const minute = 60_000;
 
 /** Two databases with these tables, and a clock that can be moved on. */
-function world(of: Record<string, Observed<Checksums>>) {
+function world(of: Record<string, Observed<Checksums>>, later = of) {
   let now = Date.parse("2026-11-25T12:00:00Z");
   let kept: { at: string; facts: Json } | undefined;
   let asked = 0;
@@ -22,7 +22,7 @@ function world(of: Record<string, Observed<Checksums>>) {
     connect: (_: string, { name }: { name: string }) => ({
       read: async () => {
         asked += 1;
-        return [[of[name]]];
+        return [[(asked > 2 ? later : of)[name]]];
       },
     }),
   };
@@ -45,10 +45,10 @@ it("says which tables differ, and still says so while they are not compared agai
     level: "degraded",
     message: expect.stringMatching(/differ between the databases.*: b, c \(compared 4 min/),
   });
-  expect(asked()).toBe(2);
+  expect(asked()).toBe(4);
   pass(6 * minute);
   await look();
-  expect(asked()).toBe(4);
+  expect(asked()).toBe(8);
 });
 
 it("never takes what one database did not tell for the same", async () => {
@@ -61,4 +61,13 @@ it("never takes what one database did not tell for the same", async () => {
 it("notes that all is the same", async () => {
   const { look } = world({ db1: known({ a: "1" }), db2: known({ a: "1" }) });
   expect(await look()).toEqual([{ level: "note", message: "1 table identical on both databases (compared just now)" }]);
+});
+
+it("leaves out a table that is being written to, unless one database does not get the writes", async () => {
+  const first = { db1: known({ a: "1", orders: "2" }), db2: known({ a: "1", orders: "3" }) };
+  const busy = world(first, { db1: known({ a: "1", orders: "4" }), db2: known({ a: "1", orders: "5" }) });
+  const message = expect.stringMatching(/^1 table identical .* being written to: orders$/);
+  expect(await busy.look()).toEqual([{ level: "note", message }]);
+  const stuck = world(first, { ...first, db1: known({ a: "1", orders: "4" }) });
+  expect(await stuck.look()).toMatchObject([{ level: "degraded" }]);
 });
