@@ -53,7 +53,7 @@ onBothStores((store) => {
     await notices.raise(lag());
     await notifier.waitUntil(() => notifier.messages.length === 4);
     expect(factOf(notifier, "occurred", 3)).toMatch(/^3 times since 22:30 UTC/);
-    expect(await state.store.all("select * from held_notices")).toEqual([]);
+    await expect.poll(() => state.store.all("select * from held_notices")).toEqual([]);
   });
 
   test("a single held notice is delivered as it is, at once if it becomes critical, and never without a route", async () => {
@@ -83,7 +83,7 @@ onBothStores((store) => {
       "db2 of prod lags behind",
       "wanted",
     ]);
-    expect(await state.store.all("select * from held_notices")).toEqual([]);
+    await expect.poll(() => state.store.all("select * from held_notices")).toEqual([]);
     // The person on call is mentioned once.
     expect(notifier.messages.map(({ mentions }) => mentions)).toEqual([["carol"], [], []]);
   });

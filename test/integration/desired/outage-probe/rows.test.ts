@@ -85,7 +85,7 @@ describe.runIf(here)("a real server, with the account of the site", () => {
   test("writes that are refused are a gap of writes alone", async () => {
     const running = await startProgram("0f3a9c22", [`site=${settings}`]);
     await rows("nonet_meter_0f3a9c22", 5);
-    sql("SET GLOBAL read_only = 1; SELECT SLEEP(1); SET GLOBAL read_only = 0");
+    sql("SET GLOBAL read_only = 1; SELECT SLEEP(2); SET GLOBAL read_only = 0");
     const before = await rows("nonet_meter_0f3a9c22", 1);
     await rows("nonet_meter_0f3a9c22", before + 5);
     const { all, of } = await running.end();
