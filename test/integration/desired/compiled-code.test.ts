@@ -41,7 +41,7 @@ test.runIf(process.getuid?.() === 0 && present("nginx") && present("php-fpm8.2")
     await expect.poll(() => see().catch(String)).toBe(200);
 
     const known = async () => (await visit(`${compilerPath}?${versionFolder(version)}`, { host })).text;
-    expect(await known()).toBe("");
+    await expect.poll(known).toBe("");
     const fact = compiledCode(host, version);
     const { stdout } = await run("sh", ["-c", fact.script.replace("127.0.0.1", `127.0.0.1:${port}`)]);
     expect(fact.parse(stdout)).toBe(2);
