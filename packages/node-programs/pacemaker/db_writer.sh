@@ -123,7 +123,11 @@ start_beside() {
 # MariaDB would first wait for its attempts to connect to the peer, up to a minute where nobody answers.
 stop_receiving() {
   mariadb --connect-timeout=3 -e 'STOP SLAVE IO_THREAD; SHOW SLAVE STATUS\G' 2>&1 &
-  while sleep 0.1 && kill -0 $! 2>/dev/null; do ss --kill state syn-sent dst "$1" >/dev/null 2>&1; done
+  while :; do
+    ss --kill state syn-sent dst "$1" >/dev/null 2>&1
+    kill -0 $! 2>/dev/null || break
+    sleep 0.1
+  done
   wait
 }
 

@@ -1,4 +1,6 @@
+import { once } from "node:events";
 import { existsSync } from "node:fs";
+import { connect } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { desiredItem, type DesiredItem } from "../../../../src/core/operation.ts";
 import { Secret } from "../../../../src/core/secret.ts";
@@ -170,7 +172,12 @@ describe.runIf(here)("two real servers", { timeout: 60_000 }, () => {
     await using _ = await pair.silence(2);
     sql(1, "START SLAVE");
     await expect.poll(() => pair.onNode(1, `ss -H state syn-sent dst ${pair.address(2)}`).output).not.toBe("");
+    // MariaDB 10.11 gives its own attempt up by itself, unlike 11.8, so another one shows that the agent ends them.
+    const attempt = connect(pair.port, pair.address(2));
+    const ended = once(attempt, "error", { signal: AbortSignal.timeout(45_000) });
+    await once(attempt, "connectionAttempt");
     const done = pair.agent(1, "start", "timeout 30 env");
+    expect(await ended).toMatchObject([{ code: "ECONNABORTED" }]);
     expect(done).toMatchObject({ code: 0, said: expect.stringContaining("does not answer: applying") });
     expect(state(1)).toMatchObject({ readOnly: false, source: { receives: "No", applies: "No" } });
   });
