@@ -85,6 +85,7 @@ const rolesWith = (php: string): readonly string[] => [
   "nfs-common",
   "nfs-kernel-server",
   "nginx",
+  "nullmailer",
   "openssl",
   "pacemaker",
   "pacemaker-cli-utils",
