@@ -13,7 +13,8 @@ import type { ClusterSecrets, KeyPair } from "../src/core/secrets.ts";
 import type { Services } from "../src/core/services.ts";
 import type { Target } from "../src/core/target.ts";
 import { mountStage } from "../src/desired/content.ts";
-import { accountStage, dbStages } from "../src/desired/db.ts";
+import { dbStages } from "../src/desired/db.ts";
+import { accountStage } from "../src/desired/db-accounts.ts";
 import { contentStages, webStages } from "../src/desired/web.ts";
 import { report } from "./trial-lab.ts";
 

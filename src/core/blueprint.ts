@@ -1,8 +1,10 @@
+import { MailSettings } from "./mail-settings.ts";
+import { HostedSites } from "./hosted-sites.ts";
 import { z } from "zod";
 import { BackupSettings } from "./backup-settings.ts";
 import { Domains } from "./domain.ts";
 import { FileKeeper, keeperExample } from "./file-keeper.ts";
-import { HostedSites, siteDatabase } from "./hosted-site.ts";
+import { siteDatabase } from "./hosted-site.ts";
 import { Network } from "./network.ts";
 
 /** Roles of nodes: load balancer, web server, database, storage, administration. */
@@ -213,6 +215,9 @@ const BlueprintKeys = z.strictObject({
     description: "Has `/cluster build` switch [backups](backups.md) on; `true` is enough.",
     examples: [{ region: "us-east", lock: "governance", keep: { days: 30, weeks: 8, months: 12 } }],
   }),
+  mail: MailSettings.optional().describe(
+    "The relay through which sites [send mail](daily-life.md#mail); without it they cannot.",
+  ),
   fencing: z
     .strictObject({ lb: z.boolean().default(false).describe("Whether balancers fence each other.") })
     .prefault({})

@@ -1,3 +1,4 @@
+import { HostedSite } from "./hosted-site.ts";
 import { z } from "zod";
 import {
   ClusterName,
@@ -140,8 +141,18 @@ export function withRegion(blueprint: Blueprint, region: string): Blueprint {
 }
 
 /** Returns the blueprint with one more site. @throws OpsError `bad_site` when it is none, or has what belongs to another */
-export function withSite(blueprint: Blueprint, site: unknown): Blueprint {
-  const parsed = Blueprint.safeParse({ ...blueprint, sites: [...blueprint.sites, site] });
+export const withSite = (blueprint: Blueprint, site: unknown): Blueprint =>
+  withSites(blueprint, [...blueprint.sites, site]);
+
+/** Returns the blueprint with another description of one of its sites. @throws OpsError `bad_site` */
+export const withChangedSite = (blueprint: Blueprint, site: Pick<HostedSite, "name">): Blueprint =>
+  withSites(
+    blueprint,
+    blueprint.sites.map((one) => (one.name === site.name ? site : one)),
+  );
+
+function withSites(blueprint: Blueprint, sites: readonly unknown[]): Blueprint {
+  const parsed = Blueprint.safeParse({ ...blueprint, sites });
   if (parsed.success) return parsed.data;
   const reasons = parsed.error.issues.map(({ message }) => message);
   throw new OpsError({

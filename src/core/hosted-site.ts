@@ -1,8 +1,9 @@
+import { SiteMail } from "./mail-settings.ts";
 import { z } from "zod";
 import { Domains } from "./domain.ts";
 import { isCronSchedule } from "./cron-schedule.ts";
 import { GitAddress, GitRef } from "./git-source.ts";
-import { FileKeeper, keeperExample } from "./file-keeper.ts";
+import { FileKeeper } from "./file-keeper.ts";
 
 /** `shop`: the name of a site, from which those of its folder, Linux user and database come. */
 export const SiteName = z
@@ -171,6 +172,25 @@ export const HostedSite = z.strictObject({
     .regex(/^\/[\w./~%?=&+-]*$/, "a path looks like / or /up")
     .default("/")
     .describe("Health check path that must respond before a release goes live."),
+  mail: SiteMail.optional().describe("Sender and limit of its [mail](daily-life.md#mail)."),
+  cache: z
+    .boolean()
+    .optional()
+    .meta({
+      description:
+        "Whether load balancers [keep its pages](daily-life.md#page-cache) for five seconds. Default: only for WordPress.",
+      examples: [true],
+    }),
+  phpWorkers: z
+    .int()
+    .min(1)
+    .max(200)
+    .optional()
+    .meta({
+      description:
+        "How many of its pages each web server computes at once. Default: [by the machine's size](daily-life.md#workers).",
+      examples: [20],
+    }),
 });
 export type HostedSite = z.infer<typeof HostedSite>;
 
@@ -187,61 +207,3 @@ export const siteUser = ({ name }: Pick<HostedSite, "name">) => ({ name: `site-$
 
 /** What a site's database and its account there are called. */
 export const siteDatabase = ({ name }: Pick<HostedSite, "name">): string => `site_${name}`;
-
-/** Sites of one cluster, which must differ in what is made of their names, and in their domains. */
-export const HostedSites = z
-  .array(HostedSite)
-  .superRefine((sites, context) => {
-    for (const [at, site] of sites.entries()) {
-      const conflicts = sites.slice(0, at).flatMap((other) => listConflicts(site, other));
-      for (const { path, message } of [...listContradictions(site), ...conflicts])
-        context.addIssue({ code: "custom", path: [at, ...path], message });
-    }
-  })
-  .default([])
-  .meta({
-    description: "[Sites](sites.md) that share the cluster, each with its own user, database and password.",
-    examples: [
-      [
-        {
-          name: "shop",
-          domains: ["shop.example.org"],
-          app: "php",
-          source: { git: "https://git.example.org/shop.git", ref: "main" },
-          documentRoot: "public",
-          build: [["php", "composer.phar", "install", "--no-dev"]],
-          shared: ["storage/app"],
-          settings: "shop.env",
-          migrate: [["php", "artisan", "migrate", "--force"]],
-          cron: [{ schedule: "*/5 * * * *", run: ["php", "bin/send_mails.php"] }],
-          workers: [{ run: ["php", "artisan", "queue:work"], count: 2 }],
-          php: { memory_limit: "256M" },
-          commands: { "clear-cache": { run: ["php", "artisan", "cache:clear"], risk: "reversible" } },
-          files: [keeperExample],
-          storageMb: 10_240,
-          check: "/up",
-        },
-      ],
-    ],
-  });
-
-const listContradictions = ({ source, settings }: HostedSite) =>
-  source === undefined && settings !== undefined
-    ? [{ path: ["settings"], message: "a site without a repository keeps its .env with its uploaded files" }]
-    : [];
-
-function listConflicts(site: HostedSite, other: HostedSite) {
-  const taken = new Set(other.domains.map((domain) => domain.toLowerCase()));
-  const named = (message: string) => ({ path: ["name"], message });
-  return [
-    ...(other.name === site.name ? [named(`two sites are named ${site.name}`)] : []),
-    ...(other.name !== site.name && siteUser(other).number === siteUser(site).number
-      ? [named(`its Linux user would get the same UID as that of ${other.name}; choose another name`)]
-      : []),
-    ...site.domains.flatMap((domain, index) =>
-      taken.has(domain.toLowerCase())
-        ? [{ path: ["domains", index], message: `${domain} is already a domain of ${other.name}` }]
-        : [],
-    ),
-  ];
-}

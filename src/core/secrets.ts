@@ -28,6 +28,8 @@ export interface FencingAccess {
 export interface ClusterSecrets extends GeneratedSecrets {
   /** `null` when the operator configured none. */
   readonly fencing: FencingAccess | null;
+  /** Of the mail relay. Configured by the operator, never stored. */
+  readonly mailPassword?: Secret<string> | null;
   /** Present once certificates that browsers trust are wanted. */
   readonly acme?: {
     /** What balancers answer an authority with. */

@@ -40,6 +40,8 @@ export interface ClusterStore {
   setStorageMb(name: string, storageMb: number): Promise<number>;
   /** Adds a site that the configuration does not describe. @throws OpsError `bad_site` */
   addSite(name: string, site: HostedSite): Promise<number>;
+  /** Replaces what is known of a site that the cluster has. @throws OpsError `bad_site` */
+  changeSite(name: string, site: HostedSite): Promise<number>;
   /** Takes a site out of the blueprint, if it is there. */
   removeSite(name: string, site: string): Promise<number>;
   /** `undefined` before anything was created. */

@@ -1,3 +1,4 @@
+import { alarmMailStages } from "./mail.ts";
 import type { Cluster, Node } from "../core/cluster.ts";
 import type { Stage } from "../core/converge.ts";
 import { desiredItem } from "../core/operation.ts";
@@ -126,12 +127,13 @@ export function monitoringStages(cluster: Cluster): Stage[] {
 }
 
 /** The admin node: quorum server of all pairs, their way to fence, and Nagios. */
-export function adminStages(cluster: Cluster, _node: Node, secrets: ClusterSecrets): Stage[] {
+export function adminStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
   const database = qnetdDatabase(secrets);
   return [
     { name: "quorum server configuration", items: [desiredItem(nssDatabase, database)] },
     { name: "quorum server", items: [unitItem("corosync-qnetd.service", { watch: [database.directory] })] },
     ...fencingServiceStages(cluster, secrets),
     ...monitoringStages(cluster),
+    ...alarmMailStages(cluster, node, secrets),
   ];
 }

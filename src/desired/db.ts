@@ -1,15 +1,14 @@
+import { replicationUser, siteSettingsStage, accountStage, slowQueryStage } from "./db-accounts.ts";
 import { nodesWith, peerOf } from "../core/cluster.ts";
 import type { Cluster, Node } from "../core/cluster.ts";
 import type { Stage } from "../core/converge.ts";
 import { readNodeProgram } from "../core/node-program.ts";
 import { desiredItem } from "../core/operation.ts";
 import { Secret } from "../core/secret.ts";
-import { siteDatabase } from "../core/hosted-site.ts";
-import { sitePassword, type ClusterSecrets, type FencingAccess } from "../core/secrets.ts";
+import { type ClusterSecrets, type FencingAccess } from "../core/secrets.ts";
 import { clonedService, operationsOf, type Cib, type Primitive } from "../ops/cib.ts";
 import { databaseMemory } from "../ops/memory-settings.ts";
 import { fileItem } from "../ops/file.ts";
-import { connectionLimit, database, databaseUser, toGrantPattern } from "../ops/mariadb.ts";
 import { ocfAgentItems, pacemakerConfig, pacemaker } from "../ops/pacemaker.ts";
 import { peerFile, replication } from "../ops/replication.ts";
 import { unitItem } from "../ops/systemd.ts";
@@ -36,10 +35,6 @@ export const dbWriter = "db_writer";
  *   connections of clients are closed, while the address is still here.
  */
 const dbWriterAgent = readNodeProgram("pacemaker/db_writer.sh");
-
-export const replicationUser = "replication";
-/** The account of the monitoring checks, over the socket only. */
-export const monitorUser = "monitor";
 
 /**
  * How long the active database waits until the standby has a write before it acknowledges the write alone. Cut off, it loses
@@ -81,81 +76,6 @@ auto_increment_offset = ${node.index}
 character-set-server = utf8mb4
 collation-server = utf8mb4_general_ci
 ${systems[node.os].keepsTmpInMemory ? "tmpdir = /var/tmp\n" : ""}`;
-}
-
-/**
- * What sites need: triggers and functions, which MariaDB forbids to their accounts while it writes a binary log, and large
- * rows. Newer versions refuse to change a row that another visitor has changed meanwhile, and give new tables another order
- * than old ones, with which they cannot be joined: neither is what applications know. It counts from the next start; nothing
- * restarts the databases of a cluster that exists for it.
- */
-const siteConf = (cluster: Cluster): string => `[mariadbd]
-max_connections = ${countConnections(cluster)}
-log_bin_trust_function_creators = ON
-max_allowed_packet = 64M
-loose_innodb_snapshot_isolation = OFF
-loose_character_set_collations = utf8mb4=utf8mb4_general_ci
-`;
-
-/** Connections for one site: each of its web servers computes ten pages at once, and jobs run beside them. */
-const connectionsOf = (cluster: Cluster): number => 10 * nodesWith(cluster, "web").length + 20;
-/** The single site computes as many as the memory of its web servers allows. */
-const ownConnections = 120;
-/** All sites can have theirs at the same time, and 30 are for the cluster itself. */
-const countConnections = (cluster: Cluster): number =>
-  ownConnections + connectionsOf(cluster) * cluster.blueprint.sites.length + 30;
-
-/** What changes with the number of sites, and counts from the next start of a server; a running one is told beside it. */
-export const siteSettingsStage = (cluster: Cluster): Stage => ({
-  name: "settings for sites",
-  items: [fileItem("/etc/mysql/mariadb.conf.d/92-nonet-site.cnf", siteConf(cluster))],
-});
-
-/** Databases and accounts on a server; both servers have the same. */
-export function accountStage(cluster: Cluster, secrets: ClusterSecrets): Stage {
-  const { network, site, sites } = cluster.blueprint;
-  const vlan = `${network.vlan}.%`;
-  const items = [
-    desiredItem(connectionLimit, { connections: countConnections(cluster) }),
-    desiredItem(database, { name: site.database.name }),
-    desiredItem(databaseUser, {
-      user: site.database.user,
-      host: vlan,
-      password: secrets.databasePassword,
-      alsoValid: secrets.alsoValid?.databasePassword,
-      grants: [`${toGrantPattern(site.database.name)}.*: ALL PRIVILEGES`],
-      connections: ownConnections,
-    }),
-    ...sites.flatMap((hosted) => {
-      const name = siteDatabase(hosted);
-      return [
-        desiredItem(database, { name }),
-        desiredItem(databaseUser, {
-          ...{ user: name, host: vlan },
-          // Each version of the site has a database.
-          grants: ["", String.raw`\_%`].map((more) => `${toGrantPattern(name)}${more}.*: ALL PRIVILEGES`),
-          password: sitePassword(secrets, hosted.name),
-          alsoValid: secrets.alsoValid && sitePassword(secrets.alsoValid, hosted.name),
-          connections: connectionsOf(cluster),
-        }),
-      ];
-    }),
-    desiredItem(databaseUser, {
-      user: replicationUser,
-      host: vlan,
-      password: secrets.replicationPassword,
-      alsoValid: secrets.alsoValid?.replicationPassword,
-      grants: ["*.*: REPLICATION SLAVE"],
-    }),
-    desiredItem(databaseUser, {
-      user: monitorUser,
-      host: "localhost",
-      password: secrets.monitorPassword,
-      alsoValid: secrets.alsoValid?.monitorPassword,
-      grants: ["*.*: SLAVE MONITOR"],
-    }),
-  ];
-  return { name: "database accounts", items };
 }
 
 /** Whether both databases of a pair offer TLS, by which they prove themselves to one another. */
@@ -203,6 +123,7 @@ export function dbStages(cluster: Cluster, node: Node, secrets: ClusterSecrets):
     // Pacemaker starts it at boot. What it watches restarts both databases of a cluster that exists.
     { name: "database", items: [unitItem("mariadb.service", { enabled: false, watch: [conf] })] },
     accountStage(cluster, secrets),
+    slowQueryStage,
     { name: "time zones", items: [knownTimeZones] },
     replicationStage(cluster, node, secrets),
     ...corosyncStages(cluster, "db", secrets),

@@ -15,6 +15,9 @@ const pair = [
 /** What the usual applications need beyond what PHP has built in. */
 const phpExtensions = ["bcmath", "curl", "gd", "intl", "mbstring", "mysql", "soap", "xml", "zip"];
 
+/** What web servers and the admin node send mail with. */
+export const mailPackages = ["ca-certificates", "nullmailer", "procps", "python3"] as const;
+
 const packagesWith = (php: string): Record<"all" | Role, readonly string[]> => ({
   all: [
     "chrony",
@@ -32,13 +35,14 @@ const packagesWith = (php: string): Record<"all" | Role, readonly string[]> => (
   lb: [...pair, "frr", "libnginx-mod-stream", "nginx"],
   web: [
     ...["composer", "cron", "git", "git-lfs", "mariadb-client", "nfs-common", "nginx"],
+    ...mailPackages,
     // People bring their sites packed by any of them.
     ...["bzip2", "xz-utils", "zstd"],
     ...["fpm", ...phpExtensions].map((part) => `php${php}-${part}`),
   ],
   db: [...pair, "mariadb-server", "mariadb-backup"],
   nfs: [...pair, "drbd-utils", "e2fsprogs", "kmod", "nfs-kernel-server", "psmisc", "quota"],
-  admin: ["corosync-qnetd", "libnss3-tools", "nagios4-core", "nagios-nrpe-plugin"],
+  admin: ["corosync-qnetd", "libnss3-tools", "nagios4-core", "nagios-nrpe-plugin", ...mailPackages],
 });
 
 /** What differs from one operating system to the next. */

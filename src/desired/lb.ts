@@ -1,3 +1,5 @@
+import { logAgingStages } from "./log-aging.ts";
+import { trafficItems, gateStages } from "./traffic.ts";
 import { nodesWith } from "../core/cluster.ts";
 import type { Cluster, Node } from "../core/cluster.ts";
 import type { Stage } from "../core/converge.ts";
@@ -10,7 +12,7 @@ import { bgpSessions, bgpStages, bgpLocationRule } from "./bgp.ts";
 import { corosyncStages } from "./corosync.ts";
 import { pairCib } from "./fencing.ts";
 import { floatingAddress, vip } from "./floating.ts";
-import { authority, forwardingFile } from "./forwarding.ts";
+import { authority, forwardingFile, trafficFolder } from "./forwarding.ts";
 import { lastResortPort } from "./flows.ts";
 import { listen, nginxHead, tlsSettings } from "./nginx.ts";
 import { sftpProxy } from "./sftp.ts";
@@ -27,7 +29,10 @@ function balancerConf(cluster: Cluster): string {
   const servers = webs.map((node) => `    server ${node.privateIp}:443 max_fails=2 fail_timeout=5s;\n`);
   // Where all of them were slow for a moment or have a full disk, nginx would otherwise refuse everybody for five seconds.
   const backups = webs.map((node) => `    server ${node.privateIp}:${lastResortPort} backup max_fails=0;\n`);
-  return `${nginxHead}  geo $own {
+  return `${nginxHead}  # Room for the longest domains.
+  map_hash_bucket_size 512;
+  variables_hash_bucket_size 128;
+  geo $own {
     default 0;
 ${cluster.nodes.map(({ ipv4 }) => `    ${ipv4.address}/32 1;\n`).join("")}  }
   # A WebSocket takes the whole connection; all others are kept for the next request.
@@ -35,6 +40,7 @@ ${cluster.nodes.map(({ ipv4 }) => `    ${ipv4.address}/32 1;\n`).join("")}  }
     default upgrade;
     "" "";
   }
+  include ${trafficFolder}/http.conf;
 ${includeTrusted.http}  upstream web {
     zone web 64k;
 ${[...servers, ...backups].join("")}    keepalive 32;
@@ -72,11 +78,13 @@ export function balancerStages(cluster: Cluster, secrets: ClusterSecrets): Stage
       name: "balancer configuration",
       items: [
         fileItem(authority, listAuthorities(secrets)),
+        ...trafficItems(cluster),
         ...certificateItems(cluster, secrets),
         fileItem(conf, balancerConf(cluster)),
       ],
     },
-    { name: "balancer", items: [balancerUnit(conf, authority)] },
+    { name: "balancer", items: [balancerUnit(conf, authority, trafficFolder)] },
+    ...gateStages,
   ];
 }
 
@@ -85,7 +93,12 @@ export function balancerStages(cluster: Cluster, secrets: ClusterSecrets): Stage
  * where it has BGP sessions.
  */
 export function lbStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
-  return [...balancerStages(cluster, secrets), ...bgpStages(cluster, node), ...corosyncStages(cluster, "lb", secrets)];
+  return [
+    ...balancerStages(cluster, secrets),
+    ...logAgingStages,
+    ...bgpStages(cluster, node),
+    ...corosyncStages(cluster, "lb", secrets),
+  ];
 }
 
 /** The resources of the balancers. */

@@ -10,7 +10,7 @@ import { leftOutReport } from "../ops/facts/left-out.ts";
 import { fileItem } from "../ops/file.ts";
 import { directoryItem } from "../ops/paths.ts";
 import { unitItem } from "../ops/systemd.ts";
-import { monitorUser } from "./db.ts";
+import { monitorUser } from "./db-accounts.ts";
 import { mountPoint } from "./nfs.ts";
 import { servedCode } from "../ops/site-folders.ts";
 import { contentPath } from "./content.ts";

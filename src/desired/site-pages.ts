@@ -1,3 +1,4 @@
+import { countWorkers } from "../core/served-site.ts";
 import type { Blueprint, Cluster, Node } from "../core/cluster.ts";
 import type { Stage } from "../core/converge.ts";
 import { siteUser, type HostedSite } from "../core/hosted-site.ts";
@@ -6,7 +7,7 @@ import { fileItem } from "../ops/file.ts";
 import { folderInView } from "../ops/folder-in-view.ts";
 import { directoryItem } from "../ops/paths.ts";
 import { removedPages } from "../ops/removed-pages.ts";
-import { siteDisk, siteStorage } from "../ops/site-folders.ts";
+import { siteDisk, siteStorage, sitePrograms, slowRequestLog } from "../ops/site-folders.ts";
 import { unitItem } from "../ops/systemd.ts";
 import { groupMember } from "../ops/user.ts";
 import { loadedUnitItem } from "../ops/unit-files.ts";
@@ -15,7 +16,7 @@ import { systems } from "./debian.ts";
 import { webUser } from "./nginx.ts";
 import { phpFiles, poolLimits } from "./php.ts";
 import { toPhpValue } from "./php-value.ts";
-import { sandboxItems } from "./site-sandbox.ts";
+import { sandboxItems, sandboxFolder } from "./site-sandbox.ts";
 import { unitPath } from "./units.ts";
 
 /** PHP of a site: processes of its own user in its sandbox, and a socket that belongs to nginx. */
@@ -54,14 +55,23 @@ const writeSetting = ([name, value]: readonly [string, string | number | boolean
 /** What pages know of the variables in the file of their site. */
 const variables = ["DB_HOST", "DB_DATABASE", "DB_USERNAME", "DB_PASSWORD", "SITE_SECRET"];
 
-const hostedPages = (site: HostedSite): Pages => ({
+/**
+ * Processes that are started on demand come about one a second, and a burst waits for them. So half of those that one site may have are kept
+ * ready, shared among the sites; where that leaves a site fewer than two, it keeps none.
+ */
+function describeWorkers(workers: number, sites: number): string {
+  const ready = Math.floor(workers / 2 / sites);
+  const spare = `pm.start_servers = ${ready}\npm.min_spare_servers = ${ready}\npm.max_spare_servers = ${2 * ready}\n`;
+  return `pm = ${ready < 2 ? "ondemand" : "dynamic"}\npm.max_children = ${workers}\n${ready < 2 ? "" : spare}`;
+}
+
+/** @param own lines of the pool that differ between visitors and a version that waits */
+const hostedPages = (site: HostedSite, own: string): Pages => ({
   name: site.name,
   user: siteUser(site).name,
   storage: siteStorage(site),
   more: `BindPaths=${siteDisk(site)}\nEnvironmentFile=/etc/nonet/sites/${site.name}\n`,
-  pool: `pm = ondemand
-pm.max_children = 10
-pm.max_requests = 1000
+  pool: `${own}pm.max_requests = 1000
 php_value[session.save_path] = ${siteStorage(site)}/sessions
 ; Debian's own timer does not know that folder.
 php_value[session.gc_probability] = 1
@@ -99,9 +109,14 @@ function visitorService(pages: Pages): Service {
   return { pages, name: `site-${pages.name}-pages`, socket: siteSocket(pages), unitLines: "", serviceLines: "" };
 }
 
+const previewPool = `pm = ondemand
+pm.max_children = 10
+php_value[auto_prepend_file] = ${sitePrograms["mark_preview.php"]}
+`;
+
 /** Mail, payments and other services would take a site for real that nobody uses yet. It reaches the database, and nothing else. */
 const previewService = (site: HostedSite, database: string): Service => ({
-  pages: hostedPages(site),
+  pages: hostedPages(site, previewPool),
   name: `site-${site.name}-preview`,
   socket: siteSocket(site, previewSockets),
   unitLines: `PartOf=site-${site.name}-pages.service\n`,
@@ -148,7 +163,10 @@ WantedBy=multi-user.target
 /** The single site and the hosted ones. */
 const allPages = ({ sites }: Pick<Blueprint, "sites">, node: Node): Pages[] => [
   ownPages(phpFiles(node).workers),
-  ...sites.map(hostedPages),
+  ...sites.map((site) => {
+    const workers = describeWorkers(countWorkers(site, node.machineType ?? node.type), sites.length);
+    return hostedPages(site, `${workers}request_slowlog_timeout = 2s\nslowlog = ${slowRequestLog(site)}\n`);
+  }),
 ];
 
 /** Has pages see the storage; once it is mounted and has the folders of all sites. */
@@ -179,7 +197,9 @@ export function pagesStages({ blueprint, floating }: Cluster, node: Node): Stage
   const both = [...services, ...previews];
   const run = ({ pages, name }: Service) => {
     const own = pages.name === ownName ? workers : `/etc/nonet/sites/${pages.name}`;
-    return unitItem(`${name}.service`, { watch: [`${folder}/${name}.conf`, unitPath(`${name}.service`), ini, own] });
+    return unitItem(`${name}.service`, {
+      watch: [`${folder}/${name}.conf`, unitPath(`${name}.service`), ini, own, sandboxFolder],
+    });
   };
   return [
     {

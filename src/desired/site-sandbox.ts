@@ -1,3 +1,5 @@
+import { unitPath } from "./units.ts";
+import { mailPrograms } from "../ops/mail.ts";
 import type { DesiredItem } from "../core/operation.ts";
 import { dropInItems } from "../ops/unit-files.ts";
 
@@ -9,6 +11,7 @@ import { dropInItems } from "../ops/unit-files.ts";
 const sandbox = `[Service]
 TemporaryFileSystem=/srv:ro /run:ro /var/lib:ro /var/log:ro /var/spool:ro /dev/shm
 BindReadOnlyPaths=/run/systemd/notify /run/systemd/journal -/run/systemd/resolve -/run/resolvconf
+BindReadOnlyPaths=-/run/nonet-mail -${mailPrograms}/sendmail.py:/usr/sbin/sendmail
 ProtectSystem=strict
 ProtectHome=yes
 ProtectProc=invisible
@@ -31,6 +34,8 @@ CPUWeight=100
 MemoryMax=60%
 TasksMax=400
 `;
+
+export const sandboxFolder = `${unitPath("site-.service")}.d`;
 
 export const sandboxItems: readonly DesiredItem[] = [
   ...dropInItems("site-.service", sandbox),

@@ -10,6 +10,14 @@ export const versionMaps = `  map $cookie_${previewCookie} $preview {
     default "";
     "~^[0-9a-f]{32}$" $cookie_${previewCookie};
   }
+  map $preview $robots {
+    default "noindex, nofollow";
+    "" "";
+  }
+  map $http_x_password $copy_password {
+    default none;
+    "~^[0-9a-f]{32}$" $http_x_password;
+  }
   map $preview $version_folder {
     default previews/$preview;
     "" files/site;
@@ -43,6 +51,9 @@ const setCookie = (value: string, seconds: number): string =>
 /** Where a link to a version that waits leads. */
 export const previewPath = (key: string): string => `/.nonet/preview/${key}`;
 
+/** Where people type the password of a copy, which is the key of such a link. */
+export const copyFormPath = "/.nonet/copy";
+
 /** Before anything else is asked of a server. */
 export const endOldPreviews = `    set $real_root "";
     set $ended $preview;
@@ -54,7 +65,27 @@ export const endOldPreviews = `    set $real_root "";
     }
 `;
 /** What a site with versions answers beside its pages. */
-export const versionLocations = (site: Pick<HostedSite, "name">): string => `    location = ${previewPath("end")} {
+export const versionLocations = (
+  site: Pick<HostedSite, "name" | "source">,
+): string => `    add_header X-Robots-Tag $robots always;
+    location = ${copyFormPath} {
+      alias ${sitePrograms["open_copy.html"]};
+      default_type text/html;
+      disable_symlinks off;
+      add_header X-Robots-Tag noindex;
+    }
+    location = ${copyFormPath}/open {
+      if (!-d ${site.source === undefined ? siteStorage(site) : siteDisk(site)}/previews/$copy_password/) {
+        return 403;
+      }
+      ${setCookie("$copy_password", 14 * 86_400)}
+      return 204;
+    }
+    location = ${previewPath("leave")} {
+      ${setCookie("", 0)}
+      return 302 /;
+    }
+    location = ${previewPath("end")} {
       ${setCookie("", 0)}
       return 302 $request_uri;
     }

@@ -20,7 +20,7 @@ import { dropInItems, loadedUnitItem } from "../ops/unit-files.ts";
 import { backupToolStages } from "./backup.ts";
 import { baseStages, firewallStage } from "./base.ts";
 import { mountUnit } from "./content.ts";
-import { accountStage, siteSettingsStage } from "./db.ts";
+import { accountStage, siteSettingsStage } from "./db-accounts.ts";
 import { firewallRules } from "./firewall.ts";
 import { exportPath } from "./nfs.ts";
 import { serviceFile, unitPath } from "./units.ts";
@@ -41,7 +41,8 @@ export const trialNode = (blueprint: Blueprint, machine: InventoryNode & Pick<No
  * written them down; here they lead to the machine itself.
  */
 export const trialCluster = (blueprint: Blueprint, node: Node): Cluster =>
-  createCluster(blueprint, [node], { address: node.privateIp ?? "", prefix: 24 });
+  // It sends no mail, so it gets no account at the relay.
+  createCluster({ ...blueprint, mail: undefined }, [node], { address: node.privateIp ?? "", prefix: 24 });
 
 /** Numbers of users that are the same in every Debian (base-passwd): pages of the single site, root, and who fetches packages for apt. */
 const [ownPages, root, fetcher] = [33, 0, 42];

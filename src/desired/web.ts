@@ -1,3 +1,5 @@
+import { logAgingStages } from "./log-aging.ts";
+import { siteMailStages } from "./mail.ts";
 import type { Cluster, Node } from "../core/cluster.ts";
 import type { Stage } from "../core/converge.ts";
 import { desiredItem } from "../core/operation.ts";
@@ -62,6 +64,8 @@ export function webStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
       items: ["/etc/nonet", "/usr/share/nonet", toolsFolder].map((path) => directoryItem(path)),
     },
     ...siteStages(cluster, secrets),
+    ...siteMailStages(cluster, node, secrets),
+    ...logAgingStages,
     {
       name: "web configuration",
       items: [

@@ -61,6 +61,7 @@ export async function openBot(live: LiveConfig, access: NodeAccess = sshAccess):
   const state = await openState(config, process.env, Date.now, (line) => console.error(line));
   if (config.fencing !== null) state.vault.giveFencing(config.fencing);
   const saveBlueprints = async () => {
+    state.vault.giveMailPassword(current().mailPassword);
     state.vault.giveConfiguredFiles(current().configuredFiles);
     for (const blueprint of current().clusters) await state.clusters.configure(blueprint);
   };

@@ -89,6 +89,14 @@ export const Environment = z.object({
     description: "Where admin1 reaches the API, if not at `LINODE_API_URL`.",
     examples: ["http://198.18.254.1:8518"],
   }).optional(),
+  MAIL_PASSWORD: z
+    .string()
+    .regex(/^\P{C}+$/u, "it has a line break or a character that nobody sees; copy it again")
+    .meta({
+      description: "Password of the account at the [mail relay](daily-life.md#mail).",
+      examples: ["c0rrect-h0rse…"],
+    })
+    .optional(),
   NONET_KEY: z
     .string()
     .meta({
@@ -187,6 +195,7 @@ export type Environment = z.infer<typeof Environment>;
 export const credentials = {
   "linode-token": "LINODE_TOKEN",
   "linode-fence-token": "LINODE_FENCE_TOKEN",
+  "mail-password": "MAIL_PASSWORD",
   "database-url": "DATABASE_URL",
   "slack-bot-token": "SLACK_BOT_TOKEN",
   "slack-app-token": "SLACK_APP_TOKEN",

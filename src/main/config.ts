@@ -33,6 +33,7 @@ export interface Config extends Readonly<Pick<File, "clusters" | "http" | "web" 
   readonly linodeUrl: string;
   /** `null` without `LINODE_FENCE_TOKEN`: then databases and storage cannot be built. */
   readonly fencing: FencingAccess | null;
+  readonly mailPassword: Secret<string> | null;
   readonly stateDir: string;
   /** PostgreSQL as the store; `null` for SQLite in `stateDir`. */
   readonly databaseUrl: Secret<string> | null;
@@ -74,7 +75,7 @@ export async function readConfig(env: Variables, commands: readonly Command[]): 
     ...(access.success ? findUnknownNames(access.data, commands) : []),
     ...(file.success ? findUnknownTargets(file.data.notify, file.data) : []),
     ...(file.success && access.success ? findUnknownChannel(file.data.web, access.data) : []),
-    ...(file.success && environment.success ? validateChatConfig(file.data, environment.data) : []),
+    ...(file.success && environment.success ? findMissingVariables(file.data, environment.data) : []),
   ];
   const unsafe = [
     ...findOpenDatabase(variables).map((problem) => describeVariable(problem, env)),
@@ -112,6 +113,7 @@ export async function readConfig(env: Variables, commands: readonly Command[]): 
     linodeToken: secret(LINODE_TOKEN),
     linodeUrl: LINODE_API_URL,
     fencing: fencingOf(environment.data),
+    mailPassword: secret(environment.data.MAIL_PASSWORD),
     stateDir: stateDirOf(env),
     databaseUrl: secret(DATABASE_URL),
     configuredFiles: named.files,
@@ -119,6 +121,15 @@ export async function readConfig(env: Variables, commands: readonly Command[]): 
     logLevel: NONET_LOG_LEVEL,
     extensions: extensionsOf(path, { extensions }),
   };
+}
+
+/** What the file needs of the environment, and lacks. */
+function findMissingVariables(file: File, environment: Environment) {
+  const message = "the relay needs its password: set MAIL_PASSWORD, or the credential mail-password";
+  const relays = file.clusters.flatMap(({ mail }, at) =>
+    mail === undefined || environment.MAIL_PASSWORD !== undefined ? [] : [{ path: ["clusters", at, "mail"], message }],
+  );
+  return [...validateChatConfig(file, environment), ...relays];
 }
 
 /** One problem on the same line, several as a list. */

@@ -125,6 +125,25 @@ export const connectionLimit = operationWithReader(mariadbReader, {
   apply: ({ connections }) => [runScript(runSql, `SET GLOBAL max_connections = ${connections};\n`)],
 });
 
+/** In the folder of the data. */
+export const slowQueryFile = "slow-queries.log";
+export const slowQuerySeconds = 1;
+
+/** Whether a running server writes slow queries down. */
+export const slowQueryLog = operationWithReader(mariadbReader, {
+  name: "slow query log",
+  state: z.strictObject({ isOn: z.boolean() }),
+  key: () => slowQueryFile,
+  query: () => ({ sql: `SELECT CONCAT('on ', @@slow_query_log AND @@slow_query_log_file LIKE '%${slowQueryFile}');` }),
+  fromAnswer: (answer) => ({ isOn: /^on 1$/m.test(answer) }),
+  apply: () => [
+    runScript(
+      runSql,
+      `SET GLOBAL slow_query_log_file = '${slowQueryFile}', GLOBAL long_query_time = ${slowQuerySeconds}, GLOBAL slow_query_log = ON;\n`,
+    ),
+  ],
+});
+
 const DroppedDatabase = z.strictObject({ name: identifier, host: hostPattern, dropped: z.boolean() });
 
 /**

@@ -17,6 +17,9 @@ export const copiesBeside = ({ name }: Named): string => `../../.copies/${name}`
 export const sitesDisk = "/srv/sites";
 export const siteDisk = ({ name }: Named): string => `${sitesDisk}/${name}`;
 
+/** Where PHP writes down at which line of code a slow request was. */
+export const slowRequestLog = (site: Named): string => `${siteDisk(site)}/home/.slow-requests.log`;
+
 /** Where the files of a site lie that has no repository, and the shared folders of one that has. */
 export const ownFiles = (site: Named): string => `${siteFiles(site)}/site`;
 export const sharedFiles = (site: Named): string => `${siteFiles(site)}/shared`;
@@ -69,6 +72,8 @@ export const sitePrograms = {
   "close_folders.php": `${tools}/close_folders.php`,
   "compile_code.php": `${tools}/compile_code.php`,
   "judge_page.php": `${tools}/judge_page.php`,
+  "mark_preview.php": `${tools}/mark_preview.php`,
+  "open_copy.html": `${tools}/open_copy.html`,
   "mark_uploads.sh": `${tools}/mark_uploads`,
   "redirect.php": `${tools}/redirect.php`,
   "wp-config.php": `${tools}/wp-config.php`,

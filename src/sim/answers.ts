@@ -66,6 +66,12 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
         )
       : [],
   "left out": () => null,
+  gates: (simulated, node) =>
+    Object.fromEntries(
+      statesOf(simulated, node.name, "gate")
+        .map(({ name, until }) => [String(name), Number(until) * 1000] as const)
+        .filter(([, until]) => until > Date.now()),
+    ),
   "http get": (simulated, node, query) => pages(simulated, node, query as { url: string; times: number }),
   "site copies": (simulated, _node, query) => copiesOf(simulated, String(query)),
   "site writes": () => [

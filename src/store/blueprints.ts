@@ -6,6 +6,7 @@ import {
   withSite,
   withStorageMb,
   withWebCount,
+  withChangedSite,
 } from "../core/cluster.ts";
 import { canonicalJson } from "../core/json.ts";
 import { refuseReservedNames } from "../core/reserved-names.ts";
@@ -67,6 +68,7 @@ export function createBlueprintStore(store: Store, at: () => string): BlueprintS
     setStorageMb: (name, storageMb) => change(name, (known) => withStorageMb(known, storageMb)),
     setRegion: (name, region) => change(name, (known) => withRegion(known, region)),
     addSite: (name, site) => change(name, (known) => refuseReservedNames(withSite(known, site), known)),
+    changeSite: (name, site) => change(name, (known) => withChangedSite(known, site)),
     removeSite: (name, site) =>
       change(name, (known) => ({ ...known, sites: known.sites.filter((one) => one.name !== site) })),
   };
@@ -82,7 +84,12 @@ function keepScaled(configured: Blueprint, last: Blueprint, known: Blueprint): B
   const isSame = (read: (blueprint: Blueprint) => unknown) => read(configured) === read(last);
   const counted = isSame(({ nodes }) => nodes.web.count) ? withWebCount(configured, known.nodes.web.count) : configured;
   const sized = isSame(({ storageMb }) => storageMb) ? withStorageMb(counted, known.storageMb) : counted;
-  const start = isSame(({ regions }) => regions.cluster) ? withRegion(sized, known.regions.cluster) : sized;
+  const placed = isSame(({ regions }) => regions.cluster) ? withRegion(sized, known.regions.cluster) : sized;
+  const sites = configured.sites.map((site) => {
+    const read = ({ sites: all }: Blueprint) => all.find(({ name }) => name === site.name)?.phpWorkers;
+    return isSame(read) && read(known) !== undefined ? { ...site, phpWorkers: read(known) } : site;
+  });
+  const start = { ...placed, sites };
   return roles
     .filter((role) => isSame(({ nodes }) => nodes[role].type))
     .reduce((blueprint, role) => withMachineType(blueprint, role, known.nodes[role].type), start);

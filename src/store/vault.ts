@@ -60,6 +60,8 @@ export interface OpenVault extends Vault {
   learn(secret: Secret<string>): void;
   /** Adds this to the secrets of every cluster; kept in memory only. */
   giveFencing(access: FencingAccess): void;
+  /** The same for the password of the mail relay. */
+  giveMailPassword(password: Secret<string> | null): void;
   /** What files hold that the configuration names, by cluster and site; kept in memory only. */
   giveConfiguredFiles(files: ReadonlyMap<string, Secret<string>>): void;
 }
@@ -90,7 +92,7 @@ export async function openVault(
 ): Promise<OpenVault> {
   const known = new KnownSecrets();
   known.add(key.bytes.toString("hex"));
-  let fencing: FencingAccess | null = null;
+  const given: { fencing: FencingAccess | null; mailPassword?: Secret<string> | null } = { fencing: null };
   let configuredFiles: ReadonlyMap<string, Secret<string>> = new Map();
   const rows = openSecretRows(store, key, now);
   const { load, insert } = rows;
@@ -117,8 +119,7 @@ export async function openVault(
     secrets: async (cluster) => {
       const current = await getOrCreate(cluster, "secrets", StoredSecrets, () => createSecrets(cluster));
       const { sites: hosted } = await served(cluster);
-      const complete = await completeSecrets({ ...parts, sites, hosted }, cluster, current);
-      return { ...complete, fencing };
+      return { ...(await completeSecrets({ ...parts, sites, hosted }, cluster, current)), ...given };
     },
     hostKey: (cluster, node) => keyPair(cluster, `${hostKeyPrefix}${node}`),
     deployKey: (cluster, site) => keyPair(cluster, `${deployKeyPrefix}${site}`),
@@ -133,13 +134,14 @@ export async function openVault(
     ...openOneTimeSecrets(store, known, rows),
     scrub: (text) => known.scrub(text),
     learn: (value) => known.add(value.reveal()),
-    fencing: () => fencing,
+    fencing: () => given.fencing,
     configuredFile: (cluster, site = "") => configuredFiles.get(`${cluster}/${site}`) ?? null,
     giveConfiguredFiles: (files) => {
       configuredFiles = files;
       for (const text of files.values()) learnValues(text);
     },
-    giveFencing: (access) => void (fencing = remember(known, access)),
+    giveFencing: (access) => void (given.fencing = remember(known, access)),
+    giveMailPassword: (password) => void (given.mailPassword = remember(known, password)),
   };
 }
 

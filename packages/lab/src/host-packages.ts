@@ -52,7 +52,7 @@ const testPackages: readonly string[] = [
   ...["mariadb-server", "mariadb-backup", "corosync", "corosync-qnetd", "corosync-qdevice", "pacemaker"],
   ...["pacemaker-cli-utils", "resource-agents", "drbd-utils", "nagios4-core", "monitoring-plugins-basic"],
   ...["libnss3-tools", "libxml2-utils", "shellcheck", "pyflakes3", "postgresql", "chromium", "fonts-noto-color-emoji"],
-  ...["zsh", "fish", "jq", "git", "pebble", "dnsmasq-base", "restic", "rclone"],
+  ...["zsh", "fish", "jq", "git", "pebble", "dnsmasq-base", "restic", "rclone", "nullmailer"],
 ];
 
 /** The lab's commands that this machine does not have. */

@@ -154,6 +154,11 @@ if [ $# -eq 1 ]; then
     site=${folder#"$storage/"}
     /usr/lib/nonet/forget_version "${site%%/*}" "$(basename "$folder")" </dev/null || true
   done
+  # A copy for trying out has this link until visitors get it.
+  find "$storage"/*/previews -maxdepth 1 -name 'copy-*' -type l -mtime +13 2>/dev/null | while read -r link; do
+    site=${link#"$storage/"}
+    /usr/lib/nonet/forget_version "${site%%/*}" "$(basename "$(readlink "$link")")" </dev/null || true
+  done
   find "$storage"/*/files -maxdepth 1 -name '.part-*' -mtime +1 -exec rm -rf {} + 2>/dev/null || true
   find "$code"/*/home/.import -maxdepth 0 -mtime +1 -exec rm -rf {} + 2>/dev/null || true
   for unit in $(systemctl list-units --no-legend --plain 'site-*-worker-*.service' 2>/dev/null | cut -d ' ' -f 1); do

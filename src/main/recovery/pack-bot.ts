@@ -28,7 +28,12 @@ export async function packBot(
 }
 
 /** Tokens and addresses that a new machine needs as well. That of Linode itself stays out: who restores has one. */
-const packedVariables = [...Object.keys(ChatEnvironment.shape), "LINODE_FENCE_TOKEN", "LINODE_FENCE_URL"];
+const packedVariables = [
+  ...Object.keys(ChatEnvironment.shape),
+  "LINODE_FENCE_TOKEN",
+  "LINODE_FENCE_URL",
+  "MAIL_PASSWORD",
+];
 
 /** `nonet.yaml`, what it names as far as it has no mistakes, and variables as `.env`. */
 async function readBotFiles(env: NodeJS.ProcessEnv): Promise<Map<string, Buffer>> {

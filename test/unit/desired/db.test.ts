@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { Secret } from "../../../src/core/secret.ts";
-import { accountStage, dbStages } from "../../../src/desired/db.ts";
+import { dbStages } from "../../../src/desired/db.ts";
+import { accountStage } from "../../../src/desired/db-accounts.ts";
 import { aCluster, aSite, secrets } from "../../fixtures/cluster.ts";
 import { nodeNamed, sampleCluster } from "./sample.ts";
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { desiredItem } from "../../../../src/core/operation.ts";
-import { accountStage } from "../../../../src/desired/db.ts";
+import { accountStage } from "../../../../src/desired/db-accounts.ts";
 import { sitePassword } from "../../../../src/core/secrets.ts";
 import { droppedDatabase } from "../../../../src/ops/mariadb.ts";
 import { aCluster, aSite, secrets } from "../../../fixtures/cluster.ts";

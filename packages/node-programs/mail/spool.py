@@ -1,0 +1,103 @@
+"""Written by Nonet. Where the mails of a web server lie.
+
+A mail is one file in the format of nullmailer-queue(8), called NANOSECONDS.SITE.RANDOM. It changes its state by a rename, so it is never in
+two of them, and never in none.
+"""
+import json
+import os
+import pwd
+import time
+
+SPOOL = "/var/spool/nonet-mail"
+FOLDERS = {
+    # Not counted against the limit of its site yet; within it; over it; deleted by a person; sent by a copy of a site.
+    **{state: f"{SPOOL}/{state}" for state in ("new", "waiting", "held", "deleted", "captured")},
+    "sending": "/var/spool/nullmailer/queue",
+    "refused": "/var/spool/nullmailer/failed",
+}
+RELAY_LOG = f"{SPOOL}/relay.log"
+STORAGE = "/srv/www"
+# What web servers share: how much each site has sent, and the mails of those that were removed.
+SHARED = f"{STORAGE}/.mail"
+
+
+def read_settings():
+    with open("/etc/nonet/mail.json", encoding="utf-8") as file:
+        return json.load(file)
+
+
+def path_of(state, name):
+    return f"{FOLDERS[state]}/{name}"
+
+
+def site_of(name):
+    return name.split(".")[1]
+
+
+def time_of(name):
+    return int(name.split(".")[0]) / 1e9
+
+
+def list_mails(state, site=None):
+    """Oldest first, without the reports that nullmailer writes itself."""
+    names = os.listdir(FOLDERS[state]) if os.path.isdir(FOLDERS[state]) else []
+    ours = (name for name in names if name.count(".") == 2 and name.split(".")[0].isdigit())
+    return sorted(name for name in ours if site in (None, site_of(name)))
+
+
+def name_mail(site):
+    return f"{time.time_ns()}.{site}.{os.urandom(4).hex()}"
+
+
+def read_mail(state, name):
+    with open(path_of(state, name), "rb") as file:
+        return file.read()
+
+
+def sync_folder(path):
+    folder = os.open(path, os.O_RDONLY)
+    try:
+        os.fsync(folder)
+    finally:
+        os.close(folder)
+
+
+def write_file(path, content):
+    """Returns once it would survive a power cut."""
+    folder, name = os.path.split(path)
+    os.makedirs(folder, 0o700, exist_ok=True)
+    part = f"{folder}/.{name}"
+    with open(os.open(part, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as file:
+        file.write(content)
+        file.flush()
+        os.fsync(file.fileno())
+    os.rename(part, path)
+    sync_folder(folder)
+
+
+def move_mail(name, state, to):
+    """Its age in the new state begins now: nullmailer gives up on old files."""
+    os.makedirs(FOLDERS[to], 0o700, exist_ok=True)
+    if to == "sending":
+        user = pwd.getpwnam("mail")
+        os.chown(path_of(state, name), user.pw_uid, user.pw_gid)
+    os.utime(path_of(state, name))
+    os.rename(path_of(state, name), path_of(to, name))
+
+
+def wake_nullmailer():
+    try:
+        trigger = os.open("/var/spool/nullmailer/trigger", os.O_WRONLY | os.O_NONBLOCK)
+        try:
+            os.write(trigger, b"1")
+        finally:
+            os.close(trigger)
+    except OSError:
+        # It does not run, and looks at its queue when it starts.
+        pass
+
+
+def split_mail(content):
+    """Returns the recipients and the message."""
+    envelope, _, message = content.partition(b"\n\n")
+    return envelope.decode().split("\n")[1:], message

@@ -1,0 +1,64 @@
+import { z } from "zod";
+
+const host = String.raw`[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?`;
+
+/** A plain address, which can stand in a header and on a command line. */
+export const MailAddress = z
+  .string()
+  .max(254)
+  .regex(new RegExp(String.raw`^\w[\w.+-]*@${host}\.[A-Za-z0-9-]+$`), "a mail address looks like ops@example.org");
+
+/** The relay through which a cluster sends all its mail. */
+export const MailSettings = z.strictObject({
+  relay: z
+    .string()
+    .regex(new RegExp(String.raw`^${host}(?::[1-9]\d{0,4})?$`), {
+      error: "a relay looks like smtp.example.net or smtp.example.net:587",
+    })
+    .refine((relay) => Number(relay.split(":")[1] ?? 0) <= 65_535, "a port is at most 65535")
+    .meta({
+      description: "SMTP server of your mail service, with its port unless that is 2525.",
+      examples: ["smtp.example.net"],
+    }),
+  user: z
+    .string()
+    .regex(/^[!-~]+$/, "a user name has no spaces")
+    .meta({ description: "The account there; its password is `MAIL_PASSWORD`.", examples: ["nonet"] }),
+  spf: z
+    .string()
+    .regex(/^[\w-]+(?:\.[\w-]+)+$/, "write only the domain after include:, like spf.example.net")
+    .optional()
+    .meta({
+      description: "The domain that the service wants after `include:` in SPF records, for `/mail test`.",
+      examples: ["spf.example.net"],
+    }),
+  dkim: z
+    .string()
+    .regex(/^[\w-]+$/, "write only the selector before ._domainkey, like s1")
+    .optional()
+    .meta({ description: "The service's DKIM selector, for `/mail test`.", examples: ["s1"] }),
+  alarms: z
+    .array(MailAddress)
+    .default([])
+    .meta({
+      description:
+        "Who gets a mail from admin1 when the bot is silent for five minutes. The first one is also its sender.",
+      examples: [["ops@example.org"]],
+    }),
+});
+export type MailSettings = z.infer<typeof MailSettings>;
+
+/** How a site sends. */
+export const SiteMail = z.strictObject({
+  from: MailAddress.optional().meta({
+    description: "Its sender. Default: `noreply@` its first domain, `wordpress@` for WordPress.",
+    examples: ["shop@example.org"],
+  }),
+  hourly: z.int().min(0).max(100_000).default(200).describe("Recipients in an hour; further mails are held."),
+});
+
+/** Linode closes the ports 25, 465 and 587 for newer accounts, and relays offer 2525 for that reason. */
+export function parseRelay({ relay }: Pick<MailSettings, "relay">): { readonly host: string; readonly port: number } {
+  const [name = "", port = "2525"] = relay.split(":");
+  return { host: name, port: Number(port) };
+}

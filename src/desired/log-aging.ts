@@ -1,0 +1,39 @@
+import { unitItem } from "../ops/systemd.ts";
+import { readNodeProgram } from "../core/node-program.ts";
+import { fileItem } from "../ops/file.ts";
+import { directoryItem } from "../ops/paths.ts";
+import { apt } from "../ops/apt.ts";
+import { desiredItem } from "../core/operation.ts";
+import type { Stage } from "../core/converge.ts";
+import { sitesDisk, slowRequestLog } from "../ops/site-folders.ts";
+import { trafficLogs } from "../ops/facts/site-logs.ts";
+import { timerItems } from "./units.ts";
+import { toolsFolder } from "./corosync.ts";
+
+const program = `${toolsFolder}/age_logs.py`;
+
+const timer = timerItems("nonet-age-logs", {
+  description: "Shorten the addresses of visitors in old logs",
+  Service: [`ExecStart=/usr/bin/python3 -IS ${program} ${trafficLogs} /var/log/nginx`, "Nice=19", "LogLevelMax=notice"],
+  Timer: ["OnCalendar=*:17"],
+});
+
+/** PHP opens the file anew for each slow request; `find` follows no link that a site may have put there. */
+const slowRequests = `#!/bin/sh
+[ ! -d ${sitesDisk} ] || find ${sitesDisk} -maxdepth 3 -path '${slowRequestLog({ name: "*" })}' -type f -size +16M -delete
+`;
+
+/** Keeps the logs of nginx on balancers and web servers from holding whole addresses, and from growing for ever. */
+export const logAgingStages: readonly Stage[] = [
+  {
+    name: "aging of logs",
+    items: [
+      desiredItem(apt, { packages: ["logrotate", "python3"] }),
+      directoryItem(toolsFolder),
+      fileItem(program, readNodeProgram("logs/age_logs.py")),
+      fileItem("/etc/cron.daily/nonet-slow-requests", slowRequests, { mode: "0755" }),
+      ...timer.files,
+    ],
+  },
+  { name: "timers for logs", items: [timer.running, unitItem("logrotate.timer")] },
+];
