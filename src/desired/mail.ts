@@ -40,7 +40,7 @@ ExecStop=-/usr/bin/timeout 30 sh -c "while pgrep -u mail -x smtp >/dev/null; do 
  */
 const relayTimes = { sendtimeout: 60, pausetime: 15, maxpause: 120 };
 
-const quoteOption = (text: string): string => `'${text.replaceAll("'", `'"'"'`).replaceAll("\\", `'\\\\'`)}'`;
+const quoteOption = (text: string): string => `'${text.replaceAll("'", `'"'"'`)}'`;
 
 /** The password goes over TLS only, to a server whose certificate is valid. */
 function describeRemote(mail: MailSettings, password: Secret<string>): Secret<string> {

@@ -8,12 +8,14 @@
   manage_mail.py outcome NAME                 what the relay has said to it
   manage_mail.py leave                        gives all mails to the other web servers; nothing may send meanwhile
 """
+import html
 import json
 import os
 import re
 import socket
 import sys
 import time
+from contextlib import suppress
 
 import spool
 
@@ -30,7 +32,7 @@ def read_attempts():
     for part in text.split("Starting delivery:")[1:]:
         name = re.search(r"file: (\S+)", part)
         said = re.search(r"smtp: (Succeeded|Failed): (.*)|Sending (?:failed: +(.*)|(timed out))", part)
-        if name and said:
+        if name and said and spool.is_mail(name[1]):
             attempts.append({"name": name[1], "ok": said[1] == "Succeeded", "said": (said[2] or said[3] or said[4] or "")[:200]})
     return attempts
 
@@ -60,7 +62,7 @@ def describe_mail(state, name):
             text = body.get_payload(decode=True).decode(body.get_content_charset("utf-8"), "replace")
             if body.get_content_subtype() == "html":
                 text = re.sub(r"(?is)<(?:style|script).*?</(?:style|script)>|<a\s[^>]*?href=.([^'\"]*)[^>]*>|<[^>]*>", r" \1 ", text[:200_000])
-                text = re.sub(r"\s+", " ", text)
+                text = re.sub(r"\s+", " ", html.unescape(text))
     except (LookupError, ValueError, AttributeError):
         text = "(cannot be decoded)"
     shown = "waiting" if state in ("new", "sending") else state
@@ -84,7 +86,9 @@ def list_until(site, state, until):
 
 def move_mails(site, state, until, to):
     for name in list_until(site, state, until):
-        spool.move_mail(name, state, to)
+        # It may have moved on meanwhile.
+        with suppress(FileNotFoundError):
+            spool.move_mail(name, state, to)
 
 
 def send_test(key, name, address):
@@ -107,6 +111,7 @@ def find_outcome(name):
 
 def leave():
     """Nobody adopts the folder before this web server has none of its mails any more, so it may be interrupted at any moment."""
+    spool.finish_adoption()
     mails = [(state, name) for state in spool.FOLDERS for name in spool.list_mails(state)]
     if mails and not os.path.ismount(spool.STORAGE):
         sys.exit(f"{len(mails)} mails are on this web server, and it cannot reach the storage to hand them over.")

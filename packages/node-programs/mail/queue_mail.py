@@ -4,12 +4,14 @@ The kernel says which user has connected, so no site can send as another one, or
 """
 import fcntl
 import os
+import re
 import shutil
 import socket
 import struct
 import threading
 import time
 from collections import Counter
+from contextlib import suppress
 
 import spool
 from message import Refusal, prepare_mail
@@ -36,8 +38,11 @@ def is_copy(pid):
 
 
 def take_mail(stream, site, state):
-    length, _, named = stream.readline(2**16).decode("latin-1").rstrip("\n").partition(" ")
-    if not length.isdigit() or int(length) > MOST_BYTES:
+    head = stream.readline(2**16).decode("latin-1")
+    if not head.endswith("\n"):
+        raise Refusal("it has too many recipients")
+    length, _, named = head[:-1].partition(" ")
+    if not length.isdecimal() or len(length) > 20 or int(length) > MOST_BYTES:
         raise Refusal(f"a mail can have {MOST_BYTES // 2**20} MB at most")
     message = stream.read(int(length))
     if len(message) < int(length):
@@ -60,23 +65,35 @@ def answer(connection, pid, uid):
             said = "ok"
         except (Refusal, OSError) as error:
             said = str(error)
-        try:
-            connection.sendall(said.encode())
-        except OSError:
-            # Whoever sent it has gone.
-            pass
+        tell(connection, said)
+
+
+def tell(connection, said):
+    # Whoever sent the mail may have gone.
+    with suppress(OSError):
+        connection.sendall(said.encode())
+
+
+def accept(server):
+    connection, _ = server.accept()
+    pid, uid, _ = struct.unpack("3i", connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
+    if uid in SITES:
+        threading.Thread(target=answer, args=(connection, pid, uid), daemon=True).start()
+    else:
+        with connection:
+            tell(connection, "only the users of sites can send mail")
 
 
 def listen():
     server = socket.socket(fileno=3)
     server.setblocking(True)
     while True:
-        connection, _ = server.accept()
-        pid, uid, _ = struct.unpack("3i", connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
-        if uid in SITES:
-            threading.Thread(target=answer, args=(connection, pid, uid), daemon=True).start()
-        else:
-            connection.close()
+        try:
+            accept(server)
+        except (OSError, RuntimeError) as error:
+            # Out of descriptors or threads, until those that wait are answered.
+            print(f"connections wait: {error}", flush=True)
+            time.sleep(1)
 
 
 def admit_mails(key, names):
@@ -124,22 +141,12 @@ def feed_nullmailer():
 
 def adopt_mails():
     """Takes over what a removed web server has left. The rename decides who gets it, and nothing is sent before all of it is here."""
-    own = f"{spool.SHARED}/adopted.{socket.gethostname()}"
+    spool.finish_adoption()
     for entry in os.listdir(spool.SHARED) if os.path.isdir(spool.SHARED) else []:
-        if entry.startswith("left.") and not os.path.exists(own):
-            try:
-                os.rename(f"{spool.SHARED}/{entry}", own)
-            except OSError:
-                continue
-    if not os.path.isdir(own):
-        return
-    for entry in os.listdir(own):
-        state, _, name = entry.partition("-")
-        if state in spool.FOLDERS:
-            with open(f"{own}/{entry}", "rb") as file:
-                spool.write_file(spool.path_of(state, name), file.read())
-        os.remove(f"{own}/{entry}")
-    os.rmdir(own)
+        if entry.startswith("left."):
+            with suppress(FileNotFoundError):
+                os.rename(f"{spool.SHARED}/{entry}", spool.ADOPTED)
+            spool.finish_adoption()
 
 
 def tidy():
@@ -147,6 +154,10 @@ def tidy():
         for name in spool.list_mails(state):
             if time.time() - os.stat(spool.path_of(state, name)).st_mtime > days * 86400:
                 os.remove(spool.path_of(state, name))
+    # Reports of nullmailer about refused mails, which were refused too.
+    for name in spool.list_files("refused"):
+        if re.fullmatch(r"\d+\.\d+", name):
+            os.remove(spool.path_of("refused", name))
     if os.path.exists(spool.RELAY_LOG) and os.path.getsize(spool.RELAY_LOG) > 2**20:
         os.truncate(spool.RELAY_LOG, 0)
     kept.clear()

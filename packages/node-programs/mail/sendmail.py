@@ -18,8 +18,12 @@ def submit(recipients, message):
     try:
         connection.connect(SOCKET)
         envelope = "\0".join(recipients).encode(errors="replace").replace(b"\n", b" ")
-        # With its length, a mail that was cut off is not taken for whole.
-        connection.sendall(b"%d %s\n%s" % (len(message), envelope, message))
+        try:
+            # With its length, a mail that was cut off is not taken for whole.
+            connection.sendall(b"%d %s\n%s" % (len(message), envelope, message))
+        except (BrokenPipeError, ConnectionResetError):
+            # It has refused before the end, and says why.
+            pass
         answer = connection.recv(1000).decode()
     except OSError as error:
         answer = f"the mail queue of this web server did not take it ({error.strerror})"

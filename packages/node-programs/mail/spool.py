@@ -19,6 +19,7 @@ RELAY_LOG = f"{SPOOL}/relay.log"
 STORAGE = "/srv/www"
 # What web servers share: how much each site has sent, and the mails of those that were removed.
 SHARED = f"{STORAGE}/.mail"
+ADOPTED = f"{SHARED}/adopted.{os.uname().nodename}"
 
 
 def read_settings():
@@ -38,11 +39,18 @@ def time_of(name):
     return int(name.split(".")[0]) / 1e9
 
 
+def is_mail(name):
+    """The reports that nullmailer writes itself are none."""
+    return name.count(".") == 2 and name.split(".")[0].isdigit()
+
+
+def list_files(state):
+    return os.listdir(FOLDERS[state]) if os.path.isdir(FOLDERS[state]) else []
+
+
 def list_mails(state, site=None):
-    """Oldest first, without the reports that nullmailer writes itself."""
-    names = os.listdir(FOLDERS[state]) if os.path.isdir(FOLDERS[state]) else []
-    ours = (name for name in names if name.count(".") == 2 and name.split(".")[0].isdigit())
-    return sorted(name for name in ours if site in (None, site_of(name)))
+    """Oldest first."""
+    return sorted(name for name in list_files(state) if is_mail(name) and site in (None, site_of(name)))
 
 
 def name_mail(site):
@@ -83,6 +91,19 @@ def move_mail(name, state, to):
         os.chown(path_of(state, name), user.pw_uid, user.pw_gid)
     os.utime(path_of(state, name))
     os.rename(path_of(state, name), path_of(to, name))
+
+
+def finish_adoption():
+    """Fetches the mails that this web server has claimed on the storage."""
+    if not os.path.isdir(ADOPTED):
+        return
+    for entry in os.listdir(ADOPTED):
+        state, _, name = entry.partition("-")
+        if state in FOLDERS:
+            with open(f"{ADOPTED}/{entry}", "rb") as file:
+                write_file(path_of(state, name), file.read())
+        os.remove(f"{ADOPTED}/{entry}")
+    os.rmdir(ADOPTED)
 
 
 def wake_nullmailer():

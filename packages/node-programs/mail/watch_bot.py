@@ -52,7 +52,7 @@ def main(cluster, stamp, seconds, sender, *recipients):
                 return
     since = time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(last))
     lines = [f"Nonet has not checked {cluster} since {since}, so nothing is reported in chat.", "Start it again, or look at its network.", ""]
-    lines += [f"- {what}: {said}" for what, said in problems.items()] or ["Nagios finds nothing wrong with the cluster."]
+    lines += [f"- {what}: {said[:200]}" for what, said in problems.items()] or ["Nagios finds nothing wrong with the cluster."]
     send(sender, recipients, f"{cluster}: {'; '.join(['Nonet is silent', *list(problems)[:3]])}", lines)
     with open(TOLD, "w", encoding="utf-8") as file:
         json.dump(sorted(problems), file)
