@@ -1,5 +1,5 @@
 import { logAgingStages } from "./log-aging.ts";
-import { trafficItems, gateStages } from "./traffic.ts";
+import { trafficItems, trafficServerItems, gateStages } from "./traffic.ts";
 import { nodesWith } from "../core/cluster.ts";
 import type { Cluster, Node } from "../core/cluster.ts";
 import type { Stage } from "../core/converge.ts";
@@ -81,6 +81,7 @@ export function balancerStages(cluster: Cluster, secrets: ClusterSecrets): Stage
         ...trafficItems(cluster),
         ...certificateItems(cluster, secrets),
         fileItem(conf, balancerConf(cluster)),
+        ...trafficServerItems,
       ],
     },
     { name: "balancer", items: [balancerUnit(conf, authority, trafficFolder)] },

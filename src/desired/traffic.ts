@@ -1,4 +1,5 @@
 import { unitItem } from "../ops/systemd.ts";
+import { dropInItems, loadedUnitItem } from "../ops/unit-files.ts";
 import { unitPath } from "./units.ts";
 import type { Stage } from "../core/converge.ts";
 import { fileItem } from "../ops/file.ts";
@@ -7,12 +8,12 @@ import { directoryItem } from "../ops/paths.ts";
 import type { DesiredItem } from "../core/operation.ts";
 import { trafficLogs } from "../ops/facts/site-logs.ts";
 import { gatesFolder, gateNames } from "../ops/gates.ts";
-import { cacheHttp, cacheServer, cacheLocation } from "./page-cache.ts";
+import { cacheHttp, cacheServer, cacheLocation, cacheSockets } from "./page-cache.ts";
 import { listServedSites } from "../core/served-site.ts";
-import { Cluster } from "../core/cluster.ts";
+import type { Cluster } from "../core/cluster.ts";
 
-/** Crawlers say so in their name; that is all they share, as each comes from many addresses. */
-const crawlerName = String.raw`(?<![\w-])(?<named>[\w-]{0,30}(?:bot|spider|crawler)|meta-external[a-z]+|ChatGPT-User|GoogleOther|Scrapy)[/;)-]`;
+/** Crawlers say so in their name; that is all they share, as each comes from many addresses. CUBOT makes phones. */
+const crawlerName = String.raw`(?<![\w-])(?!cubot)(?<named>[\w-]{0,30}(?:bot|spider|crawler)|meta-external[a-z]+|facebookexternalhit|ChatGPT-User|GoogleOther|Scrapy)(?:[/;)-]|$)`;
 const staticFile = String.raw`\.(?:css|m?js|png|jpe?g|gif|webp|avif|svg|ico|woff2?|ttf)$`;
 
 /** A map has these words for itself. */
@@ -42,6 +43,13 @@ map "$own$request_method $crawler $uri" $crawling_client {
   "~*${staticFile}" "";
   "~^0(?:GET|HEAD) \S" "$site $crawler";
 }
+# Gates set these two.
+map "" $throttled_client {
+  default "";
+}
+map "" $paused {
+  default "";
+}
 # There is no limit for all who share an address: that would hit offices and mobile networks.
 limit_req_zone $login_client zone=logins:4m rate=10r/m;
 limit_req_zone $crawling_client zone=crawlers:1m rate=1r/s;
@@ -68,7 +76,7 @@ map $own$is_logged $is_visit {
 map $time_iso8601 $log_hour {
   "~^(?<day_and_hour>.{13})" $day_and_hour;
 }
-log_format traffic '$msec\t$remote_addr\t$status\t$upstream_response_time\t$upstream_cache_status\t$gate\t$crawler\t$asked_path';
+log_format traffic '$msec\t$remote_addr\t$status\t$upstream_response_time\t$upstream_http_x_nonet_cache\t$gate\t$crawler\t$asked_path';
 open_log_file_cache max=100 inactive=1m;
 ${cacheHttp(sites.filter(({ isCached }) => isCached).map(({ key }) => key))}`;
 }
@@ -80,7 +88,6 @@ export const passPath = (key: string): string => `/.nonet/pass/${key}`;
 
 /** The last change of a pause's page is its end. nginx writes a log with a variable name only where `root` exists. */
 const trafficServer = String.raw`root ${gatesFolder};
-uninitialized_variable_warn off;
 access_log /var/log/nginx/access.log combined if=$is_logged;
 access_log ${trafficLogs}/$site.$log_hour.log traffic if=$is_visit;
 limit_req zone=logins burst=20 nodelay;
@@ -102,7 +109,7 @@ location ~ "^${passPath("([0-9a-f]{32})").replace(".", "\\.")}$" {
 }
 ${cacheServer}`;
 
-/** Nodes get through a pause: a deploy asks for the site. */
+/** Nodes get through every gate: a deploy asks for the site. */
 const trafficLocation = `if (-f ${gatesFolder}/${gateNames.throttle("$remote_addr")}) {
   set $throttled_client $remote_addr;
 }
@@ -117,6 +124,7 @@ if (-f ${gatesFolder}/${gateNames.pass("$site", "$pass")}) {
 }
 if ($own) {
   set $paused "";
+  set $throttled_client "";
 }
 error_page 503 /.nonet/paused;
 if ($paused) {
@@ -139,12 +147,22 @@ StartLimitIntervalSec=0
 ExecStart=/bin/sh -c "while find ${gatesFolder} -mindepth 1 -newermt now -print -o -type f -delete | grep . >/dev/null; do sleep 2; done"
 `;
 
-/** What nginx on a balancer does for each site. What is read comes before what reads it. */
+/** nginx does not start where one that was killed has left its sockets. */
+const removeSockets = `[Service]
+ExecStopPost=/bin/rm -f ${cacheSockets.join(" ")}
+`;
+
+/** What `nginx.conf` of a balancer needs for its sites. What is read comes before what reads it. */
 export const trafficItems = (cluster: Cluster): DesiredItem[] => [
+  ...dropInItems("nginx.service", removeSockets),
   directoryItem(gatesFolder, { group: "www-data", mode: "0750" }),
   directoryItem(trafficLogs, { owner: "www-data", group: "adm", mode: "0750" }),
   directoryItem(trafficFolder),
   fileItem(`${trafficFolder}/http.conf`, trafficHttp(cluster)),
+];
+
+/** What its servers do for each site. These come after `nginx.conf`, because nginx would not start with them and an earlier one. */
+export const trafficServerItems: readonly DesiredItem[] = [
   fileItem(`${trafficFolder}/server.conf`, trafficServer),
   fileItem(`${trafficFolder}/location.conf`, trafficLocation),
 ];
@@ -157,5 +175,5 @@ export const gateStages: readonly Stage[] = [
       fileItem(unitPath(`${gatesUnit}.service`), gatesService),
     ],
   },
-  { name: "gates", items: [unitItem(`${gatesUnit}.path`)] },
+  { name: "gates", items: [loadedUnitItem("nginx.service"), unitItem(`${gatesUnit}.path`)] },
 ];
