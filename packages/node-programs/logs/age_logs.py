@@ -30,6 +30,7 @@ def shorten_file(path, target):
     before, part = os.stat(path), f"{os.path.dirname(path)}/.part"
     with (gzip.open if path.endswith(".gz") else open)(path, "rb") as source, (gzip.open if target.endswith(".gz") else open)(part, "wb") as file:
         file.writelines(ADDRESS.sub(shorten, line) for line in source)
+    os.chown(part, before.st_uid, before.st_gid if os.getuid() == 0 else -1)
     os.chmod(part, before.st_mode & 0o660)
     os.utime(part, (before.st_atime, before.st_mtime))
     try:

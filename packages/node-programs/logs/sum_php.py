@@ -12,6 +12,7 @@ import time
 from collections import Counter
 
 MOST_BYTES = 16 * 2**20
+SINGLE_SITE = "single-site"
 
 
 def read_end(path, owner=None):
@@ -32,10 +33,20 @@ def shorten_paths(text):
     return re.sub(r"/srv/[\w/]+?/(?:releases/[^/\s]+|files/[^/\s]+|current)/", "", text)
 
 
-def count_messages(text, start, domains):
+def find_cut_error(entry, site):
+    """nginx cuts an entry off at 2 KB, before it names site and page. Then only the file of a fatal error says whose it is."""
+    found = re.search(r"PHP message: (PHP Fatal error: .*?/srv/(?:www/)?(?:sites/([^/]+)/)?.*?)(?=; PHP message: |$)", entry, re.M)
+    return found[1] if found and (found[2] or SINGLE_SITE) == site else None
+
+
+def count_messages(text, start, site, domains):
     since, counts = time.strftime("%Y/%m/%d %H:%M:%S", time.localtime(start)), Counter()
     for entry in re.split(r"\n(?=\d{4}/\d\d/\d\d \d\d:)", text):
-        request = re.search(r', server: (\S+), request: "\S+ ([^?\s]*)', entry) if entry[:19] >= since else None
+        if entry[:19] < since:
+            continue
+        request = re.search(r', server: (\S+), request: "\S+ ([^?\s]*)', entry)
+        if request is None and (message := find_cut_error(entry, site)):
+            counts["", shorten_paths(message)[:300]] += 1
         if request is None or not any(fnmatch.fnmatch(request[1], domain) for domain in domains):
             continue
         messages = re.findall(r'PHP message: (.*?)(?=;? ?PHP message: |" while |$)', entry, re.M)
@@ -58,7 +69,8 @@ def count_places(text, start):
 
 def main(start, error_log, slow_log, uid, *domains):
     errors = "\n".join([read_end(f"{error_log}.1"), read_end(error_log), sys.stdin.buffer.read().decode(errors="replace")])
-    print(json.dumps({"messages": count_messages(errors, int(start), domains), "places": count_places(read_end(slow_log, int(uid)), int(start))}))
+    site = slow_log.split("/")[-3]
+    print(json.dumps({"messages": count_messages(errors, int(start), site, domains), "places": count_places(read_end(slow_log, int(uid)), int(start))}))
 
 
 main(*sys.argv[1:])

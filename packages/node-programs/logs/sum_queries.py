@@ -23,7 +23,7 @@ def read_end(path):
 
 def remove_values(query):
     plain = PARTS.sub(lambda part: part[1] or ("?" if part[2] else " "), query[:5000])
-    listed = re.sub(r"\?(?:\s*,\s*\?)+", "?", " ".join(plain.split()))
+    listed = re.sub(r"-?\?(?:\s*,\s*-?\?)+", "?", " ".join(plain.split()))
     return re.sub(r"\(\?\)(?:\s*,\s*\(\?\))+", "(?)", listed).partition(";")[0][:300]
 
 

@@ -18,8 +18,9 @@ REFUSED_SAMPLE = 256
 
 
 def read_lines(folder, site, start, end):
-    for hour in range(start // 3600, end // 3600 + 1):
-        path = f"{folder}/{site}.{time.strftime('%Y-%m-%dT%H', time.gmtime(hour * 3600))}.log"
+    # nginx names the files by the machine's time zone, whose hours begin at some quarter of an hour.
+    for hour in sorted({time.strftime("%Y-%m-%dT%H", time.localtime(at)) for at in range(start - start % 900, end, 900)}):
+        path = f"{folder}/{site}.{hour}.log"
         opener, path = (open, path) if os.path.exists(path) else (gzip.open, f"{path}.gz")
         if not os.path.exists(path):
             continue
@@ -46,7 +47,7 @@ def skip_until(file, size, start):
 
 
 def to_seconds(text):
-    """nginx has a time for each web server that it has asked, and none for a page from the cache."""
+    """nginx has a time for each web server that it has asked, and none where it has answered itself."""
     return 0 if text == "-" else sum(float(part) for part in text.replace(" :", ",").split(", ") if part != "-")
 
 
