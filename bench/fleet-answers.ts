@@ -35,7 +35,7 @@ export function answersOf(cluster: Cluster, node: Node): (script: string, now: n
   const asked = [
     truth,
     [...truth, reachableCorosyncPeers],
-    ...periodicChecks.map((check) => [...truth, ...check.facts(cluster, node)]),
+    ...periodicChecks.map((check) => [...truth, ...check.facts(cluster, node, Date.now())]),
   ];
   /** By the script without what differs each time. */
   const known = new Map<string, readonly Fact<unknown>[]>();

@@ -1,3 +1,4 @@
+import { addedServers } from "../src/core/night-records.ts";
 import { z } from "zod";
 import { ClusterName, roles } from "../src/core/cluster.ts";
 import { playbook } from "../src/core/playbook.ts";
@@ -31,6 +32,10 @@ export const scale = playbook({
     typeof count === "number"
       ? planScale(context, cluster, count)
       : planResize(context, { name: cluster, role, size: count }),
-  run: (run, { cluster, role, count }) =>
-    typeof count === "number" ? scaleWebs(run, cluster, count) : resizeRole(run, { name: cluster, role, size: count }),
+  async run(run, { cluster, role, count }) {
+    if (typeof count !== "number") return resizeRole(run, { name: cluster, role, size: count });
+    // Who names a number wants it to stay.
+    await addedServers.write(run.services.snapshots, cluster, []);
+    return scaleWebs(run, cluster, count);
+  },
 });

@@ -130,7 +130,7 @@ const nameTakenError = ({ name, domains }: HostedSite): OpsError =>
     code: "bad_site",
     message: `There is a site ${name} already, for ${domains.join(", ")}.`,
     state: "Nothing was changed.",
-    hint: "Choose another name, or add the domain in nonet.yaml.",
+    hint: "Choose another name, or add the domain with /site change.",
   });
 
 /** How people bring what a site shall have. */

@@ -1,3 +1,5 @@
+import { pluralize } from "../src/core/format.ts";
+import { siteFilesSince } from "../src/ops/facts/site-usage.ts";
 import { z } from "zod";
 import { ClusterName, type Cluster } from "../src/core/cluster.ts";
 import { siteDatabase, SiteName, type HostedSite } from "../src/core/hosted-site.ts";
@@ -135,11 +137,13 @@ async function describeSwitch(
 ): Promise<string> {
   const version = await findVersion(context, cluster, site, wanted);
   const { value } = await askWebServer(context, cluster, siteVersions(site));
-  // Both have the same database where only files were brought.
-  if ((value.served?.database ?? "0") === version.database) return "";
   const [latest = ""] = [version.name, value.served?.name ?? ""].toSorted().toReversed();
   const time = Date.parse(latest.replace(/(....)(..)(..)(..)(..)(..)/, "$1-$2-$3T$4:$5:$6Z"));
+  const { value: count } = await askWebServer(context, cluster, siteFilesSince(site, time / 1000));
+  const files = count === 0 ? "" : ` It lacks ${pluralize(count, "file")} that the live site has written since.`;
+  // Both have the same database where only files were brought.
+  if ((value.served?.database ?? "0") === version.database) return files;
   const own = siteDatabase(site);
   const database = version.database === "0" ? own : `${own}_${version.database}`;
-  return describeWrites(context, cluster, site, { time, database });
+  return `${await describeWrites(context, cluster, site, { time, database })}${files}`;
 }

@@ -1,3 +1,8 @@
+import { domainsOf } from "../src/core/blueprint.ts";
+import type { Json } from "../src/core/json.ts";
+import { describeSiteLife, describePauses } from "./steps/traffic/describe-site.ts";
+import { findServedSite } from "../src/core/served-site.ts";
+import { SiteName } from "../src/core/hosted-site.ts";
 import type { Cluster } from "../src/core/cluster.ts";
 import { listFileKeepers } from "../src/core/file-keeper.ts";
 import { findProblems } from "../src/checks/collect/observe-cluster.ts";
@@ -20,67 +25,89 @@ import { describeMissingSftp, sftpCommand } from "./steps/sites/sftp-command.ts"
 import { readReleases } from "./steps/sites/site-releases.ts";
 import { fromOutside } from "./steps/sites/visit-site.ts";
 
-/** Each site of a cluster: what it serves, what a visitor gets, what it can go back to, and its deploy key. */
+/** All sites of a cluster with what they serve and what a visitor gets, or one of them with its last ten minutes. */
 export const siteStatus = inspection({
   name: "site status",
-  summary: "Visit all sites of a cluster, and show their releases and deploy keys",
+  summary: "Visit all sites and show their releases; for one site, its requests, errors and speed",
   access: "viewer",
   title: "Visit all sites",
-  input: clusterInput,
+  input: clusterInput.extend({ site: SiteName.optional() }),
   // Once records of domains are written, or a slow page is computed, it is over.
   otherwise: ({ cluster }) => `/site status ${cluster}`,
-  async inspect(context, cluster) {
-    const { services } = context;
-    const { name, site, sites } = cluster.blueprint;
-    const own = site.domains
-      .slice(0, 1)
-      .map((domain) => ({ name: site.database.name, domain, path: "/", isOwn: true, certified: singleSiteName }));
-    const hosted = sites.map(({ name: one, domains: [domain = ""], check, source }) => ({
-      name: one,
-      domain,
-      path: check,
-      isOwn: source === undefined,
-      certified: one,
-    }));
-    const certificates = await describeCertificates(services, cluster);
-    // These say which records to write.
-    const domains = [...site.domains, ...sites.flatMap((one) => one.domains)];
-    const moved =
-      certificates.findings.length === 0
-        ? notObserved("nobody has to write any")
-        : await observeValue(context, () => lookAtDomains(context, cluster, domains));
-    const late = await findLateJobs(context, cluster);
-    const looks = await Promise.all([...own, ...hosted].map((one) => lookAt(context, cluster, one)));
-    const access = await describeAccess(services, cluster);
-    const none = `${name} has no sites: add one with /site add, or describe it under “sites” in nonet.yaml`;
-    if (looks.length === 0) return { findings: [createFinding("note", none)], data: { sites: [] } };
-    const cause = await findCause(context, cluster, looks);
-    const backups = await describeSiteBackups(context, cluster);
-    const table = {
-      columns: ["site", "domain", "release", "commit", "answer", "certificate", ...backups.columns],
-      rows: looks.map(({ row, certified }) => [...row, certificates.lasting(certified), ...backups.cells(certified)]),
-    };
+  async inspect(context, cluster, { site: name }) {
+    if (name === undefined) return describeSites(context, cluster, () => true);
+    const site = findServedSite(cluster.blueprint, name);
+    const [all, { traffic, ...life }] = await Promise.all([
+      describeSites(context, cluster, (key) => key === site.key),
+      describeSiteLife(context, cluster, site),
+    ]);
+    const { columns = [], rows: [row = []] = [] } = all.table ?? {};
+    const facts = columns.flatMap((column, at) => (at === 0 || !row[at] ? [] : [`${column}: ${row[at]}`]));
     return {
-      ...cause,
-      findings: [...looks.flatMap(({ findings }) => findings), ...cause.findings, ...late, ...certificates.findings],
-      table,
-      lines: [
-        ...looks.flatMap(({ earlier }) => earlier),
-        ...(moved.known && moved.value.mail !== "" ? [moved.value.mail] : []),
-        ...access,
-      ],
-      data: {
-        sites: table.rows.map(([one = "", domain = "", release = "", , , certificate = ""]) => ({
-          name: one,
-          domain,
-          release,
-          certificate,
-          ...backups.data(one === site.database.name ? singleSiteName : one),
-        })),
-      },
+      ...life,
+      findings: [...all.findings, ...life.findings],
+      lines: [facts.join("; "), ...life.lines, ...(all.lines ?? [])],
+      next: [...(all.next ?? []), ...life.next],
+      data: { ...all.data, traffic },
     };
   },
 });
+
+/** @param isWanted by the key of a site */
+async function describeSites(
+  context: PlanContext,
+  whole: Cluster,
+  isWanted: (key: string) => boolean,
+): Promise<Omit<InspectionReport, "data"> & { readonly data: Readonly<Record<string, Json>> }> {
+  const { services } = context;
+  const { name, site } = whole.blueprint;
+  const sites = whole.blueprint.sites.filter((one) => isWanted(one.name));
+  const cluster = { ...whole, blueprint: { ...whole.blueprint, sites } };
+  const own = site.domains
+    .slice(0, isWanted(singleSiteName) ? 1 : 0)
+    .map((domain) => ({ name: site.database.name, domain, path: "/", isOwn: true, certified: singleSiteName }));
+  const hosted = sites.map(({ name: one, domains: [domain = ""], check, source }) => ({
+    ...{ name: one, domain, path: check, isOwn: source === undefined, certified: one },
+  }));
+  const certificates = await describeCertificates(services, whole);
+  // These say which records to write.
+  const moved =
+    certificates.findings.length === 0
+      ? notObserved("nobody has to write any")
+      : await observeValue(context, () => lookAtDomains(context, cluster, domainsOf(cluster.blueprint)));
+  const [late, paused] = await Promise.all([findLateJobs(context, cluster), describePauses(context, cluster)]);
+  const looks = await Promise.all([...own, ...hosted].map((one) => lookAt(context, cluster, one)));
+  const none = `${name} has no sites: add one with /site add, or describe it under “sites” in nonet.yaml`;
+  if (looks.length === 0) return { findings: [createFinding("note", none)], data: { sites: [] } };
+  const cause = await findCause(context, whole, looks);
+  const backups = await describeSiteBackups(context, whole);
+  const table = {
+    columns: ["site", "domain", "release", "commit", "answer", "certificate", ...backups.columns],
+    rows: looks.map(({ row, certified }) => [...row, certificates.lasting(certified), ...backups.cells(certified)]),
+  };
+  return {
+    ...cause,
+    findings: [
+      ...looks.flatMap(({ findings }) => findings),
+      ...cause.findings,
+      ...paused,
+      ...late,
+      ...certificates.findings,
+    ],
+    table,
+    lines: [
+      ...looks.flatMap(({ earlier }) => earlier),
+      ...(moved.known && moved.value.mail !== "" ? [moved.value.mail] : []),
+      ...(await describeAccess(services, cluster)),
+    ],
+    data: {
+      sites: table.rows.map(([one = "", domain = "", release = "", , , certificate = ""]) => ({
+        ...{ name: one, domain, release, certificate },
+        ...backups.data(one === site.database.name ? singleSiteName : one),
+      })),
+    },
+  };
+}
 
 /** Keys with which sites fetch their code, and how people reach their files; a line each. */
 async function describeAccess({ vault }: Services, cluster: Cluster): Promise<string[]> {

@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import tls from "node:tls";
 import { openHarness } from "../bench/failover-harness.ts";
 import { submit } from "../src/chat/console/client.ts";
@@ -9,7 +10,7 @@ import { toFailure } from "../src/core/errors.ts";
 import type { Result } from "../src/core/playbook.ts";
 import type { Json } from "../src/core/json.ts";
 import { openBot } from "../src/main/bot.ts";
-import { readConfig } from "../src/main/config.ts";
+import { readConfig, type Config } from "../src/main/config.ts";
 import { demoConfigFor, openDemoEnvironment } from "../packages/demo/src/environment.ts";
 import { commands } from "../src/main/registry.ts";
 import { liveConfig } from "../src/main/reload.ts";
@@ -24,6 +25,9 @@ interface Typed {
   readonly said: string;
   readonly ok: boolean;
   readonly data: Json | undefined;
+  readonly text: string;
+  /** What the card said when it asked for approval. */
+  readonly plan: string;
   /** By `performance.now()`; that of the command when nobody was asked. */
   readonly approvedAt: number;
 }
@@ -35,6 +39,10 @@ interface Options {
   readonly lifeSeconds?: number;
   /** Zones that the account at Linode has, for wildcards. */
   readonly zones?: readonly string[];
+  /** Further keys of the cluster in nonet.yaml. */
+  readonly keys?: object;
+  /** What replaces parts of the bot's configuration. */
+  readonly settings?: Partial<Config>;
 }
 
 /** Says on the error output what happens, and when. */
@@ -44,7 +52,7 @@ export const report = (line: string): void => console.error(`${new Date().toISOS
  * The demo in the lab, which is built first where it is not yet, with a bot of this process and a certificate authority that this
  * process trusts. Where no lab can run, the process ends.
  */
-export async function openTrialLab({ sites = [], lifeSeconds, zones = [] }: Options = {}) {
+export async function openTrialLab({ sites = [], lifeSeconds, zones = [], keys, settings }: Options = {}) {
   const environment = await openDemoEnvironment(false, report);
   if (environment.reason !== null) {
     console.error(environment.reason);
@@ -57,34 +65,35 @@ export async function openTrialLab({ sites = [], lifeSeconds, zones = [] }: Opti
   if (environment.isNew) await rm(demoDir, { recursive: true, force: true });
   const demo = demoConfigFor(environment);
   const clusters = demo.clusters.map((cluster) =>
-    Blueprint.parse({ ...cluster, sites, certificates: { directory: authority.directory } }),
+    Blueprint.parse({ ...cluster, ...keys, sites, certificates: { directory: authority.directory } }),
   );
-  const config = { ...defaults, ...demo, clusters, stateDir: demoDir };
+  const config = { ...defaults, ...demo, clusters, stateDir: demoDir, ...settings };
   if (zones.length > 0) await serveZones(environment, authority, zones);
   const open = async () => openBot(await liveConfig(() => Promise.resolve(config)), environment.access);
   let bot = await open();
 
   /** Gives a command and approves what it asks. */
   const type = async (text: string): Promise<Typed> => {
-    let approvedAt = performance.now();
-    const { ok, verdict, data }: Pick<Result, "ok" | "verdict" | "data"> = await submit(
-      socketPath(demoDir),
-      text,
-      machineOwner,
-      {
-        card: () => undefined,
-        ask: ({ question }) => {
-          approvedAt = performance.now();
-          return Promise.resolve(question?.approveWith ?? null);
-        },
+    let [approvedAt, plan] = [performance.now(), ""];
+    const {
+      ok,
+      verdict,
+      data,
+      text: more = "",
+    }: Result = await submit(socketPath(demoDir), text, machineOwner, {
+      card: () => undefined,
+      ask: ({ question, verdict: summary }) => {
+        plan = `${summary} ${question?.text ?? ""}`;
+        approvedAt = performance.now();
+        return Promise.resolve(question?.approveWith ?? null);
       },
-    ).then(
+    }).then(
       ({ result }) => result,
       (error: unknown) => ({ ok: false, verdict: toFailure(error).message }),
     );
     const said = `${text}: ${ok ? "done" : "failed"}: ${verdict}`;
     report(said);
-    return { said, ok, data, approvedAt };
+    return { said, ok, data, text: more, plan, approvedAt };
   };
 
   const built = await type("/cluster build demo");
@@ -120,4 +129,33 @@ export async function openTrialLab({ sites = [], lifeSeconds, zones = [] }: Opti
       report("The machines are still there. End them: npm run lab -- down");
     },
   };
+}
+
+export type TrialLab = Awaited<ReturnType<typeof openTrialLab>>;
+
+/** Waits for something to happen. Returns after how many seconds it did; `null` if it did not within so many. */
+export async function waitUntil(
+  seconds: number,
+  hasHappened: () => boolean | Promise<boolean>,
+): Promise<number | null> {
+  const begun = performance.now();
+  while (!(await hasHappened())) {
+    if (performance.now() - begun > seconds * 1000) return null;
+    await setTimeout(500);
+  }
+  return Math.round((performance.now() - begun) / 100) / 10;
+}
+
+/** Runs the parts of a trial that are named, or all. Each prints a line of JSON; one that is not `ok` fails the trial. */
+export async function runParts(
+  trial: string,
+  parts: Readonly<Record<string, () => Promise<{ readonly ok: boolean }>>>,
+  named: readonly string[],
+): Promise<void> {
+  for (const part of named.length === 0 ? Object.keys(parts) : named) {
+    const run = parts[part] ?? (() => Promise.reject(new Error(`the parts are ${Object.keys(parts).join(", ")}`)));
+    const result = await run().catch((error: unknown) => ({ ok: false, error: String(error) }));
+    console.log(JSON.stringify({ trial, part, ...result, at: new Date() }));
+    if (!result.ok) process.exitCode = 1;
+  }
 }

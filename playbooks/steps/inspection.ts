@@ -19,6 +19,8 @@ const lines = z.array(z.string()).readonly();
 export const InspectionReport = z.object({
   /** The most severe first. */
   findings: z.array(Finding).readonly(),
+  /** The verdict where nothing is wrong, for an inspection that answers a question. */
+  answer: z.string().exactOptional(),
   table: Table.exactOptional(),
   /** Details, a line each. */
   lines: lines.exactOptional(),
@@ -98,7 +100,14 @@ export function countFindings(findings: readonly Finding[]): string {
   return problems === 0 ? "No problems." : `${pluralize(problems, "problem")}.`;
 }
 
-function toResult({ findings, lines = [], next = [], ...rest }: InspectionReport): HelpfulResult {
+function toResult({ findings, answer, lines = [], next = [], ...rest }: InspectionReport): HelpfulResult {
   const text = [...remainingFindings(findings), ...lines].join("\n");
-  return { ok: isFine(findings), verdict: summarizeFindings(findings), next, ...rest, ...(text !== "" && { text }) };
+  const problems = answer !== undefined && isFine(findings) ? undefined : summarizeFindings(findings);
+  return {
+    ok: isFine(findings),
+    verdict: [answer, problems].filter(Boolean).join("; "),
+    next,
+    ...rest,
+    ...(text !== "" && { text }),
+  };
 }

@@ -53,13 +53,13 @@ export async function getLastStatus(
   const byCommand = run?.result ? [statusOf(run, run.result)] : [];
   const byMonitoring = round?.snapshot ? [{ ...round.snapshot, runId: null }] : [];
   const [last] = [...byCommand, ...byMonitoring].toSorted((a, b) => b.at - a.at);
-  return last && { ...last, backups: round?.backups ?? null };
+  return last && { ...last, backups: round?.backups ?? null, sites: round?.sites ?? [] };
 }
 
 function statusOf(
   { id, finishedAt, queuedAt }: RunView,
   { ok, verdict, drawing }: Result,
-): Omit<LastStatus, "backups"> {
+): Omit<LastStatus, "backups" | "sites"> {
   return { at: Date.parse(finishedAt ?? queuedAt), ok, verdict, drawing: drawing ?? null, runId: id };
 }
 

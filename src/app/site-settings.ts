@@ -1,3 +1,4 @@
+import { formatSiteOptions } from "../core/site-options.ts";
 import type { HostedSite } from "../core/hosted-site.ts";
 import { OpsError } from "../core/errors.ts";
 import { Secret } from "../core/secret.ts";
@@ -12,7 +13,9 @@ export async function getSite(context: BotApiContext, ref: SiteRef, request: Api
   const site = await allowDeploy(context, ref, request, []);
   const { vault } = context.services;
   const settings = await readSettings(context, ref);
+  const described = (await context.services.clusters.configured(ref.cluster))?.sites ?? [];
   return {
+    options: described.some(({ name }) => name === site.name) ? null : formatSiteOptions(site),
     settings: [...settings.keys()],
     settingsFile: site.settings ?? null,
     isDeployed: site.source !== undefined,

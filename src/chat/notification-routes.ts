@@ -1,6 +1,6 @@
+import { TimeOfDay, Timezone, isWithin } from "../core/hours.ts";
 import { z } from "zod";
 import { Name } from "../auth/principals.ts";
-import { attempt } from "../core/attempt.ts";
 import type { ChatSettings } from "./settings.ts";
 import { listNames, type AccessConfig, type ConfigProblem, findUnknownName } from "../auth/access-config.ts";
 import { ClusterName } from "../core/cluster.ts";
@@ -14,11 +14,6 @@ import {
   type QuietHours,
   type Route,
 } from "../core/notice.ts";
-
-const TimeOfDay = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, "a time of day looks like 07:00");
-
-const isTimezone = (timeZone: string): boolean => attempt(() => Intl.DateTimeFormat("en", { timeZone })) !== undefined;
-const Timezone = z.string().refine(isTimezone, "a time zone looks like Europe/Berlin");
 
 /** Hours during which less severe notices are held back. */
 const Quiet = z
@@ -159,10 +154,3 @@ function channelRefsOf({ channels }: NotifySettings["accessConfig"], channel: st
 
 const isHeldBack = (quiet: z.infer<typeof Quiet>, { severity }: RoutingKey, at: number): boolean =>
   !isAtLeast(severity, quiet.below) && isWithin(quiet, at);
-
-/** Whether the local time is within the hours, also with daylight saving time. */
-function isWithin({ from, to, timezone }: QuietHours, at: number): boolean {
-  const clock = new Intl.DateTimeFormat("en-GB", { timeZone: timezone, hour: "2-digit", minute: "2-digit" });
-  const time = clock.format(at);
-  return from < to ? from <= time && time < to : time >= from || time < to;
-}

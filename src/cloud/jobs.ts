@@ -1,3 +1,4 @@
+import type { Cloud } from "../core/cloud.ts";
 import { getEvent, getEvents, getLinode } from "@linode/api-v4";
 import { OpsError } from "../core/errors.ts";
 import type { LinodeClient } from "./client.ts";
@@ -24,6 +25,17 @@ export async function readLinode(client: LinodeClient, id: number): Promise<Lino
 async function events(client: LinodeClient, id: number): Promise<EventResponse[]> {
   const filter = { "entity.id": id, "entity.type": "linode", "+order_by": "created", "+order": "desc" };
   return client.all(`read the events of Linode ${id}`, eventSchema, (params) => getEvents(params, filter));
+}
+
+const boots = new Set(["linode_boot", "linode_reboot", "lassie_reboot", "host_reboot"]);
+
+/** See `Cloud.listJobsSinceBoot`. Ids rise with time, also within one second. */
+export async function listJobsSinceBoot(client: LinodeClient, id: number): ReturnType<Cloud["listJobsSinceBoot"]> {
+  const all = (await events(client, id)).toSorted((a, b) => a.id - b.id);
+  const booted = all.findLastIndex(
+    ({ action, status }) => boots.has(action) && ["finished", "notification"].includes(status),
+  );
+  return all.slice(booted + 1).map(({ action, created }) => ({ action, at: Date.parse(`${created}Z`) }));
 }
 
 /** Throws when the job failed, else says whether it has ended. */

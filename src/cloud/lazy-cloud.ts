@@ -24,6 +24,7 @@ export function lazyCloud(options: LinodeOptions): Cloud {
     deleteNode: async (...args) => (await load()).deleteNode(...args),
     boot: async (...args) => (await load()).boot(...args),
     shutdown: async (...args) => (await load()).shutdown(...args),
+    listJobsSinceBoot: async (...args) => (await load()).listJobsSinceBoot(...args),
     prices: async (...args) => (await load()).prices(...args),
     regions: async (...args) => (await load()).regions(...args),
     findImage: async (...args) => (await load()).findImage(...args),

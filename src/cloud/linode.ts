@@ -1,3 +1,4 @@
+import { listJobsSinceBoot } from "./jobs.ts";
 import type { Cloud, CloudContext } from "../core/cloud.ts";
 import { allowsConfigInterfaces, findImage, findToken, whoAmI } from "./account.ts";
 import { ensureExtraIpv4, readAddresses, shareIpv4 } from "./addresses.ts";
@@ -48,6 +49,7 @@ export function linodeCloud(options: LinodeOptions): Cloud {
     deleteNode: (id, tag, context) => deleteNode(clientFor(context), id, tag),
     boot: (id, context) => boot(clientFor(context), id),
     shutdown: (id, context) => shutdown(clientFor(context), id),
+    listJobsSinceBoot: (id, context) => listJobsSinceBoot(clientFor(context), id),
     extraIpv4MonthlyUsd,
     findImage: (id, context) => findImage(clientFor(context), id),
     allowsConfigInterfaces: (context) => allowsConfigInterfaces(clientFor(context)),

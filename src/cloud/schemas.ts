@@ -55,6 +55,8 @@ export const eventSchema = z.object({
   action: z.string(),
   status: z.string(),
   percent_complete: z.number().nullable(),
+  /** UTC, without a zone. */
+  created: z.string().optional(),
   message: z.string().nullish(),
 });
 export type EventResponse = z.infer<typeof eventSchema>;

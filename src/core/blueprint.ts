@@ -1,3 +1,5 @@
+import { NightSettings } from "./night-settings.ts";
+import { CertificateSettings } from "./certificate-settings.ts";
 import { MailSettings } from "./mail-settings.ts";
 import { HostedSites } from "./hosted-sites.ts";
 import { z } from "zod";
@@ -103,6 +105,11 @@ const BlueprintKeys = z.strictObject({
           count: WebCount.default(2).describe(
             "How many; `/cluster scale` changes it as well, and the latest change counts.",
           ),
+          max: WebCount.optional().meta({
+            description:
+              "How many there may be [under load](nights.md#full-and-quiet-again). Those that are added for it leave by themselves.",
+            examples: [4],
+          }),
           type: type("g6-nanode-1"),
         })
         .prefault({})
@@ -174,31 +181,7 @@ const BlueprintKeys = z.strictObject({
       "Zones at Linode in which `/site add` may write missing records of new sites; left out, all of the account.",
     examples: [["example.org"]],
   }),
-  certificates: z
-    .strictObject({
-      email: z
-        .email()
-        .optional()
-        .meta({
-          description:
-            "Where an authority writes when something is wrong. Let's Encrypt writes to nobody, but Nonet does.",
-          examples: ["ops@example.org"],
-        }),
-      directory: z
-        .url({ protocol: /^https$/ })
-        .default("https://acme-v02.api.letsencrypt.org/directory")
-        .describe("The authority: address of its ACME directory."),
-      file: z
-        .string()
-        .regex(/^(?!-)[^\0\r\n]+$/)
-        .optional()
-        .meta({
-          description:
-            "PEM file beside `nonet.yaml` with a certificate of your own, those of its authorities and its key; Nonet orders none then.",
-          examples: ["example-org.pem"],
-        }),
-    })
-    .optional()
+  certificates: CertificateSettings.optional()
     .describe(
       "Has Nonet [order and renew](sites.md#certificates) a certificate for each site, under the terms of the authority.",
     )
@@ -218,6 +201,7 @@ const BlueprintKeys = z.strictObject({
   mail: MailSettings.optional().describe(
     "The relay through which sites [send mail](daily-life.md#mail); without it they cannot.",
   ),
+  nights: NightSettings.optional().describe("What Nonet may do [alone at night](nights.md), after `/nights allow`."),
   fencing: z
     .strictObject({ lb: z.boolean().default(false).describe("Whether balancers fence each other.") })
     .prefault({})
@@ -225,7 +209,9 @@ const BlueprintKeys = z.strictObject({
 });
 
 /** The desired state of a cluster, from `nonet.yaml`. Every version is stored. Contains no secrets. */
-export const Blueprint = BlueprintKeys.superRefine(({ site, sites }, context) => {
+export const Blueprint = BlueprintKeys.superRefine(({ site, sites, nights, nodes }, context) => {
+  if (nights?.may.includes("scale") === true && nodes.web.max === undefined)
+    context.addIssue({ code: "custom", path: ["nights", "may"], message: "scale needs a limit: add nodes.web.max" });
   for (const [at, { name, domains }] of sites.entries()) {
     const add = (path: (string | number)[], message: string) =>
       context.addIssue({ code: "custom", path: ["sites", at, ...path], message });

@@ -7,7 +7,7 @@ import type { RunView } from "./run-events.ts";
 import type { Lock } from "./cards/run-queue-position.ts";
 import type { Option } from "./option.ts";
 import type { ChannelRef } from "./notifier.ts";
-import type { BackupSummary } from "./monitoring.ts";
+import type { BackupSummary, SiteSummary } from "./monitoring.ts";
 import type { Notice } from "./notice.ts";
 import type { Result } from "./playbook.ts";
 import type { SiteChange, SiteRef, SiteView } from "./site-view.ts";
@@ -82,6 +82,7 @@ export interface LastStatus {
   readonly runId: string | null;
   /** As monitoring saw them last; `null` without backups. */
   readonly backups: BackupSummary | null;
+  readonly sites?: readonly SiteSummary[];
 }
 
 /** The API that all adapters use: console, Slack, Discord and web console. Errors are worded for the caller. */

@@ -18,8 +18,9 @@ export function usage(command: Command): string {
   return [`/${command.name}`, ...options].join(" ");
 }
 
-/** Whether a word only names the next option, as in `to lb2`. */
-export const isKeyword = (word: string, next: string | undefined): boolean => word === "to" && word === next;
+/** Whether a word only names the next option, as in `to lb2` and `since 10:00`. */
+export const isKeyword = (word: string, next: string | undefined): boolean =>
+  ["to", "since"].includes(word) && word === next;
 
 /** Why a command cannot be used as it was typed. */
 export const inputError = (command: Command, message: string): OpsError =>

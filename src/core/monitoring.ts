@@ -47,6 +47,40 @@ export interface BackupSummary {
   readonly proven: number | null;
 }
 
+/** A site in the last ten minutes, as monitoring saw it. Times are milliseconds since 1970. */
+export interface SiteSummary {
+  readonly name: string;
+  /** `idle` without requests, `failing` when one in twenty fails. */
+  readonly state: "serving" | "idle" | "paused" | "failing" | "unknown";
+  readonly visitors: number;
+  readonly requests: number;
+  readonly errors: number;
+  readonly release: string | null;
+  readonly certificateUntil: number | null;
+  /** Everything that was written before can be restored. */
+  readonly backedUpAt: number | null;
+}
+
+/** A node that has stopped answering, and is not well again yet. Times are milliseconds since 1970. */
+export interface NodeLoss {
+  /** When it went for the first time, and for the last time. */
+  readonly since: number;
+  readonly offSince: number;
+  /** `null` while it does not answer. */
+  readonly backAt: number | null;
+}
+
+/** How busy the web servers are. Times are milliseconds since 1970. */
+export interface LoadSummary {
+  readonly at: number;
+  /** Of the last ten. */
+  readonly tightMinutes: number;
+  /** They are full, and neither a crawler nor the database is why. */
+  readonly needsServer: boolean;
+  /** Since when one server fewer would have been enough, with nothing wrong. */
+  readonly quietSince: number | null;
+}
+
 /** The result of the latest monitoring checks of a cluster. Times are milliseconds since 1970. */
 export interface CheckRound {
   readonly cluster: string;
@@ -65,6 +99,10 @@ export interface CheckRound {
   readonly snapshot: ClusterSnapshot | null;
   /** `null` for a cluster without backups; earlier versions stored none. */
   readonly backups?: BackupSummary | null;
+  readonly sites?: readonly SiteSummary[];
+  readonly load?: LoadSummary | null;
+  /** By the names of nodes. */
+  readonly losses?: Readonly<Record<string, NodeLoss>>;
 }
 
 /** Reads monitoring results. */

@@ -1,3 +1,4 @@
+import type { DailyHours } from "./hours.ts";
 import type { CardAction, SuggestedCommand } from "./action.ts";
 import type { ChannelRef } from "./channel-ref.ts";
 import { formatDuration, formatUtcTime } from "./format.ts";
@@ -37,6 +38,8 @@ export interface NoticeInput {
   readonly runId?: string | null;
   /** The subject by which channels are chosen, where it is another one than `topic`. */
   readonly audience?: Topic;
+  /** Channels get it at once, although it calls nobody. */
+  readonly ignoresQuietHours?: boolean;
 }
 
 /** How a problem was resolved. */
@@ -47,7 +50,7 @@ export interface NoticeResolution {
 }
 
 /** A notification with its state. Times are milliseconds since 1970. */
-export interface Notice extends Omit<Required<NoticeInput>, "topic" | "audience"> {
+export interface Notice extends Omit<Required<NoticeInput>, "topic" | "audience" | "ignoresQuietHours"> {
   readonly id: string;
   /** A `digest` lists the notices that quiet hours delayed. */
   readonly topic: Topic | "digest";
@@ -65,12 +68,7 @@ export interface Notice extends Omit<Required<NoticeInput>, "topic" | "audience"
   readonly seq: number;
 }
 
-/** Daily quiet hours: `22:00` to `07:00` in `Europe/Berlin`. */
-export interface QuietHours {
-  readonly from: string;
-  readonly to: string;
-  readonly timezone: string;
-}
+export type QuietHours = DailyHours;
 
 /** People who are called about a critical notice, unless somebody has acknowledged it by then. */
 export interface Call {

@@ -54,9 +54,6 @@ export function findServedSite(blueprint: Blueprint, wanted: string): ServedSite
   });
 }
 
-/** With their jobs, they stay below the number of processes that a site may have. */
-export const mostWorkers = 200;
-
 /**
  * How many pages of a site a web server computes at once: what fits into the site's share of the memory, at 60 MB each. A Nanode has
  * 1 GB, and other plans at least 2 GB for each of the processors that end their names.

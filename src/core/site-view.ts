@@ -1,3 +1,5 @@
+import type { SiteOptions } from "./site-options.ts";
+
 /** A hosted site. */
 export interface SiteRef {
   readonly cluster: string;
@@ -12,6 +14,8 @@ export interface SiteView {
   readonly settingsFile: string | null;
   /** Whether it has a repository. */
   readonly isDeployed: boolean;
+  /** `null` for a site that `nonet.yaml` describes. */
+  readonly options: SiteOptions | null;
   readonly push: { readonly path: string; readonly secret: string };
 }
 

@@ -1,3 +1,4 @@
+import type { SiteSummary } from "./monitoring.ts";
 import type { Card } from "./cards/card.ts";
 import type { Failure } from "./errors.ts";
 
@@ -24,6 +25,8 @@ export interface ClusterSummary {
   readonly name: string;
   /** Names of its hosted sites. */
   readonly sites: readonly string[];
+  /** Empty before monitoring has checked them. */
+  readonly siteStates: readonly SiteSummary[];
   /** `null` before the first check. */
   readonly look: {
     /** The run that checked it; `null` for monitoring. */

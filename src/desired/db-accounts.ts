@@ -38,7 +38,7 @@ loose_character_set_collations = utf8mb4=utf8mb4_general_ci
 
 /** Connections for one site: one for each page that its web servers compute at once, and jobs run beside them. */
 const connectionsOf = (cluster: Cluster, site: HostedSite): number =>
-  nodesWith(cluster, "web").reduce((sum, web) => sum + countWorkers(site, web.machineType ?? web.type), 20);
+  nodesWith(cluster, "web").reduce((sum, web) => sum + countWorkers(site, web.type), 20);
 
 /** The single site computes as many as the memory of its web servers allows. */
 const ownConnections = 120;

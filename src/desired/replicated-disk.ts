@@ -45,7 +45,8 @@ function drbdConf(cluster: Cluster, secrets: ClusterSecrets): Secret<string> {
     fencing resource-and-stonith;
     # The dynamic default starts at a few hundred KB/s.
     c-plan-ahead 0;
-    resync-rate 100M;
+    # Less than half of the smallest plan's network, which Corosync shares: a node that it misses is fenced.
+    resync-rate 50M;
   }
   handlers {
     # Those of DRBD 8.4, which is what Debian's kernel has. As long as fencing may take, and for a new coordinator longer.

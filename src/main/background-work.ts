@@ -1,3 +1,6 @@
+import { keepNights } from "../nights/keeper.ts";
+import { watchBuiltClusters } from "./watch-clusters.ts";
+import type { NightParts } from "../nights/parts.ts";
 import type { Services } from "../core/services.ts";
 import type { Engine } from "../engine/engine.ts";
 import { startMonitorLoop, type MonitorHandle } from "../monitor/monitor.ts";
@@ -5,14 +8,15 @@ import type { State } from "../store/state.ts";
 import { createMonitorMetrics } from "../telemetry/monitor-metrics.ts";
 import { watchBackups } from "./backup-keeper.ts";
 import type { Config } from "./config.ts";
-import { openCertificateKeeper, watchCertificates } from "./site-certificates.ts";
+import { openCertificateKeeper } from "./site-certificates.ts";
 import type { Telemetry } from "./telemetry.ts";
 
-/** Starts what the bot does by itself: it looks after clusters, their certificates and their backups. */
+/** Starts what the bot does by itself: it looks after clusters, their certificates, their backups and their nights. */
 export function startBackgroundWork(
   { metricHistory, store }: State,
   services: Services,
   engine: Engine,
+  rules: NightParts["rules"],
   current: () => Config,
   { log, metrics }: Telemetry,
 ): MonitorHandle {
@@ -20,7 +24,8 @@ export function startBackgroundWork(
   const stopping = new AbortController();
   const { signal } = stopping;
   const logged = (message: string) => ({ signal, onError: (error: unknown) => log.error({ err: error }, message) });
-  const certificates = watchCertificates(
+  // Monitoring only tells people: it may be off for a cluster, and waits while a node is slow or a run changes something.
+  const certificates = watchBuiltClusters(
     services,
     monitorStore,
     openCertificateKeeper(services, engine, signal),
@@ -32,6 +37,13 @@ export function startBackgroundWork(
     { store, stateDir: current().stateDir },
     logged("The backups of a cluster could not be looked after."),
   );
+  const hasChat = () => (current().chat.slack ?? current().chat.discord) !== null;
+  const nights = watchBuiltClusters(
+    services,
+    monitorStore,
+    keepNights({ services, engine, rules, hasChat, signal }),
+    logged("The night of a cluster could not be looked after."),
+  );
   const monitoring = startMonitorLoop({
     ...{ services, monitorStore, mutes, onRound: createMonitorMetrics(metrics) },
     settings: () => current().watch,
@@ -41,7 +53,7 @@ export function startBackgroundWork(
   return {
     async stop(signal) {
       stopping.abort();
-      await Promise.all([certificates, backups, monitoring.stop(signal)]);
+      await Promise.all([certificates, backups, nights, monitoring.stop(signal)]);
       await metricHistory
         .flush()
         .catch((error: unknown) => log.error({ err: error }, "The last metric samples could not be stored."));

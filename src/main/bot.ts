@@ -130,7 +130,7 @@ async function serve(parts: BotParts): Promise<Bot> {
     api,
     keySource: state.keySource,
     async listen() {
-      monitoring ??= startBackgroundWork(state, services, engine, live.current, telemetry);
+      monitoring ??= startBackgroundWork(state, services, engine, parts.authorizer, live.current, telemetry);
       return chats.listen(api);
     },
     reload: () => reload(live, parts.saveBlueprints, telemetry.reloadLog),

@@ -4,14 +4,12 @@ import { deactivateAccount } from "../acme/deactivation.ts";
 import { orderCertificate } from "../acme/order.ts";
 import { findRenewal } from "../acme/renewal.ts";
 import { installCertificate } from "../../playbooks/install-certificate.ts";
-import { joinInventory, nodesWith, type Cluster } from "../core/cluster.ts";
+import { nodesWith, type Cluster } from "../core/cluster.ts";
 import { findDifferences } from "../core/converge.ts";
-import type { MonitorStore } from "../core/monitoring.ts";
 import type { Services } from "../core/services.ts";
 import { balancerUnit, certificateItems } from "../desired/site-certificate.ts";
 import type { Engine } from "../engine/engine.ts";
 import { createCertificateRequest, readSignedCertificate } from "../store/pki.ts";
-import { watchClusters, type WatchOptions } from "./watch-clusters.ts";
 
 const deadlineMs = 30_000;
 
@@ -49,23 +47,4 @@ export function openCertificateKeeper(
       for (let tries = 0; tries < 60 && !(await isInstalled(cluster)); tries += 1) await clock.sleep(1000, aborted);
     },
   });
-}
-
-/**
- * Looks after the certificates of all clusters of this instance. Monitoring only tells people: it may be off for a cluster, and waits
- * while a node is slow or a run changes something.
- */
-export function watchCertificates(
-  services: Services,
-  monitorStore: Pick<MonitorStore, "isOwn" | "isBuilt">,
-  keep: (cluster: Cluster) => Promise<void>,
-  options: WatchOptions,
-): Promise<void> {
-  const { clusters } = services;
-  const visit = async (name: string): Promise<void> => {
-    const [blueprint, inventory] = await Promise.all([clusters.blueprint(name), clusters.inventory(name)]);
-    const cluster = blueprint && inventory && joinInventory(blueprint, inventory);
-    if (cluster !== undefined && (await monitorStore.isBuilt(name))) await keep(cluster);
-  };
-  return watchClusters(services, monitorStore, visit, options);
 }

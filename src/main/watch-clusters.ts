@@ -1,3 +1,4 @@
+import { Cluster, joinInventory } from "../core/cluster.ts";
 import type { MonitorStore } from "../core/monitoring.ts";
 import type { Services } from "../core/services.ts";
 
@@ -31,4 +32,20 @@ export async function watchClusters(
       .catch(report);
     await clock.sleep(everyMs, signal).catch(() => undefined);
   }
+}
+
+/** The same for clusters that are completely built. */
+export function watchBuiltClusters(
+  services: Pick<Services, "clusters" | "clock">,
+  monitorStore: Pick<MonitorStore, "isOwn" | "isBuilt">,
+  keep: (cluster: Cluster) => Promise<void>,
+  options: WatchOptions,
+): Promise<void> {
+  const { clusters } = services;
+  const visit = async (name: string): Promise<void> => {
+    const [blueprint, inventory] = await Promise.all([clusters.blueprint(name), clusters.inventory(name)]);
+    const cluster = blueprint && inventory && joinInventory(blueprint, inventory);
+    if (cluster !== undefined && (await monitorStore.isBuilt(name))) await keep(cluster);
+  };
+  return watchClusters(services, monitorStore, visit, options);
 }

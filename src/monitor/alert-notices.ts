@@ -8,7 +8,7 @@ type Raise = Extract<AlertTransition, { kind: "raise" }>;
 type Resolve = Extract<AlertTransition, { kind: "resolve" }>;
 
 export function alertNotice(cluster: string, { alert, since }: Raise): NoticeInput {
-  const { key, severity, title, text, facts = [], next } = alert;
+  const { key, severity, title, text, facts = [], next, more = [] } = alert;
   const mute = {
     command: `/notices mute ${cluster} 1h "${key}" Muted for an hour with the button of its notice.`,
     label: "Mute 1 h",
@@ -16,7 +16,7 @@ export function alertNotice(cluster: string, { alert, since }: Raise): NoticeInp
   return {
     ...{ topic: "watch", key: alertNoticeKey(cluster, key), severity, cluster, title: `${cluster}: ${title}`, text },
     facts: [...facts, ["since", formatUtcTime(since)]],
-    next: next ? [next, mute] : [mute],
+    next: [...(next ? [next] : []), ...more, mute],
   };
 }
 

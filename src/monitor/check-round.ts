@@ -1,3 +1,5 @@
+import { weighRound } from "./weigh-round.ts";
+import { findSiteSummaries, findLoadSummary } from "./site-check.ts";
 import { yieldToEventLoop } from "../core/event-loop.ts";
 import type { Cluster } from "../core/cluster.ts";
 import type { Json } from "../core/json.ts";
@@ -5,7 +7,6 @@ import type { MetricSample } from "../core/metric-history.ts";
 import {
   isMuted,
   activeRun,
-  type CheckSchedule,
   type CheckRoundRecord,
   type ActiveAlert,
   type ClusterSnapshot,
@@ -27,7 +28,7 @@ import { metricSamples, stateSamples } from "../checks/alerts/metrics.ts";
 import { isConfirmedDown } from "../checks/alerts/unreachable.ts";
 import { checkConsistency } from "../checks/alerts/consistency.ts";
 import { queryNodes, queryOtherSources, type NodeAnswer } from "./query-nodes.ts";
-import type { PeriodicCheck, CheckStates } from "./periodic-check.ts";
+import type { PeriodicCheck } from "./periodic-check.ts";
 import { markAllDue, evaluateChecks, nextDueCheck } from "./evaluate-checks.ts";
 import { nodesToSkip, backOff } from "./node-timeouts.ts";
 import type { MonitorState, CheckRoundContext, ResponseTimes } from "./monitor-state.ts";
@@ -77,16 +78,21 @@ export async function runCheckRound(
   const moves = checkRoleMoves(observation, before.homes, { now, changes });
   const unreachable = [...silent, ...before.silent];
   const periodic = evaluateChecks(context.schedules, due, replies, { cluster, now, last, external, unreachable });
-  const { memory, transitions } = updateAlerts(
-    before.alerts,
-    mergeResults(checkConsistency(observation), moves.result, periodic.result),
-    await alertContext(context, now, explainedBy !== null),
-  );
+  const found = mergeResults(checkConsistency(observation), moves.result, periodic.result);
+  const queried = [...roundTripTimes(replies).keys()];
+  const { result, ...lost } = await weighRound(services, found, {
+    observation,
+    before,
+    asked: queried,
+    explainedBy,
+    now,
+  });
+  const { memory, transitions } = updateAlerts(before.alerts, result, await alertContext(context, now, explainedBy));
   const { name } = cluster.blueprint;
   const snapshot = isComplete ? createSnapshot(observation, now) : before.snapshot;
   const isUnsure = isNew || isUncertain(memory, silent);
   const state: MonitorState = {
-    ...{ alerts: memory, homes: moves.homes, schedules: periodic.schedules, silent, isUnsure, snapshot },
+    ...{ alerts: memory, homes: moves.homes, schedules: periodic.schedules, silent, isUnsure, snapshot, ...lost },
     explained: explainedBy !== null,
     pace: updateResponseTimes(observation, replies, before),
     asked: { ...before.asked, ...Object.fromEntries(replies.map((one) => [one.observation.node.name, one.askedAt])) },
@@ -95,9 +101,7 @@ export async function runCheckRound(
     state: state as unknown as Json,
     round: {
       ...{ cluster: name, at: now, tookMs: now - began, nodes: observations.length, silent, explainedBy, snapshot },
-      schedules: toCheckSchedules(context.schedules, periodic.schedules),
-      open: toActiveAlerts(memory),
-      backups: findBackupSummary(periodic.schedules),
+      ...summarizeState(context.schedules, state),
     },
     states: stateSamples(observation),
     ...toNotices(name, moves.planned, transitions, now),
@@ -105,13 +109,17 @@ export async function runCheckRound(
   return { kept, samples: [...metricSamples(observation, roundTripTimes(replies)), ...periodic.samples], isUnsure };
 }
 
-async function alertContext({ mutes }: CheckRoundContext, now: number, explained: boolean): Promise<CheckContext> {
+async function alertContext({ mutes }: CheckRoundContext, now: number, run: string | null): Promise<CheckContext> {
   const active = await mutes();
-  return { now, explained, muted: (key) => isMuted(active, key) };
+  return { now, explained: run !== null, muted: (key) => isMuted(active, key) };
 }
 
-const toCheckSchedules = (checks: readonly PeriodicCheck[], states: CheckStates): CheckSchedule[] =>
-  checks.map(({ name, everyMs }) => ({ name, everyMs, at: states[name]?.at ?? 0 }));
+/** What others learn of the monitor's state. */
+const summarizeState = (checks: readonly PeriodicCheck[], { schedules, alerts, losses }: MonitorState) => ({
+  schedules: checks.map(({ name, everyMs }) => ({ name, everyMs, at: schedules[name]?.at ?? 0 })),
+  ...{ open: toActiveAlerts(alerts), losses, backups: findBackupSummary(schedules) },
+  ...{ sites: findSiteSummaries(schedules), load: findLoadSummary(schedules) },
+});
 
 /** Whether the alert about an unreachable node still needs another confirmation. */
 const isUncertain = (memory: AlertStates, silent: readonly string[]): boolean =>

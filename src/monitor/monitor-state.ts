@@ -1,3 +1,4 @@
+import type { NodeLosses } from "../checks/alerts/lost-nodes.ts";
 import type { Services } from "../core/services.ts";
 import type { Semaphore } from "../core/semaphore.ts";
 import type { ChangingRun, Mute, ClusterSnapshot } from "../core/monitoring.ts";
@@ -21,6 +22,9 @@ export interface MonitorState {
   /** When each node was last queried, by name; milliseconds since 1970. */
   readonly asked: ResponseTimes;
   readonly explained: boolean;
+  readonly losses: NodeLosses;
+  /** When an alert last said what `nights` would have done; milliseconds since 1970. */
+  readonly hintedAt: number;
   readonly snapshot: ClusterSnapshot | null;
 }
 
@@ -33,6 +37,8 @@ export const initialMonitorState: MonitorState = {
   pace: {},
   asked: {},
   explained: false,
+  losses: {},
+  hintedAt: 0,
   snapshot: null,
 };
 

@@ -43,7 +43,7 @@ export interface PeriodicCheck {
   /** Queries Linode or the bot's store, in parallel to the nodes. */
   readonly readExternal?: (services: Services, cluster: Cluster, context: StepContext) => Promise<unknown>;
   /** Facts to read from a node; none when the check does not apply to it. */
-  readonly facts: (cluster: Cluster, node: Node) => readonly Fact<unknown>[];
+  readonly facts: (cluster: Cluster, node: Node, now: number) => readonly Fact<unknown>[];
   /** Pure. `readings` has only nodes that were queried for facts. */
   readonly evaluate: (readings: readonly CheckReading[], input: CheckInput) => PeriodicCheckResult;
 }
@@ -52,7 +52,7 @@ export interface PeriodicCheck {
 export function periodicCheck<const F extends readonly Fact<unknown>[], B = null>(
   parts: Omit<PeriodicCheck, "facts" | "evaluate" | "readExternal"> & {
     readonly readExternal?: (services: Services, cluster: Cluster, context: StepContext) => Promise<B>;
-    readonly facts?: (cluster: Cluster, node: Node) => F | null;
+    readonly facts?: (cluster: Cluster, node: Node, now: number) => F | null;
     readonly evaluate: (
       readings: readonly CheckReading<ObservedAll<F>>[],
       look: Omit<CheckInput, "external"> & { readonly external: Observed<B> },

@@ -1,3 +1,4 @@
+import { sitesCheck } from "./site-check.ts";
 import { valueIfKnown } from "../core/fact.ts";
 import type { MetricSample } from "../core/metric-history.ts";
 import { certificates } from "../ops/facts/certificates.ts";
@@ -208,4 +209,5 @@ export const periodicChecks: readonly PeriodicCheck[] = [
   maintenance,
   apiTokens,
   backupCheck,
+  sitesCheck,
 ];

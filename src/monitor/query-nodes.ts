@@ -1,3 +1,4 @@
+import { botStamp } from "../ops/mail.ts";
 import { yieldToEventLoop } from "../core/event-loop.ts";
 import { peerOf, type Cluster, type Node } from "../core/cluster.ts";
 import { notObserved, type Fact, type Observed } from "../core/fact.ts";
@@ -74,8 +75,9 @@ async function queryOne(
     const parts = { ...statusFacts(cluster, node), ...(withCorosyncPeers ? { heard: reachableCorosyncPeers } : {}) };
     const status: readonly Fact<unknown>[] = Object.values(parts);
     // A node that may be down is queried for its status only.
-    const additional = mayBeDown || due === undefined ? [] : due.facts(cluster, node);
-    const facts = [...status, ...additional];
+    const additional = mayBeDown || due === undefined ? [] : due.facts(cluster, node, services.clock.now());
+    const isAwaited = node.role === "admin" && cluster.blueprint.mail !== undefined;
+    const facts = [...status, ...additional, ...(isAwaited ? [botStamp] : [])];
     const asked = services.clock.now();
     const timeouts = timeoutsFor(before.pace[node.name], additional.length > 0);
     const { failure, observed } = await queryNode({ services, signal }, cluster, node, facts, timeouts);
@@ -83,7 +85,10 @@ async function queryOne(
 
     return {
       observation: toNodeObservation(node, parts, failure, observed),
-      reading: additional.length === 0 ? null : { node, observed: observed.slice(status.length), asked, answered },
+      reading:
+        additional.length === 0
+          ? null
+          : { node, observed: observed.slice(status.length, status.length + additional.length), asked, answered },
       askedAt: asked,
       tookMs: answered - asked,
     };

@@ -1,3 +1,5 @@
+import { listServedSites } from "../core/served-site.ts";
+import { Blueprint } from "../core/blueprint.ts";
 import type { Fact } from "../core/fact.ts";
 import { sh, runScript } from "../core/shell.ts";
 import { lineOperation } from "./operation-helpers.ts";
@@ -54,3 +56,14 @@ export const openGates: Fact<Readonly<Record<string, number>>> = {
   parse: (output) =>
     Object.fromEntries([...output.matchAll(/^(\S+) (\d+)$/gm)].map(([, name = "", at]) => [name, Number(at) * 1000])),
 };
+
+/** When the pauses of sites end, by their keys. @param gates of each balancer */
+export function findPauses(
+  blueprint: Blueprint,
+  gates: readonly Readonly<Record<string, number>>[],
+): Map<string, number> {
+  const ends = listServedSites(blueprint).map(
+    ({ key }) => [key, Math.max(0, ...gates.map((one) => one[gateNames.pause(key)] ?? 0))] as const,
+  );
+  return new Map(ends.filter(([, until]) => until > 0));
+}

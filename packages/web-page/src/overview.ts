@@ -1,3 +1,4 @@
+import { sitesView } from "./sites-view.ts";
 import { html, nothing, type TemplateResult } from "lit-html";
 import { repeat } from "lit-html/directives/repeat.js";
 import type { ClusterSummary, NoticeSummary, RunSummary, PageState } from "../../../src/core/web-protocol.ts";
@@ -17,7 +18,7 @@ export function overview(state: PageState, isWall: boolean): TemplateResult {
   `;
   const toClusterView = (cluster: ClusterSummary) => clusterView(cluster, state, isWall);
   return html`
-    ${isWall ? nothing : urgent}
+    ${isWall ? nothing : urgent} ${sitesView(state.clusters, isWall)}
     <div class="sides">
       <div>${section("Clusters", state.clusters, toClusterView, "There are no clusters that you may see.")}</div>
       <div>
@@ -78,11 +79,7 @@ function noticeView({ id, card }: NoticeSummary, isWall: boolean): TemplateResul
   </article>`;
 }
 
-function clusterView(
-  { name, sites, look: check }: ClusterSummary,
-  { runs }: PageState,
-  isWall: boolean,
-): TemplateResult {
+function clusterView({ name, look: check }: ClusterSummary, { runs }: PageState, isWall: boolean): TemplateResult {
   const state = check === null ? null : check.ok ? "done" : "failed";
   return html`<article class="card ${state ?? "unknown"}">
     <h3>${state === null ? nothing : stateMark(state)} ${name}</h3>
@@ -93,15 +90,12 @@ function clusterView(
             ${pictureView(check.picture)} ${check.backups === null ? nothing : backupsView(check.backups)}
             <p class="who">${checkTime(check, isWall)}</p>`
     }
-    ${isWall || sites.length === 0 ? nothing : siteLinks(name, sites)} ${isWall ? nothing : checkButton(name, runs)}
+    ${isWall ? nothing : checkButton(name, runs)}
   </article>`;
 }
 
 const backupsView = ({ ok, text }: NonNullable<NonNullable<ClusterSummary["look"]>["backups"]>): TemplateResult =>
   html`<p class="${ok ? "who" : "verdict failed"}">Backups: ${localizeTimes(text)}.</p>`;
-
-const siteLinks = (cluster: string, sites: readonly string[]): TemplateResult =>
-  html`<p class="who">Sites: ${sites.map((site) => html`<a href="/sites/${cluster}/${site}">${site}</a> `)}</p>`;
 
 function checkTime({ at, runId }: NonNullable<ClusterSummary["look"]>, isWall: boolean): TemplateResult {
   const text = `checked ${formatAgo(now() - at)}`;

@@ -1,3 +1,4 @@
+import { optionsForm } from "./site-options.ts";
 import { html, nothing, type TemplateResult } from "lit-html";
 import type { SiteChange, SiteView } from "../../../src/core/site-view.ts";
 import { submit } from "./actions.ts";
@@ -31,6 +32,7 @@ export function sitePage(path: string): TemplateResult {
     <h1 id="title" tabindex="-1">${site} on ${cluster}</h1>
     ${problem === null ? nothing : html`<p class="problem" role="alert">${problem}</p>`}
     ${view === null ? (problem === null ? html`<p>Loading …</p>` : nothing) : siteView(view, path, cluster, site)}
+    ${optionsForm(view?.options ?? null, cluster, site)}
   </article>`;
 }
 

@@ -1,3 +1,5 @@
+import { updateConnectionLimits } from "../sites/set-up-site.ts";
+import { handOverMail } from "../mail/hand-over-mail.ts";
 import {
   createCluster,
   clusterTag,
@@ -40,6 +42,8 @@ export async function scaleWebs(run: Run, cluster: string, count: number): Promi
   await updateBalancers(run, target);
   const undrained = await drain(run, wide, named(set.alive));
   if (undrained.length > 0) return reportUndrained(set, undrained);
+  // While they still reach the storage.
+  await run.parallel(named(set.alive), (web) => handOverMail(run, wide, web));
   await updateOthers(run, target, set);
   const gone = named(set.gone).map(({ name }) => name);
   await remove(run, set, gone);
@@ -127,6 +131,7 @@ async function updateOthers(run: Run, target: Cluster, { fresh, gone }: WebScali
     return convergeStep(run, target, node, nodeStep(node, "tell", title), webScalingStages(target, node, secrets));
   });
   if (gone.length > 0 || fresh.length === 0) await updateAccess(run, target, "close", "Close unused access");
+  await updateConnectionLimits(run, target);
 }
 
 /** Stores a smaller number as the wanted one, then deletes the drained machines. */

@@ -1,3 +1,4 @@
+import { handOverMail } from "../mail/hand-over-mail.ts";
 import { z } from "zod";
 import type { NodeSpec } from "../../../src/core/cloud.ts";
 import { peerOf, type Cluster, type Node } from "../../../src/core/cluster.ts";
@@ -36,6 +37,7 @@ export async function replaceMachine(run: Run, cluster: Cluster, node: Node): Pr
   });
   const peer = peerOf(cluster, node);
   if (peer !== undefined) await allowService(run, { cluster, node, from: peer }, false);
+  await handOverMail(run, cluster, node);
   await shutDown(run, cluster, node);
   const title = `Rebuild ${node.name}`;
   await run.step({ name: `rebuild ${node.name}`, title, node: node.name }, async (context) => {

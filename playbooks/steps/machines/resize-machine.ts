@@ -1,3 +1,4 @@
+import { webStages } from "../../../src/desired/web.ts";
 import { uninterruptible } from "../../../src/checks/collect/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster.ts";
 import { nodeStep, type Run } from "../../../src/core/playbook.ts";
@@ -25,9 +26,13 @@ export async function resizeMachine(run: Run, cluster: Cluster, node: Node): Pro
     const disk = spec.dataDiskMb === null ? "" : ` with ${formatStorage(spec.dataDiskMb)} of storage`;
     return { sentence: `${node.name} is now a ${node.type}${disk} and answers.`, changed: 1 };
   });
+  const secrets = await services.vault.secrets(cluster.blueprint.name);
+  if (node.role === "web" && cluster.blueprint.sites.length > 0) {
+    const stages = webStages(cluster, { ...node, machineType: node.type }, secrets);
+    await convergeStep(run, cluster, node, nodeStep(node, "workers", "Adapt PHP to the memory"), stages);
+  }
   if (node.role !== "db") return;
   // MariaDB is still stopped, and will start with the memory of the new machine.
-  const secrets = await services.vault.secrets(cluster.blueprint.name);
   const stages = desiredState(cluster, node, secrets).flatMap((phase) => phase.stages);
   const configuration = stages.filter(({ name }) => name === "database configuration");
   await convergeStep(run, cluster, node, nodeStep(node, "memory", "Adapt MariaDB to the memory"), configuration);

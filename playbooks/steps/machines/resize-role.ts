@@ -1,3 +1,4 @@
+import { updateConnectionLimits } from "../sites/set-up-site.ts";
 import { z } from "zod";
 import {
   createCluster,
@@ -102,6 +103,7 @@ export async function resizeRole(run: Run, { name, role, size }: RoleResize): Pr
   const cluster = await loadCluster(services, name);
   return changeCluster(run, cluster, async (measure) => {
     const { changed } = await resizeNodes(run, cluster, measure);
+    if (role === "web") await updateConnectionLimits(run, cluster);
     const done =
       changed.length === 0
         ? `No machine of ${name} had to change`

@@ -25,10 +25,10 @@ import { requiredUnits } from "../../../src/desired/debian.ts";
 
 /**
  * Milliseconds for a disk or database to catch up: seconds after a restart, minutes after an hour of upgrading. A storage disk
- * that has grown synchronizes all of the new space; 20 ms for each MB are half of the highest speed.
+ * that has grown synchronizes all of the new space; 40 ms for each MB are half of the highest speed.
  */
 const catchUpMs = ({ blueprint }: Cluster, { role }: Node): number =>
-  900_000 + (role === "nfs" ? blueprint.storageMb * 20 : 0);
+  900_000 + (role === "nfs" ? blueprint.storageMb * 40 : 0);
 
 /**
  * Takes a node out of service during `work`: checks that the cluster runs without it, fails over to its peer and stops its

@@ -12,7 +12,7 @@ import { convergeStep } from "../converge-step.ts";
 import { findNode } from "../load-cluster.ts";
 import { lookAtArchive, type Archive } from "./look-at-archive.ts";
 import { isDatabaseLost } from "./lost-database.ts";
-import { runInSite } from "./run-in-site.ts";
+import { runInSite, runQuery } from "./run-in-site.ts";
 import { nameVersion, prepareFiles, type NewVersion } from "./site-versions.ts";
 import { offerPreview, serveVersion } from "./serve-version.ts";
 
@@ -27,6 +27,10 @@ export interface Replacement {
   readonly done?: string;
   /** Whether it waits beside the site that visitors get, for those who have its link. */
   readonly isPreview: boolean;
+  /** The version that it becomes, where that had to be named before the archive was made. */
+  readonly next?: NewVersion;
+  /** Without an archive: whether it gets an empty database, and not that of the live site. */
+  readonly hasOwnDatabase?: boolean;
   /** Whether there was nothing before, to which people could go back. */
   readonly isNew?: boolean;
   /** The domain that the site had before, which its data shall not name any more. */
@@ -58,11 +62,12 @@ export async function replaceSite(
   wanted: Replacement,
 ): Promise<HelpfulResult> {
   const { archive, name, command, done = `Imported ${name} into ${site.name}` } = wanted;
-  const next = await nameVersion(run, cluster, site);
+  const next = wanted.next ?? (await nameVersion(run, cluster, site));
   const web = findNode(cluster, next.web);
   const found = archive === null ? filesAlone : await lookAt(run, cluster, web, site, archive, name);
   if (found.choices.length > 0) return askForChoice(found.choices, name, command);
-  const version = { name: next.name, database: found.hasDatabase ? next.name : (next.served?.database ?? "0") };
+  const isOwn = found.hasDatabase || wanted.hasOwnDatabase === true;
+  const version = { name: next.name, database: isOwn ? next.name : (next.served?.database ?? "0") };
   const forget = () => {
     const item = desiredItem(forgottenVersion, { site: site.name, version, forgotten: true });
     return convergeStep(run, cluster, web, { name: "forget version", title: "Delete the version that failed" }, item);
@@ -172,13 +177,18 @@ async function prepare(run: Run, cluster: Cluster, web: Node, preparation: Prepa
   const inbox = `${siteFiles(site)}/import`;
   const part = site.source === undefined ? ["prepare", inbox] : ["share", inbox, completeSite(site).shared.join(",")];
   const load = (again: string) => runImporter(`${again}prepare`, "Stage the new version", [...part, ...database]);
-  const first = found === filesAlone ? { ok: true, output: "" } : await load("");
+  const isOwn = version.database === version.name;
+  const create = () => {
+    const words = runQuery(`CREATE DATABASE IF NOT EXISTS ${siteDatabase(site)}_${version.name}`);
+    return runInSite(run, cluster, web, { name: "create", title: "Create its database" }, { ...task, words });
+  };
+  const first = found !== filesAlone ? await load("") : isOwn ? await create() : { ok: true, output: "" };
   const loaded = !first.ok && isDatabaseLost(first.output) ? await load("again ") : first;
   if (!loaded.ok) return loaded;
   const isCopy = !found.hasFiles || found.isPart || site.source !== undefined;
   const files = { site, version, key: next.key, isCopy, isStaged: found.hasFiles };
   await prepareFiles(run, cluster, web, { ...files, ...(copy !== undefined && { copy }) });
-  if (!isCopy || !found.hasDatabase || site.source !== undefined) return loaded;
+  if (!isCopy || !isOwn || site.source !== undefined) return loaded;
   const folder = `${siteFiles(site)}/${versionFolder(version)}`;
   const prefix = found.prefix === null ? [] : [found.prefix];
   const adapted = await runImporter("adapt", "Point the settings at the new database", ["adapt", folder, ...prefix]);

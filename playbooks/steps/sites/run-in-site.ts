@@ -51,3 +51,10 @@ export async function runInSite(
       return { ok: false, output };
     });
 }
+
+/** The words that run a query in the database of the live site, and print its rows. */
+export const runQuery = (sql: string): string[] => [
+  ...["sh", "-c"],
+  'MYSQL_PWD=$DB_PASSWORD exec mariadb --loose-skip-ssl-verify-server-cert -h "$DB_HOST" -u "$DB_USERNAME" -Ne "$0" "$DB_DATABASE"',
+  sql,
+];

@@ -1,9 +1,10 @@
+import { balancerStages } from "../../../src/desired/lb.ts";
 import { z } from "zod";
 import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster.ts";
 import type { Stage } from "../../../src/core/converge.ts";
 import { joinWithAnd } from "../../../src/core/format.ts";
 import type { HostedSite } from "../../../src/core/hosted-site.ts";
-import { nodeStep, type Run } from "../../../src/core/playbook.ts";
+import { nodeStep, type Run, runInSequence } from "../../../src/core/playbook.ts";
 import type { ClusterSecrets } from "../../../src/core/secrets.ts";
 import { observeValue } from "../../../src/checks/collect/query-node.ts";
 import { monitoringStages } from "../../../src/desired/admin.ts";
@@ -29,7 +30,7 @@ function siteStagesOn(cluster: Cluster, node: Node, secrets: ClusterSecrets): re
     case "nfs":
       return siteShareStages(cluster.blueprint, mountPoint);
     case "lb":
-      return [];
+      return balancerStages(cluster, secrets);
   }
 }
 
@@ -37,9 +38,9 @@ function siteStagesOn(cluster: Cluster, node: Node, secrets: ClusterSecrets): re
 export async function updateSites(run: Run, cluster: Cluster): Promise<void> {
   const secrets = await run.services.vault.secrets(cluster.blueprint.name);
   const nodes = cluster.nodes.filter(({ role }) => role !== "lb");
-  await run.parallel(nodes, (node) =>
-    convergeStep(run, cluster, node, nodeStep(node, "sites", "Set up the sites"), siteStagesOn(cluster, node, secrets)),
-  );
+  const setUp = (node: Node) =>
+    convergeStep(run, cluster, node, nodeStep(node, "sites", "Set up the sites"), siteStagesOn(cluster, node, secrets));
+  await run.parallel(nodes, setUp);
   const serve = (node: Node) =>
     convergeStep(
       run,
@@ -51,6 +52,7 @@ export async function updateSites(run: Run, cluster: Cluster): Promise<void> {
   // The first one writes what all share.
   await serve(firstOf(cluster, "web"));
   await run.parallel(nodesWith(cluster, "web").slice(1), serve);
+  await runInSequence(nodesWith(cluster, "lb"), setUp);
 }
 
 /**
@@ -83,4 +85,19 @@ export function checkDomains(
     const value = joinSentences(free.length > 0 && written, describeLostDomains(cluster, { lost: rest, mail }));
     return { sentence: value, value, changed: free.length };
   });
+}
+
+/** Gives sites as many connections to the databases as their web servers have workers. */
+export async function updateConnectionLimits(run: Run, cluster: Cluster): Promise<void> {
+  if (cluster.blueprint.sites.length === 0) return;
+  const secrets = await run.services.vault.secrets(cluster.blueprint.name);
+  await run.parallel(nodesWith(cluster, "db"), (db) =>
+    convergeStep(
+      run,
+      cluster,
+      db,
+      nodeStep(db, "limits", "Adapt the connection limits"),
+      siteStagesOn(cluster, db, secrets),
+    ),
+  );
 }

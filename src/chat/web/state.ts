@@ -52,12 +52,12 @@ async function toClusterSummary(
 ): Promise<ClusterSummary> {
   const sites = overview.sites.get(name) ?? [];
   const look = await api.getLastStatus(name, caller);
-  if (look === undefined) return { name, sites, look: null };
-  const { drawing, backups: all, ...status } = look;
+  if (look === undefined) return { name, sites, siteStates: [], look: null };
+  const { drawing, backups: all, sites: siteStates = [], ...status } = look;
   const backups = all === null ? null : { ok: all.ok, text: all.text };
   const src = `/api/clusters/${name}/${drawing?.kind === "topology" ? drawing.at : look.at}/picture.svg`;
   const picture = drawing === null ? null : { src, alt: altText(drawing) };
-  return { name, sites, look: { ...status, backups, picture } };
+  return { name, sites, siteStates, look: { ...status, backups, picture } };
 }
 
 function toPictureRef(view: RunView): PictureRef | null {

@@ -15,6 +15,8 @@ export interface Alert {
   readonly facts?: readonly (readonly [name: string, value: string])[];
   /** A command that helps; offered as a button, never run automatically. */
   readonly next?: SuggestedCommand | null;
+  /** Further ones, where people have a choice. */
+  readonly more?: readonly SuggestedCommand[];
   /** Consecutive rounds that must find it before it is reported, and miss it before it is resolved; 1 by default. */
   readonly confirmations?: number;
   /** Report it also while a run changes the cluster, because no run explains it. */

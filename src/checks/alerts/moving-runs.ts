@@ -2,7 +2,7 @@ import type { Cluster, PairRole } from "../../core/cluster.ts";
 import type { ChangingRun } from "../../core/monitoring.ts";
 
 /** Commands that leave every role where it is. One that is not named, such as that of an extension, may move any. */
-const leavesRoles = /^\/(site|repair|install|backup|weekly backup) |^\/cluster delete-copies /;
+const leavesRoles = /^\/(site|repair|install|backup|weekly backup) |^\/cluster (delete-copies|grow) |^\/(mail|nights) /;
 /** Commands that switch machines off, or deal with one that is. */
 const switchesOff = /^\/node (reboot|replace|confirm-dead) |^\/cluster (upgrade|scale|destroy) /;
 

@@ -5,7 +5,7 @@ import type { Probe } from "../outage.ts";
  * The data of a picture, as plain JSON without secrets. It is stored in the journal and rendered as a picture or as text
  * where it is shown. Times are milliseconds since 1970; pictures show UTC.
  */
-export type Drawing = TopologyDrawing | LagDrawing | TimelineDrawing;
+export type Drawing = TopologyDrawing | LagDrawing | TimelineDrawing | TrafficDrawing;
 
 /** Health of a node or role. `split`: two nodes are active where only one may be. What is unknown is never `fine`. */
 export type HealthState = "fine" | "degraded" | "split" | "unknown" | "down";
@@ -104,4 +104,21 @@ export interface TimelineStep {
   readonly state: "done" | "failed" | "asked" | "open";
   readonly from: number;
   readonly to: number;
+}
+
+/** One minute of a site; `p95Ms` is `null` without requests. */
+export interface TrafficPoint {
+  readonly requests: number;
+  readonly errors: number;
+  readonly p95Ms: number | null;
+}
+
+/** The last minutes of a site, oldest first, beside the same ones a day before. */
+export interface TrafficDrawing {
+  readonly kind: "traffic";
+  readonly site: string;
+  readonly from: number;
+  readonly to: number;
+  readonly today: readonly TrafficPoint[];
+  readonly yesterday: readonly TrafficPoint[];
 }

@@ -1,3 +1,4 @@
+import { isUnresolved } from "./notice-cards.ts";
 import { OpsError } from "../../core/errors.ts";
 import type { Notice, Notices, NoticeInput } from "../../core/notice.ts";
 import type { BreakGlassReviews } from "../../core/approval.ts";
@@ -19,6 +20,8 @@ export interface EngineNotices extends Notices {
   raise(notice: NoticeInput): Promise<void>;
   /** Resolves the notices of this key, if there are any. */
   resolve(key: string): Promise<void>;
+  /** Whether a channel of a chat shows the unresolved notice of this key. */
+  isShown(key: string): Promise<boolean>;
 }
 
 /** `now` is in milliseconds since 1970. */
@@ -31,6 +34,11 @@ export function openNotices(
   return {
     raise: (notice) => journal.transaction((transaction) => transaction.raiseNotice(notice)),
     resolve: (key) => journal.transaction((transaction) => transaction.resolveNotice(key)),
+    isShown: async (key) => {
+      const shown = `select 1 from notices join outbox on notice_id = notices.id where key = ? and ${isUnresolved}
+        and outbox.kind = 'notice' and message_id is not null and place like '%:%'`;
+      return (await store.get(shown, [key])) !== undefined;
+    },
     open: () => selectNotices(store, "open = 1 and severity <> 'info' order by first_at, id"),
     taken: () => selectNotices(store, `${isTaken} order by first_at, id`),
     closedChannels: () => listClosedChannels(store),

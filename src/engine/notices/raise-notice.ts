@@ -34,7 +34,8 @@ export async function raiseNotice(sql: Sql, input: NoticeInput, { at, routesFor 
   const routes = await withoutRunChannels(sql, notice, configured);
   for (const { channelRef, quiet } of routes) {
     if (shown.has(channelRef)) continue;
-    if (quiet === null) await showNotice(sql, notice, channelRef, at);
+    if (quiet === null || (input.ignoresQuietHours === true && channelRef !== "pagerduty"))
+      await showNotice(sql, notice, channelRef, at);
     else {
       const hold = "insert into held_notices values (?, ?, ?) on conflict (notice_id, place) do nothing";
       await sql.run(hold, [notice.id, channelRef, JSON.stringify(quiet)]);

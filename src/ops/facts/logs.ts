@@ -20,10 +20,9 @@ export function lastLogs(unit: string | undefined): Fact<readonly string[]> {
 const secret =
   /\b(pass(?:word|wd|phrase)?|secret|token|api[_-]?key|authorization|IDENTIFIED BY)\b(["']?\s*[:=]?\s*)(?:Bearer\s+)?("[^"]*"|'[^']*'|[^\s,;]+)/gi;
 
+export const hideSecrets = (line: string): string => line.replaceAll(secret, "$1$2••••");
+
 /** One line without control characters and without what looks like a secret, at most 500 characters. */
 const tidy = (line: string): string =>
-  line
-    // oxlint-disable-next-line no-control-regex -- taking them out is the point
-    .replaceAll(/\u001B\[[0-9;?]*[A-Za-z]|[\u0000-\u0008\u000B-\u001F\u007F-\u009F]/g, "")
-    .replaceAll(secret, "$1$2••••")
-    .slice(0, 500);
+  // oxlint-disable-next-line no-control-regex -- taking them out is the point
+  hideSecrets(line.replaceAll(/\u001B\[[0-9;?]*[A-Za-z]|[\u0000-\u0008\u000B-\u001F\u007F-\u009F]/g, "")).slice(0, 500);

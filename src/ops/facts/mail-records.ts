@@ -1,7 +1,8 @@
+import { z } from "zod";
 import type { Fact } from "../../core/fact.ts";
 import { readNodeProgram } from "../../core/node-program.ts";
 import { sh } from "../../core/shell.ts";
-import { unreadableFactError, nonEmptyLines } from "./unreadable-fact.ts";
+import { unreadableFactError, nonEmptyLines, parseJsonOutput } from "./unreadable-fact.ts";
 
 /** A record of the domain name system, all in small letters but for texts. The value of an `MX` is `10 mail.example.org`. */
 export interface DnsRecord {
@@ -24,4 +25,21 @@ export const mailRecords = (domains: readonly string[]): Fact<readonly DnsRecord
       return { name: name.toLowerCase(), type, value: type === "TXT" ? value : value.toLowerCase() };
     }),
   query: domains,
+});
+
+const printTexts = `foreach (array_slice($argv, 1) as $name) {
+  $records = @dns_get_record($name, DNS_TXT);
+  if ($records === false) exit("null");
+  $texts[$name] = array_column($records, "txt");
+}
+echo json_encode($texts, JSON_INVALID_UTF8_SUBSTITUTE);`;
+
+const TextRecords = z.record(z.string(), z.array(z.string())).nullable();
+
+/** The TXT records of names, for a node that has PHP; `null` when the name servers do not answer. */
+export const textRecords = (names: readonly string[]): Fact<z.infer<typeof TextRecords>> => ({
+  name: "text records",
+  script: sh`RES_OPTIONS='timeout:2 attempts:2' php -r ${printTexts} -- ${names}`,
+  parse: (output) => parseJsonOutput(TextRecords, output, "DNS records"),
+  simulate: () => "{}",
 });

@@ -1,6 +1,6 @@
 import type { Fact } from "../../core/fact.ts";
 import { sh } from "../../core/shell.ts";
-import { siteStorage } from "../site-folders.ts";
+import { siteStorage, sitesDisk } from "../site-folders.ts";
 import { currentReleaseFile } from "../site-release.ts";
 
 /** Releases of a hosted site. */
@@ -31,3 +31,17 @@ done`,
   },
   query: site,
 });
+
+/** The release that a web server serves of each site that has one; it does not ask the storage. */
+export const servedReleases: Fact<Readonly<Record<string, string>>> = {
+  name: "served releases",
+  script: sh`find ${sitesDisk} -maxdepth 2 -name current -type l -printf '%P %l\n' 2>/dev/null || true`,
+  parse: (output) =>
+    Object.fromEntries(
+      [...output.matchAll(/^(\w+)\/current releases\/([\d-]+)/gm)].map(([, site = "", release = ""]) => [
+        site,
+        release,
+      ]),
+    ),
+  simulate: () => "",
+};

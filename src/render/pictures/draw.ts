@@ -1,3 +1,4 @@
+import { trafficSvg, trafficAltText } from "./traffic.ts";
 import { renderAsync } from "@resvg/resvg-js";
 import type { Card } from "../../core/cards/card.ts";
 import type { Drawing } from "../../core/cards/drawing.ts";
@@ -23,6 +24,8 @@ export function renderSvg(drawing: Drawing, theme: ThemeName = "light"): string 
       return lagSvg(drawing, themes[theme]);
     case "timeline":
       return timelineSvg(drawing, themes[theme]);
+    case "traffic":
+      return trafficSvg(drawing, themes[theme]);
   }
 }
 
@@ -33,11 +36,11 @@ export function altText(drawing: Drawing): string {
 
 /**
  * Describes a card's picture. Where it cannot be shown, its description stands in for it, but not that of a timeline, whose
- * steps the details of the run list, nor that of a cluster beside a table of its nodes.
+ * steps the details of the run list, nor one that only repeats the table beside it.
  */
 export function pictureText({ picture, table }: Pick<Card, "picture" | "table">, isShown: boolean): string {
   if (picture === null) return "";
-  const isRepeated = picture.kind === "timeline" || (picture.kind === "topology" && table !== null);
+  const isRepeated = picture.kind === "timeline" || (picture.kind !== "lag" && table !== null);
   return isRepeated && !isShown ? "" : altText(picture);
 }
 
@@ -49,6 +52,8 @@ function describeDrawing(drawing: Drawing): string[] {
       return lagAltText(drawing);
     case "timeline":
       return timelineAltText(drawing);
+    case "traffic":
+      return trafficAltText(drawing);
   }
 }
 

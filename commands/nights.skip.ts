@@ -1,0 +1,25 @@
+import { formatDateTime } from "../src/core/format.ts";
+import { findEndOfHours } from "../src/core/hours.ts";
+import { loadBlueprint } from "../playbooks/steps/load-cluster.ts";
+import { nightHoursOf, nightSkip } from "../src/core/night-records.ts";
+import { ClusterName } from "../src/core/blueprint.ts";
+import { z } from "zod";
+import { command, respond } from "../src/core/command.ts";
+
+export default command({
+  name: "nights skip",
+  summary: "Keep Nonet from starting anything by itself on a cluster tonight",
+  access: "viewer",
+  input: z.object({ cluster: ClusterName }),
+  async run(context, { cluster }) {
+    const { snapshots, clock } = context.services;
+    const hours = nightHoursOf(await loadBlueprint(context, cluster));
+    // By day, it is about the coming night.
+    const until = findEndOfHours(hours, findEndOfHours({ ...hours, from: hours.to, to: hours.from }, clock.now()));
+    await nightSkip.write(snapshots, cluster, { until, by: context.actor });
+    return respond({
+      ok: true,
+      verdict: `Nonet starts nothing by itself on ${cluster} until ${formatDateTime(until)}; people still can`,
+    });
+  },
+});

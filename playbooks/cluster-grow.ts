@@ -1,0 +1,41 @@
+import { addServerForLoad } from "./steps/nights/add-server.ts";
+import { quietMs } from "./steps/nights/prove-task.ts";
+import { formatDuration } from "../src/core/format.ts";
+import { planScale } from "./steps/build/plan-scale.ts";
+import { OpsError } from "../src/core/errors.ts";
+import { loadBlueprint } from "./steps/load-cluster.ts";
+import { ClusterName } from "../src/core/blueprint.ts";
+import { z } from "zod";
+import { playbook } from "../src/core/playbook.ts";
+
+/** One web server more for as long as it is needed. `nodes.web.max` stands for the second yes that deleting it would take. */
+export const clusterGrow = playbook({
+  name: "grow",
+  command: "cluster grow",
+  summary: "Add a web server that leaves by itself when it is quiet again",
+  access: "operator",
+  input: z.object({
+    cluster: ClusterName,
+    count: z.coerce.number().int().min(3).max(20).optional().describe("how many there will be; one more than now"),
+  }),
+  risk: "reversible",
+  async plan(context, { cluster, count: wanted }) {
+    const { count: now, max } = (await loadBlueprint(context, cluster)).nodes.web;
+    const count = wanted ?? now + 1;
+    if (count !== now + 1 || count > (max ?? 0)) {
+      const limit = max === undefined ? "nonet.yaml has no `nodes.web.max`" : `\`nodes.web.max\` is ${max}`;
+      throw new OpsError({
+        code: "no_growth",
+        message: `${cluster} has ${now} web servers and grows by one at a time, and ${limit}.`,
+        hint: `To have ${count} for good, run /cluster scale ${cluster} web ${count}.`,
+      });
+    }
+    const plan = await planScale(context, cluster, count);
+    const summary = `${plan.summary} Nonet deletes it by itself after ${formatDuration(quietMs)} in which it is not needed, by day.`;
+    return { ...plan, summary, input: { cluster, count } };
+  },
+  run(run, { cluster, count }) {
+    if (count === undefined) throw new TypeError("the number was not settled");
+    return addServerForLoad(run, cluster, count);
+  },
+});

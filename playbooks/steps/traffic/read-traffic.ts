@@ -1,0 +1,32 @@
+import { mergeTraffic } from "../../../src/checks/traffic.ts";
+import { type TimeRange, type Traffic, siteTraffic } from "../../../src/ops/facts/site-logs.ts";
+import type { ServedSite } from "../../../src/core/served-site.ts";
+import { Finding, createFinding } from "../../../src/checks/finding.ts";
+import { queryRole, slowQueryTimeouts } from "../../../src/checks/collect/query-node.ts";
+import type { Fact } from "../../../src/core/fact.ts";
+import type { Role } from "../../../src/core/blueprint.ts";
+import { Cluster } from "../../../src/core/cluster.ts";
+import type { PlanContext } from "../../../src/core/playbook.ts";
+
+/** What all nodes of a role that answer say, and a finding for each other one: what it knows is missing then. */
+export async function askRole<T>(context: PlanContext, cluster: Cluster, role: Role, fact: Fact<T>) {
+  const replies = await queryRole(context, cluster, role, { fact }, { ...slowQueryTimeouts, silenceMs: 20_000 });
+  return {
+    values: replies.flatMap((reply) => (reply.fact.known ? [reply.fact.value] : [])),
+    findings: replies.flatMap(({ node, fact: observed }): Finding[] =>
+      observed.known ? [] : [createFinding("unknown", `${node.name} is left out: ${observed.why}`)],
+    ),
+  };
+}
+
+/** What both balancers have answered for a site. */
+export async function readTraffic(
+  context: PlanContext,
+  cluster: Cluster,
+  { key }: ServedSite,
+  range: TimeRange,
+  depth: "sums" | "details",
+): Promise<{ readonly traffic: Traffic; readonly findings: readonly Finding[] }> {
+  const { values, findings } = await askRole(context, cluster, "lb", siteTraffic([key], range, depth));
+  return { traffic: mergeTraffic(values.flatMap((sites) => sites[key] ?? [])), findings };
+}

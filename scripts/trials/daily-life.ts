@@ -1,0 +1,44 @@
+import { trySlowPage, tryPause, tryCarts, tryLogins, tryFailovers } from "../daily-life/traffic.ts";
+import { putPages, ask } from "../daily-life/pages.ts";
+import { trustRelay, tryCopySite, tryFlood, tryAlarm, tryOutage } from "../daily-life/mail.ts";
+import { startRelay } from "../../packages/fake-relay/src/relay.ts";
+import { Secret } from "../../src/core/secret.ts";
+import { openTrialLab, waitUntil, runParts } from "../trial-lab.ts";
+import { readSettings } from "../../packages/lab/src/settings.ts";
+import { uplink } from "../../packages/lab/src/network.ts";
+
+/**
+ * `npm run trial -- daily-life [PART…]`: two sites in the lab send mail through a relay that fails, are visited during failovers and a flood of
+ * logins, become slow, are paused and are copied. A line of JSON for each part says how it went.
+ */
+const [user, password] = ["nonet", `it's a "pass" \\ word #1`];
+const sites = [
+  { name: "shop", domains: ["shop.example.org"], cache: true },
+  { name: "blog", domains: ["blog.example.org"] },
+];
+const { operator } = uplink(readSettings(process.env).net);
+const lab = await openTrialLab({
+  sites,
+  keys: { mail: { relay: operator, user, alarms: ["ops@example.org"] } },
+  settings: { mailPassword: new Secret(password) },
+});
+const domains = ["example.org", ...sites.flatMap((site) => site.domains)];
+const relay = await startRelay({ host: operator, port: 2525, user, password, domains });
+await trustRelay(lab, relay, [...lab.webs, "admin1"]);
+for (const { name } of sites) await putPages(lab, name);
+await waitUntil(120, async () => (await ask(lab, "blog", "/pay.php?host=&port=1")).status === 200);
+
+const parts = {
+  slow: () => trySlowPage(lab),
+  pause: () => tryPause(lab),
+  copy: () => tryCopySite(lab, relay),
+  carts: () => tryCarts(lab),
+  logins: () => tryLogins(lab),
+  flood: () => tryFlood(lab, relay),
+  failovers: () => tryFailovers(lab),
+  alarm: () => tryAlarm(lab, relay),
+  outage: () => tryOutage(lab, relay, password),
+};
+await runParts("daily-life", parts, process.argv.slice(2));
+await relay.close();
+await lab.close();

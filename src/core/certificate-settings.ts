@@ -1,0 +1,25 @@
+import { z } from "zod";
+
+/** Where the certificates of a cluster's sites come from. */
+export const CertificateSettings = z.strictObject({
+  email: z
+    .email()
+    .optional()
+    .meta({
+      description: "Where an authority writes when something is wrong. Let's Encrypt writes to nobody, but Nonet does.",
+      examples: ["ops@example.org"],
+    }),
+  directory: z
+    .url({ protocol: /^https$/ })
+    .default("https://acme-v02.api.letsencrypt.org/directory")
+    .describe("The authority: address of its ACME directory."),
+  file: z
+    .string()
+    .regex(/^(?!-)[^\0\r\n]+$/)
+    .optional()
+    .meta({
+      description:
+        "PEM file beside `nonet.yaml` with a certificate of your own, those of its authorities and its key; Nonet orders none then.",
+      examples: ["example-org.pem"],
+    }),
+});

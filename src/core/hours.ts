@@ -1,0 +1,37 @@
+import { attempt } from "./attempt.ts";
+import { z } from "zod";
+
+export const TimeOfDay = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, "a time of day looks like 07:00");
+const isTimezone = (timeZone: string): boolean => attempt(() => Intl.DateTimeFormat("en", { timeZone })) !== undefined;
+export const Timezone = z.string().refine(isTimezone, "a time zone looks like Europe/Berlin");
+
+/** A part of each day: `22:00` to `07:00` in `Europe/Berlin`. */
+export interface DailyHours {
+  readonly from: string;
+  readonly to: string;
+  readonly timezone: string;
+}
+
+/** Making one takes longer than a hundred uses. */
+const clocks = new Map<string, Intl.DateTimeFormat>();
+
+/** `03:04`, as a clock in that zone shows it. */
+export function formatLocalTime(timeZone: string, at: number): string {
+  const clock =
+    clocks.get(timeZone) ?? new Intl.DateTimeFormat("en-GB", { timeZone, hour: "2-digit", minute: "2-digit" });
+  clocks.set(timeZone, clock);
+  return clock.format(at);
+}
+
+/** Whether the local time is within the hours, also with daylight saving time. */
+export function isWithin({ from, to, timezone }: DailyHours, at: number): boolean {
+  const time = formatLocalTime(timezone, at);
+  return from < to ? from <= time && time < to : time >= from || time < to;
+}
+
+/** The first minute that is not within the hours any more; this moment if it is not. */
+export function findEndOfHours(hours: DailyHours, at: number): number {
+  let end = at;
+  while (isWithin(hours, end)) end += 60_000 - (end % 60_000);
+  return end;
+}

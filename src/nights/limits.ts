@@ -1,0 +1,60 @@
+import { commandLineOf } from "../core/cards/run-queue-position.ts";
+import { isFinished } from "../core/run-events.ts";
+import { isMuted } from "../core/monitoring.ts";
+import type { NightParts } from "./parts.ts";
+import { isWithin, findEndOfHours } from "../core/hours.ts";
+import { type NightLog, type OwnRun, nightHoursOf, ownActor, nightLog } from "../core/night-records.ts";
+import { Cluster } from "../core/cluster.ts";
+
+const hourMs = 3_600_000;
+const mostRuns = 2;
+
+/** The runs of this night. Dropped ones did nothing. */
+function listCounted({ blueprint }: Cluster, { runs }: NightLog, now: number): OwnRun[] {
+  const hours = nightHoursOf(blueprint);
+  return runs.filter(
+    ({ at, outcome }) => outcome !== "dropped" && isWithin(hours, at) && findEndOfHours(hours, at) > now,
+  );
+}
+
+/** How many runs Nonet may still start tonight. */
+export const countRunsLeft = (cluster: Cluster, log: NightLog, now: number): number =>
+  mostRuns - listCounted(cluster, log, now).length;
+
+/** The limit, or the work of people, that keeps Nonet from a task now; `null` if there is none. */
+export async function findLimit(
+  { services, engine }: NightParts,
+  cluster: Cluster,
+  log: NightLog,
+  { task, node }: Pick<OwnRun, "task" | "node">,
+): Promise<string | null> {
+  const [now, { name }] = [services.clock.now(), cluster.blueprint];
+  const done = log.runs.filter(({ outcome }) => outcome !== "dropped");
+  if (task === "rejoin" && done.some((run) => run.task === task && run.node === node && now - run.at < 24 * hourMs))
+    return "Nonet has booted it once in the last 24 hours already";
+  if (task !== "shrink" && countRunsLeft(cluster, log, now) <= 0)
+    return `Nonet has started ${mostRuns} runs tonight already`;
+  if (done.some(({ at }) => now - at < hourMs)) return "Nonet's last run here was less than an hour ago";
+  const mutes = await engine.mutes.list(name);
+  if (
+    mutes.some(({ about }) => about?.split(" ").includes(node)) ||
+    isMuted(mutes, task === "rejoin" ? `node ${node} gone` : "load")
+  )
+    return "its alert is muted";
+  const changes = (await engine.latest(name)).runs.filter(
+    ({ risk, playbook }) => risk !== "read" && playbook !== "nights allow",
+  );
+  const active = changes.find((run) => !isFinished(run));
+  if (active !== undefined) return `${commandLineOf(active)} is under way`;
+  const recent = changes.find(
+    ({ actor, changed, finishedAt }) =>
+      actor !== ownActor && changed > 0 && now - Date.parse(finishedAt ?? "") < hourMs,
+  );
+  return recent === undefined ? null : `${recent.actor} has changed the cluster within the last hour`;
+}
+
+/** Whether Nonet has a run on any cluster whose end it has not judged yet. */
+export async function hasOpenRun({ services: { clusters, snapshots } }: NightParts): Promise<boolean> {
+  const logs = await Promise.all((await clusters.list()).map((name) => nightLog.read(snapshots, name)));
+  return logs.some((log) => log?.runs.some(({ outcome }) => outcome === "open"));
+}
