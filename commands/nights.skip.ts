@@ -1,7 +1,7 @@
 import { formatDateTime } from "../src/core/format.ts";
 import { findEndOfHours } from "../src/core/hours.ts";
 import { loadBlueprint } from "../playbooks/steps/load-cluster.ts";
-import { nightHoursOf, nightSkip } from "../src/core/night-records.ts";
+import { nightHoursOf, nightLog, nightSkip } from "../src/core/night-records.ts";
 import { ClusterName } from "../src/core/blueprint.ts";
 import { z } from "zod";
 import { command, respond } from "../src/core/command.ts";
@@ -14,8 +14,10 @@ export default command({
   async run(context, { cluster }) {
     const { snapshots, clock } = context.services;
     const hours = nightHoursOf(await loadBlueprint(context, cluster));
-    // By day, it is about the coming night.
-    const until = findEndOfHours(hours, findEndOfHours({ ...hours, from: hours.to, to: hours.from }, clock.now()));
+    const evening = findEndOfHours({ ...hours, from: hours.to, to: hours.from }, clock.now());
+    // By day, it is about the coming night, unless it answers the announcement that a server leaves.
+    const isForToday = evening > clock.now() && (await nightLog.read(snapshots, cluster))?.intent?.task === "shrink";
+    const until = isForToday ? evening : findEndOfHours(hours, evening);
     await nightSkip.write(snapshots, cluster, { until, by: context.actor });
     return respond({
       ok: true,

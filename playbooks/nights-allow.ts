@@ -5,7 +5,7 @@ import { clusterInput } from "./steps/inspection.ts";
 import { playbook } from "../src/core/playbook.ts";
 import { permitDays, hashLimits, nightPermit, nightSkip } from "../src/core/night-records.ts";
 import { OpsError } from "../src/core/errors.ts";
-import { Blueprint } from "../src/core/blueprint.ts";
+import type { Blueprint } from "../src/core/blueprint.ts";
 
 /** What people agree to, by what it is about. @throws OpsError `no_nights` */
 function describeLimits({ name, nights, nodes }: Blueprint): Record<string, string> {

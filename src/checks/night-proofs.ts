@@ -10,7 +10,8 @@ import { followsFromLoss } from "./alerts/lost-nodes.ts";
 import { checkConsistency } from "./alerts/consistency.ts";
 import { findConcerns } from "./alerts/load.ts";
 import { joinWithAnd } from "../core/format.ts";
-import { Node, peerOf, nodesWith, Cluster } from "../core/cluster.ts";
+import type { Node, Cluster } from "../core/cluster.ts";
+import { peerOf, nodesWith } from "../core/cluster.ts";
 import { type ClusterObservation, providerMachine, observationsOfRole } from "./consistency/observation.ts";
 import type { PlanContext } from "../core/playbook.ts";
 

@@ -1,7 +1,7 @@
 import type { Role } from "../core/blueprint.ts";
 import { valueIfKnown } from "../core/fact.ts";
 import { type NodeObservation, type ClusterObservation, observationsOfRole } from "./consistency/observation.ts";
-import { Cluster } from "../core/cluster.ts";
+import type { Cluster } from "../core/cluster.ts";
 
 /** Whether a node does the work of its role now; `undefined` where it answers, but does not tell. */
 function isServing(

@@ -1,9 +1,9 @@
-import { Cluster } from "./cluster.ts";
+import type { Cluster } from "./cluster.ts";
 import { ownZone } from "./moment.ts";
 import { type DailyHours, isWithin } from "./hours.ts";
-import { NightSettings } from "./night-settings.ts";
+import type { NightSettings } from "./night-settings.ts";
 import { sha256 } from "./hash.ts";
-import { Blueprint } from "./blueprint.ts";
+import type { Blueprint } from "./blueprint.ts";
 import { SuggestedCommand } from "./action.ts";
 import { type Json, canonicalJson } from "./json.ts";
 import type { SnapshotStore, Services } from "./services.ts";

@@ -14,7 +14,8 @@ import { servedReleases } from "../ops/facts/site-releases.ts";
 import { openGates, findPauses } from "../ops/gates.ts";
 import { siteTraffic, type Traffic } from "../ops/facts/site-logs.ts";
 import { listServedSites } from "../core/served-site.ts";
-import { Cluster, Node, nodesWith } from "../core/cluster.ts";
+import type { Cluster, Node } from "../core/cluster.ts";
+import { nodesWith } from "../core/cluster.ts";
 
 const name = "sites";
 const windowMs = 10 * 60_000;

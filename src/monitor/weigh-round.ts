@@ -29,7 +29,9 @@ export async function weighRound(
 ) {
   const { blueprint, nodes } = observation.cluster;
   const permit = await readPermit(snapshots, blueprint, now);
-  const isNight = permit.isValid && isWithin(permit.settings.hours, now);
+  // A boot that has begun in the night is waited for; if it fails, that calls people.
+  const isBooting = explainedBy?.startsWith("/nights rejoin ") === true;
+  const isNight = isBooting || (permit.isValid && isWithin(permit.settings.hours, now));
   const open = activeAlerts(before.alerts).map(({ alert }) => alert);
   const circumstances = { now, isNight, open: open.map(({ key }) => key) };
   const losses = trackLosses(observation, before.losses, circumstances, asked);

@@ -8,7 +8,7 @@ import { endSentence } from "../core/format.ts";
 import { offerTask, announcementKey, announceTask, writeReport } from "./messages.ts";
 import { proveTask, findTasks } from "../../playbooks/steps/nights/prove-task.ts";
 import { findLimit, hasOpenRun } from "./limits.ts";
-import { Cluster } from "../core/cluster.ts";
+import type { Cluster } from "../core/cluster.ts";
 import type { NightParts } from "./parts.ts";
 import { startOwnRun, followOwnRuns } from "./own-runs.ts";
 import {
@@ -26,6 +26,7 @@ const minuteMs = 60_000;
 const warningMs = 10 * minuteMs;
 /** After a longer pause, nobody knows what was true in between. */
 const longestGapMs = 3 * minuteMs;
+const unheard = "no chat has taken its announcement";
 
 type Task = Pick<OwnRun, "task" | "node">;
 type Grounds = Parameters<typeof startOwnRun>[3];
@@ -41,10 +42,13 @@ async function findGrounds(parts: NightParts, cluster: Cluster, log: NightLog, t
   return typeof proofs === "string" ? proofs : { ...task, consent, proofs };
 }
 
+/** The key of a task's note. */
+const subjectOf = ({ task, node }: Task): string => (task === "rejoin" ? node : "load");
+
 /** Notes for the report what was left alone. */
 function withNote({ blueprint }: Cluster, log: NightLog, task: Task, why: string): NightLog {
-  const [about, what] =
-    task.task === "rejoin" ? [task.node, `${task.node} was away`] : ["load", "The web servers were full"];
+  const about = subjectOf(task);
+  const what = task.task === "rejoin" ? `${about} was away` : "The web servers were full";
   const next =
     task.task === "rejoin" && /only boots/.test(why)
       ? { command: `/cluster status ${blueprint.name}`, label: `Look at ${about}` }
@@ -76,6 +80,9 @@ async function advance(
       (now - offSince >= healingMs - warningMs - 30_000 && now - intent.since >= 2 * minuteMs);
     if (!isDue) return { ...log, intent };
     const startsAt = Math.max(now + warningMs, (offSince ?? 0) + healingMs);
+    const isAtNight = isWithin(nightHoursOf(cluster.blueprint), startsAt);
+    if (isAtNight === (task === "shrink"))
+      return `the ${isAtNight ? "day" : "night"} would have been over by its start`;
     await engine.notices.resolve(key);
     await engine.notices.raise(announceTask(cluster, grounds, startsAt, grounds.proofs));
     return { ...log, intent: { ...intent, startsAt } };
@@ -83,11 +90,11 @@ async function advance(
   if (parts.hasChat() && !(await engine.notices.isShown(key))) {
     // People get their ten minutes from when they can see it.
     return now - intent.since > healingMs
-      ? "no chat has taken its announcement"
+      ? unheard
       : { ...log, intent: { ...intent, startsAt: Math.max(intent.startsAt, now + warningMs) } };
   }
   if (now < intent.startsAt || (await hasOpenRun(parts))) return { ...log, intent };
-  const { [task === "rejoin" ? node : "load"]: _done, ...notes } = log.notes;
+  const { [subjectOf(grounds)]: _done, ...notes } = log.notes;
   return startOwnRun(parts, cluster, { ...log, intent, notes }, grounds);
 }
 
@@ -106,7 +113,9 @@ async function pursueTasks(
   for (const task of findTasks(cluster, round, clock.now()).filter((one) => (one.task === "shrink") !== isNight)) {
     const grounds = await findGrounds(parts, cluster, log, task);
     const offSince = task.task === "rejoin" ? round?.losses?.[task.node]?.offSince : undefined;
-    const noted = isNight ? withNote(cluster, log, task, "it was not yet time to act") : log;
+    // That stays the reason while Nonet announces it again.
+    const wasUnheard = log.notes[subjectOf(task)]?.text.includes(unheard) === true;
+    const noted = isNight && !wasUnheard ? withNote(cluster, log, task, "it was not yet time to act") : log;
     const next =
       typeof grounds === "string" ? grounds : await inTurn(() => advance(parts, cluster, noted, grounds, offSince));
     if (typeof next !== "string") return next;
@@ -125,7 +134,8 @@ async function visitCluster(parts: NightParts, cluster: Cluster, inTurn: InTurn)
   const stored = (await nightLog.read(snapshots, name)) ?? emptyNightLog;
   const round = await monitor.round(name);
   let log = await followOwnRuns(parts, name, stored);
-  const isBusy = log.runs.some(({ outcome }) => outcome === "open");
+  // Also when the run has just ended: what monitoring knows is from before that.
+  const isBusy = stored.runs.some(({ outcome }) => outcome === "open");
   if (!isBusy) log = await pursueTasks(parts, cluster, log, round, inTurn);
   if (stored.intent?.startsAt != null && log.intent?.startsAt == null)
     await engine.notices.resolve(announcementKey(name));

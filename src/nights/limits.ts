@@ -4,7 +4,7 @@ import { isMuted } from "../core/monitoring.ts";
 import type { NightParts } from "./parts.ts";
 import { isWithin, findEndOfHours } from "../core/hours.ts";
 import { type NightLog, type OwnRun, nightHoursOf, ownActor, nightLog } from "../core/night-records.ts";
-import { Cluster } from "../core/cluster.ts";
+import type { Cluster } from "../core/cluster.ts";
 
 const hourMs = 3_600_000;
 const mostRuns = 2;

@@ -2,8 +2,8 @@ import { pluralize } from "../core/format.ts";
 import type { CheckRound } from "../core/monitoring.ts";
 import { formatLocalTime } from "../core/hours.ts";
 import type { NoticeInput } from "../core/notice.ts";
-import { Cluster } from "../core/cluster.ts";
-import { SuggestedCommand } from "../core/action.ts";
+import type { Cluster } from "../core/cluster.ts";
+import type { SuggestedCommand } from "../core/action.ts";
 import { type OwnRun, nightHoursOf, type NightLog } from "../core/night-records.ts";
 
 export const announcementKey = (cluster: string): string => `nights announced:${cluster}`;

@@ -14,7 +14,7 @@ import {
   nightStop,
   allClusters,
 } from "../core/night-records.ts";
-import { Cluster } from "../core/cluster.ts";
+import type { Cluster } from "../core/cluster.ts";
 import type { NightParts } from "./parts.ts";
 import { nightsRejoin, nightsGrow, nightsShrink } from "../../playbooks/nights-own-runs.ts";
 

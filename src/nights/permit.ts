@@ -1,5 +1,5 @@
 import { nightPermit, permitCheck, readPermit } from "../core/night-records.ts";
-import { Blueprint } from "../core/blueprint.ts";
+import type { Blueprint } from "../core/blueprint.ts";
 import type { NightParts } from "./parts.ts";
 
 /**

@@ -6,7 +6,7 @@ import { type Proofs, proveWell, proveOff } from "../../../src/checks/night-proo
 import type { PlanContext } from "../../../src/core/playbook.ts";
 import type { OwnRun } from "../../../src/core/night-records.ts";
 import type { CheckRound } from "../../../src/core/monitoring.ts";
-import { Cluster } from "../../../src/core/cluster.ts";
+import type { Cluster } from "../../../src/core/cluster.ts";
 
 const minuteMs = 60_000;
 /** A server leaves when it was not needed for so long. */

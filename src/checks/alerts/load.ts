@@ -1,10 +1,11 @@
 import type { Alert } from "./alert.ts";
-import { SuggestedCommand } from "../../core/action.ts";
+import type { SuggestedCommand } from "../../core/action.ts";
 import { sumOf, totalTraffic, findHeavyClient, describeHeavyClient } from "../traffic.ts";
 import { countWorkers, listServedSites, type ServedSite } from "../../core/served-site.ts";
 import type { Traffic } from "../../ops/facts/site-logs.ts";
 import type { NodeLoad } from "../../ops/facts/load.ts";
-import { Cluster, nodesWith } from "../../core/cluster.ts";
+import type { Cluster } from "../../core/cluster.ts";
+import { nodesWith } from "../../core/cluster.ts";
 import type { LoadSummary } from "../../core/monitoring.ts";
 
 const minuteMs = 60_000;
@@ -22,6 +23,8 @@ interface LoadMark {
 export interface LoadState extends LoadSummary {
   readonly marks: readonly LoadMark[];
   readonly isFull: boolean;
+  /** How many there were; quiet hours count anew with each other number. */
+  readonly webServers: number;
   /** Of all databases, since they started. */
   readonly slowQueries: number | null;
 }
@@ -159,13 +162,17 @@ export function checkLoad(
   };
   const marks = [...(before?.marks ?? []).filter(({ at }) => now - at < 20 * minuteMs), mark].slice(-10);
   const tightMinutes = marks.filter(isAnyTight).length;
-  const isFull = tightMinutes >= 8 || (before?.isFull === true && tightMinutes > 2);
+  // Eight checks span seven minutes only.
+  const hasLasted = now - (marks.find(isAnyTight)?.at ?? now) >= 8 * minuteMs;
+  const isFull = (tightMinutes >= 8 && hasLasted) || (before?.isFull === true && tightMinutes > 2);
   const described = isFull ? describeLoad(reading, marks) : null;
   const needsServer = described?.needsServer === true && tightMinutes >= 8;
-  const quietSince = isQuiet(reading) && !isFull ? (recent?.quietSince ?? now) : null;
+  const webServers = cluster.blueprint.nodes.web.count;
+  const quietBefore = recent?.webServers === webServers ? recent.quietSince : null;
+  const quietSince = isQuiet(reading) && !isFull ? (quietBefore ?? now) : null;
   return {
     alerts: described === null ? [] : [described.alert],
-    state: { at: now, tightMinutes, needsServer, quietSince, marks, isFull, slowQueries },
+    state: { at: now, tightMinutes, needsServer, quietSince, marks, isFull, slowQueries, webServers },
   };
 }
 

@@ -3,7 +3,8 @@ import type { Alert } from "./alert.ts";
 import { isRoleServed } from "../serving.ts";
 import { type ClusterObservation, observationsOfRole } from "../consistency/observation.ts";
 import type { Role } from "../../core/blueprint.ts";
-import { Cluster, Node, peerOf } from "../../core/cluster.ts";
+import type { Cluster, Node } from "../../core/cluster.ts";
+import { peerOf } from "../../core/cluster.ts";
 import type { NodeLoss } from "../../core/monitoring.ts";
 
 const minuteMs = 60_000;

@@ -1,0 +1,80 @@
+import { createBotApi } from "../../../src/app/bot-api.ts";
+import type { AccessConfig } from "../../../src/auth/access-config.ts";
+import { createApprovalPolicy, openAuthorizer } from "../../../src/auth/authorize.ts";
+import { NotifyConfig, routesFor } from "../../../src/chat/notification-routes.ts";
+import type { Notice } from "../../../src/core/notice.ts";
+import { Secret } from "../../../src/core/secret.ts";
+import type { Services } from "../../../src/core/services.ts";
+import type { RunEvent } from "../../../src/core/run-events.ts";
+import { openEngine } from "../../../src/engine/engine.ts";
+import { openRegistry } from "../../../src/main/registry.ts";
+import { Monitor } from "../../../src/monitor/monitor.ts";
+import { keepNights } from "../../../src/nights/keeper.ts";
+import { openState } from "../../../src/store/state.ts";
+import { key } from "../../support/engine.ts";
+import type { FakeNotifier } from "../../support/fake-notifier.ts";
+import { simulateCloud } from "./cloud.ts";
+import { connectTo, rememberClusters } from "./nodes.ts";
+import type { World } from "./world.ts";
+
+const { commands, playbooks } = await openRegistry(null);
+
+const quiet = { from: "22:00", to: "08:00", timezone: "Europe/Berlin" };
+const notify = NotifyConfig.notify.parse([{ channel: "ops", on: ["watch", "failed"], mention: ["alice"], quiet }]);
+
+/** What outlives a bot. */
+export interface Surroundings {
+  readonly stateDir: string;
+  readonly world: World;
+  readonly chat: FakeNotifier;
+  readonly access: () => AccessConfig;
+  /** Hears each notice when it is raised. */
+  readonly onNotice: (notice: Notice) => void;
+  readonly onEvent: (event: RunEvent) => void;
+  readonly onError: (error: unknown) => void;
+}
+
+/** The parts of a bot, joined as in `openBot`; a test calls monitoring and the keeper of the nights itself. */
+export async function openNightBot({ stateDir, world, chat, access, onNotice, onEvent, onError }: Surroundings) {
+  const { clock } = world;
+  const state = await openState({ stateDir, databaseUrl: null }, { NONET_KEY: key }, clock.now);
+  state.vault.giveFencing({ url: "https://linode.example.org", token: new Secret("simulated") });
+  const { snapshots, metricHistory, vault } = state;
+  const clusters = rememberClusters(state.clusters);
+  const services: Services = {
+    ...{ clusters, snapshots, metricHistory, vault, clock, monitor: state.monitor },
+    ...{ cloud: simulateCloud(world), connect: connectTo(world, clusters), portScanner: { scan: async () => null } },
+  };
+  const authorizer = openAuthorizer({ current: access, owner: "root", commands });
+  const engine = await openEngine({
+    ...{ state, services, playbooks, storeId: "store", notifiers: [chat] },
+    log: { error: (context: object) => onError(context) },
+    rules: createApprovalPolicy(authorizer, access),
+    routesFor: (notice, at) => {
+      if ("id" in notice) onNotice(notice as Notice);
+      return routesFor({ notify, accessConfig: access() }, notice, at);
+    },
+    observe: async (opened) => void opened.subscribe(null, onEvent),
+  });
+  const stopping = new AbortController();
+  const { signal } = stopping;
+  const monitor = new Monitor(
+    {
+      ...{ services, monitorStore: engine.monitorStore, mutes: engine.mutes, onError },
+      ...{ settings: () => ({ interval: 10, off: [] }), record: async () => undefined, onRound: () => undefined },
+    },
+    signal,
+  );
+  return {
+    ...{ state, services, engine, monitor },
+    api: createBotApi({ commands, services, engine, authorizer }),
+    visit: keepNights({ services, engine, rules: authorizer, hasChat: () => true, signal }),
+    async close() {
+      stopping.abort();
+      await engine.close();
+      await state.close();
+    },
+  };
+}
+
+export type NightBot = Awaited<ReturnType<typeof openNightBot>>;

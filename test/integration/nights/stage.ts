@@ -1,0 +1,177 @@
+import { AccessConfig } from "../../../src/auth/access-config.ts";
+import type { Caller } from "../../../src/core/caller.ts";
+import { Blueprint, joinInventory } from "../../../src/core/cluster.ts";
+import { formatLocalTime } from "../../../src/core/hours.ts";
+import type { Notice } from "../../../src/core/notice.ts";
+import type { Result } from "../../../src/core/playbook.ts";
+import type { RunEvent, RunView } from "../../../src/core/run-events.ts";
+import { FakeNotifier } from "../../support/fake-notifier.ts";
+import { slack } from "../../support/people.ts";
+import { type NightBot, openNightBot } from "./bot.ts";
+import { minute, second } from "./clock.ts";
+import type { World } from "./world.ts";
+
+export const [alice, bob, carol] = [slack("U1"), slack("U2"), slack("U3")];
+export const timezone = "Europe/Berlin";
+
+/** alice is an admin, and carol only looks. */
+export const describePeople = (roleOfBob = "operator", roleOfAlice = "admin") =>
+  AccessConfig.parse({
+    people: [
+      { name: "alice", roles: [roleOfAlice], slack: "U1" },
+      { name: "bob", roles: [roleOfBob], slack: "U2" },
+      { name: "carol", roles: ["viewer"], slack: "U3" },
+    ],
+    channels: [{ name: "ops", slack: "C1" }],
+  });
+
+/** A bot among simulated machines and people, on a clock that the test moves. */
+export class Stage {
+  readonly world: World;
+  readonly chat = Object.assign(new FakeNotifier(), { kind: "slack" });
+  /** Each time that one was raised. */
+  readonly notices: Notice[] = [];
+  /** Notices at the moment when they became critical. */
+  readonly rings: Notice[] = [];
+  /** Runs that Nonet has started by itself. */
+  readonly ownRuns: { readonly id: string; readonly playbook: string; readonly at: number }[] = [];
+  readonly errors: unknown[] = [];
+  access = describePeople();
+  /** The bot is closed at the first event for which this is true. */
+  closesAt: (event: RunEvent) => boolean = () => false;
+  readonly #stateDir: string;
+  readonly #unfinished = new Set<string>();
+  #bot: NightBot | undefined;
+  #closing: Promise<void> | undefined;
+  #visitedAt = 0;
+  #wake: () => void = () => undefined;
+
+  constructor(stateDir: string, world: World) {
+    [this.#stateDir, this.world] = [stateDir, world];
+    world.clock.onWait = () => this.#wake();
+  }
+
+  get bot(): NightBot {
+    if (this.#bot === undefined) throw new Error("no bot was opened");
+    return this.#bot;
+  }
+
+  now = () => this.world.clock.now();
+  isClosed = () => this.#closing !== undefined;
+  close = (): Promise<void> | undefined => (this.#closing ??= this.#bot?.close());
+
+  /** Opens a bot on the store, after the last one has closed. */
+  async open(): Promise<void> {
+    await this.close();
+    this.#closing = undefined;
+    this.#bot = await openNightBot({
+      ...{ stateDir: this.#stateDir, world: this.world, chat: this.chat, access: () => this.access },
+      onNotice: (notice) => {
+        // Quiet hours ask again for the routes of what they hold back.
+        if (this.notices.some(({ id, count }) => id === notice.id && count === notice.count)) return;
+        this.notices.push(notice);
+        if (notice.severity === "critical" && !this.rings.some(({ id }) => id === notice.id)) this.rings.push(notice);
+      },
+      onEvent: (event) => this.#hear(event),
+      onError: (error) => void this.errors.push(error),
+    });
+  }
+
+  #hear(event: RunEvent): void {
+    if (event.kind === "run.queued" && event.actor === "nonet")
+      this.ownRuns.push({ id: event.runId, playbook: event.playbook, at: this.now() });
+    if (["run.queued", "run.started", "approval.decided"].includes(event.kind)) this.#unfinished.add(event.runId);
+    if (["run.finished", "run.waiting", "approval.requested"].includes(event.kind))
+      this.#unfinished.delete(event.runId);
+    if (!this.isClosed() && this.closesAt(event)) void this.close();
+    this.#wake();
+  }
+
+  /** As when nonet.yaml is read: these keys beside those that all clusters here have. */
+  async configure(keys: object, name = "demo"): Promise<void> {
+    const sites = [{ name: "shop", domains: [`shop.${name}.example.org`] }];
+    await this.bot.services.clusters.configure(Blueprint.parse({ name, operators: ["192.0.2.1/32"], sites, ...keys }));
+  }
+
+  /** Resolves when each run has ended or waits for time, people or its turn, and the chat has what it takes. */
+  async #settle(): Promise<void> {
+    while (this.#unfinished.size > 0 && !this.world.clock.isAwaited() && !this.isClosed())
+      await new Promise<void>((resolve) => void (this.#wake = resolve));
+    const undelivered = `select 1 from outbox where delivered_at is null and failed is null and kind <> 'line'
+      and place like 'slack:%'`;
+    while (!this.isClosed() && this.chat.behavior === "well" && (await this.bot.state.store.get(undelivered)))
+      await new Promise(setImmediate);
+  }
+
+  /** Moves the clock, and does what the bot's loops do: a check round, and twice a minute a visit of the keeper. */
+  async step(milliseconds: number): Promise<void> {
+    this.world.clock.pass(milliseconds);
+    this.world.advance();
+    await this.#settle();
+    if (this.isClosed()) return;
+    await this.bot.monitor.begin();
+    await this.bot.monitor.rest();
+    if (this.now() - this.#visitedAt >= 30 * second) await this.visit();
+    else await this.#settle();
+  }
+
+  /** Has the keeper of the nights look at all clusters now. */
+  async visit(): Promise<void> {
+    const { services, visit } = this.bot;
+    this.#visitedAt = this.now();
+    const visits = (await services.clusters.list()).map(async (name) => {
+      const [blueprint, inventory] = [await services.clusters.blueprint(name), await services.clusters.inventory(name)];
+      const cluster = blueprint && inventory && joinInventory(blueprint, inventory);
+      if (cluster !== undefined) await visit(cluster);
+    });
+    await Promise.all(visits).catch((error: unknown) => this.isClosed() || this.errors.push(error));
+    await this.#settle();
+  }
+
+  /** Lets so many minutes pass, or fewer once `isOver`. */
+  async pass(minutes: number, stepSeconds = 30, isOver: () => boolean = () => false): Promise<void> {
+    const end = this.now() + minutes * minute;
+    while (this.now() < end && !isOver()) await this.step(Math.min(stepSeconds * second, end - this.now()));
+  }
+
+  /** Jumps to the next time that clocks in Berlin show this. */
+  async jumpTo(time: string): Promise<void> {
+    let at = this.now() + minute - (this.now() % minute);
+    while (formatLocalTime(timezone, at) !== time) at += minute;
+    await this.step(at - this.now());
+  }
+
+  /** Gives a command, has bob agree to an outage and the caller to all else, and waits for the result. */
+  async type(text: string, caller: Caller = alice): Promise<Result> {
+    const { api } = this.bot;
+    const submitted = await api.submit(text, caller);
+    if (submitted.kind === "answer") return submitted.result;
+    for (;;) {
+      await this.#settle();
+      const { state, result, failure, approval } = await this.view(submitted.runId);
+      if (result !== null) return result;
+      if (failure !== null) return { ok: false, verdict: failure.message };
+      if (state === "waiting") await api.answer(submitted.runId, approval?.risk === "outage" ? bob : caller, "yes");
+      else if (this.world.clock.isAwaited()) await this.step(10 * second);
+      else await new Promise(setImmediate);
+    }
+  }
+
+  async view(runId = this.ownRuns.at(-1)?.id ?? ""): Promise<RunView> {
+    const view = await this.bot.engine.view(runId);
+    if (view === undefined) throw new Error(`there is no run ${runId}`);
+    return view;
+  }
+
+  /** The notices whose keys begin or end like this: `nights report`, `load`. */
+  list = (key: string): Notice[] => this.notices.filter((one) => one.key.startsWith(key) || one.key.endsWith(key));
+
+  /** Titles of the notices that rang. */
+  listRings = (): string[] => this.rings.map(({ title }) => title);
+
+  /** Why Nonet leaves things alone, and what it has done, as `/nights status` says it. */
+  async explain(cluster = "demo"): Promise<string> {
+    const { verdict, text = "" } = await this.type(`/nights status ${cluster}`, carol);
+    return `${verdict}\n${text}`;
+  }
+}
