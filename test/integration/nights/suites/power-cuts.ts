@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { never } from "../../support/engine.ts";
-import { countTo, isFull, minute, second } from "./clock.ts";
-import { awaitAnnouncement, awaitOwnRun, openStage, order, withNights } from "./harness.ts";
-import { carol, type Stage } from "./stage.ts";
-import { bootMs } from "./world.ts";
+import { never } from "../../../support/engine.ts";
+import { countTo, isFull, minute, second } from "../clock.ts";
+import { awaitAnnouncement, awaitOwnRun, openStage, order, withNights } from "../harness.ts";
+import { carol, type Stage } from "../stage.ts";
+import { bootMs } from "../world.ts";
 
 const nodes = ["db1", "nfs1", "lb1", "web1", "admin1", "db2", "nfs2", "lb2", "web2"];
 const cuts = countTo(5, 20).map((at) => ({ at, node: nodes[at % nodes.length] ?? "" }));

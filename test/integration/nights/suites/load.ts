@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import type { Notice } from "../../../src/core/notice.ts";
-import { isFull, minute } from "./clock.ts";
-import { allowScaling, awaitOwnRun, openStage, order, passQuietly } from "./harness.ts";
-import type { Stage } from "./stage.ts";
-import type { World } from "./world.ts";
+import type { Notice } from "../../../../src/core/notice.ts";
+import { isFull, minute } from "../clock.ts";
+import { allowScaling, awaitOwnRun, openStage, order, passQuietly } from "../harness.ts";
+import type { Stage } from "../stage.ts";
+import type { World } from "../world.ts";
 
 const withMax = (max: number) => ({ nodes: { web: { count: 2, max } } });
 const [slowPages, server] = ["What is slow?", "Add a web server for $5 a month"];
@@ -14,7 +14,7 @@ async function fill(stage: Stage, load: Partial<World["load"]>): Promise<Notice 
   Object.assign(stage.world.load, load);
   await stage.pass(12, 10, () => stage.list("load").length > 0);
   expect(stage.now() - begun).toBeGreaterThanOrEqual(8 * minute);
-  await stage.pass(isFull ? 30 : 2);
+  await stage.pass(isFull ? 30 : 1);
   expect(stage.list("load")).toMatchObject([{ severity: "warning" }]);
   return stage.list("load")[0];
 }

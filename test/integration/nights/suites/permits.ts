@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { day, hour, isFull, minute } from "./clock.ts";
-import { awaitOwnRun, openStage, order, withNights } from "./harness.ts";
-import { alice, carol, describePeople, type Stage, timezone } from "./stage.ts";
+import { day, hour, isFull, minute } from "../clock.ts";
+import { awaitOwnRun, openStage, order, withNights } from "../harness.ts";
+import { alice, carol, describePeople, type Stage, timezone } from "../stage.ts";
 
 /** Expects that a node that stays off is not booted, and rings after 15 minutes. */
 async function expectNoPermit(stage: Stage, why: string): Promise<void> {

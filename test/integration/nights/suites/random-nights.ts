@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { countTo, isFull, minute, seedRandom } from "./clock.ts";
-import { openStage, order, withNights } from "./harness.ts";
-import { findPeer, type World } from "./world.ts";
-import type { Stage } from "./stage.ts";
+import { countTo, isFull, minute, seedRandom } from "../clock.ts";
+import { openStage, order, withNights } from "../harness.ts";
+import { findPeer, type World } from "../world.ts";
+import type { Stage } from "../stage.ts";
 
 const nodes = ["lb1", "lb2", "web1", "web2", "db1", "db2", "nfs1", "nfs2", "admin1"];
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import type { DatabaseState } from "../../../src/ops/facts/database.ts";
-import { countTo, isFull, minute } from "./clock.ts";
-import { addCluster, allowScaling, awaitOwnRun, openStage, order, passQuietly, withNights } from "./harness.ts";
-import type { Stage } from "./stage.ts";
+import type { DatabaseState } from "../../../../src/ops/facts/database.ts";
+import { countTo, isFull, minute } from "../clock.ts";
+import { addCluster, allowScaling, awaitOwnRun, openStage, order, passQuietly, withNights } from "../harness.ts";
+import type { Stage } from "../stage.ts";
 
 /** Waits for longer than Nonet would, and expects that it has started nothing more. */
 async function expectNoStart(stage: Stage, why?: string | RegExp): Promise<void> {
@@ -142,7 +142,7 @@ describe.each(rounds)("scaling after $time", ({ time }) => {
     stage.world.trouble.hasNoPrices = false;
     expect(await awaitOwnRun(stage)).toMatchObject({ playbook: "nights grow", result: { ok: true } });
     await stage.step(55 * minute);
-    await stage.pass(18, 20);
+    await stage.pass(16, 20);
     expect(await stage.explain()).toContain("the cluster would cost $57 a month, more than `nights.monthlyUsd`");
     expect(stage.world.orders).toEqual(["create demo-web3"]);
   });

@@ -1,0 +1,8 @@
+import { describe } from "vitest";
+
+// One file for all, so that the cluster of which each test gets a copy is built once.
+describe("incidents of others", async () => void (await import("./suites/incidents.ts")));
+describe("power cuts", async () => void (await import("./suites/power-cuts.ts")));
+describe("permits", async () => void (await import("./suites/permits.ts")));
+describe("load", async () => void (await import("./suites/load.ts")));
+describe("whole nights", async () => void (await import("./suites/random-nights.ts")));
