@@ -6,7 +6,7 @@ import { carol, type Stage } from "../stage.ts";
 import { bootMs } from "../world.ts";
 
 const nodes = ["db1", "nfs1", "lb1", "web1", "admin1", "db2", "nfs2", "lb2", "web2"];
-const cuts = countTo(5, 20).map((at) => ({ at, node: nodes[at % nodes.length] ?? "" }));
+const cuts = countTo(2, 20).map((at) => ({ at, node: nodes[at % nodes.length] ?? "" }));
 
 /** The one report of the morning. */
 async function readReport(stage: Stage) {
