@@ -35,8 +35,8 @@ features:
       url: https://nonet.example.com/slack/events
       should_escape: false
     - command: /cluster
-      description: "Nonet: cluster build, cluster delete-copies, cluster destroy, cluster export, cluster list, cluster plan, cluster rekey, cluster restore, cluster scale, cluster status, cluster upgrade"
-      usage_hint: build [cluster] | delete-copies CLUSTER | destroy CLUSTER | export [cluster] | list | plan [cluster] | rekey [cluster] | restore CLUSTER [region] [time…] | scale [cluster] ROLE COUNT | status [cluster] | upgrade [cluster] [os]
+      description: "Nonet: cluster build, cluster delete-copies, cluster destroy, cluster export, cluster grow, cluster list, cluster plan, cluster rekey, cluster restore, cluster scale, cluster status, cluster upgrade"
+      usage_hint: build [cluster] | delete-copies CLUSTER | destroy CLUSTER | export [cluster] | grow [cluster] [count] | list | plan [cluster] | rekey [cluster] | restore CLUSTER [region] [time…] | scale [cluster] ROLE COUNT | status [cluster] | upgrade [cluster] [os]
       url: https://nonet.example.com/slack/events
       should_escape: false
     - command: /console
@@ -62,6 +62,16 @@ features:
     - command: /lock
       description: Lock a cluster; new changes are queued until /unlock
       usage_hint: "[cluster] REASON…"
+      url: https://nonet.example.com/slack/events
+      should_escape: false
+    - command: /mail
+      description: "Nonet: mail delete, mail list, mail send, mail test"
+      usage_hint: delete [cluster] SITE [state] [until…] | list [cluster] SITE | send [cluster] SITE [state] [until…] | test [cluster] TO [site]
+      url: https://nonet.example.com/slack/events
+      should_escape: false
+    - command: /nights
+      description: "Nonet: nights allow, nights skip, nights status, nights stop"
+      usage_hint: allow [cluster] | skip [cluster] | status [cluster] | stop [cluster]
       url: https://nonet.example.com/slack/events
       should_escape: false
     - command: /node
@@ -90,8 +100,8 @@ features:
       url: https://nonet.example.com/slack/events
       should_escape: false
     - command: /site
-      description: "Nonet: site add, site deploy, site export, site import, site remove, site restore, site rollback, site run, site status"
-      usage_hint: add [cluster] SITE DOMAIN [app] [from] | deploy [cluster] SITE [ref] | export [cluster] SITE | import [cluster] SITE FROM [mode] [pages] [database] [address] | remove CLUSTER SITE | restore [cluster] SITE TIME… [mode] [table] [folder] [address] | rollback [cluster] SITE [release] | run [cluster] SITE COMMAND | status [cluster]
+      description: "Nonet: site add, site change, site copy, site deploy, site export, site import, site logs, site pause, site remove, site restore, site resume, site rollback, site run, site status, site throttle, site workers"
+      usage_hint: add [cluster] SITE DOMAIN [app] [from] | change [cluster] SITE [domains] [check] [shared] [cron] [commands] [php] | copy [cluster] SITE | deploy [cluster] SITE [ref] | export [cluster] SITE | import [cluster] SITE FROM [mode] [pages] [database] [address] | logs [cluster] SITE [kind] [since…] | pause [cluster] SITE DURATION REASON… | remove CLUSTER SITE | restore [cluster] SITE TIME… [mode] [table] [folder] [address] | resume [cluster] SITE | rollback [cluster] SITE [release] | run [cluster] SITE COMMAND | status [cluster] [site] | throttle [cluster] SITE [duration] | workers [cluster] SITE COUNT
       url: https://nonet.example.com/slack/events
       should_escape: false
     - command: /totp

@@ -1,8 +1,10 @@
+import { isFine } from "../src/checks/finding.ts";
 import { explainRefusal } from "../src/checks/alerts/mail.ts";
 import { shortenMailAddress, maskLogText } from "../src/core/visitor-privacy.ts";
 import { formatDateTime, toSingleLine, removeControls } from "../src/core/format.ts";
 import { mergeBy, sumOf } from "../src/checks/traffic.ts";
-import { mailQueue, queuedMails, MailState } from "../src/ops/mail.ts";
+import type { MailState } from "../src/ops/mail.ts";
+import { mailQueue, queuedMails } from "../src/ops/mail.ts";
 import { askRole } from "./steps/traffic/read-traffic.ts";
 import { findServedSite } from "../src/core/served-site.ts";
 import { SiteName } from "../src/core/hosted-site.ts";
@@ -44,7 +46,7 @@ export const mailList = inspection({
     const command = (verb: string, state: MailState) => `/mail ${verb} ${cluster.blueprint.name} ${name} ${state}`;
     return {
       findings: queues.findings,
-      answer: `Mails of ${name}: ${counts.map(({ state, count }) => `${count} ${label(state)}`).join(", ") || "none waits"}`,
+      answer: `Mails of ${name}: ${counts.map(({ state, count }) => `${count} ${label(state)}`).join(", ") || (isFine(queues.findings) ? "none waits" : "not all are known")}`,
       ...(rows.length > 0 && { table: { columns: ["state", "written", "to", "subject"], rows } }),
       lines: [
         ...((has("waiting") || has("refused")) && refusal !== null

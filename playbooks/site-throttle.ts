@@ -7,7 +7,7 @@ import { OpsError } from "../src/core/errors.ts";
 import { findServedSite } from "../src/core/served-site.ts";
 import { readTraffic, askRole } from "./steps/traffic/read-traffic.ts";
 import { type HeavyClient, findHeavyClient, describeHeavyClient } from "../src/checks/traffic.ts";
-import { Cluster } from "../src/core/cluster.ts";
+import type { Cluster } from "../src/core/cluster.ts";
 import { type PlanContext, playbook } from "../src/core/playbook.ts";
 import { GateTime, gateChanges, setGates, findGateEnd } from "./steps/traffic/set-gates.ts";
 import { SiteName } from "../src/core/hosted-site.ts";

@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Node } from "../src/core/cluster.ts";
 import { setTimeout } from "node:timers/promises";
 import tls from "node:tls";
 import { openHarness } from "../bench/failover-harness.ts";
@@ -9,7 +10,7 @@ import { Blueprint } from "../src/core/cluster.ts";
 import { toFailure } from "../src/core/errors.ts";
 import type { Result } from "../src/core/playbook.ts";
 import type { Json } from "../src/core/json.ts";
-import { openBot } from "../src/main/bot.ts";
+import { openBot, type NodeAccess } from "../src/main/bot.ts";
 import { readConfig, type Config } from "../src/main/config.ts";
 import { demoConfigFor, openDemoEnvironment } from "../packages/demo/src/environment.ts";
 import { commands } from "../src/main/registry.ts";
@@ -43,6 +44,8 @@ interface Options {
   readonly keys?: object;
   /** What replaces parts of the bot's configuration. */
   readonly settings?: Partial<Config>;
+  /** Changes how the bot reaches nodes, Linode and its clock. */
+  readonly wrap?: (access: NodeAccess) => NodeAccess;
 }
 
 /** Says on the error output what happens, and when. */
@@ -52,7 +55,14 @@ export const report = (line: string): void => console.error(`${new Date().toISOS
  * The demo in the lab, which is built first where it is not yet, with a bot of this process and a certificate authority that this
  * process trusts. Where no lab can run, the process ends.
  */
-export async function openTrialLab({ sites = [], lifeSeconds, zones = [], keys, settings }: Options = {}) {
+export async function openTrialLab({
+  sites = [],
+  lifeSeconds,
+  zones = [],
+  keys,
+  settings,
+  wrap = (access) => access,
+}: Options = {}) {
   const environment = await openDemoEnvironment(false, report);
   if (environment.reason !== null) {
     console.error(environment.reason);
@@ -69,7 +79,7 @@ export async function openTrialLab({ sites = [], lifeSeconds, zones = [], keys, 
   );
   const config = { ...defaults, ...demo, clusters, stateDir: demoDir, ...settings };
   if (zones.length > 0) await serveZones(environment, authority, zones);
-  const open = async () => openBot(await liveConfig(() => Promise.resolve(config)), environment.access);
+  const open = async () => openBot(await liveConfig(() => Promise.resolve(config)), wrap(environment.access));
   let bot = await open();
 
   /** Gives a command and approves what it asks. */
@@ -158,4 +168,11 @@ export async function runParts(
     console.log(JSON.stringify({ trial, part, ...result, at: new Date() }));
     if (!result.ok) process.exitCode = 1;
   }
+}
+
+/** Takes the fault of a node back, and waits until its pair or Linode has it back. */
+export async function healNode({ harness }: TrialLab, node: Node): Promise<void> {
+  await harness.heal(node);
+  const isWell = () => setTimeout(5000).then(() => harness.type("/cluster status demo")).then(() => true, () => false);
+  if ((await waitUntil(150, isWell)) === null) await harness.type(`/node rejoin demo ${node.name}`);
 }

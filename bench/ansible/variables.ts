@@ -13,10 +13,13 @@ import { drbdLink, fenceConstraint } from "../../src/ops/drbd-link.ts";
 import { drbdSecret } from "../../src/ops/drbd-secret.ts";
 import { drbdResource, filesystem, storageSize } from "../../src/ops/drbd.ts";
 import { file } from "../../src/ops/file.ts";
+import { gate } from "../../src/ops/gates.ts";
+import { handedOverMail, movedMails, testMail } from "../../src/ops/mail.ts";
+import { trialCopy } from "../../src/ops/trial-copy.ts";
 import { hostname } from "../../src/ops/hostname.ts";
 import { firewall } from "../../src/ops/iptables.ts";
 import { keyFile } from "../../src/ops/key-file.ts";
-import { connectionLimit, database, databaseUser, droppedDatabase } from "../../src/ops/mariadb.ts";
+import { connectionLimit, database, databaseUser, droppedDatabase, slowQueryLog } from "../../src/ops/mariadb.ts";
 import { folderInView } from "../../src/ops/folder-in-view.ts";
 import { loadedDatabases } from "../../src/ops/loaded-databases.ts";
 import { ownedLinks } from "../../src/ops/owned-links.ts";
@@ -149,6 +152,7 @@ export const kinds: ReadonlyMap<Operation<object>, Kind> = new Map<Operation<obj
   covers(connectionLimit, ({ connections }, to, item) =>
     to.scripts.push(unless(sh`mariadb -BNe "SELECT @@max_connections"`, [String(connections)], item)),
   ),
+  covers(slowQueryLog, (_want, to, item) => to.scripts.push(unless(sh`mariadb -BNe "SELECT @@slow_query_log"`, ["1"], item))),
   covers(groupMember, ({ user: name, group }, to, item) => to.scripts.push(unless(sh`id -nG ${name}`, [group], item))),
   covers(removedPages, (_want, to, item) =>
     to.scripts.push(unless(sh`ls /etc/systemd/system`, ["site-single_site-pages.service"], item)),
@@ -177,6 +181,7 @@ export const kinds: ReadonlyMap<Operation<object>, Kind> = new Map<Operation<obj
   ...leaves("hosts sites", closedFolder, builtRelease, deletedRelease, unpackedRelease, followedRelease),
   ...leaves("hosts sites", siteCopy, copiedFiles, removedSite, siteTask, droppedDatabase),
   ...leaves("hosts sites", preparedVersion, servedVersion, forgottenVersion, continuedSite),
+  ...leaves("hosts sites", gate, movedMails, testMail, handedOverMail, trialCopy),
   ...leaves("is kept on the storage", createdFolder, ownedLinks, folderInView),
   ...leaves("copies a database again", seededData, oldData, gtidPosition, ownWrites, upgradedTables, keptCopies),
   ...leaves("exchanges keys", hostKey),

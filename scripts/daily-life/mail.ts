@@ -2,9 +2,9 @@ import { z } from "zod";
 import { ask } from "./pages.ts";
 import { onNode } from "../../bench/on-nodes.ts";
 import type { Relay } from "../../packages/fake-relay/src/relay.ts";
-import { type TrialLab, waitUntil, report } from "../trial-lab.ts";
+import { type TrialLab, waitUntil, report, healNode } from "../trial-lab.ts";
 import { once } from "node:events";
-import { createServer } from "node:net";
+import { type AddressInfo, createServer } from "node:net";
 import { setTimeout } from "node:timers/promises";
 
 /** Has nodes trust the certificate of the relay, as they trust those of real ones. */
@@ -22,7 +22,8 @@ const send = async (lab: TrialLab, site: string, subject: string, count: number,
   Number(
     (
       await ask(lab, site, `/mail.php?subject=${subject}&count=${count}`, {
-        headers: { cookie: "visitor=1", ...headers },
+        method: "POST",
+        headers,
       })
     ).text,
   );
@@ -73,7 +74,15 @@ export async function tryOutage(lab: TrialLab, relay: Relay, password: string) {
 
 /** A form sends 1,000 mails. In the middle of those that go out, the other site sends one. */
 export async function tryFlood(lab: TrialLab, relay: Relay) {
-  const flood = Promise.all(["a", "b"].map((half) => sendMany(lab, "shop", `flood-${half}`, 500)));
+  const sendHalf = async (half: string): Promise<number> => {
+    let taken = 0;
+    for (let at = 0; at < 10; at += 1)
+      taken += Number((await ask(lab, "shop", `/newsletter.php?subject=flood-${half}${at}`, { method: "POST" })).text);
+    return taken;
+  };
+  // What an earlier trial has sent would count.
+  await onNode(lab.stateDir, "web1", ["rm", "-f", "/srv/www/.mail/sent.shop"]);
+  const flood = Promise.all(["a", "b"].map(sendHalf));
   await waitUntil(300, () => subjectsOf(relay, "flood").length >= 50);
   const [, otherAfter] = await Promise.all([
     send(lab, "blog", "other", 1),
@@ -101,7 +110,7 @@ export async function tryAlarm(lab: TrialLab, relay: Relay) {
     mailAfter = await waitUntil(420, () => subjectsOf(relay, "demo").some(isNamed));
   });
   const backAfter = await waitUntil(120, () => subjectsOf(relay, "demo: Nonet is back").length > 0);
-  await lab.harness.rejoin(database);
+  await healNode(lab, database);
   const ok = (mailAfter ?? 420) <= 360 && backAfter !== null;
   return { ok, mail_after_s: mailAfter, subjects: subjectsOf(relay, "demo") };
 }
@@ -110,8 +119,8 @@ export async function tryAlarm(lab: TrialLab, relay: Relay) {
 export async function tryCopySite(lab: TrialLab, relay: Relay) {
   let calls = 0;
   const service = createServer((socket) => socket.destroy()).on("connection", () => (calls += 1));
-  await once(service.listen(4242, lab.operator), "listening");
-  const pay = `/pay.php?host=${lab.operator}&port=4242`;
+  await once(service.listen(0, lab.operator), "listening");
+  const pay = `/pay.php?host=${lab.operator}&port=${(service.address() as AddressInfo).port}`;
   const live = (await ask(lab, "blog", pay)).text;
   const orders = Number((await ask(lab, "blog", "/order.php")).text);
   const empty = await lab.type("/site copy demo shop");

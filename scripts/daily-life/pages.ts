@@ -22,6 +22,12 @@ echo $cart ?? 'empty';`,
   "wp-login.php": "<?php password_hash('guess', PASSWORD_BCRYPT, ['cost' => 7]); echo 'Hello';",
   "mail.php": `<?php for ($sent = $at = 0; $at < $_GET['count']; $at++) $sent += mail('visitor@example.net', "$_GET[subject] $at", 'Hello');
 echo $sent;`,
+  // As Symfony sends: all mails through one process.
+  "newsletter.php": `<?php $sendmail = proc_open('/usr/sbin/sendmail -bs', [['pipe', 'r'], ['pipe', 'w']], $pipes);
+for ($at = 0; $at < 50; $at++)
+  fwrite($pipes[0], "MAIL FROM:<a@b>\nRCPT TO:<visitor@example.net>\nDATA\nSubject: $_GET[subject] $at\n\nHello\n.\n");
+fwrite($pipes[0], "QUIT\n");
+echo substr_count(stream_get_contents($pipes[1]), '250 Queued');`,
   "order.php": ordersPage + "echo $database->query('SELECT COUNT(*) FROM orders')->fetch_row()[0];",
   "pay.php": `<?php echo @fsockopen($_GET['host'], $_GET['port'], $code, $why, 3) ? 'paid' : 'not paid';`,
 };

@@ -6,8 +6,7 @@ import { onNode } from "../../bench/on-nodes.ts";
 import { formatUtcTime } from "../../src/core/format.ts";
 import { visit, countFailed } from "../../bench/visitors.ts";
 import { ask } from "./pages.ts";
-import { prefer } from "../../bench/prefer.ts";
-import { type TrialLab, report, waitUntil } from "../trial-lab.ts";
+import { type TrialLab, report, waitUntil, healNode } from "../trial-lab.ts";
 import { setTimeout } from "node:timers/promises";
 
 const shop = { host: "shop.example.org" };
@@ -30,7 +29,6 @@ export async function tryFailovers(lab: TrialLab) {
   };
   const results = [];
   for (const [name, fail] of Object.entries(failures)) {
-    const restore = await prefer(lab.stateDir, harness.names("lb"));
     for (const path of pathsSeen) await ask(lab, "shop", path);
     const pages = visit(
       pathsSeen.map((path) => `https://${address}${path}`),
@@ -40,7 +38,6 @@ export async function tryFailovers(lab: TrialLab) {
     const own = visit([`http://${address}/.well-known/acme-challenge/own`], 10, shop);
     const done = await fail();
     const [visits, floor] = await Promise.all([pages(), own()]);
-    await restore();
     const [failed, ok] = [
       countFailed(visits),
       done.ok && countFailed(floor) === 0 && visits.worstMs <= floor.worstMs + 500,
@@ -54,7 +51,7 @@ export async function tryFailovers(lab: TrialLab) {
       own_worst_ms: floor.worstMs,
     });
     report(JSON.stringify(results.at(-1)));
-    if ("database" in done) await harness.rejoin(done.database);
+    if ("database" in done) await healNode(lab, done.database);
   }
   return { ok: results.every(({ ok }) => ok), results };
 }

@@ -1,3 +1,4 @@
+import { prefer } from "../../bench/prefer.ts";
 import { trySlowPage, tryPause, tryCarts, tryLogins, tryFailovers } from "../daily-life/traffic.ts";
 import { putPages, ask } from "../daily-life/pages.ts";
 import { trustRelay, tryCopySite, tryFlood, tryAlarm, tryOutage } from "../daily-life/mail.ts";
@@ -28,6 +29,9 @@ await trustRelay(lab, relay, [...lab.webs, "admin1"]);
 for (const { name } of sites) await putPages(lab, name);
 await waitUntil(120, async () => (await ask(lab, "blog", "/pay.php?host=&port=1")).status === 200);
 
+// Also stops the checks of services by Nagios, which would take a third of a processor.
+const restore = await prefer(lab.stateDir, lab.harness.names("lb"), -10);
+
 const parts = {
   slow: () => trySlowPage(lab),
   pause: () => tryPause(lab),
@@ -40,5 +44,6 @@ const parts = {
   outage: () => tryOutage(lab, relay, password),
 };
 await runParts("daily-life", parts, process.argv.slice(2));
+await restore();
 await relay.close();
 await lab.close();

@@ -1,4 +1,4 @@
-import { MailSettings } from "../core/mail-settings.ts";
+import type { MailSettings } from "../core/mail-settings.ts";
 
 /** A DNS record that receivers look for. `value` is `null` where only the mail service knows it, or where one must be changed by hand. */
 export interface MissingRecord {

@@ -1,4 +1,4 @@
-import { HostedSite } from "./hosted-site.ts";
+import type { HostedSite } from "./hosted-site.ts";
 import { z } from "zod";
 import {
   ClusterName,

@@ -44,17 +44,20 @@ const list = (commands: readonly Command[]) => ({
   rows: commands.map((each) => [usage(each), each.summary]),
 });
 
+/** Lines that fit a terminal of 80 columns, each with the same beginning. */
+function wrapList(start: string, items: string): string[] {
+  const line = `${start} ${items}`.trim();
+  const end = line.length <= 76 ? -1 : line.lastIndexOf(", ", 76);
+  return end < 0 ? [line] : [line.slice(0, end), ...wrapList(start, line.slice(end + 2))];
+}
+
 /** A line for each first word: `/audit export, head, verify`. */
 function listByFirstWord(commands: readonly Command[]): string {
   const groups = Map.groupBy(commands, ({ name }) => name.split(" ")[0]);
   return [...groups]
     .flatMap(([first = "", group]) => {
       const actions = group.map(({ name }) => name.slice(first.length + 1));
-      // Lines fit a terminal of 80 columns.
-      const lines = Map.groupBy(actions, (_, at) =>
-        Math.floor(`${first} ${actions.slice(0, at + 1).join(", ")}`.length / 60),
-      );
-      return [...lines.values()].map((some) => `/${first} ${some.join(", ")}`.trim());
+      return wrapList(`/${first}`, actions.join(", "));
     })
     .join("\n");
 }

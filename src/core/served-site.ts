@@ -1,7 +1,8 @@
 import { OpsError } from "./errors.ts";
 import { singleSiteName } from "./site-certificates.ts";
-import { siteUser, siteDatabase, HostedSite } from "./hosted-site.ts";
-import { Blueprint } from "./blueprint.ts";
+import type { HostedSite } from "./hosted-site.ts";
+import { siteUser, siteDatabase } from "./hosted-site.ts";
+import type { Blueprint } from "./blueprint.ts";
 import { SiteMail } from "./mail-settings.ts";
 
 /** What logs, mail and limits know of a site, be it one of `sites` or the single one. */

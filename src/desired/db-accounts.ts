@@ -3,7 +3,8 @@ import { type ClusterSecrets, sitePassword } from "../core/secrets.ts";
 import { fileItem } from "../ops/file.ts";
 import type { Stage } from "../core/converge.ts";
 import { countWorkers } from "../core/served-site.ts";
-import { HostedSite, siteDatabase } from "../core/hosted-site.ts";
+import type { HostedSite } from "../core/hosted-site.ts";
+import { siteDatabase } from "../core/hosted-site.ts";
 import {
   slowQueryFile,
   slowQuerySeconds,
@@ -13,7 +14,8 @@ import {
   toGrantPattern,
   slowQueryLog,
 } from "../ops/mariadb.ts";
-import { Cluster, nodesWith } from "../core/cluster.ts";
+import type { Cluster } from "../core/cluster.ts";
+import { nodesWith } from "../core/cluster.ts";
 
 export const replicationUser = "replication";
 /** The account of the monitoring checks, over the socket only. */

@@ -14,14 +14,12 @@ const program = `${toolsFolder}/age_logs.py`;
 
 const timer = timerItems("nonet-age-logs", {
   description: "Shorten the addresses of visitors in old logs",
-  Service: [`ExecStart=/usr/bin/python3 -IS ${program} ${trafficLogs} /var/log/nginx`, "Nice=19", "LogLevelMax=notice"],
+  Service: [`ExecStart=/usr/bin/python3 -IS ${program} ${trafficLogs} /var/log/nginx`, 
+    // PHP opens the file anew for each slow request; `find` follows no link that a site may have put there.
+    `ExecStart=-/usr/bin/find ${sitesDisk} -maxdepth 3 -path ${slowRequestLog({ name: "*" })} -type f -size +16M -delete`,
+    "Nice=19", "LogLevelMax=notice"],
   Timer: ["OnCalendar=*:17"],
 });
-
-/** PHP opens the file anew for each slow request; `find` follows no link that a site may have put there. */
-const slowRequests = `#!/bin/sh
-[ ! -d ${sitesDisk} ] || find ${sitesDisk} -maxdepth 3 -path '${slowRequestLog({ name: "*" })}' -type f -size +16M -delete
-`;
 
 /** Keeps the logs of nginx on balancers and web servers from holding whole addresses, and from growing for ever. */
 export const logAgingStages: readonly Stage[] = [
@@ -31,7 +29,6 @@ export const logAgingStages: readonly Stage[] = [
       desiredItem(apt, { packages: ["logrotate", "python3"] }),
       directoryItem(toolsFolder),
       fileItem(program, readNodeProgram("logs/age_logs.py")),
-      fileItem("/etc/cron.daily/nonet-slow-requests", slowRequests, { mode: "0755" }),
       ...timer.files,
     ],
   },

@@ -1,4 +1,5 @@
-import { Cluster, joinInventory } from "../core/cluster.ts";
+import type { Cluster } from "../core/cluster.ts";
+import { joinInventory } from "../core/cluster.ts";
 import type { MonitorStore } from "../core/monitoring.ts";
 import type { Services } from "../core/services.ts";
 

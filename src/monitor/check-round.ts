@@ -28,7 +28,7 @@ import { metricSamples, stateSamples } from "../checks/alerts/metrics.ts";
 import { isConfirmedDown } from "../checks/alerts/unreachable.ts";
 import { checkConsistency } from "../checks/alerts/consistency.ts";
 import { queryNodes, queryOtherSources, type NodeAnswer } from "./query-nodes.ts";
-import type { PeriodicCheck } from "./periodic-check.ts";
+import type { PeriodicCheck, CheckStates } from "./periodic-check.ts";
 import { markAllDue, evaluateChecks, nextDueCheck } from "./evaluate-checks.ts";
 import { nodesToSkip, backOff } from "./node-timeouts.ts";
 import type { MonitorState, CheckRoundContext, ResponseTimes } from "./monitor-state.ts";
@@ -42,18 +42,10 @@ export interface CheckRoundResult {
   readonly isUnsure: boolean;
 }
 
-/** Checks a cluster once, with one round trip for each node. @throws when `signal` is aborted */
-export async function runCheckRound(
-  context: CheckRoundContext,
-  cluster: Cluster,
-  before: MonitorState,
-): Promise<CheckRoundResult> {
+/** Asks the nodes and Linode, and with them what the periodic check needs that is due. */
+async function observe(context: CheckRoundContext, cluster: Cluster, before: MonitorState, last: CheckStates) {
   const { services, provider, signal } = context;
   const began = services.clock.now();
-  const changesBefore = await context.changes();
-  const busyBefore = activeRun(changesBefore) !== undefined;
-  // After a run, all periodic checks are due.
-  const last = before.explained && !busyBefore ? markAllDue(before.schedules) : before.schedules;
   const suspected = [...new Set([...before.silent, ...context.stopped])];
   const wasUnsure = before.isUnsure || suspected.length > before.silent.length;
   const skipped = nodesToSkip(cluster, { ...before, silent: suspected, isUnsure: wasUnsure }, began);
@@ -71,6 +63,27 @@ export async function runCheckRound(
   const isNew = silent.some((name) => !before.silent.includes(name));
   const latest = isNew ? await provider.ask(cluster, signal, true) : earlyReply;
   const observation: ClusterObservation = { cluster, observations, provider: latest };
+  return { observation, replies, external, due, silent, isNew, isComplete };
+}
+
+/** Checks a cluster once, with one round trip for each node. @throws when `signal` is aborted */
+export async function runCheckRound(
+  context: CheckRoundContext,
+  cluster: Cluster,
+  before: MonitorState,
+): Promise<CheckRoundResult> {
+  const { services } = context;
+  const began = services.clock.now();
+  const changesBefore = await context.changes();
+  const busyBefore = activeRun(changesBefore) !== undefined;
+  // After a run, all periodic checks are due.
+  const last = before.explained && !busyBefore ? markAllDue(before.schedules) : before.schedules;
+  const { observation, replies, external, due, silent, isNew, isComplete } = await observe(
+    context,
+    cluster,
+    before,
+    last,
+  );
   const changes = busyBefore ? changesBefore : await context.changes();
   const explainedBy = activeRun(changes)?.command ?? null;
   await yieldToEventLoop();
@@ -79,11 +92,11 @@ export async function runCheckRound(
   const unreachable = [...silent, ...before.silent];
   const periodic = evaluateChecks(context.schedules, due, replies, { cluster, now, last, external, unreachable });
   const found = mergeResults(checkConsistency(observation), moves.result, periodic.result);
-  const queried = [...roundTripTimes(replies).keys()];
+  const times = roundTripTimes(replies);
   const { result, ...lost } = await weighRound(services, found, {
     observation,
     before,
-    asked: queried,
+    asked: [...times.keys()],
     explainedBy,
     now,
   });
@@ -100,13 +113,13 @@ export async function runCheckRound(
   const kept: CheckRoundRecord = {
     state: state as unknown as Json,
     round: {
-      ...{ cluster: name, at: now, tookMs: now - began, nodes: observations.length, silent, explainedBy, snapshot },
+      ...{ cluster: name, at: now, tookMs: now - began, nodes: replies.length, silent, explainedBy, snapshot },
       ...summarizeState(context.schedules, state),
     },
     states: stateSamples(observation),
     ...toNotices(name, moves.planned, transitions, now),
   };
-  return { kept, samples: [...metricSamples(observation, roundTripTimes(replies)), ...periodic.samples], isUnsure };
+  return { kept, samples: [...metricSamples(observation, times), ...periodic.samples], isUnsure };
 }
 
 async function alertContext({ mutes }: CheckRoundContext, now: number, run: string | null): Promise<CheckContext> {

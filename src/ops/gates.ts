@@ -1,5 +1,5 @@
 import { listServedSites } from "../core/served-site.ts";
-import { Blueprint } from "../core/blueprint.ts";
+import type { Blueprint } from "../core/blueprint.ts";
 import type { Fact } from "../core/fact.ts";
 import { sh, runScript } from "../core/shell.ts";
 import { lineOperation } from "./operation-helpers.ts";
@@ -51,7 +51,7 @@ mv -T ${part} ${path}`;
 
 /** When each of them ends, in milliseconds since 1970, by name. */
 export const openGates: Fact<Readonly<Record<string, number>>> = {
-  name: "gates",
+  name: "balancer gates",
   script: sh`find ${gatesFolder} -type f -newermt now -printf '%f %Ts\n' 2>/dev/null || true`,
   parse: (output) =>
     Object.fromEntries([...output.matchAll(/^(\S+) (\d+)$/gm)].map(([, name = "", at]) => [name, Number(at) * 1000])),

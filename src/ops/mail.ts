@@ -77,7 +77,7 @@ export const mailOutcome = (name: string): Fact<z.infer<typeof MailOutcome>> => 
   name: "mail outcome",
   script: manage("outcome", name),
   parse: (output) => parseJsonOutput(MailOutcome, output, "the answer of the relay"),
-  simulate: () => JSON.stringify({ ok: true, said: "250 simulated" }),
+  simulate: () => JSON.stringify({ ok: true, said: "250 Queued" }),
 });
 
 /** A mail that was queued once, in the name of a site. */

@@ -35,7 +35,8 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
   ...Object.fromEntries([...clusterFacts, ...machineFacts]),
   ...backupFacts,
   together: (simulated, node, query) =>
-    (query as readonly BatchQuery[]).map(({ name, query: own }) => {
+    (query as readonly BatchQuery[]).map(({ name, query: own, simulate }) => {
+      if (simulate !== undefined) return { known: true, value: simulate(node.name) };
       const answer = simulatedAnswers[name];
       if (answer === undefined) return notObserved(`simulated nodes do not support ${name}`);
       return { known: true, value: answer(simulated, node, own) };
@@ -66,7 +67,8 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
         )
       : [],
   "left out": () => null,
-  gates: (simulated, node) =>
+  "site files since": () => 0,
+  "balancer gates": (simulated, node) =>
     Object.fromEntries(
       statesOf(simulated, node.name, "gate")
         .map(({ name, until }) => [String(name), Number(until) * 1000] as const)

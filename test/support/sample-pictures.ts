@@ -1,4 +1,11 @@
-import type { Drawing, LagDrawing, LagSample, TimelineDrawing, TopologyDrawing } from "../../src/core/cards/drawing.ts";
+import type {
+  Drawing,
+  LagDrawing,
+  LagSample,
+  TimelineDrawing,
+  TopologyDrawing,
+  TrafficDrawing,
+} from "../../src/core/cards/drawing.ts";
 import type { Probe, ProbeName } from "../../src/core/outage.ts";
 import { topologyDrawing } from "../../src/checks/consistency/drawing.ts";
 import { clusterConsistency } from "../../src/checks/consistency/rows.ts";
@@ -133,5 +140,18 @@ export const timeline: TimelineDrawing = {
   ],
 };
 
+/** A crawler comes at 12:05, and pages become slow and fail. */
+const traffic: TrafficDrawing = {
+  ...{ kind: "traffic", site: "shop", from: noon, to: noon + 10 * minute },
+  today: [310, 295, 330, 320, 340, 610, 880, 930, 905, 920].map((requests) => ({
+    ...{ requests, errors: Math.max(0, Math.round((requests - 700) / 15)), p95Ms: Math.round(requests ** 2 / 500) },
+  })),
+  yesterday: [290, 305, 280, 315, 300, 325, 310, 295, 330, 305].map((requests) => ({
+    requests,
+    errors: 0,
+    p95Ms: 180,
+  })),
+};
+
 /** A picture of each kind and state. */
-export const drawings: Readonly<Record<string, Drawing>> = { ...clusters, wide: wide(8), lag, timeline };
+export const drawings: Readonly<Record<string, Drawing>> = { ...clusters, wide: wide(8), lag, timeline, traffic };

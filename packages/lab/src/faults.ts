@@ -3,10 +3,10 @@ import { z } from "zod";
 import { delayPorts } from "./delay.ts";
 import { runInside } from "./guest.ts";
 import type { Machine } from "./hypervisor.ts";
-import { paths, writeAtomically, type Lab, type MachineRecord } from "./lab.ts";
-import { setPorts } from "./network.ts";
+import { paths, writeAtomically, type Lab, type MachineRecord, names } from "./lab.ts";
+import { setPorts, uplink } from "./network.ts";
 import { cutPower } from "./power.ts";
-import { LabError, type Outcome } from "./shell.ts";
+import { LabError, type Outcome, run } from "./shell.ts";
 
 const nodeFault = z.object({
   isolated: z.boolean().default(false),
@@ -203,4 +203,16 @@ export async function applyPortFaults(stateDir: string, lab: Lab, machine: Machi
   const { isolated, vlanLost, slow } = nodeFault.parse((await read(stateDir)).nodes[String(machine.id)] ?? {});
   await delayPorts(stateDir, lab, machine, slow);
   await setPorts(lab.id, machine, ({ purpose }) => !isolated && !(vlanLost && purpose === "vlan"));
+}
+
+/** Cuts the bot off from all nodes, or connects it again. They go on reaching one another. */
+export async function faultBot(lab: Lab, isOffline: boolean): Promise<void> {
+  const address = `${uplink(lab.net).operator}/32`;
+  await run("ip", [
+    "-n",
+    names.router(lab.id),
+    "route",
+    ...(isOffline ? ["replace", "blackhole"] : ["flush"]),
+    address,
+  ]);
 }

@@ -14,6 +14,7 @@ import {
   upgradeInterfaces,
   heal,
   maintenanceTypes,
+  faultBot,
 } from "./faults.ts";
 import { readConsole, runInside } from "./guest.ts";
 import { readLab, type Lab } from "./lab.ts";
@@ -42,6 +43,7 @@ const usage = `Usage: npm run lab -- COMMAND
   fault NODE outdated [PACKAGE] install an older version of a package (tree), so that an update of it waits
   fault NODE new-interfaces     upgrade it to Linode Interfaces, for good
   fault NODE heal               take all faults of the node back (a machine that is off stays off)
+  fault bot offline|heal        cut the bot off from all nodes; connect it again
   fault api down|closed|429     answer 503, cut connections, limit every request
   fault api sold-out            have no machine left in any region
   fault api limit N             let the account have N machines
@@ -143,6 +145,7 @@ async function fault(settings: Settings, args: string[]): Promise<number> {
     say(kind === "heal" ? "The API is well again." : `The API is now: ${kind}. Take it back: fault api heal`);
     return 0;
   }
+  if (name === "bot" && ["offline", "heal"].includes(kind)) return faultBot(lab, kind === "offline").then(() => 0);
   const record = await findMachine(stateDir, name);
   const { label } = record.machine;
   const running = isAlive(record.process);

@@ -153,9 +153,9 @@ function describe(order: readonly Resize[], { storageMb }: Blueprint): string {
   );
 }
 
-/** DRBD synchronizes at most 100 MB/s (`resync-rate` in `desired/replicated-disk.ts`). */
+/** DRBD synchronizes at most 50 MB/s (`resync-rate` in `desired/replicated-disk.ts`). */
 const describeSync = (megabytes: number): string =>
-  `The new space is synchronized at the end, for at least ${pluralize(Math.ceil(megabytes / 6000), "minute")}; until then, no node can take over the storage.`;
+  `The new space is synchronized at the end, for at least ${pluralize(Math.ceil(megabytes / 3000), "minute")}; until then, no node can take over the storage.`;
 
 /** Checks that the files of a node fit on the disk of a smaller plan, with a tenth to spare. */
 async function checkRoom(context: PlanContext, cluster: Cluster, node: Node, prices: Prices): Promise<void> {

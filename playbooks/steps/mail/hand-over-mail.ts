@@ -3,7 +3,7 @@ import { readFact, convergeNode } from "../../../src/checks/collect/query-node.t
 import { unlessUnreachable } from "../sites/ask-web-server.ts";
 import { handedOverMail } from "../../../src/ops/mail.ts";
 import { desiredItem } from "../../../src/core/operation.ts";
-import { Cluster, Node } from "../../../src/core/cluster.ts";
+import type { Cluster, Node } from "../../../src/core/cluster.ts";
 import { type Run, nodeStep } from "../../../src/core/playbook.ts";
 
 /** Has a web server that is about to lose its disk give its mails to the others. One that does not answer cannot. */

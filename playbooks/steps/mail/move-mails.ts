@@ -12,7 +12,8 @@ import { findServedSite } from "../../../src/core/served-site.ts";
 import { findMoment, formatMoment } from "../../../src/core/moment.ts";
 import { loadCluster } from "../load-cluster.ts";
 import { type PlanContext, type Run, nodeStep } from "../../../src/core/playbook.ts";
-import { MailState, mailCount, movedMails } from "../../../src/ops/mail.ts";
+import type { MailState } from "../../../src/ops/mail.ts";
+import { mailCount, movedMails } from "../../../src/ops/mail.ts";
 import { MomentText, readSaidMoment, badTime } from "../../../src/core/said-moment.ts";
 
 /** The options of commands that move mails, but for their state. */

@@ -10,8 +10,9 @@ import { formatDateTime, formatSize, formatLatency, pluralize } from "../../../s
 import { valueIfKnown } from "../../../src/core/fact.ts";
 import { openGates, findPauses } from "../../../src/ops/gates.ts";
 import { queryRole } from "../../../src/checks/collect/query-node.ts";
-import { Finding, createFinding } from "../../../src/checks/finding.ts";
-import { Cluster } from "../../../src/core/cluster.ts";
+import type { Finding } from "../../../src/checks/finding.ts";
+import { createFinding } from "../../../src/checks/finding.ts";
+import type { Cluster } from "../../../src/core/cluster.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
 
 const [minuteMs, dayMs, shownMinutes] = [60_000, 86_400_000, 10];

@@ -8,7 +8,8 @@ import { activeRoleLabels } from "../../../src/checks/movable-resources.ts";
 import { stateMetrics } from "../../../src/core/metric-history.ts";
 import { pairRoles } from "../../../src/core/blueprint.ts";
 import type { TimeRange } from "../../../src/ops/facts/site-logs.ts";
-import { Cluster, nodesWith } from "../../../src/core/cluster.ts";
+import type { Cluster } from "../../../src/core/cluster.ts";
+import { nodesWith } from "../../../src/core/cluster.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
 
 /** What happened shortly before a range may be why. */

@@ -5,9 +5,9 @@ import { askRole } from "./read-traffic.ts";
 import { formatLatency, pluralize, formatUtcTime } from "../../../src/core/format.ts";
 import { type Traffic, phpLog, slowQueries } from "../../../src/ops/facts/site-logs.ts";
 import type { ServedSite } from "../../../src/core/served-site.ts";
-import { Cluster } from "../../../src/core/cluster.ts";
+import type { Cluster } from "../../../src/core/cluster.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
-import { InspectionReport } from "../inspection.ts";
+import type { InspectionReport } from "../inspection.ts";
 
 const mostRows = 8;
 

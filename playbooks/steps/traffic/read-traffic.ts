@@ -1,11 +1,12 @@
 import { mergeTraffic } from "../../../src/checks/traffic.ts";
 import { type TimeRange, type Traffic, siteTraffic } from "../../../src/ops/facts/site-logs.ts";
 import type { ServedSite } from "../../../src/core/served-site.ts";
-import { Finding, createFinding } from "../../../src/checks/finding.ts";
+import type { Finding } from "../../../src/checks/finding.ts";
+import { createFinding } from "../../../src/checks/finding.ts";
 import { queryRole, slowQueryTimeouts } from "../../../src/checks/collect/query-node.ts";
 import type { Fact } from "../../../src/core/fact.ts";
 import type { Role } from "../../../src/core/blueprint.ts";
-import { Cluster } from "../../../src/core/cluster.ts";
+import type { Cluster } from "../../../src/core/cluster.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
 
 /** What all nodes of a role that answer say, and a finding for each other one: what it knows is missing then. */

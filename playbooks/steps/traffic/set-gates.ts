@@ -5,8 +5,10 @@ import { OpsError } from "../../../src/core/errors.ts";
 import { convergeNode } from "../../../src/checks/collect/query-node.ts";
 import { unlessUnreachable } from "../sites/ask-web-server.ts";
 import { z } from "zod";
-import { type DesiredItem, Change } from "../../../src/core/operation.ts";
-import { Cluster, nodesWith } from "../../../src/core/cluster.ts";
+import type { Change } from "../../../src/core/operation.ts";
+import { type DesiredItem } from "../../../src/core/operation.ts";
+import type { Cluster } from "../../../src/core/cluster.ts";
+import { nodesWith } from "../../../src/core/cluster.ts";
 import { type Run, nodeStep, type PlanContext } from "../../../src/core/playbook.ts";
 
 /**

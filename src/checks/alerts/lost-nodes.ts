@@ -1,7 +1,7 @@
 import { formatDuration } from "../../core/format.ts";
 import type { Alert } from "./alert.ts";
 import { isRoleServed } from "../serving.ts";
-import { type ClusterObservation, observationsOfRole } from "../consistency/observation.ts";
+import { type ClusterObservation, observationsOfRole, providerMachine } from "../consistency/observation.ts";
 import type { Role } from "../../core/blueprint.ts";
 import type { Cluster, Node } from "../../core/cluster.ts";
 import { peerOf } from "../../core/cluster.ts";
@@ -133,7 +133,7 @@ function weighOwnAlert(
     return {
       ...alert,
       severity: "critical",
-      text: `No other node does its work, so the site ${isServed === false ? "is" : "may be"} down.`,
+      text: `No other node does its work, so the site ${isServed === false && providerMachine(observation, node) !== "running" ? "is" : "may be"} down.`,
     };
   return { ...alert, severity: "critical", text: `${alert.text} Nobody has brought it back.` };
 }

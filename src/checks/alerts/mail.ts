@@ -2,8 +2,9 @@ import { sumOf } from "../traffic.ts";
 import { pluralize, formatUtcTime } from "../../core/format.ts";
 import { listServedSites } from "../../core/served-site.ts";
 import type { Alert } from "./alert.ts";
-import { type MailQueue, MailState } from "../../ops/mail.ts";
-import { Blueprint } from "../../core/blueprint.ts";
+import type { MailState } from "../../ops/mail.ts";
+import { type MailQueue } from "../../ops/mail.ts";
+import type { Blueprint } from "../../core/blueprint.ts";
 import { maskLogText } from "../../core/visitor-privacy.ts";
 
 /** A relay may put a mail off for a moment. */

@@ -1,5 +1,5 @@
 import { pairRoles, type PairRole } from "../../core/blueprint.ts";
-import type { CloudAnnouncements, CloudMaintenance, CloudNotification } from "../../core/cloud.ts";
+import type { CloudAnnouncements, CloudMaintenance, CloudNotification } from "../../core/cloud-announcements.ts";
 import type { Cluster, Node } from "../../core/cluster.ts";
 import type { Observed } from "../../core/fact.ts";
 import { formatDateTime, joinWithAnd, toSingleLine } from "../../core/format.ts";

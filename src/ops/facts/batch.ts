@@ -11,6 +11,8 @@ export type ObservedAll<F extends readonly Fact<unknown>[]> = {
 export interface BatchQuery {
   readonly name: string;
   readonly query?: unknown;
+  /** Of a fact that brings its simulated answer along. */
+  readonly simulate?: (node: string) => unknown;
 }
 
 /** Bytes of one answer, in the half kibibytes of `ulimit`. */
@@ -25,9 +27,14 @@ const maxBytes = 4096;
  * @param seconds for each of them
  */
 export function batchFacts<const F extends readonly Fact<unknown>[]>(facts: F, seconds: number): Fact<ObservedAll<F>> {
-  const queries: readonly BatchQuery[] = facts.map(({ name, query }) =>
-    query === undefined ? { name } : { name, query },
-  );
+  const queries: readonly BatchQuery[] = facts.map((fact) => {
+    const { name, query, simulate } = fact;
+    return {
+      name,
+      ...(query !== undefined && { query }),
+      ...(simulate && { simulate: (node) => fact.parse(simulate(node)) }),
+    };
+  });
   const all = joinScripts([
     sh`ulimit -f ${maxBytes}
 # Of what failed or came too late, only the last words count.

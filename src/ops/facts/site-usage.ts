@@ -1,5 +1,5 @@
 import { versionLink } from "../site-version.ts";
-import { HostedSite } from "../../core/hosted-site.ts";
+import type { HostedSite } from "../../core/hosted-site.ts";
 import { copiesBeside, siteFiles } from "../site-folders.ts";
 import { sh } from "../../core/shell.ts";
 import type { Fact } from "../../core/fact.ts";
@@ -33,5 +33,4 @@ export const siteFilesSince = (site: Pick<HostedSite, "name" | "source">, second
   name: "site files since",
   script: sh`timeout 20 find ${`${siteFiles(site)}/${versionLink(site)}/`} -name .nonet -prune -o -type f -newermt ${`@${seconds}`} -print 2>/dev/null | wc -l`,
   parse: Number,
-  simulate: () => "0",
 });

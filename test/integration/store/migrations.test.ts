@@ -75,7 +75,7 @@ const memory12 = {
   concerns: { [alert.key]: { concern: { ...alert, looks: 2 }, ...since, ...counted } },
   ...{ homes: places, beats: { disks }, ...rest },
 };
-const memory: MonitorState = {
+const memory: Omit<MonitorState, "losses" | "hintedAt"> = {
   alerts: { [alert.key]: { alert: { ...alert, confirmations: 2 }, ...since, ...counted } },
   ...{ homes: places, schedules: { disks }, ...rest },
 };

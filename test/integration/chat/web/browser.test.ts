@@ -1,7 +1,8 @@
 import { AxeBuilder } from "@axe-core/playwright";
 import fc from "fast-check";
 import type { Page } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { webCaller } from "../../../../src/core/caller.ts";
 import { hostileCard } from "../../../support/hostile-cards.ts";
 import { browserPath } from "../../../support/screenshots.ts";
 import { openHarness, type Harness } from "../../../support/web/harness.ts";
@@ -55,6 +56,35 @@ describe.skipIf(browserPath === undefined)(`in a browser${why}`, () => {
     expect(browsing.complaints).toEqual([]);
     await page.context().close();
     await phone.context().close();
+  });
+
+  it("begins with the sites, and gives one from chat its options", { timeout: 240_000 }, async () => {
+    const own = await openHarness();
+    onTestFinished(() => own.close());
+    const page = await browsing.open(await own.linkFor("U0ALICE"));
+    await page.getByRole("button", { name: "Sign in" }).click();
+    await page.getByRole("heading", { name: "Sites" }).waitFor();
+    for (const [text, done] of [
+      ["/cluster build demo", "demo runs on 9 nodes"],
+      ["/site add demo blog blog.example.org", "as soon as blog has files"],
+    ] as const) {
+      const started = await own.bot.api.submit(text, webCaller("alice"));
+      await page.goto(`${own.url}/runs/${started.kind === "run" ? started.runId : ""}`);
+      await page.getByRole("button", { name: "Approve" }).click();
+      await page.getByText(done).first().waitFor({ timeout: 120_000 });
+    }
+    await page.goto(own.url);
+    await check(page, "sites");
+    await page.getByRole("link", { name: "blog" }).first().click();
+    await page.getByLabel("PHP settings").fill("memory_limit = 256M");
+    await page.getByLabel("Commands for /site run").fill('greet: echo "good day"\nlist: ls');
+    await check(page, "options");
+    await page.getByRole("button", { name: "Show the plan" }).click();
+    await page.getByRole("button", { name: "Approve" }).click();
+    await page.getByText("blog has its new options").first().waitFor({ timeout: 120_000 });
+    await page.goto(`${own.url}/sites/demo/blog`);
+    expect(await page.getByLabel("Commands for /site run").inputValue()).toBe('greet: echo "good day"\nlist: ls');
+    await page.context().close();
   });
 
   it("shows a lost connection and disables all buttons until it is back", { timeout: 120_000 }, async () => {

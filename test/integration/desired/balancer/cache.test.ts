@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import type { OutgoingHttpHeaders, RequestListener } from "node:http";
+import type { RequestListener } from "node:http";
 import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -8,10 +8,13 @@ import { nodeAddress, startSites, type Sites, type Visit } from "./visits.ts";
 
 let sites: Sites;
 let count = 0;
+/** Any of them may come twice. */
+type AnswerHeaders = Record<string, string | number | string[]>;
+
 const newPath = () => `/page-${(count += 1)}`;
 const askedFor = (path: string) => sites.asked.filter(({ url }) => url?.split("?")[0] === path);
 const answer =
-  (status: number, headers: OutgoingHttpHeaders = {}, body = "new"): RequestListener =>
+  (status: number, headers: AnswerHeaders = {}, body = "new"): RequestListener =>
   (_, response) =>
     response.writeHead(status, headers).end(body);
 
@@ -53,7 +56,7 @@ describe.runIf(present("nginx"))("the page cache", () => {
     expect([first.status, first.body === second.body]).toEqual([200, isCached]);
   });
 
-  test.for<[number, OutgoingHttpHeaders, boolean]>([
+  test.for<[number, AnswerHeaders, boolean]>([
     [200, { "cache-control": "public, max-age=600" }, true],
     [200, { "content-security-policy": `img-src * ${"https://cdn.example.org ".repeat(400)}` }, true],
     [404, {}, true],

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { CloudAnnouncements } from "../../../../src/core/cloud.ts";
+import type { CloudAnnouncements } from "../../../../src/core/cloud-announcements.ts";
 import { notObserved, type Observed } from "../../../../src/core/fact.ts";
 import type { NagiosCheck, NagiosState } from "../../../../src/ops/facts/nagios.ts";
 import type { DetailedCheckResult } from "../../../../src/checks/alerts/alert.ts";

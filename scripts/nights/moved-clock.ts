@@ -1,0 +1,96 @@
+import { waitUntil } from "../trial-lab.ts";
+import type { NodeAccess } from "../../src/main/bot.ts";
+import { systemClock } from "../../src/engine/clock.ts";
+import type { Clock } from "../../src/core/services.ts";
+import type { Cloud } from "../../src/core/cloud.ts";
+import type { State } from "../../src/store/state.ts";
+import { attempt } from "../../src/core/attempt.ts";
+import type { BatchQuery } from "../../src/ops/facts/batch.ts";
+import type { ClockState } from "../../src/ops/facts/clock.ts";
+import type { Observed } from "../../src/core/fact.ts";
+import type { Target } from "../../src/core/target.ts";
+import { readFileSync, writeFileSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+
+/** Nodes keep the real time. The bot would take that for a fault, so it is told that their clocks have moved with its own. */
+function moveNodeClocks(target: Target, offset: () => number): Target {
+  const move = (observed: Observed<ClockState>): Observed<ClockState> => {
+    if (!observed.known) return observed;
+    const { at, follows } = observed.value;
+    return {
+      known: true,
+      value: {
+        ...observed.value,
+        at: at + offset(),
+        follows: follows && { ...follows, heardAt: follows.heardAt + offset() },
+      },
+    };
+  };
+  const read: Target["read"] = async (facts, options) => {
+    const answers: readonly unknown[] = await target.read(facts, options);
+    return facts.map(({ name, query }, at) => {
+      if (name !== "together") return answers[at];
+      const all = answers[at] as readonly Observed<ClockState>[];
+      return all.map((one, index) => ((query as readonly BatchQuery[])[index]?.name === "clock" ? move(one) : one));
+    }) as never;
+  };
+  return {
+    ...{ node: target.node, read, ping: (...of) => target.ping(...of), check: (...of) => target.check(...of) },
+    ...{
+      apply: (...of) => target.apply(...of),
+      stream: (...of) => target.stream(...of),
+      pipe: (...of) => target.pipe(...of),
+    },
+  };
+}
+
+/**
+ * A clock for the bot that a trial moves on, so that a night takes minutes.
+ * @param file remembers how far, because the bot's store does, too
+ */
+export function createMovedClock(file: string) {
+  let offset = Number(attempt(() => readFileSync(file, "utf8")) ?? 0);
+  let opened: { readonly state: State; readonly cloud: Cloud } | undefined;
+  const faults = { listsNothing: false };
+  const now = () => Date.now() + offset;
+  // What the bot does twice a minute has to keep up.
+  const clock: Clock = { now, sleep: (ms, signal) => systemClock.sleep(ms === 30_000 ? 4000 : ms, signal) };
+  const wrap =
+    (access: NodeAccess): NodeAccess =>
+    async (...given) => {
+      const { connect, cloud, ...rest } = await access(...given);
+      opened = { state: given[0], cloud };
+      const reached = {
+        ...{
+          ...rest,
+          clock,
+          connect: (...of: Parameters<typeof connect>) => moveNodeClocks(connect(...of), () => offset),
+        },
+        cloud: {
+          ...cloud,
+          listNodes: (...of: Parameters<Cloud["listNodes"]>) =>
+            faults.listsNothing ? Promise.resolve([]) : cloud.listNodes(...of),
+        },
+      };
+      return reached;
+    };
+  const getOpened = () => {
+    if (opened === undefined) throw new TypeError("no bot has this clock");
+    return opened;
+  };
+  const getState = (): State => getOpened().state;
+  /** Moves it, and returns when monitoring has checked the cluster since. */
+  const pass = async (ms: number): Promise<void> => {
+    offset += ms;
+    writeFileSync(file, String(offset));
+    const moved = now();
+    await waitUntil(60, async () => {
+      const { at = 0, tookMs = 0 } = (await getState().monitor.round("demo")) ?? {};
+      return at - tookMs >= moved;
+    });
+    await setTimeout(4000);
+  };
+  return { now, wrap, pass, faults, getState, getCloud: () => getOpened().cloud };
+}
+
+export type MovedClock = ReturnType<typeof createMovedClock>;

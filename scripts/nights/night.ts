@@ -1,0 +1,68 @@
+import { onNode } from "../../bench/on-nodes.ts";
+import type { Node } from "../../src/core/cluster.ts";
+import { nightLog, emptyNightLog } from "../../src/core/night-records.ts";
+import { findConcerns } from "../../src/checks/alerts/load.ts";
+import type { MovedClock } from "./moved-clock.ts";
+import { type TrialLab, waitUntil, report } from "../trial-lab.ts";
+
+const [minuteMs, dayMs] = [60_000, 86_400_000];
+
+/** The hours of the cluster in this trial. */
+export const hours = { from: "20:00", to: "08:00", timezone: "UTC" };
+
+/** Moves the clock to a new night in which all is well and Nonet is allowed to act. Returns what happens in it. */
+export async function beginNight(lab: TrialLab, clock: MovedClock) {
+  const { monitor } = clock.getState();
+  await lab.type("/nights allow demo");
+  await clock.pass(dayMs + ((21 * 60 * minuteMs - (clock.now() % dayMs) + dayMs) % dayMs));
+  const listConcerns = async () => findConcerns((await monitor.round("demo"))?.open ?? []).map(({ title }) => title);
+  if ((await waitUntil(300, async () => (await listConcerns()).length === 0)) === null)
+    report(`still wrong: ${(await listConcerns()).join("; ")}`);
+  const begun = clock.now();
+  const readLog = async () => (await nightLog.read(clock.getState().snapshots, "demo")) ?? emptyNightLog;
+  const listRuns = async () => (await readLog()).runs.filter(({ at }) => at >= begun);
+  /** Lets minutes pass, in steps after which Nonet still trusts its proofs. Ends when it has started a run, which takes its real time. */
+  const hurry = async (minutes: number): Promise<void> => {
+    const [end, before] = [clock.now() + minutes * minuteMs, (await listRuns()).length];
+    while (clock.now() < end && (await listRuns()).length === before) {
+      const untilStart = ((await readLog()).intent?.startsAt ?? Infinity) - clock.now();
+      await clock.pass(Math.max(0, Math.min(100_000, untilStart)));
+    }
+    await waitUntil(1200, async () => (await listRuns()).every(({ outcome }) => outcome !== "open"));
+  };
+  /** Titles of the notices that have called somebody. */
+  const listCalls = async (): Promise<string[]> => {
+    const rows = await clock
+      .getState()
+      .store.all("select title from notices where severity = 'critical' and last_at >= ?", [begun]);
+    return rows.map((row) => String(row["title"]));
+  };
+  const summarize = async () => ({
+    runs: (await listRuns()).map(({ task, node, outcome, verdict }) => `${task} ${node}: ${outcome}: ${verdict}`),
+    calls: await listCalls(),
+    notes: Object.values((await readLog()).notes).map(({ text }) => text),
+  });
+  return { hurry, listRuns, listCalls, summarize };
+}
+
+/** Cuts the power of a node that neither Linode nor its pair boots again. Returns when the peer has fenced it and serves. */
+export async function cutForGood({ harness, stateDir }: TrialLab, node: Node): Promise<void> {
+  const { role } = node;
+  if (role !== "db" && role !== "nfs") {
+    await harness.poweroff(node);
+    if (role === "lb") await harness.takenOver(role, node);
+    return;
+  }
+  const peer = harness.names(role).find((name) => name !== node.name) ?? "";
+  const agent = "/usr/sbin/fence_linode";
+  await onNode(stateDir, peer, ["sed", "-i.whole", "s/^        boot_in_background(.*/        pass/", agent]);
+  await harness.poweroff(node);
+  await waitUntil(
+    240,
+    async () =>
+      !/UNCLEAN|pending/.test(await onNode(stateDir, peer, ["crm_mon", "-1"])) &&
+      /OFFLINE/.test(await onNode(stateDir, peer, ["crm_mon", "-1"])),
+  );
+  await harness.takenOver(role, node);
+  await onNode(stateDir, peer, ["mv", `${agent}.whole`, agent]);
+}

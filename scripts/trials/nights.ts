@@ -1,0 +1,26 @@
+import { tryPowerCut, listIncidents } from "../nights/incidents.ts";
+import { roles } from "../../src/core/blueprint.ts";
+import { readLab } from "../../packages/lab/src/lab.ts";
+import { hours } from "../nights/night.ts";
+import { openTrialLab, runParts } from "../trial-lab.ts";
+import { createMovedClock } from "../nights/moved-clock.ts";
+import { readSettings } from "../../packages/lab/src/settings.ts";
+import { join } from "node:path";
+
+/**
+ * `npm run trial -- nights [PART…]`: in the lab, with the bot's clock moved on, a node of each role loses its power in a night of its own,
+ * and what has gone wrong for others happens. A line of JSON for each part says what Nonet did and whom it called.
+ */
+const { stateDir } = readSettings(process.env);
+const clock = createMovedClock(join(stateDir, "trial-clock"));
+const lab = await openTrialLab({
+  sites: ["shop", "blog"].map((name) => ({ name, domains: [`${name}.example.org`] })),
+  keys: { nights: { hours } },
+  wrap: clock.wrap,
+});
+const record = await readLab(stateDir);
+if (record === null) throw new Error("the lab has gone");
+
+const cuts = Object.fromEntries(roles.map((role) => [role, () => tryPowerCut(lab, clock, role)]));
+await runParts("nights", { ...cuts, ...listIncidents(lab, clock, record) }, process.argv.slice(2));
+await lab.close();
