@@ -94,9 +94,12 @@ export function startPools(folder: string, site: Pick<HostedSite, "name">, known
   const variables = known ?? (files.get(`/etc/nonet/sites/${site.name}`) ?? "").trim().split("\n");
   for (const kind of ["pages", "preview"]) {
     const conf = join(folder, `${site.name}-${kind}.conf`);
-    const pool = files.get(`/etc/nonet/pages/site-${site.name}-${kind}.conf`) ?? "";
+    const pool = (files.get(`/etc/nonet/pages/site-${site.name}-${kind}.conf`) ?? "")
+      .replace("= syslog", `= ${folder}/php.log`)
+      .replace(`slowlog = /srv/sites/${site.name}/home`, `slowlog = ${folder}`)
+      .replace("/usr/lib/nonet", programs);
     const own = `user = ${number}\ngroup = ${number}\nlisten.mode = 0666\n`;
-    writeFileSync(conf, `${pool.replace("= syslog", `= ${folder}/php.log`).replaceAll("/run/sites", folder)}${own}`);
+    writeFileSync(conf, `${pool.replaceAll("/run/sites", folder)}${own}`);
     const words = [...variables, "php-fpm8.2", "--nodaemonize", "-y", conf];
     const php = spawn("env", words, { stdio: "ignore" });
     onTestFinished(async () => {

@@ -1,10 +1,10 @@
-import { sitesView } from "./sites-view.ts";
 import { html, nothing, type TemplateResult } from "lit-html";
 import { repeat } from "lit-html/directives/repeat.js";
 import type { ClusterSummary, NoticeSummary, RunSummary, PageState } from "../../../src/core/web-protocol.ts";
 import { submit } from "./actions.ts";
 import { cardView, stateMark, pictureView, stepView } from "./card-view.ts";
 import { model, now } from "./model.ts";
+import { sitesView } from "./sites-view.ts";
 import { formatAgo, formatElapsed, localizeTimes } from "./time.ts";
 
 /** Clusters, runs, notices and locks. The wall has no controls, and shows notices beside the clusters. */

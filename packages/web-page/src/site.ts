@@ -1,9 +1,9 @@
-import { optionsForm } from "./site-options.ts";
 import { html, nothing, type TemplateResult } from "lit-html";
 import type { SiteChange, SiteView } from "../../../src/core/site-view.ts";
 import { submit } from "./actions.ts";
 import { fetchJson } from "./api.ts";
 import { requestRender } from "./model.ts";
+import { optionsForm } from "./site-options.ts";
 
 let view: SiteView | null = null;
 let problem: string | null = null;

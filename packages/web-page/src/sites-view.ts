@@ -1,9 +1,9 @@
 import { html, nothing, type TemplateResult } from "lit-html";
-import { formatAgo } from "../../../src/core/format.ts";
 import type { SiteSummary } from "../../../src/core/monitoring.ts";
 import type { ClusterSummary } from "../../../src/core/web-protocol.ts";
 import { stateMark } from "./card-view.ts";
 import { now } from "./model.ts";
+import { formatAgo } from "./time.ts";
 
 const columns = ["Site", "State", "Visitors (10 min)", "Errors (10 min)", "Release", "Certificate", "Last backup"];
 

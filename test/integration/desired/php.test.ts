@@ -60,7 +60,8 @@ test.runIf(present("php-fpm8.2"))("each hosted site has PHP of its own, with its
   for (const { name } of sites) {
     const variables = (web.get(`/etc/nonet/sites/${name}`) ?? "").trim().split("\n");
     const conf = join(own, `${name}.conf`);
-    writeFileSync(conf, `${web.get(`/etc/nonet/pages/site-${name}-pages.conf`)}user = daemon\n`);
+    const pool = web.get(`/etc/nonet/pages/site-${name}-pages.conf`) ?? "";
+    writeFileSync(conf, `${pool.replace(`slowlog = /srv/sites/${name}/home`, `slowlog = ${own}`)}user = daemon\n`);
     passwords.add(variables.find((line) => line.startsWith("DB_PASSWORD=")));
     const said = validate("env", [...variables, "sh", "-c", `php-fpm8.2 -tt -y ${conf} 2>&1`]);
     expect(said).toContain(`listen = /run/sites/${name}.sock`);
@@ -103,6 +104,7 @@ test.runIf(present("php-fpm8.2"))("PHP deletes old sessions of a hosted site, as
   for (const { name } of sites) {
     const pool = (web.get(`/etc/nonet/pages/site-${name}-pages.conf`) ?? "")
       .replace("= syslog", `= ${own}/log`)
+      .replace(`slowlog = /srv/sites/${name}/home`, `slowlog = ${own}`)
       .replaceAll(/\/srv\/www\/sites\/\w+|\/run\/sites/g, own);
     put(`${name}.conf`, `${pool}user = daemon\n`);
     const php = spawn("php-fpm8.2", ["--nodaemonize", "-y", join(own, `${name}.conf`)], { stdio: "inherit" });

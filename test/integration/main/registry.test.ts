@@ -21,8 +21,8 @@ it("loads all files of Nonet", async () => {
     (await readdir(join(import.meta.dirname, "../../..", folder))).filter((name) => name.endsWith(".ts")).length;
   expect(commands.filter(({ starts }) => starts === undefined).length).toBeGreaterThan(20);
   expect(commands.length).toBeGreaterThan(await count("commands"));
-  // One file declares the failovers of all three pairs, and another one also the trial that Nonet starts by itself.
-  expect(playbooks).toHaveLength((await count("playbooks")) + 3);
+  // One file declares the failovers of all three pairs, one the three runs of the nights, and one also a trial.
+  expect(playbooks).toHaveLength((await count("playbooks")) + 5);
   for (const { starts } of commands)
     if (starts !== undefined) expect(playbooks.map(({ name }) => name)).toContain(starts);
 });
