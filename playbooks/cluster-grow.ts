@@ -16,7 +16,14 @@ export const clusterGrow = playbook({
   access: "operator",
   input: z.object({
     cluster: ClusterName,
-    count: z.coerce.number().int().min(3).max(20).optional().describe("how many there will be; one more than now").meta({ examples: [3] }),
+    count: z.coerce
+      .number()
+      .int()
+      .min(3)
+      .max(20)
+      .optional()
+      .describe("how many there will be; one more than now")
+      .meta({ examples: [3] }),
   }),
   risk: "reversible",
   async plan(context, { cluster, count: wanted }) {

@@ -173,6 +173,12 @@ export async function runParts(
 /** Takes the fault of a node back, and waits until its pair or Linode has it back. */
 export async function healNode({ harness }: TrialLab, node: Node): Promise<void> {
   await harness.heal(node);
-  const isWell = () => setTimeout(5000).then(() => harness.type("/cluster status demo")).then(() => true, () => false);
+  const isWell = () =>
+    setTimeout(5000)
+      .then(() => harness.type("/cluster status demo"))
+      .then(
+        () => true,
+        () => false,
+      );
   if ((await waitUntil(150, isWell)) === null) await harness.type(`/node rejoin demo ${node.name}`);
 }

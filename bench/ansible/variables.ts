@@ -152,7 +152,9 @@ export const kinds: ReadonlyMap<Operation<object>, Kind> = new Map<Operation<obj
   covers(connectionLimit, ({ connections }, to, item) =>
     to.scripts.push(unless(sh`mariadb -BNe "SELECT @@max_connections"`, [String(connections)], item)),
   ),
-  covers(slowQueryLog, (_want, to, item) => to.scripts.push(unless(sh`mariadb -BNe "SELECT @@slow_query_log"`, ["1"], item))),
+  covers(slowQueryLog, (_want, to, item) =>
+    to.scripts.push(unless(sh`mariadb -BNe "SELECT @@slow_query_log"`, ["1"], item)),
+  ),
   covers(groupMember, ({ user: name, group }, to, item) => to.scripts.push(unless(sh`id -nG ${name}`, [group], item))),
   covers(removedPages, (_want, to, item) =>
     to.scripts.push(unless(sh`ls /etc/systemd/system`, ["site-single_site-pages.service"], item)),

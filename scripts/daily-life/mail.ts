@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { ask } from "./pages.ts";
+import { fetchPage } from "./pages.ts";
 import { onNode } from "../../bench/on-nodes.ts";
 import type { Relay } from "../../packages/fake-relay/src/relay.ts";
 import { type TrialLab, waitUntil, report, healNode } from "../trial-lab.ts";
@@ -21,7 +21,7 @@ const subjectsOf = ({ mails }: Relay, subject: string): string[] =>
 const send = async (lab: TrialLab, site: string, subject: string, count: number, headers = {}): Promise<number> =>
   Number(
     (
-      await ask(lab, site, `/mail.php?subject=${subject}&count=${count}`, {
+      await fetchPage(lab, site, `/mail.php?subject=${subject}&count=${count}`, {
         method: "POST",
         headers,
       })
@@ -77,7 +77,9 @@ export async function tryFlood(lab: TrialLab, relay: Relay) {
   const sendHalf = async (half: string): Promise<number> => {
     let taken = 0;
     for (let at = 0; at < 10; at += 1)
-      taken += Number((await ask(lab, "shop", `/newsletter.php?subject=flood-${half}${at}`, { method: "POST" })).text);
+      taken += Number(
+        (await fetchPage(lab, "shop", `/newsletter.php?subject=flood-${half}${at}`, { method: "POST" })).text,
+      );
     return taken;
   };
   // What an earlier trial has sent would count.
@@ -121,22 +123,22 @@ export async function tryCopySite(lab: TrialLab, relay: Relay) {
   const service = createServer((socket) => socket.destroy()).on("connection", () => (calls += 1));
   await once(service.listen(0, lab.operator), "listening");
   const pay = `/pay.php?host=${lab.operator}&port=${(service.address() as AddressInfo).port}`;
-  const live = (await ask(lab, "blog", pay)).text;
-  const orders = Number((await ask(lab, "blog", "/order.php")).text);
+  const live = (await fetchPage(lab, "blog", pay)).text;
+  const orders = Number((await fetchPage(lab, "blog", "/order.php")).text);
   const empty = await lab.type("/site copy demo shop");
   const { password, version } = z
     .object({ password: z.string(), version: z.string() })
     .parse((await lab.type("/site copy demo blog")).data);
   const open = (typed: string) =>
-    ask(lab, "blog", "/.nonet/copy/open", { method: "POST", headers: { "x-password": typed } });
+    fetchPage(lab, "blog", "/.nonet/copy/open", { method: "POST", headers: { "x-password": typed } });
   const [wrong, right] = [await open("0".repeat(32)), await open(password)];
   const headers = { cookie: right.headers["set-cookie"]?.[0]?.split(";")[0] ?? "" };
-  const page = await ask(lab, "blog", pay, { headers: { ...headers, "sec-fetch-dest": "document" } });
+  const page = await fetchPage(lab, "blog", pay, { headers: { ...headers, "sec-fetch-dest": "document" } });
   const taken = await send(lab, "blog", "copy", 10, headers);
   const list = await lab.type("/mail list demo blog");
   // What was queued after them has arrived, so they would have, too.
   const test = await lab.type("/mail test demo ops@example.org blog");
-  const counts = [await ask(lab, "blog", "/order.php", { headers }), await ask(lab, "blog", "/order.php")];
+  const counts = [await fetchPage(lab, "blog", "/order.php", { headers }), await fetchPage(lab, "blog", "/order.php")];
   const isApart = counts.every(({ text }) => Number(text) === orders + 1);
   const switched = await lab.type(`/site import demo blog ${version}`);
   report(switched.plan);

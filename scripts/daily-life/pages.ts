@@ -40,7 +40,7 @@ export async function putPages({ stateDir }: TrialLab, site: string): Promise<vo
 }
 
 /** Asks the cluster for a page of a site, over a connection of its own. */
-export async function ask(
+export async function fetchPage(
   { address }: TrialLab,
   site: string,
   path: string,

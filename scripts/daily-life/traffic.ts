@@ -5,7 +5,7 @@ import { ownFiles } from "../../src/ops/site-folders.ts";
 import { onNode } from "../../bench/on-nodes.ts";
 import { formatUtcTime } from "../../src/core/format.ts";
 import { visit, countFailed } from "../../bench/visitors.ts";
-import { ask } from "./pages.ts";
+import { fetchPage } from "./pages.ts";
 import { type TrialLab, report, waitUntil, healNode } from "../trial-lab.ts";
 import { setTimeout } from "node:timers/promises";
 
@@ -29,7 +29,7 @@ export async function tryFailovers(lab: TrialLab) {
   };
   const results = [];
   for (const [name, fail] of Object.entries(failures)) {
-    for (const path of pathsSeen) await ask(lab, "shop", path);
+    for (const path of pathsSeen) await fetchPage(lab, "shop", path);
     const pages = visit(
       pathsSeen.map((path) => `https://${address}${path}`),
       50,
@@ -60,10 +60,10 @@ export async function tryFailovers(lab: TrialLab) {
 export async function tryCarts(lab: TrialLab) {
   const shopAs = async (name: string): Promise<number> => {
     const cookie =
-      name === "empty" ? "_ga=1" : (await ask(lab, "shop", `/cart.php?new=${name}`)).headers["set-cookie"]?.[0];
+      name === "empty" ? "_ga=1" : (await fetchPage(lab, "shop", `/cart.php?new=${name}`)).headers["set-cookie"]?.[0];
     let wrong = 0;
     for (let at = 0; at < 1000; at += 1)
-      if ((await ask(lab, "shop", "/cart.php", { headers: { cookie } })).text !== name) wrong += 1;
+      if ((await fetchPage(lab, "shop", "/cart.php", { headers: { cookie } })).text !== name) wrong += 1;
     return wrong;
   };
   const wrong = await Promise.all(["apples", "pears", "empty"].map(shopAs));
@@ -80,7 +80,7 @@ export async function trySlowPage(lab: TrialLab) {
   const since = formatUtcTime(Date.now());
   await onNode(lab.stateDir, "web1", ["touch", `${ownFiles({ name: "blog" })}/slow`]);
   for (let at = 0; at < 8; at += 1)
-    await Promise.all(["/search.php?q=x", "/broken.php"].map((path) => ask(lab, "blog", path)));
+    await Promise.all(["/search.php?q=x", "/broken.php"].map((path) => fetchPage(lab, "blog", path)));
   await others();
   const begun = performance.now();
   const slow = await lab.type(`/site logs blog slow since ${since}`);
@@ -109,7 +109,7 @@ export async function tryLogins(lab: TrialLab) {
     await during();
     return visitors();
   };
-  const logIn = (localAddress: string) => ask(lab, "blog", "/wp-login.php", { method: "POST", localAddress });
+  const logIn = (localAddress: string) => fetchPage(lab, "blog", "/wp-login.php", { method: "POST", localAddress });
   const { operator, stranger } = uplink(readSettings(process.env).net);
   const quiet = await read(() => setTimeout(60_000));
   const guesses: ReturnType<typeof logIn>[] = [];
@@ -136,10 +136,10 @@ export async function tryPause(lab: TrialLab) {
   const { address } = z
     .object({ address: z.url() })
     .parse((await lab.type("/site pause shop 1m New <b>shelves</b>")).data);
-  const page = await ask(lab, "shop", "/");
-  const cookie = (await ask(lab, "shop", new URL(address).pathname)).headers["set-cookie"]?.[0]?.split(";")[0];
-  const [team, other] = [await ask(lab, "shop", "/", { headers: { cookie } }), await ask(lab, "blog", "/")];
-  const endedAfter = await waitUntil(70, async () => (await ask(lab, "shop", "/")).status === 200);
+  const page = await fetchPage(lab, "shop", "/");
+  const cookie = (await fetchPage(lab, "shop", new URL(address).pathname)).headers["set-cookie"]?.[0]?.split(";")[0];
+  const [team, other] = [await fetchPage(lab, "shop", "/", { headers: { cookie } }), await fetchPage(lab, "blog", "/")];
+  const endedAfter = await waitUntil(70, async () => (await fetchPage(lab, "shop", "/")).status === 200);
   const isPaused =
     page.status === 503 && page.text.includes("New &#60;b&#62;shelves") && page.headers["retry-after"] !== undefined;
   const ok = isPaused && team.status === 200 && other.status === 200 && (endedAfter ?? 0) > 45;

@@ -1,6 +1,6 @@
 import { prefer } from "../../bench/prefer.ts";
 import { trySlowPage, tryPause, tryCarts, tryLogins, tryFailovers } from "../daily-life/traffic.ts";
-import { putPages, ask } from "../daily-life/pages.ts";
+import { putPages, fetchPage } from "../daily-life/pages.ts";
 import { trustRelay, tryCopySite, tryFlood, tryAlarm, tryOutage } from "../daily-life/mail.ts";
 import { startRelay } from "../../packages/fake-relay/src/relay.ts";
 import { Secret } from "../../src/core/secret.ts";
@@ -27,7 +27,7 @@ const domains = ["example.org", ...sites.flatMap((site) => site.domains)];
 const relay = await startRelay({ host: operator, port: 2525, user, password, domains });
 await trustRelay(lab, relay, [...lab.webs, "admin1"]);
 for (const { name } of sites) await putPages(lab, name);
-await waitUntil(120, async () => (await ask(lab, "blog", "/pay.php?host=&port=1")).status === 200);
+await waitUntil(120, async () => (await fetchPage(lab, "blog", "/pay.php?host=&port=1")).status === 200);
 
 // Also stops the checks of services by Nagios, which would take a third of a processor.
 const restore = await prefer(lab.stateDir, lab.harness.names("lb"), -10);

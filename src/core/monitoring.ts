@@ -16,7 +16,7 @@ export interface ActiveAlert {
 }
 
 /** A periodic check. */
-export interface CheckSchedule {
+interface CheckSchedule {
   readonly name: string;
   readonly everyMs: number;
   /** The last execution in milliseconds since 1970. */
@@ -60,6 +60,9 @@ export interface SiteSummary {
   /** Everything that was written before can be restored. */
   readonly backedUpAt: number | null;
 }
+
+/** Its pair or Linode boots a lost node within that time. */
+export const healingMs = 15 * 60_000;
 
 /** A node that has stopped answering, and is not well again yet. Times are milliseconds since 1970. */
 export interface NodeLoss {

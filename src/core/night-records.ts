@@ -25,7 +25,7 @@ export const permitDays = 90;
 
 /** The yes of people to the limits of a cluster. Times are milliseconds since 1970. */
 const NightPermit = z.object({ at: z.number(), by: z.string(), runId: z.string(), limits: z.string() });
-export type NightPermit = z.infer<typeof NightPermit>;
+type NightPermit = z.infer<typeof NightPermit>;
 export const nightPermit = snapshotOf("nights permit", NightPermit);
 
 /** Who agreed to the permit of this run, to which plan, and why it has ended before its time. */
@@ -44,7 +44,7 @@ export const addedServers = snapshotOf(
   z.array(z.object({ linodeId: z.int(), at: z.number(), by: z.string() })),
 );
 
-export const nightTasks = ["rejoin", "grow", "shrink"] as const;
+const nightTasks = ["rejoin", "grow", "shrink"] as const;
 export type NightTask = (typeof nightTasks)[number];
 
 /** A run that Nonet has started by itself. It is stored before the run, so no restart forgets it. */

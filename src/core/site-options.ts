@@ -3,10 +3,9 @@ import { splitWords } from "./command-parser.ts";
 import { OpsError } from "./errors.ts";
 import { completeSite } from "./site-app.ts";
 import { HostedSite, readCommand } from "./hosted-site.ts";
+import type { SiteOptions } from "./site-view.ts";
 
-/** What people can change of a site that was added in chat, each as text with an entry in each line. */
 export const siteOptionNames = ["domains", "check", "shared", "cron", "commands", "php"] as const;
-export type SiteOptions = Readonly<Record<(typeof siteOptionNames)[number], string>>;
 
 /** An option that is left out stays as it is, so an empty list needs a word. */
 export const noEntries = "none";

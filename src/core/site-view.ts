@@ -1,4 +1,5 @@
-import type { SiteOptions } from "./site-options.ts";
+/** What people can change of a site that was added in chat, each as text with an entry in each line. */
+export type SiteOptions = Readonly<Record<"domains" | "check" | "shared" | "cron" | "commands" | "php", string>>;
 
 /** A hosted site. */
 export interface SiteRef {

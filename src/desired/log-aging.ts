@@ -14,10 +14,13 @@ const program = `${toolsFolder}/age_logs.py`;
 
 const timer = timerItems("nonet-age-logs", {
   description: "Shorten the addresses of visitors in old logs",
-  Service: [`ExecStart=/usr/bin/python3 -IS ${program} ${trafficLogs} /var/log/nginx`, 
+  Service: [
+    `ExecStart=/usr/bin/python3 -IS ${program} ${trafficLogs} /var/log/nginx`,
     // PHP opens the file anew for each slow request; `find` follows no link that a site may have put there.
     `ExecStart=-/usr/bin/find ${sitesDisk} -maxdepth 3 -path ${slowRequestLog({ name: "*" })} -type f -size +16M -delete`,
-    "Nice=19", "LogLevelMax=notice"],
+    "Nice=19",
+    "LogLevelMax=notice",
+  ],
   Timer: ["OnCalendar=*:17"],
 });
 

@@ -1,5 +1,5 @@
 import { html, nothing, type TemplateResult } from "lit-html";
-import type { SiteOptions } from "../../../src/core/site-options.ts";
+import type { SiteOptions } from "../../../src/core/site-view.ts";
 import { submit } from "./actions.ts";
 
 /** Label and example of each field. */

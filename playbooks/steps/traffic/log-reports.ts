@@ -12,7 +12,7 @@ import type { InspectionReport } from "../inspection.ts";
 const mostRows = 8;
 
 /** `answer` is its verdict, unless something is unknown. */
-export interface LogReport extends Pick<InspectionReport, "findings" | "table"> {
+interface LogReport extends Pick<InspectionReport, "findings" | "table"> {
   readonly answer: string;
   readonly lines: readonly string[];
 }

@@ -5,11 +5,9 @@ import { type ClusterObservation, observationsOfRole, providerMachine } from "..
 import type { Role } from "../../core/blueprint.ts";
 import type { Cluster, Node } from "../../core/cluster.ts";
 import { peerOf } from "../../core/cluster.ts";
-import type { NodeLoss } from "../../core/monitoring.ts";
+import { healingMs, type NodeLoss } from "../../core/monitoring.ts";
 
 const minuteMs = 60_000;
-/** Its pair or Linode boots a node within that time. */
-export const healingMs = 15 * minuteMs;
 /** For the peer to take over. With the check that follows, an outage rings within two minutes. */
 const takeoverMs = 90_000;
 /** For a node that is back to catch up, and for Nagios to see that. */

@@ -11,7 +11,8 @@ import { type NightBot, openNightBot } from "./bot.ts";
 import { minute, second } from "./clock.ts";
 import type { World } from "./world.ts";
 
-export const [alice, bob, carol] = [slack("U1"), slack("U2"), slack("U3")];
+export const [alice, carol] = [slack("U1"), slack("U3")];
+const bob = slack("U2");
 export const timezone = "Europe/Berlin";
 
 /** alice is an admin, and carol only looks. */

@@ -24,7 +24,7 @@ export const takeoverMs = 20 * second;
 export const bootMs = 40 * second;
 
 /** Nodes of the cluster `demo` go by their names, others by their labels. */
-export const labelOf = (node: string): string => (node.includes("-") ? node : `demo-${node}`);
+const labelOf = (node: string): string => (node.includes("-") ? node : `demo-${node}`);
 
 /** The other node of a pair. */
 export const findPeer = (label: string): string | undefined =>
@@ -147,4 +147,4 @@ export class World {
   }
 }
 
-export const nameOf = (label: string): string => label.replace(/^.*-/, "");
+const nameOf = (label: string): string => label.replace(/^.*-/, "");

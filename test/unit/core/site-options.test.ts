@@ -1,5 +1,6 @@
 import { completeSite } from "../../../src/core/site-app.ts";
-import { withSiteOptions, type SiteOptions, formatSiteOptions } from "../../../src/core/site-options.ts";
+import { withSiteOptions, formatSiteOptions } from "../../../src/core/site-options.ts";
+import type { SiteOptions } from "../../../src/core/site-view.ts";
 import { HostedSite } from "../../../src/core/hosted-site.ts";
 import { expect, test } from "vitest";
 

@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { present } from "../../../support/rendered-files.ts";
-import { nodeAddress, startSites, type Sites, type Visit } from "./visits.ts";
+import { nodeAddress, startSites, type Sites, type RequestOptions } from "./visits.ts";
 
 let sites: Sites;
 let count = 0;
@@ -29,7 +29,7 @@ describe.runIf(present("nginx"))("the page cache", () => {
   beforeAll(async () => void (sites = await startSites()));
   afterAll(() => sites.close());
 
-  test.for<[string, Visit, boolean]>([
+  test.for<[string, RequestOptions, boolean]>([
     ["nothing special", {}, true],
     ["WordPress", { site: "blog" }, true],
     ["a wildcard domain", { site: "anna.blog" }, true],

@@ -9,14 +9,14 @@ import { gateNames, gatesFolder } from "../../../../src/ops/gates.ts";
 import { aCluster } from "../../../fixtures/cluster.ts";
 import { present, renderedFiles } from "../../../support/rendered-files.ts";
 import { readFact } from "../logs/programs.ts";
-import { nodeAddress, startSites, type Sites, type Visit } from "./visits.ts";
+import { nodeAddress, startSites, type Sites, type RequestOptions } from "./visits.ts";
 
 let sites: Sites;
-const named = (name: string): Visit => ({ headers: { "user-agent": name } });
+const named = (name: string): RequestOptions => ({ headers: { "user-agent": name } });
 const key = "0123456789abcdef".repeat(2);
 
 /** How many of so many requests at once get through. */
-async function countPassed(count: number, path: string, how: Visit = {}): Promise<number> {
+async function countPassed(count: number, path: string, how: RequestOptions = {}): Promise<number> {
   const answers = await Promise.all(Array.from({ length: count }, () => sites.visit(path, how)));
   expect(answers.filter(({ status }) => status !== 200 && status !== 429)).toEqual([]);
   return answers.filter(({ status }) => status === 200).length;
@@ -84,7 +84,7 @@ describe.runIf(present("nginx") && present("python3"))("a balancer", () => {
     const pause = sites.putGate(gateNames.pause("shop"), "Zurück um 10", until);
     sites.putGate(gateNames.pass("shop", key));
     const headers = { "retry-after": until.toUTCString(), "content-type": "text/html; charset=utf-8" };
-    const visits: Visit[] = [
+    const visits: RequestOptions[] = [
       ...[{}, { method: "POST", body: "a=b" }, { method: "DELETE" }, { headers: { range: "bytes=0-1" } }],
       ...[
         { headers: { "if-modified-since": until.toUTCString() } },

@@ -18,7 +18,7 @@ import { freePort } from "../../../support/sshd.ts";
 /** Who comes from this address is a node of the cluster. */
 export const nodeAddress = "127.0.0.99";
 
-export interface Visit {
+export interface RequestOptions {
   readonly site?: string;
   readonly method?: string;
   readonly headers?: OutgoingHttpHeaders;
@@ -52,7 +52,7 @@ function clusterOnThisMachine() {
 async function visitAt(
   port: number,
   path: string,
-  { site = "shop", from = "127.0.0.1", method, headers, body }: Visit,
+  { site = "shop", from = "127.0.0.1", method, headers, body }: RequestOptions,
 ): Promise<Answer> {
   const asked = request({
     ...{ host: "127.0.0.1", port, localAddress: from, agent: false, maxHeaderSize: 2 ** 17 },
@@ -82,7 +82,7 @@ export async function startSites() {
   };
   return {
     ...{ pages, asked, stopWeb, folder: balancer.folder, port: balancer.http },
-    visit: (path: string, how: Visit = {}) => visitAt(balancer.http, path, how),
+    visit: (path: string, how: RequestOptions = {}) => visitAt(balancer.http, path, how),
     /** Puts a gate in place, and returns its path. */
     putGate(this: void, name: string, content = "", until = new Date(Date.now() + 3_600_000)): string {
       const path = join(balancer.folder, "gates", name);

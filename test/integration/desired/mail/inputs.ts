@@ -128,8 +128,8 @@ export const inputs: readonly Input[] = [
   },
   {
     name: "a visitor and a Reply-To",
-    text: mail("From: vera@else.test\nReply-To: desk@else.test"),
-    has: [ownFrom, /^Reply-To: desk@/m],
+    text: mail("From: vera@else.test\nReply-To: help@else.test"),
+    has: [ownFrom, /^Reply-To: help@/m],
     lacks: [/^Reply-To: .*vera/m],
   },
   { name: "another site as From", text: mail("From: boss@blog.example.org"), has: [ownFrom] },

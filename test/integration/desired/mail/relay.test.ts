@@ -36,7 +36,7 @@ describe.runIf(canRun)("the way to the relay", () => {
   test("keeps what the relay refuses, says why, and can send it again", async () => {
     const { relay, domains, start } = await openCluster();
     const web = await start("web1");
-    await web.sendmail("shop", `From: desk@shop.example.net\nTo: ${ann}\nSubject: Reset\n\nText\n`);
+    await web.sendmail("shop", `From: help@shop.example.net\nTo: ${ann}\nSubject: Reset\n\nText\n`);
     await expect.poll(web.counts).toEqual({ "shop refused": 1 });
     await expect.poll(web.sending).toEqual([]);
     // Not what was said to nullmailer's report about it.
