@@ -8,6 +8,7 @@ import { withChangedSite } from "../src/core/cluster.ts";
 import { withSiteOptions, formatSiteOptions, siteOptionNames, noEntries } from "../src/core/site-options.ts";
 import { loadSite, deployAgain } from "./steps/sites/site-releases.ts";
 import { playbook } from "../src/core/playbook.ts";
+import { severalEntries } from "../src/core/option.ts";
 import { OpsError } from "../src/core/errors.ts";
 import { SiteName } from "../src/core/hosted-site.ts";
 import { ClusterName } from "../src/core/blueprint.ts";
@@ -17,6 +18,7 @@ const entries = (what: string, example: string) =>
   z
     .string()
     .max(3000)
+    .meta(severalEntries)
     .optional()
     .describe(what)
     .meta({ examples: [example] });

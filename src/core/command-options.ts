@@ -2,7 +2,15 @@ import { cleanWord, removeInvisible } from "./command-words.ts";
 import type { Command } from "./command.ts";
 import { OpsError } from "./errors.ts";
 import { joinWithOr, toSingleLine } from "./format.ts";
-import { currentOptionName, freeText, optionsOf, takesSeveralWords, unwrapOptional, type Option } from "./option.ts";
+import {
+  currentOptionName,
+  freeText,
+  optionsOf,
+  takesSeveralEntries,
+  takesSeveralWords,
+  unwrapOptional,
+  type Option,
+} from "./option.ts";
 
 /** Options as text, by name. */
 export type OptionValues = Readonly<Record<string, string>>;
@@ -34,6 +42,14 @@ function acceptedWord({ input }: Command, option: string, word: string): string 
   return [word, cleanWord(word)].find((each) => input.shape[option]?.safeParse(each).success);
 }
 
+/** Leaves out the lines that are empty or comments, as in a crontab or php.ini. */
+const joinLines = (text: string): string =>
+  text
+    .replaceAll("\t", " ")
+    .split(/[\r\n]+/)
+    .filter((line) => !/^\s*(?:[#;]|$)/.test(line))
+    .join("; ");
+
 /**
  * Options as the command takes them: by their names of today, without empty ones, and with words as they are meant: without
  * characters that nobody sees. Of prose, `freeText` says where one stands.
@@ -43,9 +59,10 @@ export function normalizeOptions(command: Command, values: OptionValues): Option
   const { shape } = command.input;
   const visible = Object.entries(values).map(([typed, value]) => {
     const schema = shape[currentOptionName(typed, shape)];
+    if (schema !== undefined && unwrapOptional(schema) === freeText) return [typed, value] as const;
     return [
       typed,
-      schema !== undefined && unwrapOptional(schema) === freeText ? value : removeInvisible(value),
+      removeInvisible(schema !== undefined && takesSeveralEntries(schema) ? joinLines(value) : value),
     ] as const;
   });
   const filled = visible.filter(([, value]) => value !== "");

@@ -21,6 +21,11 @@ export const severalWords = { words: "several" } as const;
 export const takesSeveralWords = (schema: z.ZodType): boolean =>
   unwrapOptional(schema).meta()?.["words"] === severalWords.words;
 
+/** Metadata of an option that is a list with `;` between its entries; lines that were pasted become such entries. */
+export const severalEntries = { entries: "several" } as const;
+export const takesSeveralEntries = (schema: z.ZodType): boolean =>
+  unwrapOptional(schema).meta()?.["entries"] === severalEntries.entries;
+
 /** An option that names an entry of `/runs list` or another list. */
 const listedId = (kind: "run" | "notice" | "review") =>
   z

@@ -173,6 +173,10 @@ describe("changes", () => {
     expect(script().changes).toEqual(
       expect.arrayContaining(["web2 /etc/cron.d/nonet-sites", "lb1 /etc/nginx/traffic/http.conf"]),
     );
+    const pasted = "# m h\r\n0\t3 * * *\tphp night.php\r\n\r\n0 4 * * * php morning.php\r\n";
+    expect(JSON.stringify((await type(`/site change blog cron="${pasted}"`)).asked)).toMatch(
+      /0 3 \* \* \* php night\.php\W.*0 4 \* \* \* php morning\.php/,
+    );
     expect((await type("/site change blog domains=shop.example.org")).result.verdict).toContain(
       "already a domain of shop",
     );
