@@ -101,14 +101,14 @@ export async function tryFlood(lab: TrialLab, relay: Relay) {
   return { ok, taken, arrived, said, other_after_s: otherAfter };
 }
 
-/** The bot stops, and a database loses its power. */
+/** The bot stops, and the host of a database goes down. After a mere power cut, its pair would boot it within seconds. */
 export async function tryAlarm(lab: TrialLab, relay: Relay) {
   const database = await lab.harness.standby("db");
   const isNamed = (subject: string) =>
     subject.includes("Nonet is silent") && subject.includes(`${database.name} is down`);
   let mailAfter = null as number | null;
   await lab.restart(async () => {
-    await lab.harness.poweroff(database);
+    await lab.harness.stopHost(database);
     mailAfter = await waitUntil(420, () => subjectsOf(relay, "demo").some(isNamed));
   });
   const backAfter = await waitUntil(120, () => subjectsOf(relay, "demo: Nonet is back").length > 0);

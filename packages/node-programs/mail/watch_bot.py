@@ -11,6 +11,7 @@ import sys
 import time
 
 STATUS = "/var/lib/nagios4/status.dat"
+WATCHED = "/var/lib/nonet-bot-watches"
 TOLD = "/var/lib/nonet-bot-silent.json"
 
 
@@ -38,6 +39,11 @@ def main(cluster, stamp, seconds, sender, *recipients):
     if not os.path.exists(stamp):
         open(stamp, "w", encoding="utf-8").close()
         os.chmod(stamp, 0o600)
+    # The bot begins to check a cluster when its first build has ended.
+    if not os.path.exists(WATCHED):
+        if os.path.getsize(stamp) == 0:
+            return
+        open(WATCHED, "w", encoding="utf-8").close()
     last = os.path.getmtime(stamp)
     is_told = os.path.exists(TOLD)
     if time.time() - last < int(seconds):

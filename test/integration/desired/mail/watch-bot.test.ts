@@ -47,6 +47,10 @@ test.runIf(canRun)(
       return relay.mails.splice(0).map((mail, at) => ({ ...mail, subject: subjects[at] }));
     };
     expect(await look()).toEqual([]);
+    // A first build takes longer than the bot may be silent.
+    age(botStampFile);
+    expect(await look()).toEqual([]);
+    await admin.read(botStamp);
     age(botStampFile);
     const to = ["ops@example.org", "night@people.test"];
     expect(await look()).toMatchObject([
