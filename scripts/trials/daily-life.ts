@@ -29,21 +29,23 @@ await trustRelay(lab, relay, [...lab.webs, "admin1"]);
 for (const { name } of sites) await putPages(lab, name);
 await waitUntil(120, async () => (await fetchPage(lab, "blog", "/pay.php?host=&port=1")).status === 200);
 
-// Also stops the checks of services by Nagios, which would take a third of a processor.
-const restore = await prefer(lab.stateDir, lab.harness.names("lb"), -10);
+/** Nagios would take a third of a processor from a part that measures times. The others need its checks. */
+async function runQuietly<T>(part: () => Promise<T>): Promise<T> {
+  const restore = await prefer(lab.stateDir, lab.harness.names("lb"), -10);
+  return part().finally(restore);
+}
 
 const parts = {
-  slow: () => trySlowPage(lab),
+  slow: () => runQuietly(() => trySlowPage(lab)),
   pause: () => tryPause(lab),
   copy: () => tryCopySite(lab, relay),
   carts: () => tryCarts(lab),
-  logins: () => tryLogins(lab),
+  logins: () => runQuietly(() => tryLogins(lab)),
   flood: () => tryFlood(lab, relay),
-  failovers: () => tryFailovers(lab),
+  failovers: () => runQuietly(() => tryFailovers(lab)),
   alarm: () => tryAlarm(lab, relay),
   outage: () => tryOutage(lab, relay, password),
 };
 await runParts("daily-life", parts, process.argv.slice(2));
-await restore();
 await relay.close();
 await lab.close();
