@@ -32,7 +32,11 @@ await waitUntil(120, async () => (await fetchPage(lab, "blog", "/pay.php?host=&p
 /** Nagios would take a third of a processor from a part that measures times. The others need its checks. */
 async function runQuietly<T>(part: () => Promise<T>): Promise<T> {
   const restore = await prefer(lab.stateDir, lab.harness.names("lb"), -10);
-  return part().finally(restore);
+  try {
+    return await part();
+  } finally {
+    await restore();
+  }
 }
 
 const parts = {
