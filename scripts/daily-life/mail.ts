@@ -132,6 +132,7 @@ export async function tryCopySite(lab: TrialLab, relay: Relay) {
   const open = (typed: string) =>
     fetchPage(lab, "blog", "/.nonet/copy/open", { method: "POST", headers: { "x-password": typed } });
   const [wrong, right] = [await open("0".repeat(32)), await open(password)];
+  if (right.status !== 204) throw new Error(`the password of the copy gets the status ${right.status}`);
   const headers = { cookie: right.headers["set-cookie"]?.[0]?.split(";")[0] ?? "" };
   const page = await fetchPage(lab, "blog", pay, { headers: { ...headers, "sec-fetch-dest": "document" } });
   const taken = await send(lab, "blog", "copy", 10, headers);

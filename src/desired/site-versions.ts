@@ -75,6 +75,8 @@ export const versionLocations = (
       add_header X-Robots-Tag noindex;
     }
     location = ${copyFormPath}/open {
+      # The link is root's, and the folder the site's.
+      disable_symlinks off;
       if (!-d ${site.source === undefined ? siteStorage(site) : siteDisk(site)}/previews/$copy_password/) {
         return 403;
       }

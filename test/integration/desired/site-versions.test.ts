@@ -20,7 +20,7 @@ import { siteUser } from "../../../src/core/hosted-site.ts";
 import { readNodeProgram } from "../../../src/core/node-program.ts";
 import { desiredItem } from "../../../src/core/operation.ts";
 import { contentPath } from "../../../src/desired/content.ts";
-import { previewPath } from "../../../src/desired/site-versions.ts";
+import { copyFormPath, previewPath } from "../../../src/desired/site-versions.ts";
 import { followedRelease } from "../../../src/ops/site-release.ts";
 import {
   continuedSite,
@@ -95,6 +95,15 @@ describe.runIf(process.getuid?.() === 0 && present("nginx") && present("php-fpm8
     expect(cookie).toBe(`${previewCookie}=${key}`);
     expect(await ask({ cookie })).toEqual(["new", `site_blog_${second}`, `site_blog_${second}`]);
     expect(await ask()).toEqual(["old", "site_blog", "site_blog"]);
+
+    // The form of a copy takes the same key as its password.
+    const open = async (password: string) => {
+      const answer = await visit(`${copyFormPath}/open`, { host, "x-password": password });
+      return [answer.status, answer.headers["set-cookie"]?.[0]?.split(";")[0]];
+    };
+    expect((await visit(copyFormPath, { host })).text).toContain("Open a copy of this site");
+    expect(await open(key)).toEqual([204, cookie]);
+    for (const wrong of ["0".repeat(32), "", ".", "..", `${key}/.`]) expect(await open(wrong)).toEqual([403, undefined]);
 
     const serve = (name: string, database: string) =>
       desiredItem(servedVersion, {
