@@ -6,7 +6,7 @@ export const cacheSockets = ["cache", "judge", "fetch"].map((name) => `/run/ngin
 const [cache, judge, fetcher] = cacheSockets.map((path) => `unix:${path}`);
 
 /** Cookies that only scripts of statistics read. A list of harmful ones would miss the next plugin's. */
-const harmlessCookies = String.raw`_gat?|_ga[ct]?_[\w-]+|_gid|_gcl_\w+|__utm\w|_fb[cp]|_pk_[\w.]+|_hj[A-Z]\w+|_clck|_clsk|_uet[sv]id|sbjs_\w+`;
+const harmlessCookies = String.raw`_gat?|_ga[ct]?_[\w-]+|_gid|_gcl_\w+|__utm\w|__gads|__gpi|_fb[cp]|_pk_[\w.]+|_hj[A-Z]\w+|_clck|_clsk|_uet[sv]id|sbjs_\w+`;
 const trackingWords = "utm_[a-z]+|gclid|gad_source|fbclid|msclkid|mc_[ce]id";
 
 /** Headers by which applications change an answer: one visitor's would change the page of all. */
@@ -62,11 +62,19 @@ map $http_accept_encoding $cached_encoding {
   default "";
   "~*gzip(?!; ?q=0(?:\.0*)?(?:,|$))" gzip;
 }
-map "$upstream_status|$sent_http_content_length|$sent_http_cache_control $upstream_http_pragma|$upstream_http_expires|$upstream_http_vary|$upstream_http_set_cookie" $is_private {
+# Programs name their user in headers that no list can know, and get JSON or XML.
+map "$upstream_http_content_type $sent_http_cache_control" $api_privacy {
+  volatile;
+  default "";
+  "~*^(?!.*public)[^; ]*(?:json|/xml)" private;
+}
+map "$upstream_status|$sent_http_content_length|$sent_http_cache_control $upstream_http_pragma $api_privacy|$upstream_http_expires|$upstream_http_vary|$upstream_http_set_cookie" $is_private {
   volatile;
   default 1;
   "~^418\|" 0;
-  "~*(?:private|no-cache|no-store|max-?age=0)|\|(?:0|-1|[^|]* 19\d\d [^|]*)\|[^|]*\|$|\*" 1;
+  "~*private|no-cache|no-store|s-maxage=0|\*" 1;
+  "~*^(?!.*s-maxage=).*max-age=0" 1;
+  "~*^(?!.*max-?age=).*\|(?:0|-1|[^|]* 19\d\d [^|]*)\|[^|]*\|$" 1;
   "~^(?:[^|]*, )?(?:200|404)\|\d{0,7}\|[^|]*\|[^|]*\|[^|]*\|$" 0;
 }
 # What has failed changes nothing. A public page may repeat the words that say where one visitor came from, so it is asked for without.

@@ -13,7 +13,7 @@ import { listServedSites } from "../core/served-site.ts";
 import type { Cluster } from "../core/cluster.ts";
 
 /** Crawlers say so in their name; that is all they share, as each comes from many addresses. CUBOT makes phones. */
-const crawlerName = String.raw`(?<![\w-])(?!cubot)(?<named>[\w-]{0,30}(?:bot|spider|crawler)|meta-external[a-z]+|facebookexternalhit|ChatGPT-User|GoogleOther|Scrapy)(?:[/;)-]|$)`;
+const crawlerName = String.raw`(?<![\w-])(?!cubot)(?<named>[\w-]{0,30}(?:bot|spider|crawler)|meta-external[a-z]+|facebookexternalhit|ChatGPT-User|GoogleOther|Scrapy|Slurp)(?:[/;)-]|$)`;
 const staticFile = String.raw`\.(?:css|m?js|png|jpe?g|gif|webp|avif|svg|ico|woff2?|ttf)$`;
 
 /** A map has these words for itself. */

@@ -3,6 +3,7 @@ import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { crawlerAgents, logins, otherAgents, otherForms } from "./inputs.ts";
 import { passPath } from "../../../../src/desired/traffic.ts";
 import { siteTraffic, trafficLogs } from "../../../../src/ops/facts/site-logs.ts";
 import { gateNames, gatesFolder } from "../../../../src/ops/gates.ts";
@@ -68,6 +69,15 @@ describe.runIf(present("nginx") && present("python3"))("a balancer", () => {
     const google = named(crawlers.Googlebot);
     expect(await countPassed(30, "/logo.png?ver=2", google)).toBe(30);
     expect(await countPassed(30, "/", { ...google, from: nodeAddress })).toBe(30);
+  });
+
+  test("knows logins and crawlers as they are really written", async () => {
+    for (const [at, path] of [...logins, ...otherForms].entries()) {
+      const passed = await countPassed(30, path, { method: "POST", body: "a=b", from: `127.0.1.${at + 1}` });
+      expect.soft(passed < 30, path).toBe(logins.includes(path));
+    }
+    for (const name of [...crawlerAgents, ...otherAgents])
+      expect.soft((await countPassed(50, "/", named(name))) < 50, name).toBe(crawlerAgents.includes(name));
   });
 
   test("throttles the address or the crawler that a gate names, but no node", async () => {
