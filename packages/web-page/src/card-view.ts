@@ -95,8 +95,8 @@ export function pictureView(picture: PictureRef | null): TemplateResult | typeof
   </picture>`;
 }
 
-/** A table; `title` describes it to screen readers. */
-export function tableView({ columns, rows }: Table, title: string): TemplateResult {
+/** Rows under their heads; `title` describes them to screen readers. */
+export function tableFrame(columns: readonly string[], rows: readonly TemplateResult[], title: string): TemplateResult {
   return html`<div class="table" tabindex="0" role="region" aria-label="${title}: table">
     <table>
       <thead>
@@ -105,13 +105,17 @@ export function tableView({ columns, rows }: Table, title: string): TemplateResu
         </tr>
       </thead>
       <tbody>
-        ${rows.map(
-          (row) =>
-            html`<tr>
-              ${row.map((cell) => html`<td>${cell}</td>`)}
-            </tr>`,
-        )}
+        ${rows}
       </tbody>
     </table>
   </div>`;
+}
+
+/** The table of a card. */
+export function tableView({ columns, rows }: Table, title: string): TemplateResult {
+  const toRow = (row: readonly string[]) =>
+    html`<tr>
+      ${row.map((cell) => html`<td>${cell}</td>`)}
+    </tr>`;
+  return tableFrame(columns, rows.map(toRow), title);
 }

@@ -1,7 +1,7 @@
 import { html, nothing, type TemplateResult } from "lit-html";
 import type { SiteSummary } from "../../../src/core/monitoring.ts";
 import type { ClusterSummary } from "../../../src/core/web-protocol.ts";
-import { stateMark } from "./card-view.ts";
+import { stateMark, tableFrame } from "./card-view.ts";
 import { now } from "./model.ts";
 import { formatAgo } from "./time.ts";
 
@@ -44,17 +44,6 @@ export function sitesView(clusters: readonly ClusterSummary[], isWall: boolean):
   if (rows.length === 0) return nothing;
   return html`<section>
     <h2>Sites</h2>
-    <div class="card table" tabindex="0" role="region" aria-label="Sites: table">
-      <table>
-        <thead>
-          <tr>
-            ${columns.map((column) => html`<th scope="col">${column}</th>`)}
-          </tr>
-        </thead>
-        <tbody>
-          ${rows}
-        </tbody>
-      </table>
-    </div>
+    <div class="card">${tableFrame(columns, rows, "Sites")}</div>
   </section>`;
 }
