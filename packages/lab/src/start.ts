@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { open } from "node:fs/promises";
+import { open, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { names, type Lab } from "./lab.ts";
 import { makeCgroup, processRef, type ProcessRef } from "./process.ts";
@@ -20,6 +20,8 @@ export async function startInLab(
   cwd = "/",
 ): Promise<ProcessRef> {
   const groups = await makeCgroup(join(names.cgroup(lab.id), String(machine)));
+  // Why a machine crashed stands only in the log of the start before.
+  await rename(log, `${log}.1`).catch(() => undefined);
   const output = await open(log, "w");
   try {
     const child = spawn("sh", ["-ec", wrapper, "sh", ...groups, "--", ...command], {
