@@ -58,16 +58,17 @@ export async function tryFailovers(lab: TrialLab) {
 
 /** Two visitors with carts, and one without, whose page is in the cache. */
 export async function tryCarts(lab: TrialLab) {
-  const shopAs = async (name: string): Promise<number> => {
+  const seen = { own: 0, others: 0, failed: 0 };
+  const shopAs = async (name: string): Promise<void> => {
     const cookie =
       name === "empty" ? "_ga=1" : (await fetchPage(lab, "shop", `/cart.php?new=${name}`)).headers["set-cookie"]?.[0];
-    let wrong = 0;
-    for (let at = 0; at < 1000; at += 1)
-      if ((await fetchPage(lab, "shop", "/cart.php", { headers: { cookie } })).text !== name) wrong += 1;
-    return wrong;
+    for (let at = 0; at < 1000; at += 1) {
+      const { status, text } = await fetchPage(lab, "shop", "/cart.php", { headers: { cookie } });
+      seen[status === 200 ? (text === name ? "own" : "others") : "failed"] += 1;
+    }
   };
-  const wrong = await Promise.all(["apples", "pears", "empty"].map(shopAs));
-  return { ok: wrong.every((count) => count === 0), wrong };
+  await Promise.all(["apples", "pears", "empty"].map(shopAs));
+  return { ok: seen.own === 3000, ...seen };
 }
 
 /** A page becomes slow while others are asked for more often, and one fails. */
@@ -111,6 +112,8 @@ export async function tryLogins(lab: TrialLab) {
   };
   const logIn = (localAddress: string) => fetchPage(lab, "blog", "/wp-login.php", { method: "POST", localAddress });
   const { operator, stranger } = uplink(readSettings(process.env).net);
+  // Every fifth minute, jobs hold an emulated web server for seconds. They would fall into only one of the two minutes.
+  await waitUntil(300, () => Date.now() % 300_000 > 20_000 && Date.now() % 300_000 < 170_000);
   const quiet = await read(() => setTimeout(60_000));
   const guesses: ReturnType<typeof logIn>[] = [];
   const flooded = await read(async () => {

@@ -5,18 +5,9 @@ import type { Node } from "../../src/core/cluster.ts";
 import type { Lab } from "../../packages/lab/src/lab.ts";
 import type { Role } from "../../src/core/blueprint.ts";
 import type { MovedClock } from "./moved-clock.ts";
-import { type TrialLab, report } from "../trial-lab.ts";
-import type { OwnRun } from "../../src/core/night-records.ts";
-import { beginNight, cutForGood } from "./night.ts";
+import { type TrialLab, report, waitUntil } from "../trial-lab.ts";
+import { type Night, beginNight, cutForGood, judgeNight } from "./night.ts";
 import { setTimeout } from "node:timers/promises";
-
-type Night = Awaited<ReturnType<typeof beginNight>>;
-
-/** Whether Nonet's runs of a night have ended like this, and what else there is to say of it. */
-async function judge(night: Night, ...outcomes: readonly OwnRun["outcome"][]) {
-  const runs = await night.listRuns();
-  return { ok: runs.map(({ outcome }) => outcome).join() === outcomes.join(), ...(await night.summarize()) };
-}
 
 /** The active node of a role, or one of its kind, loses its power. Nonet has it back, and has woken nobody. */
 export async function tryPowerCut(lab: TrialLab, clock: MovedClock, role: Role) {
@@ -28,13 +19,54 @@ export async function tryPowerCut(lab: TrialLab, clock: MovedClock, role: Role) 
   await setTimeout(20_000);
   await night.hurry(25);
   const minutes = Math.round((((await night.listRuns())[0]?.at ?? 0) - cutAt) / 6000) / 10;
-  const result = await judge(night, "proven");
+  const result = await judgeNight(night, "proven");
   await (result.ok ? lab.harness.heal(node) : lab.harness.rejoin(node));
   return {
     ...result,
     ok: result.ok && minutes >= 15 && minutes <= 16 && result.calls.length === 0,
     begun_after_min: minutes,
   };
+}
+
+/** The active database loses its power, and MariaDB on the other node is broken. That rings within two minutes of real time. */
+async function tryNoTakeover(lab: TrialLab, night: Night) {
+  const { harness, stateDir } = lab;
+  const [active, standby] = [await harness.active("db"), await harness.standby("db")];
+  await onNode(stateDir, standby.name, ["sh", "-c", "systemctl mask --runtime mariadb && pkill -KILL mariadbd"]);
+  const [ringsAfter] = await Promise.all([
+    waitUntil(180, async () => (await night.listCalls()).length > 0),
+    cutForGood(lab, active, false),
+  ]);
+  await night.hurry(18);
+  const result = await judgeNight(night);
+  await onNode(stateDir, standby.name, ["systemctl", "unmask", "--runtime", "mariadb"]);
+  await harness.heal(active);
+  for (const { name } of [active, standby]) await lab.type(`/node rejoin demo ${name}`);
+  return { ...result, ok: result.ok && ringsAfter !== null && ringsAfter <= 120, rings_after_s: ringsAfter };
+}
+
+/** The active database takes 100 writes that never reach the other one, and loses its power. Both have them after Nonet's run. */
+async function tryOwnWrites(lab: TrialLab, night: Night) {
+  const { harness, stateDir } = lab;
+  const [active, standby] = [await harness.active("db"), await harness.standby("db")];
+  const runSql = (sql: string) => onNode(stateDir, active.name, ["mariadb", "-N"], sql);
+  await runSql("CREATE DATABASE IF NOT EXISTS trial; CREATE OR REPLACE TABLE trial.own (id INT PRIMARY KEY)");
+  const drop = `iptables -I OUTPUT -p tcp --sport 3306 -d ${standby.privateIp} -j DROP`;
+  await onNode(stateDir, active.name, drop.split(" "));
+  await runSql(Array.from({ length: 100 }, (_, id) => `INSERT INTO trial.own VALUES (${id});`).join("\n"));
+  await cutForGood(lab, active);
+  await night.hurry(25);
+  const result = await judgeNight(night, "failed");
+  const [, path = "/dev/null"] = /saved in (\S+),/.exec(result.runs.join()) ?? [];
+  const countSaved = ({ name }: Node) =>
+    onNode(stateDir, name, ["sh", "-c", 'zcat -f "$0" | grep -c "^### INSERT INTO .trial" || true', path]);
+  const kept = [
+    await runSql("SELECT COUNT(*) FROM trial.own"),
+    await countSaved(active),
+    await countSaved(standby),
+  ].map(Number);
+  await harness.rejoin(active);
+  return { ...result, ok: result.ok && kept.every((count) => count === 100), kept };
 }
 
 /** What has gone wrong elsewhere. Each makes its fault in a new night, and takes it back. */
@@ -46,7 +78,7 @@ export function listIncidents(lab: TrialLab, clock: MovedClock, record: Lab) {
   /** Nonet starts nothing in so many minutes; then these nodes are brought back. */
   const leavesAlone = async (night: Night, minutes: number, ...nodes: readonly Node[]) => {
     await night.hurry(minutes);
-    const result = await judge(night);
+    const result = await judgeNight(night);
     clock.faults.listsNothing = false;
     for (const node of nodes) await harness.rejoin(node);
     return result;
@@ -61,8 +93,10 @@ export function listIncidents(lab: TrialLab, clock: MovedClock, record: Lab) {
     }),
     "bot-cut-off": inNight(async (night) => {
       for (let time = 0; time < 40; time += 1) await faultBot(record, time % 2 === 0).then(() => clock.pass(55_000));
-      return judge(night);
+      return judgeNight(night);
     }),
+    "no-takeover": inNight((night) => tryNoTakeover(lab, night)),
+    "own-writes": inNight((night) => tryOwnWrites(lab, night)),
     "switched-off": inNight(async (night) => {
       await clock.getCloud().shutdown(web.linodeId, { signal: AbortSignal.timeout(300_000), report });
       await night.hurry(8);
@@ -81,7 +115,7 @@ export function listIncidents(lab: TrialLab, clock: MovedClock, record: Lab) {
     }),
     "dies-again": inNight(async (night) => {
       for (const minutes of [25, 80]) await cutForGood(lab, web).then(() => night.hurry(minutes));
-      const result = await judge(night, "proven");
+      const result = await judgeNight(night, "proven");
       await harness.rejoin(web);
       return result;
     }),
@@ -89,13 +123,21 @@ export function listIncidents(lab: TrialLab, clock: MovedClock, record: Lab) {
       await onNode(stateDir, web.name, ["sh", "-c", "systemctl mask nginx && sync"]);
       await cutForGood(lab, web);
       await night.hurry(25);
-      const [result, { said }] = [await judge(night, "failed"), await lab.type("/nights status demo")];
+      const [result, { said }] = [await judgeNight(night, "failed"), await lab.type("/nights status demo")];
       await onNode(stateDir, web.name, ["sh", "-c", "systemctl unmask nginx && systemctl start nginx"]);
       await harness.heal(web);
       return {
         ...result,
         ok: result.ok && said.includes("has failed") && result.calls.some((title) => title.includes("own run")),
       };
+    }),
+    // Last, because pairs need long to find together again.
+    "all-isolated": inNight(async (night) => {
+      const nodes = [...harness.regionalNodes, harness.node("admin1")];
+      for (const node of nodes) await harness.isolate(node);
+      const result = await leavesAlone(night, 18);
+      for (const node of nodes) await harness.heal(node);
+      return result;
     }),
   };
 }

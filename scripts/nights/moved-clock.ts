@@ -51,7 +51,7 @@ function moveNodeClocks(target: Target, offset: () => number): Target {
 export function createMovedClock(file: string) {
   let offset = Number(attempt(() => readFileSync(file, "utf8")) ?? 0);
   let opened: { readonly state: State; readonly cloud: Cloud } | undefined;
-  const faults = { listsNothing: false };
+  const faults = { listsNothing: false, hasNoPrices: false };
   const now = () => Date.now() + offset;
   // What the bot does twice a minute has to keep up.
   const clock: Clock = { now, sleep: (ms, signal) => systemClock.sleep(ms === 30_000 ? 4000 : ms, signal) };
@@ -70,6 +70,8 @@ export function createMovedClock(file: string) {
           ...cloud,
           listNodes: (...of: Parameters<Cloud["listNodes"]>) =>
             faults.listsNothing ? Promise.resolve([]) : cloud.listNodes(...of),
+          prices: (...of: Parameters<Cloud["prices"]>) =>
+            faults.hasNoPrices ? Promise.resolve(new Map()) : cloud.prices(...of),
         },
       };
       return reached;

@@ -1,6 +1,6 @@
 import { onNode } from "../../bench/on-nodes.ts";
 import type { Node } from "../../src/core/cluster.ts";
-import { nightLog, emptyNightLog } from "../../src/core/night-records.ts";
+import { type OwnRun, nightLog, emptyNightLog } from "../../src/core/night-records.ts";
 import { findConcerns } from "../../src/checks/alerts/load.ts";
 import type { MovedClock } from "./moved-clock.ts";
 import { type TrialLab, waitUntil, report } from "../trial-lab.ts";
@@ -10,11 +10,11 @@ const [minuteMs, dayMs] = [60_000, 86_400_000];
 /** The hours of the cluster in this trial. */
 export const hours = { from: "20:00", to: "08:00", timezone: "UTC" };
 
-/** Moves the clock to a new night in which all is well and Nonet is allowed to act. Returns what happens in it. */
-export async function beginNight(lab: TrialLab, clock: MovedClock) {
+/** Moves the clock to an hour of a new day, when all is well and Nonet is allowed to act. Returns what happens from then on. */
+export async function beginNight(lab: TrialLab, clock: MovedClock, hour = 21) {
   const { monitor } = clock.getState();
   await lab.type("/nights allow demo");
-  await clock.pass(dayMs + ((21 * 60 * minuteMs - (clock.now() % dayMs) + dayMs) % dayMs));
+  await clock.pass(dayMs + ((hour * 60 * minuteMs - (clock.now() % dayMs) + dayMs) % dayMs));
   const listConcerns = async () => findConcerns((await monitor.round("demo"))?.open ?? []).map(({ title }) => title);
   if ((await waitUntil(300, async () => (await listConcerns()).length === 0)) === null)
     report(`still wrong: ${(await listConcerns()).join("; ")}`);
@@ -45,8 +45,16 @@ export async function beginNight(lab: TrialLab, clock: MovedClock) {
   return { hurry, listRuns, listCalls, summarize };
 }
 
-/** Cuts the power of a node that neither Linode nor its pair boots again. Returns when the peer has fenced it and serves. */
-export async function cutForGood({ harness, stateDir }: TrialLab, node: Node): Promise<void> {
+export type Night = Awaited<ReturnType<typeof beginNight>>;
+
+/** Whether Nonet's runs of a night have ended like this, and what else there is to say of it. */
+export async function judgeNight(night: Night, ...outcomes: readonly OwnRun["outcome"][]) {
+  const runs = await night.listRuns();
+  return { ok: runs.map(({ outcome }) => outcome).join() === outcomes.join(), ...(await night.summarize()) };
+}
+
+/** Cuts the power of a node that neither Linode nor its pair boots again. Returns when the peer has fenced it, and serves if it can. */
+export async function cutForGood({ harness, stateDir }: TrialLab, node: Node, canPeerServe = true): Promise<void> {
   const { role } = node;
   if (role !== "db" && role !== "nfs") {
     await harness.poweroff(node);
@@ -63,6 +71,6 @@ export async function cutForGood({ harness, stateDir }: TrialLab, node: Node): P
       !/UNCLEAN|pending/.test(await onNode(stateDir, peer, ["crm_mon", "-1"])) &&
       /OFFLINE/.test(await onNode(stateDir, peer, ["crm_mon", "-1"])),
   );
-  await harness.takenOver(role, node);
+  if (canPeerServe) await harness.takenOver(role, node);
   await onNode(stateDir, peer, ["mv", `${agent}.whole`, agent]);
 }

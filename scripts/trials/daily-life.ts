@@ -30,8 +30,8 @@ for (const { name } of sites) await putPages(lab, name);
 await waitUntil(120, async () => (await fetchPage(lab, "blog", "/pay.php?host=&port=1")).status === 200);
 
 /** Nagios would take a third of a processor from a part that measures times. The others need its checks. */
-async function runQuietly<T>(part: () => Promise<T>): Promise<T> {
-  const restore = await prefer(lab.stateDir, lab.harness.names("lb"), -10);
+async function runQuietly<T>(nodes: readonly string[], part: () => Promise<T>): Promise<T> {
+  const restore = await prefer(lab.stateDir, [...lab.harness.names("lb"), ...nodes], -10);
   try {
     return await part();
   } finally {
@@ -40,13 +40,13 @@ async function runQuietly<T>(part: () => Promise<T>): Promise<T> {
 }
 
 const parts = {
-  slow: () => runQuietly(() => trySlowPage(lab)),
   pause: () => tryPause(lab),
+  slow: () => runQuietly(lab.webs, () => trySlowPage(lab)),
   copy: () => tryCopySite(lab, relay),
   carts: () => tryCarts(lab),
-  logins: () => runQuietly(() => tryLogins(lab)),
+  logins: () => runQuietly(lab.webs, () => tryLogins(lab)),
   flood: () => tryFlood(lab, relay),
-  failovers: () => runQuietly(() => tryFailovers(lab)),
+  failovers: () => runQuietly([], () => tryFailovers(lab)),
   alarm: () => tryAlarm(lab, relay),
   outage: () => tryOutage(lab, relay, password),
 };

@@ -1,3 +1,4 @@
+import { tryEndlessLoad, tryFullSite, trySlowNetwork } from "../nights/load.ts";
 import { tryPowerCut, listIncidents } from "../nights/incidents.ts";
 import { roles } from "../../src/core/blueprint.ts";
 import { readLab } from "../../packages/lab/src/lab.ts";
@@ -8,19 +9,24 @@ import { readSettings } from "../../packages/lab/src/settings.ts";
 import { join } from "node:path";
 
 /**
- * `npm run trial -- nights [PART…]`: in the lab, with the bot's clock moved on, a node of each role loses its power in a night of its own,
- * and what has gone wrong for others happens. A line of JSON for each part says what Nonet did and whom it called.
+ * `npm run trial -- nights [PART…]`: a site in the lab is full. Then, with the bot's clock moved on, a node of each role loses its power in
+ * a night of its own, and what has gone wrong for others happens. A line of JSON for each part says what Nonet did and whom it called.
  */
 const { stateDir } = readSettings(process.env);
 const clock = createMovedClock(join(stateDir, "trial-clock"));
 const lab = await openTrialLab({
   sites: ["shop", "blog"].map((name) => ({ name, domains: [`${name}.example.org`] })),
-  keys: { nights: { hours } },
+  keys: { nodes: { web: { max: 4 } }, nights: { hours, may: ["rejoin", "scale"], monthlyUsd: 55 } },
   wrap: clock.wrap,
 });
 const record = await readLab(stateDir);
 if (record === null) throw new Error("the lab has gone");
 
 const cuts = Object.fromEntries(roles.map((role) => [role, () => tryPowerCut(lab, clock, role)]));
-await runParts("nights", { ...cuts, ...listIncidents(lab, clock, record) }, process.argv.slice(2));
+const load = {
+  "full-site": () => tryFullSite(lab, clock, record),
+  "slow-network": () => trySlowNetwork(lab, clock, record),
+  "endless-load": () => tryEndlessLoad(lab, clock, record),
+};
+await runParts("nights", { ...load, ...cuts, ...listIncidents(lab, clock, record) }, process.argv.slice(2));
 await lab.close();

@@ -10,6 +10,8 @@ export interface Uplink {
   readonly operator: string;
   /** A client on the internet whom no firewall knows. */
   readonly stranger: string;
+  /** Both, and three more strangers, for load that comes from no single address. */
+  readonly visitors: readonly string[];
   readonly routerV6: string;
   readonly operatorV6: string;
   readonly strangerV6: string;
@@ -22,6 +24,7 @@ export function uplink(net: Lab["net"]): Uplink {
     router: `${net}.254.1`,
     operator: `${net}.254.2`,
     stranger: `${net}.254.3`,
+    visitors: [2, 3, 4, 5, 6].map((last) => `${net}.254.${last}`),
     routerV6: `${v6}:1`,
     operatorV6: `${v6}:2`,
     strangerV6: `${v6}:3`,
@@ -52,7 +55,7 @@ async function ip(lines: readonly string[], namespace?: string): Promise<void> {
  */
 export async function makeRouter(lab: Lab): Promise<void> {
   const name = names.router(lab.id);
-  const { router, operator, stranger, routerV6, operatorV6, strangerV6 } = uplink(lab.net);
+  const { router, operator, visitors, routerV6, operatorV6, strangerV6 } = uplink(lab.net);
   const taken = await run("ip", ["route", "show", "exact", `${lab.net}.0.0/16`]);
   if (taken.trim() !== "") {
     const other = /dev (\S+)/.exec(taken)?.[1] ?? "?";
@@ -66,8 +69,7 @@ export async function makeRouter(lab: Lab): Promise<void> {
   await run("ip", ["netns", "exec", name, "sysctl", "-qw", ...sysctls]);
   await ip([
     `link add ${name} type veth peer name uplink netns ${name}`,
-    `address add ${operator}/29 dev ${name}`,
-    `address add ${stranger}/29 dev ${name}`,
+    ...visitors.map((address) => `address add ${address}/29 dev ${name}`),
     `link set ${name} up`,
   ]);
   await ip(
