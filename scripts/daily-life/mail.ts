@@ -135,7 +135,7 @@ export async function tryCopySite(lab: TrialLab, relay: Relay) {
   if (right.status !== 204) throw new Error(`the password of the copy gets the status ${right.status}`);
   const headers = { cookie: right.headers["set-cookie"]?.[0]?.split(";")[0] ?? "" };
   const page = await fetchPage(lab, "blog", pay, { headers: { ...headers, "sec-fetch-dest": "document" } });
-  const taken = await send(lab, "blog", "copy", 10, headers);
+  const taken = await send(lab, "blog", `copy-${version}`, 10, headers);
   const list = await lab.type("/mail list demo blog");
   // What was queued after them has arrived, so they would have, too.
   const test = await lab.type("/mail test demo ops@example.org blog");
@@ -146,7 +146,8 @@ export async function tryCopySite(lab: TrialLab, relay: Relay) {
   service.close();
   const isClosed = live === "paid" && calls === 1 && subjectsOf(relay, "copy").length === 0 && wrong.status === 403;
   const isMarked = page.text.includes("This is a copy") && page.headers["x-robots-tag"] !== undefined;
-  const isRead = list.said.includes("10 from a copy") && list.text.includes("Hello");
+  const isRead =
+    list.said.includes("from a copy") && list.text.includes(`copy-${version}`) && list.text.includes("Hello");
   const namesLoss = /table orders.*1 file/.test(switched.plan);
   const checks = { isClosed, isApart, isMarked, isRead, namesLoss, haveRun: empty.ok && test.ok && switched.ok };
   return { ok: Object.values(checks).every(Boolean), taken, calls, ...checks };

@@ -104,7 +104,7 @@ export async function trySlowPage(lab: TrialLab) {
 }
 
 /** One address guesses 60 passwords a second for a minute. Others read pages that PHP computes, and twenty behind one address log in. */
-export async function tryLogins(lab: TrialLab) {
+async function floodLogins(lab: TrialLab) {
   const read = async (during: () => Promise<unknown>) => {
     const visitors = visit([`https://${lab.address}/about.php`], 4, { host: "blog.example.org" });
     await during();
@@ -112,8 +112,6 @@ export async function tryLogins(lab: TrialLab) {
   };
   const logIn = (localAddress: string) => fetchPage(lab, "blog", "/wp-login.php", { method: "POST", localAddress });
   const { operator, stranger } = uplink(readSettings(process.env).net);
-  // Every fifth minute, jobs hold an emulated web server for seconds. They would fall into only one of the two minutes.
-  await waitUntil(300, () => Date.now() % 300_000 > 20_000 && Date.now() % 300_000 < 170_000);
   const quiet = await read(() => setTimeout(60_000));
   const guesses: ReturnType<typeof logIn>[] = [];
   const flooded = await read(async () => {
@@ -132,6 +130,15 @@ export async function tryLogins(lab: TrialLab) {
     tried: await count(guesses),
     people,
   };
+}
+
+/** Without the bot: each of its checks holds an emulated web server for a second, which would decide the p95. */
+export async function tryLogins(lab: TrialLab) {
+  // Every fifth minute, jobs hold an emulated web server for seconds. They would fall into only one of the two minutes.
+  await waitUntil(300, () => Date.now() % 300_000 > 20_000 && Date.now() % 300_000 < 170_000);
+  let result = { ok: false };
+  await lab.restart(async () => void (result = await floodLogins(lab)));
+  return result;
 }
 
 /** A pause of a minute, which ends by itself. */

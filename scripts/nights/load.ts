@@ -5,6 +5,7 @@ import { faultSlow } from "../../packages/lab/src/faults.ts";
 import type { Lab } from "../../packages/lab/src/lab.ts";
 import { findMachine } from "../../packages/lab/src/list.ts";
 import { uplink } from "../../packages/lab/src/network.ts";
+import type { NightLog } from "../../src/core/night-records.ts";
 import { ownFiles } from "../../src/ops/site-folders.ts";
 import { fetchPage } from "../daily-life/pages.ts";
 import { type TrialLab, waitUntil } from "../trial-lab.ts";
@@ -59,7 +60,8 @@ export async function tryFullSite(lab: TrialLab, clock: MovedClock, record: Lab)
   await waitForOffer(240, "throttle");
   const inFlood = await listOffers();
   await endFlood();
-  const growSeconds = await timeCommand(lab, "/cluster grow demo").finally(endVisits);
+  const growSeconds = await timeCommand(lab, "/cluster grow demo");
+  await endVisits();
   const notices = (await clock.getState().store.all("select id from notices where title like '%workers of shop%'"))
     .length;
   const checks = {
@@ -73,11 +75,18 @@ export async function tryFullSite(lab: TrialLab, clock: MovedClock, record: Lab)
   };
 }
 
+const isRunning = ({ runs }: NightLog): boolean => runs.some(({ outcome }) => outcome === "open");
+const hasNote =
+  (words: string) =>
+  ({ notes }: NightLog): boolean =>
+    notes["load"]?.text.includes(words) === true;
+
 /** Moves the clock as if monitoring had found the cluster as quiet all the time as it is now. */
 async function passQuietly(clock: MovedClock, ms: number): Promise<void> {
   const { monitor, store } = clock.getState();
   const readLoad = async () => (await monitor.round("demo"))?.load;
-  for (let at = 0; at < 20 && (await readLoad())?.quietSince == null; at += 1) await clock.pass(minuteMs);
+  // Ends right after a check, so that none overwrites what follows.
+  await waitUntil(240, () => clock.pass(10_000).then(async () => (await readLoad())?.quietSince != null));
   await store.run("update watches set memory = json_set(memory, '$.schedules.sites.keep.load.at', ?)", [
     clock.now() + ms,
   ]);
@@ -92,14 +101,14 @@ export async function trySlowNetwork(lab: TrialLab, clock: MovedClock, record: L
   const day = await beginNight(lab, clock, 9);
   await passQuietly(clock, 6 * hourMs - 3 * minuteMs);
   for (const machine of machines) await faultSlow(lab.stateDir, record, machine, { ms: 250, loss: 0 });
-  await day.hurry(16);
-  const whileSlow = await judgeNight(day);
+  await day.watch(6, ({ intent }) => intent !== null);
+  const isLeftAlone = (await day.readLog()).intent === null;
   for (const node of lab.harness.regionalNodes) await lab.harness.heal(node);
   await beginNight(lab, clock, 9);
   await passQuietly(clock, 6 * hourMs);
-  await day.hurry(16);
+  await day.watch(16, isRunning);
   const afterwards = await judgeNight(day, "proven");
-  return { ...afterwards, ok: whileSlow.ok && afterwards.ok };
+  return { ...afterwards, ok: isLeftAlone && afterwards.ok, isLeftAlone };
 }
 
 /** Full load all night. Nothing is bought while the price is unknown, then one server, and none that the bill does not allow. */
@@ -107,12 +116,12 @@ export async function tryEndlessLoad(lab: TrialLab, clock: MovedClock, record: L
   const night = await beginNight(lab, clock);
   const endVisits = await fillSite(lab, record);
   clock.faults.hasNoPrices = true;
-  await night.hurry(24);
+  await night.watch(14, hasNote("price"));
   const unpriced = await judgeNight(night);
   clock.faults.hasNoPrices = false;
-  await night.hurry(16);
+  await night.watch(16, isRunning);
   await clock.pass(hourMs);
-  await night.hurry(24);
+  await night.watch(14, hasNote("monthlyUsd"));
   const result = await judgeNight(night, "proven");
   await endVisits();
   await lab.type("/cluster scale demo web 2");

@@ -81,7 +81,7 @@ export function createMovedClock(file: string) {
     return opened;
   };
   const getState = (): State => getOpened().state;
-  /** Moves it, and returns when monitoring has checked the cluster since. */
+  /** Moves it, and returns when monitoring has checked the cluster since; after a long step, when Nonet has had time to decide, too. */
   const pass = async (ms: number): Promise<void> => {
     offset += ms;
     writeFileSync(file, String(offset));
@@ -90,7 +90,7 @@ export function createMovedClock(file: string) {
       const { at = 0, tookMs = 0 } = (await getState().monitor.round("demo")) ?? {};
       return at - tookMs >= moved;
     });
-    await setTimeout(4000);
+    if (ms > 30_000) await setTimeout(4000);
   };
   return { now, wrap, pass, faults, getState, getCloud: () => getOpened().cloud };
 }

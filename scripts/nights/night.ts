@@ -1,6 +1,6 @@
 import { onNode } from "../../bench/on-nodes.ts";
 import type { Node } from "../../src/core/cluster.ts";
-import { type OwnRun, nightLog, emptyNightLog } from "../../src/core/night-records.ts";
+import { type NightLog, type OwnRun, nightLog, emptyNightLog } from "../../src/core/night-records.ts";
 import { findConcerns } from "../../src/checks/alerts/load.ts";
 import type { MovedClock } from "./moved-clock.ts";
 import { type TrialLab, waitUntil, report } from "../trial-lab.ts";
@@ -21,6 +21,7 @@ export async function beginNight(lab: TrialLab, clock: MovedClock, hour = 21) {
   const begun = clock.now();
   const readLog = async () => (await nightLog.read(clock.getState().snapshots, "demo")) ?? emptyNightLog;
   const listRuns = async () => (await readLog()).runs.filter(({ at }) => at >= begun);
+  const waitForRuns = () => waitUntil(900, async () => (await listRuns()).every(({ outcome }) => outcome !== "open"));
   /** Lets minutes pass, in steps after which Nonet still trusts its proofs. Ends when it has started a run, which takes its real time. */
   const hurry = async (minutes: number): Promise<void> => {
     const [end, before] = [clock.now() + minutes * minuteMs, (await listRuns()).length];
@@ -28,7 +29,13 @@ export async function beginNight(lab: TrialLab, clock: MovedClock, hour = 21) {
       const untilStart = ((await readLog()).intent?.startsAt ?? Infinity) - clock.now();
       await clock.pass(Math.max(0, Math.min(100_000, untilStart)));
     }
-    await waitUntil(1200, async () => (await listRuns()).every(({ outcome }) => outcome !== "open"));
+    await waitForRuns();
+  };
+  /** Lets minutes pass at most, with as many checks as in real time: load is measured in only one of six. */
+  const watch = async (minutes: number, isOver: (log: NightLog) => boolean): Promise<void> => {
+    const end = clock.now() + minutes * minuteMs;
+    while (clock.now() < end && !isOver(await readLog())) await clock.pass(10_000);
+    await waitForRuns();
   };
   /** Titles of the notices that have called somebody. */
   const listCalls = async (): Promise<string[]> => {
@@ -42,7 +49,7 @@ export async function beginNight(lab: TrialLab, clock: MovedClock, hour = 21) {
     calls: await listCalls(),
     notes: Object.values((await readLog()).notes).map(({ text }) => text),
   });
-  return { hurry, listRuns, listCalls, summarize };
+  return { hurry, watch, readLog, listRuns, listCalls, summarize };
 }
 
 export type Night = Awaited<ReturnType<typeof beginNight>>;

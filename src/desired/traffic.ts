@@ -16,6 +16,14 @@ import type { Cluster } from "../core/cluster.ts";
 const crawlerName = String.raw`(?<![\w-])(?!cubot)(?<named>[\w-]{0,30}(?:bot|spider|crawler)|meta-external[a-z]+|facebookexternalhit|ChatGPT-User|GoogleOther|Scrapy|Slurp)(?:[/;)-]|$)`;
 const staticFile = String.raw`\.(?:css|m?js|png|jpe?g|gif|webp|avif|svg|ico|woff2?|ttf)$`;
 
+const limitZones = `# There is no limit for all who share an address: that would hit offices and mobile networks.
+limit_req_zone $login_client zone=logins:4m rate=10r/m;
+# The first logins of a flood would take all workers at once, so they wait for their turn.
+limit_req_zone $login_client zone=login_turns:4m rate=5r/s;
+limit_req_zone $crawling_client zone=crawlers:1m rate=1r/s;
+limit_req_zone $throttled_client zone=throttled:1m rate=10r/m;
+`;
+
 /** A map has these words for itself. */
 const escapeKey = (domain: string): string => domain.replace(/^(?:default|hostnames|include|volatile)$/, "\\$&");
 
@@ -50,11 +58,7 @@ map "" $throttled_client {
 map "" $paused {
   default "";
 }
-# There is no limit for all who share an address: that would hit offices and mobile networks.
-limit_req_zone $login_client zone=logins:4m rate=10r/m;
-limit_req_zone $crawling_client zone=crawlers:1m rate=1r/s;
-limit_req_zone $throttled_client zone=throttled:1m rate=10r/m;
-
+${limitZones}
 map $cookie_nonet_pass $pass {
   default none;
   "~^[0-9a-f]{32}$" $cookie_nonet_pass;
@@ -91,6 +95,7 @@ const trafficServer = String.raw`root ${gatesFolder};
 access_log /var/log/nginx/access.log combined if=$is_logged;
 access_log ${trafficLogs}/$site.$log_hour.log traffic if=$is_visit;
 limit_req zone=logins burst=20 nodelay;
+limit_req zone=login_turns burst=21;
 limit_req zone=crawlers burst=20 nodelay;
 limit_req zone=throttled burst=5 nodelay;
 limit_req_status 429;

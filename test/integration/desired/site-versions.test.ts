@@ -103,7 +103,8 @@ describe.runIf(process.getuid?.() === 0 && present("nginx") && present("php-fpm8
     };
     expect((await visit(copyFormPath, { host })).text).toContain("Open a copy of this site");
     expect(await open(key)).toEqual([204, cookie]);
-    for (const wrong of ["0".repeat(32), "", ".", "..", `${key}/.`]) expect(await open(wrong)).toEqual([403, undefined]);
+    for (const wrong of ["0".repeat(32), "", ".", "..", `${key}/.`])
+      expect(await open(wrong)).toEqual([403, undefined]);
 
     const serve = (name: string, database: string) =>
       desiredItem(servedVersion, {

@@ -3,7 +3,6 @@ import type { RequestListener } from "node:http";
 import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { answers, cookies, tokens } from "./inputs.ts";
 import { present } from "../../../support/rendered-files.ts";
 import { nodeAddress, startSites, type Sites, type RequestOptions } from "./visits.ts";
 
@@ -79,29 +78,6 @@ describe.runIf(present("nginx"))("the page cache", () => {
     [500, {}, false],
     [503, { "retry-after": "600" }, false],
   ])("answer %#, with status %i", async ([status, headers, isStored]) => {
-    const path = newPath();
-    sites.pages.set(path, answer(status, headers));
-    for (const _ of [1, 2]) expect(await sites.visit(path)).toMatchObject({ status, body: "new" });
-    expect(askedFor(path)).toHaveLength(isStored ? 1 : 2);
-  });
-
-  test.for(cookies)("cookie of %s", async ([, cookie, isPersonal]) => {
-    const path = await seenPage();
-    await sites.visit(path, { headers: { cookie } });
-    expect(askedFor(path)).toHaveLength(isPersonal ? 2 : 1);
-  });
-
-  test.for(tokens)("what a program gets is not kept: %s", async ([, headers]) => {
-    for (const type of ["application/json; charset=UTF-8", "application/vnd.api+json", "text/xml"]) {
-      const path = newPath();
-      sites.pages.set(path, answer(200, { "content-type": type }, "Anna's"));
-      await sites.visit(path, { headers });
-      sites.pages.set(path, answer(401));
-      expect((await sites.visit(path)).status).toBe(401);
-    }
-  });
-
-  test.for(answers)("answer: %s", async ([, status, headers, isStored]) => {
     const path = newPath();
     sites.pages.set(path, answer(status, headers));
     for (const _ of [1, 2]) expect(await sites.visit(path)).toMatchObject({ status, body: "new" });

@@ -3,7 +3,7 @@ import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { crawlerAgents, logins, otherAgents, otherForms } from "./inputs.ts";
+import { crawlerAgents, logins, otherAgents, otherForms } from "./gate-inputs.ts";
 import { passPath } from "../../../../src/desired/traffic.ts";
 import { siteTraffic, trafficLogs } from "../../../../src/ops/facts/site-logs.ts";
 import { gateNames, gatesFolder } from "../../../../src/ops/gates.ts";
@@ -72,10 +72,11 @@ describe.runIf(present("nginx") && present("python3"))("a balancer", () => {
   });
 
   test("knows logins and crawlers as they are really written", async () => {
-    for (const [at, path] of [...logins, ...otherForms].entries()) {
+    const forms = [...logins, ...otherForms].map(async (path, at) => {
       const passed = await countPassed(30, path, { method: "POST", body: "a=b", from: `127.0.1.${at + 1}` });
       expect.soft(passed < 30, path).toBe(logins.includes(path));
-    }
+    });
+    await Promise.all(forms);
     for (const name of [...crawlerAgents, ...otherAgents])
       expect.soft((await countPassed(50, "/", named(name))) < 50, name).toBe(crawlerAgents.includes(name));
   });
