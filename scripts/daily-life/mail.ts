@@ -47,7 +47,7 @@ export async function tryOutage(lab: TrialLab, relay: Relay, password: string) {
   const notice = waitUntil(900, () => setTimeout(5000).then(() => hasNotice(lab, "of blog not sent since")));
   const before = await sendMany(lab, "blog", "outage-a", 60);
   const runs = [grown, await lab.type("/node reboot demo web1"), await lab.type("/cluster scale demo web 2")];
-  await setTimeout(600_000 - (performance.now() - begun));
+  await setTimeout(Math.max(0, 600_000 - (performance.now() - begun)));
   relay.setPassword("changed");
   await relay.setMode("up");
   const taken = before + (await sendMany(lab, "blog", "outage-b", 40));

@@ -42,7 +42,13 @@ export function checkMail(blueprint: Blueprint, queues: readonly MailQueue[], no
             {
               since,
               mails,
-              base: { key: `mail ${key} ${state}`, severity: "warning", next: command("list", "Show") } as const,
+              // No run explains mail that does not leave.
+              base: {
+                key: `mail ${key} ${state}`,
+                severity: "warning",
+                always: true,
+                next: command("list", "Show"),
+              } as const,
             },
           ];
     };

@@ -1,4 +1,5 @@
 import { countWorkers } from "../../../src/core/served-site.ts";
+import { updateAlerts } from "../../../src/checks/alerts/alert-state.ts";
 import { checkMail } from "../../../src/checks/alerts/mail.ts";
 import type { MailState } from "../../../src/ops/mail.ts";
 import { aCluster } from "../../fixtures/cluster.ts";
@@ -44,6 +45,13 @@ test("mails that wait on any web server are one notice after five minutes, with 
       text: expect.stringContaining("refuses the user or the password"),
     },
   ]);
+});
+
+test("mails that wait are told while a run changes the cluster, too", () => {
+  const now = since + 300_000;
+  const alerts = checkMail(blueprint, [queue("waiting", 5)], now);
+  const { transitions } = updateAlerts({}, { alerts, unknown: [] }, { now, explained: true, muted: () => false });
+  expect(transitions).toMatchObject([{ kind: "raise", alert: { key: "mail shop waiting" } }]);
 });
 
 test("held mails are told at once, with buttons to show, send and delete them", () => {
