@@ -97,7 +97,8 @@ export async function startVm(
   // Without tb-size each translated machine takes up to 1 GiB for translated code alone. A processor that is said to
   // copy strings fast (erms, fsrm) makes the kernel copy pages byte by byte, which translation is slowest at. What guards
   // the kernel from programs (smap and its like) and a fifth level of page tables cost a sixth of all time.
-  const processor = "max,-erms,-fsrm,-la57,-smap,-smep,-pku,-umip,-fsgsbase";
+  // Under QEMU 7.2, a kernel has had a double fault with garbage in EFLAGS where kmalloc repeats a cmpxchg16b, so it gets no cx16.
+  const processor = "max,-erms,-fsrm,-la57,-smap,-smep,-pku,-umip,-fsgsbase,-cx16";
   const translated = ["-accel", "tcg,thread=multi,tb-size=256", "-cpu", processor];
   const command = [
     "nsenter",
