@@ -73,7 +73,9 @@ describe.skipIf(browserPath === undefined)(`in a browser${why}`, () => {
       await page.getByRole("button", { name: "Approve" }).click();
       await page.getByText(done).first().waitFor({ timeout: 120_000 });
     }
+    await own.bot.listen();
     await page.goto(own.url);
+    await page.getByRole("row", { name: /^blog .*idle 0 0 of 0/ }).waitFor({ timeout: 150_000 });
     await check(page, "sites");
     await page.getByRole("link", { name: "blog" }).first().click();
     await page.getByLabel("PHP settings").fill("memory_limit = 256M");
