@@ -103,7 +103,7 @@ export const tokens: [string, Record<string, string>][] = [
 ];
 
 /** What it is, status, headers, and whether it may be kept. */
-export const answers: [string, number, Record<string, string | string[]>, boolean][] = [
+export const pageHeaders: [string, number, Record<string, string | string[]>, boolean][] = [
   [
     "an ordinary WordPress page",
     200,

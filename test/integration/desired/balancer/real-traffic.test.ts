@@ -1,7 +1,7 @@
 import type { OutgoingHttpHeaders } from "node:http";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { present } from "../../../support/rendered-files.ts";
-import { answers, cookies, tokens } from "./cache-inputs.ts";
+import { cookies, pageHeaders, tokens } from "./cache-inputs.ts";
 import { startSites, type Sites } from "./visits.ts";
 
 let sites: Sites;
@@ -28,7 +28,7 @@ describe.runIf(present("nginx"))("the page cache with what real software sends",
       expect(await isShared(headers, 200, { "content-type": type }), type).toBe(false);
   });
 
-  test.for(answers)("answer: %s", async ([, status, headers, isStored]) => {
+  test.for(pageHeaders)("answer: %s", async ([, status, headers, isStored]) => {
     expect(await isShared({}, status, headers)).toBe(isStored);
   });
 });
