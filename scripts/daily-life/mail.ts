@@ -147,7 +147,7 @@ export async function tryCopySite(lab: TrialLab, relay: Relay) {
   const isClosed = live === "paid" && calls === 1 && subjectsOf(relay, "copy").length === 0 && wrong.status === 403;
   const isMarked = page.text.includes("This is a copy") && page.headers["x-robots-tag"] !== undefined;
   const isRead =
-    list.said.includes("from a copy") && list.text.includes(`copy-${version}`) && list.text.includes("Hello");
+    list.said.includes("10 from a copy") && list.text.includes(`copy-${version}`) && list.text.includes("Hello");
   const namesLoss = /table orders.*1 file/.test(switched.plan);
   const checks = { isClosed, isApart, isMarked, isRead, namesLoss, haveRun: empty.ok && test.ok && switched.ok };
   return { ok: Object.values(checks).every(Boolean), taken, calls, ...checks };

@@ -86,7 +86,9 @@ async function passQuietly(clock: MovedClock, ms: number): Promise<void> {
   const { monitor, store } = clock.getState();
   const readLoad = async () => (await monitor.round("demo"))?.load;
   // Ends right after a check, so that none overwrites what follows.
-  await waitUntil(240, () => clock.pass(10_000).then(async () => (await readLoad())?.quietSince != null));
+  const isQuiet = () => clock.pass(10_000).then(async () => (await readLoad())?.quietSince != null);
+  if ((await waitUntil(240, isQuiet)) === null)
+    throw new Error("monitoring has not found the cluster quiet in four minutes");
   await store.run("update watches set memory = json_set(memory, '$.schedules.sites.keep.load.at', ?)", [
     clock.now() + ms,
   ]);
