@@ -9,6 +9,7 @@ import type { BatchQuery } from "../../src/ops/facts/batch.ts";
 import type { ClockState } from "../../src/ops/facts/clock.ts";
 import type { Observed } from "../../src/core/fact.ts";
 import type { Target } from "../../src/core/target.ts";
+import { EventEmitter, once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 
@@ -53,8 +54,16 @@ export function createMovedClock(file: string) {
   let opened: { readonly state: State; readonly cloud: Cloud } | undefined;
   const faults = { listsNothing: false, hasNoPrices: false };
   const now = () => Date.now() + offset;
-  // What the bot does twice a minute has to keep up.
-  const clock: Clock = { now, sleep: (ms, signal) => systemClock.sleep(ms === 30_000 ? 4000 : ms, signal) };
+  const steps = new EventEmitter().setMaxListeners(0);
+  // What the bot does twice a minute has to keep up with the steps. More often, it would load the nodes.
+  const sleepUntilStep: Clock["sleep"] = async (ms, signal) => {
+    const [end, ended] = [now() + ms, new AbortController()];
+    const both = AbortSignal.any([signal, ended.signal]);
+    while (now() < end)
+      await Promise.race([systemClock.sleep(end - now(), both), once(steps, "step", { signal: both })]);
+    ended.abort();
+  };
+  const clock: Clock = { now, sleep: (ms, signal) => (ms === 30_000 ? sleepUntilStep : systemClock.sleep)(ms, signal) };
   const wrap =
     (access: NodeAccess): NodeAccess =>
     async (...given) => {
@@ -90,7 +99,8 @@ export function createMovedClock(file: string) {
       const { at = 0, tookMs = 0 } = (await getState().monitor.round("demo")) ?? {};
       return at - tookMs >= moved;
     });
-    if (ms > 30_000) await setTimeout(4000);
+    steps.emit("step");
+    if (ms > 30_000) await setTimeout(6000);
   };
   return { now, wrap, pass, faults, getState, getCloud: () => getOpened().cloud };
 }

@@ -22,19 +22,28 @@ export async function beginNight(lab: TrialLab, clock: MovedClock, hour = 21) {
   const readLog = async () => (await nightLog.read(clock.getState().snapshots, "demo")) ?? emptyNightLog;
   const listRuns = async () => (await readLog()).runs.filter(({ at }) => at >= begun);
   const waitForRuns = () => waitUntil(900, async () => (await listRuns()).every(({ outcome }) => outcome !== "open"));
+  let reported = "";
+  const reportNotes = async (): Promise<void> => {
+    const notes = Object.values((await readLog()).notes)
+      .map(({ text }) => text)
+      .join(" ");
+    if (notes !== reported) report(`after ${((clock.now() - begun) / minuteMs).toFixed(1)} min: ${notes}`);
+    reported = notes;
+  };
   /** Lets minutes pass, in steps after which Nonet still trusts its proofs. Ends when it has started a run, which takes its real time. */
   const hurry = async (minutes: number): Promise<void> => {
     const [end, before] = [clock.now() + minutes * minuteMs, (await listRuns()).length];
     while (clock.now() < end && (await listRuns()).length === before) {
       const untilStart = ((await readLog()).intent?.startsAt ?? Infinity) - clock.now();
       await clock.pass(Math.max(0, Math.min(100_000, untilStart)));
+      await reportNotes();
     }
     await waitForRuns();
   };
   /** Lets minutes pass at most, with as many checks as in real time: load is measured in only one of six. */
   const watch = async (minutes: number, isOver: (log: NightLog) => boolean): Promise<void> => {
     const end = clock.now() + minutes * minuteMs;
-    while (clock.now() < end && !isOver(await readLog())) await clock.pass(10_000);
+    while (clock.now() < end && !isOver(await readLog())) await clock.pass(10_000).then(reportNotes);
     await waitForRuns();
   };
   /** Titles of the notices that have called somebody. */

@@ -6,6 +6,7 @@ import { hours } from "../nights/night.ts";
 import { openTrialLab, runParts } from "../trial-lab.ts";
 import { createMovedClock } from "../nights/moved-clock.ts";
 import { readSettings } from "../../packages/lab/src/settings.ts";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 
 /**
@@ -13,7 +14,9 @@ import { join } from "node:path";
  * a night of its own, and what has gone wrong for others happens. A line of JSON for each part says what Nonet did and whom it called.
  */
 const { stateDir } = readSettings(process.env);
-const clock = createMovedClock(join(stateDir, "trial-clock"));
+const clockFile = join(stateDir, "trial-clock");
+if ((await readLab(stateDir)) === null) await rm(clockFile, { force: true });
+const clock = createMovedClock(clockFile);
 const lab = await openTrialLab({
   sites: ["shop", "blog"].map((name) => ({ name, domains: [`${name}.example.org`] })),
   keys: { nodes: { web: { max: 4 } }, nights: { hours, may: ["rejoin", "scale"], monthlyUsd: 55 } },

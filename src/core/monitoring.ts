@@ -71,6 +71,8 @@ export interface NodeLoss {
   readonly offSince: number;
   /** `null` while it does not answer. */
   readonly backAt: number | null;
+  /** Since when no node is known to do the work of its role. */
+  readonly unservedSince?: number | null;
 }
 
 /** How busy the web servers are. Times are milliseconds since 1970. */

@@ -95,12 +95,14 @@ describe.runIf(present("pebble") && present("nginx"))("the certificates of sites
     await keep(cluster);
     await keep(cluster);
     // Two renewals, each after two thirds of a life.
+    const looks: Promise<void>[] = [];
     const count = async () => {
-      void keep(cluster);
+      looks.push(keep(cluster));
       await Promise.all(sites.map(visit));
       return Math.min(...[...met.values()].map(({ size }) => size));
     };
     await expect.poll(count, { timeout: 40_000 }).toBe(3);
+    await Promise.all(looks);
     expect(failures).toEqual([]);
   });
 

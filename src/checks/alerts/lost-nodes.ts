@@ -1,5 +1,6 @@
 import { formatDuration } from "../../core/format.ts";
 import type { Alert } from "./alert.ts";
+import { isConfirmedDown } from "./unreachable.ts";
 import { isRoleServed } from "../serving.ts";
 import { type ClusterObservation, observationsOfRole, providerMachine } from "../consistency/observation.ts";
 import type { Role } from "../../core/blueprint.ts";
@@ -10,6 +11,8 @@ import { healingMs, type NodeLoss } from "../../core/monitoring.ts";
 const minuteMs = 60_000;
 /** For the peer to take over. With the check that follows, an outage rings within two minutes. */
 const takeoverMs = 90_000;
+/** For a node that does the work of two to answer again: it misses a check now and then. */
+const doubtMs = minuteMs;
 /** For a node that is back to catch up, and for Nagios to see that. */
 const settlingMs = 5 * minuteMs;
 
@@ -69,26 +72,27 @@ interface Circumstances {
 
 /** Notes which nodes have gone or come back, and forgets those that have been well for a while. */
 export function trackLosses(
-  { cluster, observations }: ClusterObservation,
+  observation: ClusterObservation,
   before: NodeLosses,
   { now, open }: Circumstances,
   asked: readonly string[],
 ): NodeLosses {
+  const { cluster, observations } = observation;
   // Where no node answers, it is the bot that is cut off, or everything that is down.
   if (observations.every(({ failure }) => failure !== null)) return before;
   const losses = observations.flatMap(({ node, failure }): [string, NodeLoss][] => {
     const known = before[node.name];
-    if (failure !== null)
-      return [
-        [
-          node.name,
-          { since: known?.since ?? now, offSince: known?.backAt === null ? known.offSince : now, backAt: null },
-        ],
-      ];
+    const isInDoubt = (isRoleServed(observation, node.role) ?? known?.backAt != null) === false;
+    const unservedSince = isInDoubt ? (known?.unservedSince ?? now) : null;
+    if (failure !== null) {
+      const offSince = known?.backAt === null ? known.offSince : now;
+      return [[node.name, { since: known?.since ?? now, offSince, backAt: null, unservedSince }]];
+    }
     if (known === undefined) return [];
     const backAt = known.backAt ?? (asked.includes(node.name) ? now : null);
     const lingers = open.some((key) => !key.startsWith("moved ") && passesWithLoss(cluster, node, key));
-    return backAt !== null && now - backAt >= settlingMs && !lingers ? [] : [[node.name, { ...known, backAt }]];
+    const isOver = backAt !== null && now - backAt >= settlingMs && !lingers;
+    return isOver ? [] : [[node.name, { ...known, backAt, unservedSince }]];
   });
   return Object.fromEntries(losses);
 }
@@ -97,14 +101,15 @@ export function trackLosses(
 function canWait(
   observation: ClusterObservation,
   node: Node,
-  { since, offSince, backAt }: NodeLoss,
+  { since, offSince, backAt, unservedSince }: NodeLoss,
   { now, isNight }: Circumstances,
 ): boolean {
-  const isServed = isRoleServed(observation, node.role);
+  const isInTime = isNight || now < Math.max(since + healingMs, (backAt ?? 0) + settlingMs);
+  if (unservedSince == null) return isInTime;
+  const all = observationsOfRole(observation, node.role);
+  if (all.every((one) => one.failure !== null && isConfirmedDown(observation, one))) return false;
   // Web servers take nothing over.
-  if (isServed !== true && backAt === null)
-    return now - offSince < takeoverMs && (node.role !== "web" || isServed === undefined);
-  return isServed !== false && (isNight || now < Math.max(since + healingMs, (backAt ?? 0) + settlingMs));
+  return isInTime && now < Math.max(unservedSince + doubtMs, node.role === "web" ? 0 : offSince + takeoverMs);
 }
 
 /** The alert about the node itself, which says when it rings. */

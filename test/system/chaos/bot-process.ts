@@ -24,6 +24,8 @@ export interface Bot {
   readonly moments: readonly Moment[];
   /** The run it follows; `null` until it has reported it. */
   readonly runId: () => string | null;
+  /** How and where it has ended, with the last of its error output. */
+  readonly describeEnd: () => string;
   /** Resolves at the first moment that matches. */
   passed(like: (moment: Moment) => boolean): Promise<void>;
   /** Resolves when the process has exited, with the end of the run or `null`. */
@@ -38,10 +40,12 @@ const Told = z.union([
 
 export function startBot(life: BotOptions): Bot {
   const child = spawn(process.execPath, [join(import.meta.dirname, "bot.ts"), JSON.stringify(life)], {
-    stdio: ["ignore", "pipe", "inherit"],
+    stdio: ["ignore", "pipe", "pipe"],
     timeout: 120_000,
     env: { ...process.env, NONET_KEY: key, ...compileCache },
   });
+  let errors = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => (errors += text));
   const moments: Moment[] = [];
   const watchers = new Set<(moment: Moment) => void>();
   let runId: string | null = null;
@@ -60,6 +64,7 @@ export function startBot(life: BotOptions): Bot {
     process: child,
     moments,
     runId: () => runId,
+    describeEnd: () => `${child.signalCode ?? child.exitCode} after “${moments.at(-1)}”: ${errors.slice(-4000)}`,
     passed: (like) => {
       const { promise, resolve } = Promise.withResolvers<void>();
       watchers.add((moment) => like(moment) && resolve());

@@ -82,8 +82,8 @@ export async function buildThrough(location: StorageLocation, moments: readonly 
 /** Waits for the end of the bot's run and collects its data. */
 export async function collectBuild({ location, simulated }: Site, bot: Bot): Promise<BuildRecord> {
   const ending = await bot.gone;
-  if (ending === null) throw new Error("the bot ended before its run did");
-  if (bot.process.exitCode !== 0) throw new Error("the bot did not stop in order");
+  if (ending === null) throw new Error(`the bot ended before its run did, with ${bot.describeEnd()}`);
+  if (bot.process.exitCode !== 0) throw new Error(`the bot did not stop in order, but with ${bot.describeEnd()}`);
   const state = await openState(location, { NONET_KEY: key });
   try {
     const inventory = await state.clusters.inventory(blueprint.name);

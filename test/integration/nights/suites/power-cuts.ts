@@ -45,6 +45,40 @@ describe.each(cuts)("power cut $at, of $node", ({ at, node }) => {
   });
 });
 
+describe.each(["web", "db", "lb"])("the %s node that is left", (role) => {
+  const begin = async () => {
+    const stage = await openStage();
+    stage.world.cutPower(`${role}1`);
+    await stage.pass(3, 30);
+    return stage;
+  };
+
+  test("wakes nobody when it misses some checks", async () => {
+    const stage = await begin();
+    for (const _time of [1, 2]) {
+      stage.world.hidden.add(`demo-${role}2`);
+      await stage.pass(0.5, 10);
+      stage.world.hidden.clear();
+      await stage.pass(1, 10);
+    }
+    expect(stage.listRings()).toEqual([]);
+  });
+
+  test("rings within two minutes when it runs and never answers", async () => {
+    const stage = await begin();
+    stage.world.isolate(`${role}2`);
+    await stage.pass(1.5, 10);
+    expect(stage.listRings()).not.toEqual([]);
+  });
+
+  test("rings at once when Linode says that it is off, too", async () => {
+    const stage = await begin();
+    stage.world.cutPower(`${role}2`);
+    await stage.pass(0.5, 10);
+    expect(stage.listRings()).not.toEqual([]);
+  });
+});
+
 describe("the announcement", () => {
   test("is the only thing that quiet hours let through, and calls nobody", async () => {
     const stage = await openStage();
