@@ -34,8 +34,10 @@ export async function beginNight(lab: TrialLab, clock: MovedClock, hour = 21) {
   const hurry = async (minutes: number): Promise<void> => {
     const [end, before] = [clock.now() + minutes * minuteMs, (await listRuns()).length];
     while (clock.now() < end && (await listRuns()).length === before) {
-      const untilStart = ((await readLog()).intent?.startsAt ?? Infinity) - clock.now();
-      await clock.pass(Math.max(0, Math.min(100_000, untilStart)));
+      const { intent } = await readLog();
+      // A long step would put off the announcement, and with it the start.
+      const untilNext = intent === null ? Infinity : (intent.startsAt ?? clock.now() + 31_000) - clock.now();
+      await clock.pass(Math.max(0, Math.min(100_000, untilNext)));
       await reportNotes();
     }
     await waitForRuns();

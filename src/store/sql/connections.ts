@@ -22,14 +22,51 @@ export function connect(url: Secret<string>, options: Options): postgres.Sql {
   const open = (more: Options) => postgres(url.reveal(), { ...defaults, ...options, ...more });
   const asked = new URL(url.reveal()).searchParams.get("max") ?? "";
   const size = /^[1-9]\d?$/.test(asked) ? Number(asked) : poolSize;
-  const shared = open({ max: size });
-  const endShared = shared.end.bind(shared);
-  const { reserve, end } = createTransactionPool(open, size);
-  return Object.assign(shared, {
-    reserve,
-    // Without a timeout (in seconds) the library waits forever for a connection that was lost in mid-statement.
-    end: async () => void (await Promise.all([endShared({ timeout: 1 }), end()])),
+  const [listener, shared, reserved] = [
+    open({ max: 1, fetch_types: false }),
+    createSharedPool(open, size),
+    createTransactionPool(open, size),
+  ];
+  const own = {
+    listen: listener.listen.bind(listener),
+    reserve: reserved.reserve,
+    end: async () => void (await Promise.all([listener.end({ timeout: 1 }), shared.end(), reserved.end()])),
+  };
+  return new Proxy(listener, {
+    apply: (_target, _this, given): unknown => Reflect.apply(shared.getClient(), undefined, given),
+    get: (_target, key): unknown => Reflect.get(Object.hasOwn(own, key) ? own : shared.getClient(), key),
   });
+}
+
+/**
+ * A client for single statements, which is replaced when one of its connections ends. The library would hand the error of a lost
+ * connection to the next statement on it, however much later (https://github.com/porsager/postgres/issues/1223).
+ */
+function createSharedPool(open: (more: Options) => postgres.Sql, size: number) {
+  let hasEnded = false;
+  const create = (): postgres.Sql => {
+    const client = open({
+      max: size,
+      max_lifetime: null,
+      // No such statement has an array, and a connection that is lost while the library asks for their types ends the process.
+      fetch_types: false,
+      onclose: () => {
+        if (current !== client || hasEnded) return;
+        current = create();
+        void client.end({ timeout: 1 });
+      },
+    });
+    return client;
+  };
+  let current = create();
+  return {
+    getClient: (): postgres.Sql => current,
+    end: (): Promise<void> => {
+      hasEnded = true;
+      // Without a timeout (in seconds) the library waits forever for a connection that was lost in mid-statement.
+      return current.end({ timeout: 1 });
+    },
+  };
 }
 
 /**

@@ -64,6 +64,27 @@ onPostgres((kind) => {
     await store.close();
   });
 
+  test("statements get no error of the connections that were lost before them", async () => {
+    const url = await (await postgresServer()).database();
+    const store = await openPostgres(url);
+    const backend = await store.openBackend();
+    const other = postgres(url.reveal(), { max: 1, onnotice: () => undefined });
+    const askFiveTimes = () =>
+      Promise.allSettled(
+        [1, 2, 3, 4, 5].flatMap(() => [backend.listWorkflowRuns({}), store.all("select * from runs")]),
+      );
+    await other.unsafe("begin; lock table openworkflow.workflow_runs, runs");
+    const lost = askFiveTimes();
+    const waiting = "select distinct pid from pg_locks where not granted";
+    while ((await other.unsafe(waiting)).length < 10) await new Promise(setImmediate);
+    await other.unsafe(`select pg_terminate_backend(pid) from (${waiting}) as those`);
+    expect((await lost).filter(({ status }) => status === "fulfilled")).toEqual([]);
+    await other.end();
+    expect((await askFiveTimes()).filter(({ status }) => status === "rejected")).toEqual([]);
+    await backend.stop();
+    await store.close();
+  });
+
   test("secrets that one bot makes are hidden by the other, also after its connection was lost", async () => {
     const databaseUrl = await (await postgresServer()).database();
     const open = () => openState({ stateDir: freshDir(), databaseUrl }, { NONET_KEY: "ab".repeat(32) });
