@@ -73,6 +73,8 @@ export interface NodeLoss {
   readonly backAt: number | null;
   /** Since when no node is known to do the work of its role. */
   readonly unservedSince?: number | null;
+  /** When its alert last said that the site is down. */
+  readonly outageAt?: number;
 }
 
 /** How busy the web servers are. Times are milliseconds since 1970. */

@@ -23,7 +23,9 @@ export function findTasks(
 ): Pick<OwnRun, "task" | "node">[] {
   if (round === undefined || now - round.at > 2 * minuteMs) return [];
   const load = round.load != null && now - round.load.at < 5 * minuteMs ? round.load : null;
-  const off = Object.entries(round.losses ?? {}).filter(([, { backAt }]) => backAt === null);
+  // A busy node misses a check now and then, which is no alert.
+  const isGone = (node: string) => round.open.some(({ key }) => key === `node ${node} gone`);
+  const off = Object.entries(round.losses ?? {}).filter(([node, { backAt }]) => backAt === null && isGone(node));
   return [
     ...off.map(([node]) => ({ task: "rejoin", node }) as const),
     ...(load?.needsServer === true ? [{ task: "grow", node: lastServer(cluster, 1) } as const] : []),

@@ -74,19 +74,23 @@ interface Circumstances {
 export function trackLosses(
   observation: ClusterObservation,
   before: NodeLosses,
-  { now, open }: Circumstances,
+  circumstances: Circumstances,
   asked: readonly string[],
 ): NodeLosses {
-  const { cluster, observations } = observation;
+  const [{ cluster, observations }, { now, open }] = [observation, circumstances];
   // Where no node answers, it is the bot that is cut off, or everything that is down.
   if (observations.every(({ failure }) => failure !== null)) return before;
-  const losses = observations.flatMap(({ node, failure }): [string, NodeLoss][] => {
+  const losses = observations.flatMap((one): [string, NodeLoss][] => {
+    const { node, failure } = one;
     const known = before[node.name];
     const isInDoubt = (isRoleServed(observation, node.role) ?? known?.backAt != null) === false;
     const unservedSince = isInDoubt ? (known?.unservedSince ?? now) : null;
     if (failure !== null) {
       const offSince = known?.backAt === null ? known.offSince : now;
-      return [[node.name, { since: known?.since ?? now, offSince, backAt: null, unservedSince }]];
+      const loss = { ...known, since: known?.since ?? now, offSince, backAt: null, unservedSince };
+      const isOutage =
+        isInDoubt && isConfirmedDown(observation, one) && !canWait(observation, node, loss, circumstances);
+      return [[node.name, isOutage ? { ...loss, outageAt: now } : loss]];
     }
     if (known === undefined) return [];
     const backAt = known.backAt ?? (asked.includes(node.name) ? now : null);
@@ -175,12 +179,16 @@ export function weighAlerts(
     ({ node, loss }) =>
       peerOf(cluster, node) !== undefined && circumstances.now - loss.offSince < takeoverMs + minuteMs,
   );
+  // People have been called for the node, and every balancer and web server would call them again for its pages.
+  const isOutageTold = lost.some(
+    ({ loss }) => circumstances.now - (loss.outageAt ?? -Infinity) < takeoverMs + minuteMs,
+  );
   const weighed = alerts.map((alert): Alert => {
     const own = lost.find(({ node }) => alert.key === `node ${node.name} gone`);
     if (own !== undefined) return weighOwnAlert(alert, observation, own.node, own.waits, circumstances);
     const passes =
       waiting.some(({ node }) => passesWithLoss(cluster, node, alert.key)) ||
-      (isTakingOver && failedPages.test(alert.key));
+      ((isTakingOver || isOutageTold) && failedPages.test(alert.key));
     // One call is enough for one node.
     const repeats = lost.some(({ node, loss }) => loss.backAt === null && followsFromLoss(cluster, node, alert.key));
     return alert.severity === "critical" && (passes || repeats) ? { ...alert, severity: "warning" } : alert;

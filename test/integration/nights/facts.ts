@@ -26,12 +26,12 @@ function judgeServices(asked: Asked): Record<string, boolean> {
   const { world, cluster, node } = asked;
   const isAlone = isPeerAway(asked, nagiosLagMs);
   const pair = { Pair: isAlone, "Quorum device": isAdminAway(asked, nagiosLagMs) };
-  // Pages fail while another node takes over.
+  // Pages fail while another node takes over, or none does.
   const fails = cluster.nodes.some(
     ({ label, role }) =>
       ["db", "nfs"].includes(role) &&
       world.isAway(label, nagiosLagMs) &&
-      !world.isAway(label, nagiosLagMs + takeoverMs),
+      (!world.isAway(label, nagiosLagMs + takeoverMs) || world.isAway(findPeer(label) ?? "", nagiosLagMs)),
   );
   return {
     lb: { ...pair, "Site through the balancer": fails },

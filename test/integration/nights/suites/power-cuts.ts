@@ -79,6 +79,28 @@ describe.each(["web", "db", "lb"])("the %s node that is left", (role) => {
   });
 });
 
+test("an outage calls for the nodes that are off, and not again for each page that fails", async () => {
+  const stage = await openStage();
+  for (const node of ["db1", "db2"]) stage.world.cutPower(node);
+  await stage.pass(6, 10);
+  expect(stage.list("lb1 Site through the balancer")).toMatchObject([{ severity: "warning" }]);
+  stage.world.repair();
+  await stage.pass(4, 10);
+  expect(stage.listRings().toSorted()).toEqual(["demo: db1 is offline at Linode", "demo: db2 is offline at Linode"]);
+});
+
+test("a node that misses one check is not in the report", async () => {
+  const stage = await openStage();
+  stage.world.hidden.add("demo-web1");
+  await stage.step(10 * second);
+  await stage.visit();
+  stage.world.hidden.clear();
+  await stage.pass(1, 10);
+  await stage.jumpTo("07:00");
+  await stage.pass(1);
+  expect(stage.list("nights report")).toEqual([]);
+});
+
 describe("the announcement", () => {
   test("is the only thing that quiet hours let through, and calls nobody", async () => {
     const stage = await openStage();
