@@ -75,13 +75,13 @@ export function listIncidents(lab: TrialLab, clock: MovedClock, record: Lab) {
   const web = harness.node("web1");
   const inNight = (incident: (night: Night) => Promise<{ readonly ok: boolean }>) => async () =>
     incident(await beginNight(lab, clock));
-  /** Nonet starts nothing in so many minutes; then these nodes are brought back. */
-  const leavesAlone = async (night: Night, minutes: number, ...nodes: readonly Node[]) => {
+  /** Nonet starts nothing in so many minutes, and its notes say this; then these nodes are brought back. */
+  const leavesAlone = async (night: Night, minutes: number, why = "", ...nodes: readonly Node[]) => {
     await night.hurry(minutes);
     const result = await judgeNight(night);
     clock.faults.listsNothing = false;
     for (const node of nodes) await harness.rejoin(node);
-    return result;
+    return { ...result, ok: result.ok && result.notes.join().includes(why) };
   };
   return {
     "slow-database": inNight(async (night) => {
@@ -101,23 +101,28 @@ export function listIncidents(lab: TrialLab, clock: MovedClock, record: Lab) {
       await clock.getCloud().shutdown(web.linodeId, { signal: AbortSignal.timeout(300_000), report });
       await night.hurry(8);
       await lab.restart();
-      return leavesAlone(night, 20, web);
+      return leavesAlone(night, 20, "web1 was away", web);
     }),
     "empty-list": inNight(async (night) => {
       clock.faults.listsNothing = true;
       await cutForGood(lab, web);
-      return leavesAlone(night, 20, web);
+      return leavesAlone(night, 20, "gone at Linode", web);
     }),
     "two-at-once": inNight(async (night) => {
       const database = await harness.standby("db");
       await Promise.all([web, database].map((node) => cutForGood(lab, node)));
-      return leavesAlone(night, 20, web, database);
+      return leavesAlone(night, 20, "cannot be seen running, either", web, database);
     }),
     "dies-again": inNight(async (night) => {
-      for (const minutes of [25, 80]) await cutForGood(lab, web).then(() => night.hurry(minutes));
+      await cutForGood(lab, web);
+      await night.hurry(25);
+      // Beyond the hour between two runs.
+      await clock.pass(3_600_000);
+      await cutForGood(lab, web);
+      await night.hurry(20);
       const result = await judgeNight(night, "proven");
       await harness.rejoin(web);
-      return result;
+      return { ...result, ok: result.ok && result.notes.join().includes("once in the last 24 hours") };
     }),
     "never-well": inNight(async (night) => {
       await onNode(stateDir, web.name, ["sh", "-c", "systemctl mask nginx && sync"]);

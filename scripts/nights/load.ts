@@ -30,7 +30,12 @@ function keepVisiting(lab: TrialLab, path: string, addresses: readonly string[])
 
 /** Has 30 visitors from five addresses wait for a page, which takes all workers of three web servers and no processor. */
 async function fillSite(lab: TrialLab, { net }: Lab): Promise<() => Promise<unknown>> {
-  await onNode(lab.stateDir, "web1", ["sh", "-c", `cat >${ownFiles({ name: "shop" })}/wait.php`], "<?php sleep(10);");
+  await onNode(
+    lab.stateDir,
+    "web1",
+    ["sh", "-c", `cd ${ownFiles({ name: "shop" })} && tee flood.txt >wait.php`],
+    "<?php sleep(10);",
+  );
   const addresses = Array.from({ length: 30 }, (_, at) => uplink(net).visitors[at % 5] ?? "");
   return keepVisiting(lab, "/wait.php", addresses);
 }
@@ -56,7 +61,7 @@ export async function tryFullSite(lab: TrialLab, clock: MovedClock, record: Lab)
   const endVisits = await fillSite(lab, record);
   const noticeAfter = await waitForOffer(780, "grow");
   const offers = await listOffers();
-  const endFlood = keepVisiting(lab, "/", [uplink(record.net).stranger]);
+  const endFlood = keepVisiting(lab, "/flood.txt", [uplink(record.net).stranger]);
   await waitForOffer(240, "throttle");
   const inFlood = await listOffers();
   await endFlood();

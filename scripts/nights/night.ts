@@ -14,7 +14,10 @@ export const hours = { from: "20:00", to: "08:00", timezone: "UTC" };
 export async function beginNight(lab: TrialLab, clock: MovedClock, hour = 21) {
   const { monitor } = clock.getState();
   await lab.type("/nights allow demo");
-  await clock.pass(dayMs + ((hour * 60 * minuteMs - (clock.now() % dayMs) + dayMs) % dayMs));
+  const until = (next: number) => (next * 60 * minuteMs - (clock.now() % dayMs) + dayMs) % dayMs;
+  // By day, the report of the last night takes its notes.
+  await clock.pass(dayMs + until(12));
+  await clock.pass(until(hour));
   const listConcerns = async () => findConcerns((await monitor.round("demo"))?.open ?? []).map(({ title }) => title);
   if ((await waitUntil(300, async () => (await listConcerns()).length === 0)) === null)
     report(`still wrong: ${(await listConcerns()).join("; ")}`);
