@@ -25,7 +25,8 @@ import { onNode } from "./on-nodes.ts";
 /** Milliseconds within which a pair is served again, fencing included, which waits for the API. */
 const timeoutMs = 240_000;
 
-const alarms = z.object({ notices: z.array(z.object({ title: z.string(), next: z.array(z.string()) })) });
+/** What `/notices list` answers. */
+export const NoticeList = z.object({ notices: z.array(z.object({ title: z.string(), next: z.array(z.string()) })) });
 
 /** The demo in the lab, and what is done to it. */
 export type Harness = Awaited<ReturnType<typeof openHarness>>;
@@ -123,7 +124,7 @@ export async function openHarness(demo: string) {
       const until = performance.now() + timeoutMs;
       for (;;) {
         const { data } = await answer("/notices list demo");
-        const { notices } = alarms.parse(data);
+        const { notices } = NoticeList.parse(data);
         const found = notices.find(({ title }) => title.includes(`${name} is `));
         const [next] = found?.next ?? [];
         if (next !== undefined) return type(next);

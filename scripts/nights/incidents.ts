@@ -1,3 +1,5 @@
+import { load } from "../../bench/load.ts";
+import { sampler } from "../../bench/sampler.ts";
 import { onNode } from "../../bench/on-nodes.ts";
 import { findMachine } from "../../packages/lab/src/list.ts";
 import { faultSlow, faultBot } from "../../packages/lab/src/faults.ts";
@@ -9,10 +11,20 @@ import { type TrialLab, report, waitUntil } from "../trial-lab.ts";
 import { type Night, beginNight, cutForGood, judgeNight } from "./night.ts";
 import { setTimeout } from "node:timers/promises";
 
+/** Has the web servers write to the database. Returns what ends that, and tells whether a write was lost or both databases took some. */
+async function beginWrites({ stateDir, harness }: TrialLab) {
+  const [endLoad, endSamples] = [await load(stateDir, ["web1"], 1), await sampler(stateDir, harness.names("db"))];
+  return async () => {
+    const [{ acknowledged, lost }, { twoWriters }] = [await endLoad(), await endSamples()];
+    return { isWhole: acknowledged > 0 && lost === 0 && twoWriters === 0, acknowledged, lost, twoWriters };
+  };
+}
+
 /** The active node of a role, or one of its kind, loses its power. Nonet has it back, and has woken nobody. */
 export async function tryPowerCut(lab: TrialLab, clock: MovedClock, role: Role) {
   const night = await beginNight(lab, clock);
   const node = role === "web" || role === "admin" ? lab.harness.node(`${role}1`) : await lab.harness.active(role);
+  const endWrites = role === "db" ? await beginWrites(lab) : undefined;
   const cutAt = clock.now();
   await cutForGood(lab, node);
   // Until the peer has been seen serving, the real time counts.
@@ -21,9 +33,10 @@ export async function tryPowerCut(lab: TrialLab, clock: MovedClock, role: Role) 
   const minutes = Math.round((((await night.listRuns())[0]?.at ?? 0) - cutAt) / 6000) / 10;
   const result = await judgeNight(night, "proven");
   await (result.ok ? lab.harness.heal(node) : lab.harness.rejoin(node));
+  const writes = await endWrites?.();
   return {
-    ...result,
-    ok: result.ok && minutes >= 15 && minutes <= 16 && result.calls.length === 0,
+    ...{ ...result, writes },
+    ok: result.ok && minutes >= 15 && minutes <= 16 && result.calls.length === 0 && writes?.isWhole !== false,
     begun_after_min: minutes,
   };
 }

@@ -1,5 +1,5 @@
 import { setTimeout } from "node:timers/promises";
-import { z } from "zod";
+import { NoticeList } from "../../bench/failover-harness.ts";
 import { onNode } from "../../bench/on-nodes.ts";
 import { faultSlow } from "../../packages/lab/src/faults.ts";
 import type { Lab } from "../../packages/lab/src/lab.ts";
@@ -13,8 +13,6 @@ import type { MovedClock } from "./moved-clock.ts";
 import { beginNight, judgeNight } from "./night.ts";
 
 const [minuteMs, hourMs] = [60_000, 3_600_000];
-
-const Notices = z.object({ notices: z.array(z.object({ title: z.string(), next: z.array(z.string()) })) });
 
 /** Visitors who each ask for a page again as soon as they have it. Returns what ends them. */
 function keepVisiting(lab: TrialLab, path: string, addresses: readonly string[]): () => Promise<unknown> {
@@ -53,7 +51,7 @@ export async function tryFullSite(lab: TrialLab, clock: MovedClock, record: Lab)
   const scaleSeconds = await timeCommand(lab, "/cluster scale demo web 3");
   await timeCommand(lab, "/cluster scale demo web 2");
   const listOffers = async () => {
-    const { notices } = Notices.parse((await lab.harness.type("/notices list demo")).data);
+    const { notices } = NoticeList.parse((await lab.harness.type("/notices list demo")).data);
     return notices.find(({ title }) => title.includes("workers of shop"))?.next ?? [];
   };
   const waitForOffer = (seconds: number, words: string) =>
