@@ -31,7 +31,7 @@ async function fillSite(lab: TrialLab, { net }: Lab): Promise<() => Promise<unkn
   await onNode(
     lab.stateDir,
     "web1",
-    ["sh", "-c", `cd ${ownFiles({ name: "shop" })} && tee flood.txt >wait.php`],
+    ["sh", "-c", `cd ${ownFiles({ name: "shop" })} && tee index.html >wait.php`],
     "<?php sleep(10);",
   );
   const addresses = Array.from({ length: 30 }, (_, at) => uplink(net).visitors[at % 5] ?? "");
@@ -59,7 +59,7 @@ export async function tryFullSite(lab: TrialLab, clock: MovedClock, record: Lab)
   const endVisits = await fillSite(lab, record);
   const noticeAfter = await waitForOffer(780, "grow");
   const offers = await listOffers();
-  const endFlood = keepVisiting(lab, "/flood.txt", [uplink(record.net).stranger]);
+  const endFlood = keepVisiting(lab, "/", [uplink(record.net).stranger]);
   await waitForOffer(240, "throttle");
   const inFlood = await listOffers();
   await endFlood();

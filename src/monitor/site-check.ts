@@ -71,7 +71,7 @@ interface SitesWatch {
 async function readBesides({ vault, monitor, cloud }: Services, { blueprint }: Cluster, context: StepContext) {
   const [certificates, round] = await Promise.all([vault.sites.list(blueprint.name), monitor.round(blueprint.name)]);
   const { type } = blueprint.nodes.web;
-  const isTight = (round?.load?.tightMinutes ?? 0) >= 7;
+  const isTight = (round?.load?.tightMinutes ?? 0) >= 4;
   const prices = isTight ? await cloud.prices([type], blueprint.regions.cluster, context).catch(() => null) : null;
   return {
     certificates,

@@ -10,7 +10,7 @@ import type { LoadSummary } from "../../core/monitoring.ts";
 
 const minuteMs = 60_000;
 
-/** What was tight in one minute. */
+/** What was tight at one check. */
 interface LoadMark {
   readonly at: number;
   readonly processors: boolean;
@@ -144,27 +144,44 @@ function describeLoad(
 const isAnyTight = ({ processors, database, workers }: LoadMark): boolean =>
   processors || database || workers.length > 0;
 
+/** Beyond this, nobody knows what was true between two checks. */
+const longestGapMs = 5 * minuteMs;
+
+/**
+ * How many of the last ten minutes were tight. A check stands for the time up to halfway to its neighbours, because busy nodes are checked
+ * less often than once a minute.
+ */
+function countTightMinutes(marks: readonly LoadMark[], now: number): number {
+  const spans = marks.map((mark, index) => {
+    const last = marks[index - 1] ?? mark;
+    const ms = mark.at - last.at > longestGapMs ? 0 : mark.at - Math.max(last.at, now - 10 * minuteMs);
+    return (Math.max(0, ms) * [last, mark].filter(isAnyTight).length) / 2;
+  });
+  return Math.round(sumOf(spans, (ms) => ms) / minuteMs);
+}
+
 /** Tells of a full site when eight of the last ten minutes were tight, until at most two are. */
 export function checkLoad(
   reading: LoadReading,
   before: LoadState | null,
 ): { readonly alerts: readonly Alert[]; readonly state: LoadState } {
   const { cluster, now, webs, databases } = reading;
-  const recent = before !== null && now - before.at < 5 * minuteMs ? before : null;
+  const recent = before !== null && now - before.at < longestGapMs ? before : null;
   const counted = databases.flatMap((one) => one.slowQueries ?? []);
   const slowQueries = counted.length === 2 ? sumOf(counted, (count) => count) : null;
   const newSlowQueries = (slowQueries ?? 0) - (recent?.slowQueries ?? Infinity);
+  const minutes = Math.max(1, (now - (recent?.at ?? now)) / minuteMs);
   const mark: LoadMark = {
     at: now,
     processors: webs.length > 0 && webs.every(({ pressure }) => (pressure ?? 0) > 50),
-    database: databases.some(({ pressure }) => (pressure ?? 0) > 50) || newSlowQueries >= 30,
+    database: databases.some(({ pressure }) => (pressure ?? 0) > 50) || newSlowQueries >= 30 * minutes,
     workers: listServedSites(cluster.blueprint).flatMap(({ key }) => (findUse(reading, key) >= 0.8 ? [key] : [])),
   };
-  const marks = [...(before?.marks ?? []).filter(({ at }) => now - at < 20 * minuteMs), mark].slice(-10);
-  const tightMinutes = marks.filter(isAnyTight).length;
-  // Eight checks span seven minutes only.
+  const marks = [...(before?.marks ?? []).filter(({ at }) => now - at < 10 * minuteMs + longestGapMs), mark];
+  const tightMinutes = countTightMinutes(marks, now);
   const hasLasted = now - (marks.find(isAnyTight)?.at ?? now) >= 8 * minuteMs;
-  const isFull = (tightMinutes >= 8 && hasLasted) || (before?.isFull === true && tightMinutes > 2);
+  const isFull =
+    (tightMinutes >= 8 && hasLasted) || (before?.isFull === true && (tightMinutes > 2 || isAnyTight(mark)));
   const described = isFull ? describeLoad(reading, marks) : null;
   const needsServer = described?.needsServer === true && tightMinutes >= 8;
   const webServers = cluster.blueprint.nodes.web.count;
