@@ -27,7 +27,7 @@ export interface AlertState {
   readonly onsets: readonly number[];
   readonly flaps: boolean;
   /** How it was last reported; `null` before it is reported, and after its end is. */
-  readonly told: { readonly severity: Severity; readonly flaps: boolean } | null;
+  readonly told: { readonly severity: Severity; readonly flaps: boolean; readonly cause?: string } | null;
 }
 
 /** Alert states of a cluster, by key. */
@@ -137,11 +137,12 @@ function report(
     ];
   }
   if (!isPresent || muted(alert.key) || (explained && alert.always === undefined)) return [now, undefined];
-  const isReported = told !== null && told.flaps === flaps && isAtLeast(told.severity, alert.severity);
+  const isReported =
+    told !== null && told.flaps === flaps && told.cause === alert.cause && isAtLeast(told.severity, alert.severity);
   if (isReported) return [now, undefined];
   const severity = told !== null && isAtLeast(told.severity, alert.severity) ? told.severity : alert.severity;
   return [
-    { ...now, told: { severity, flaps } },
+    { ...now, told: { severity, flaps, ...(alert.cause !== undefined && { cause: alert.cause }) } },
     { kind: "raise", alert: flaps ? describeFlapping(now) : alert, since },
   ];
 }

@@ -17,6 +17,8 @@ export interface Alert {
   readonly next?: SuggestedCommand | null;
   /** Further ones, where people have a choice. */
   readonly more?: readonly SuggestedCommand[];
+  /** When this changes, the notice is written anew: what it offered may no longer help. */
+  readonly cause?: string;
   /** Consecutive rounds that must find it before it is reported, and miss it before it is resolved; 1 by default. */
   readonly confirmations?: number;
   /** Report it also while a run changes the cluster, because no run explains it. */

@@ -113,14 +113,13 @@ function describeLoad(
   const [slowPages, traffic] = [about("logs", "What is slow?", " slow"), reading.traffic?.get(site?.key ?? "")];
   const heavy = traffic === undefined ? null : findHeavyClient(traffic);
   const toAlert = (text: string, [next, ...more]: readonly SuggestedCommand[]): Alert => ({
-    ...{
-      key: "load",
-      severity: "warning",
-      title,
-      text: `Visitors wait, or will soon. ${text}`,
-      next: next ?? null,
-      more,
-    },
+    key: "load",
+    severity: "warning",
+    title,
+    text: `Visitors wait, or will soon. ${text}`,
+    cause: `${heavy === null ? title : "one client"}, ${blueprint.nodes.web.count} web servers`,
+    next: next ?? null,
+    more,
   });
   if (heavy !== null) {
     const offers = [...about("throttle", "Slow it down"), ...slowPages];

@@ -39,6 +39,22 @@ describe("a full site", () => {
     expect([stage.list("nights announced"), stage.ownRuns]).toEqual([[], []]);
   });
 
+  test("takes its offer of a server back when a flood begins, and makes it again when that is over", async () => {
+    const stage = await openStage(withMax(3), "12:00");
+    await fill(stage, { pressure: 140 });
+    for (const client of ["203.0.113.200", null]) {
+      stage.world.load.client = client;
+      await stage.pass(3, 10);
+    }
+    const notices = stage.list("load");
+    expect(notices.map(listOffers)).toEqual([
+      [slowPages, server],
+      ["Slow it down", slowPages],
+      [slowPages, server],
+    ]);
+    expect(new Set(notices.map(({ id }) => id)).size).toBe(1);
+  });
+
   test("gets no server beyond `nodes.web.max`, and no workers without memory", async () => {
     const stage = await openStage(allowScaling(3), "12:00");
     await order(stage, "/cluster grow demo");
