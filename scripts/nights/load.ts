@@ -78,6 +78,8 @@ export async function tryFullSite(lab: TrialLab, clock: MovedClock, record: Lab)
   };
 }
 
+const hasThirdServer = ({ stateDir }: TrialLab): Promise<boolean> =>
+  findMachine(stateDir, "web3").then(Boolean, () => false);
 const isRunning = ({ runs }: NightLog): boolean => runs.some(({ outcome }) => outcome === "open");
 const hasNote =
   (words: string) =>
@@ -101,8 +103,7 @@ async function passQuietly(clock: MovedClock, ms: number): Promise<void> {
 /** A server that was added for load looks idle, while the network of all nodes is slow. It leaves only when that is over. */
 export async function trySlowNetwork(lab: TrialLab, clock: MovedClock, record: Lab) {
   const machines = await Promise.all(lab.harness.regionalNodes.map(({ name }) => findMachine(lab.stateDir, name)));
-  if ((await findMachine(lab.stateDir, "web3").catch(() => null)) === null)
-    await timeCommand(lab, "/cluster grow demo");
+  if (!(await hasThirdServer(lab))) await timeCommand(lab, "/cluster grow demo");
   const day = await beginNight(lab, clock, 9);
   await passQuietly(clock, 6 * hourMs - 3 * minuteMs);
   for (const machine of machines) await faultSlow(lab.stateDir, record, machine, { ms: 250, loss: 0 });
@@ -118,6 +119,7 @@ export async function trySlowNetwork(lab: TrialLab, clock: MovedClock, record: L
 
 /** Full load all night. Nothing is bought while the price is unknown, then one server, and none that the bill does not allow. */
 export async function tryEndlessLoad(lab: TrialLab, clock: MovedClock, record: Lab) {
+  if (await hasThirdServer(lab)) await timeCommand(lab, "/cluster scale demo web 2");
   const night = await beginNight(lab, clock);
   const endVisits = await fillSite(lab, record);
   clock.faults.hasNoPrices = true;

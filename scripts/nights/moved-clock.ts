@@ -7,14 +7,19 @@ import type { State } from "../../src/store/state.ts";
 import { attempt } from "../../src/core/attempt.ts";
 import type { BatchQuery } from "../../src/ops/facts/batch.ts";
 import type { ClockState } from "../../src/ops/facts/clock.ts";
+import type { NodeLoad } from "../../src/ops/facts/load.ts";
 import type { Observed } from "../../src/core/fact.ts";
 import type { Target } from "../../src/core/target.ts";
 import { EventEmitter, once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 
+/** All nodes of the lab share a few processors, and the steps of the clock keep those busy: their pressure says nothing of a node. */
+const hidePressure = (observed: Observed<NodeLoad>): Observed<NodeLoad> =>
+  observed.known ? { known: true, value: { ...observed.value, pressure: 0 } } : observed;
+
 /** Nodes keep the real time. The bot would take that for a fault, so it is told that their clocks have moved with its own. */
-function moveNodeClocks(target: Target, offset: () => number): Target {
+function adjustFacts(target: Target, offset: () => number): Target {
   const move = (observed: Observed<ClockState>): Observed<ClockState> => {
     if (!observed.known) return observed;
     const { at, follows } = observed.value;
@@ -31,8 +36,10 @@ function moveNodeClocks(target: Target, offset: () => number): Target {
     const answers: readonly unknown[] = await target.read(facts, options);
     return facts.map(({ name, query }, at) => {
       if (name !== "together") return answers[at];
-      const all = answers[at] as readonly Observed<ClockState>[];
-      return all.map((one, index) => ((query as readonly BatchQuery[])[index]?.name === "clock" ? move(one) : one));
+      return (answers[at] as readonly never[]).map((one, index) => {
+        const fact = (query as readonly BatchQuery[])[index]?.name;
+        return fact === "clock" ? move(one) : fact === "load" ? hidePressure(one) : one;
+      });
     }) as never;
   };
   return {
@@ -73,7 +80,7 @@ export function createMovedClock(file: string) {
         ...{
           ...rest,
           clock,
-          connect: (...of: Parameters<typeof connect>) => moveNodeClocks(connect(...of), () => offset),
+          connect: (...of: Parameters<typeof connect>) => adjustFacts(connect(...of), () => offset),
         },
         cloud: {
           ...cloud,

@@ -45,10 +45,10 @@ export async function beginNight(lab: TrialLab, clock: MovedClock, hour = 21) {
     }
     await waitForRuns();
   };
-  /** Lets minutes pass at most, with as many checks as in real time: load is measured in only one of six. */
+  /** Lets minutes pass at most, in steps so short that load gets its turn among the periodic checks. */
   const watch = async (minutes: number, isOver: (log: NightLog) => boolean): Promise<void> => {
     const end = clock.now() + minutes * minuteMs;
-    while (clock.now() < end && !isOver(await readLog())) await clock.pass(10_000).then(reportNotes);
+    while (clock.now() < end && !isOver(await readLog())) await clock.pass(20_000).then(reportNotes);
     await waitForRuns();
   };
   /** Titles of the notices that have called somebody. */
