@@ -123,15 +123,15 @@ export async function tryEndlessLoad(lab: TrialLab, clock: MovedClock, record: L
   const night = await beginNight(lab, clock);
   const endVisits = await fillSite(lab, record);
   clock.faults.hasNoPrices = true;
-  await night.watch(14, hasNote("price"));
+  await night.watch(24, hasNote("price"));
   const unpriced = await judgeNight(night);
   clock.faults.hasNoPrices = false;
-  await night.watch(16, isRunning);
+  await night.watch(24, isRunning);
   await clock.pass(hourMs);
-  await night.watch(14, hasNote("monthlyUsd"));
+  await night.watch(24, hasNote("monthlyUsd"));
   const result = await judgeNight(night, "proven");
   await endVisits();
-  await lab.type("/cluster scale demo web 2");
+  if (await hasThirdServer(lab)) await lab.type("/cluster scale demo web 2");
   const isExplained = unpriced.notes.join().includes("price") && result.notes.join().includes("monthlyUsd");
   return { ...result, ok: unpriced.ok && result.ok && isExplained };
 }

@@ -19,8 +19,8 @@ if ((await readLab(stateDir)) === null) await rm(clockFile, { force: true });
 const clock = createMovedClock(clockFile);
 const lab = await openTrialLab({
   sites: ["shop", "blog"].map((name) => ({ name, domains: [`${name}.example.org`] })),
-  // The cluster costs $59, and each web server $5.
-  keys: { nodes: { web: { max: 4 } }, nights: { hours, may: ["rejoin", "scale"], monthlyUsd: 65 } },
+  // The cluster costs $61, and each web server $5.
+  keys: { nodes: { web: { max: 4 } }, nights: { hours, may: ["rejoin", "scale"], monthlyUsd: 70 } },
   wrap: clock.wrap,
 });
 const record = await readLab(stateDir);

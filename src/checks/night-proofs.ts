@@ -50,8 +50,12 @@ async function findDoubt(context: PlanContext, observation: ClusterObservation, 
   if (announced.value.maintenance.some(({ nodeId }) => cluster.nodes.some(({ linodeId }) => linodeId === nodeId)))
     return "Linode has announced maintenance";
   const terminals = await Promise.all(others.map(({ node }) => queryFact(context, cluster, node, openTerminals)));
-  const used = others.find((_, at) => valueIfKnown(terminals[at])?.length !== 0);
-  return used === undefined ? null : `somebody may be logged in on ${used.node.name}`;
+  const used = terminals.findIndex((one) => valueIfKnown(one)?.length !== 0);
+  if (used === -1) return null;
+  const name = others[used]?.node.name;
+  return terminals[used]?.known === true
+    ? `somebody may be logged in on ${name}`
+    : `${name} does not say who is logged in`;
 }
 
 /** Why a person or Linode may have switched it off; `null` if nobody but its pair has. */

@@ -30,15 +30,26 @@ const unheard = "no chat has taken its announcement";
 type Task = Pick<OwnRun, "task" | "node">;
 type Grounds = Parameters<typeof startOwnRun>[3];
 
+interface Obstacle {
+  readonly why: string;
+  /** A proof is missing, which the next look may bring; otherwise people or limits forbid it. */
+  readonly isDoubt: boolean;
+}
+
 /** Everything that a task needs, the cheap things first; or why Nonet leaves it alone. */
-async function findGrounds(parts: NightParts, cluster: Cluster, log: NightLog, task: Task): Promise<Grounds | string> {
+async function findGrounds(
+  parts: NightParts,
+  cluster: Cluster,
+  log: NightLog,
+  task: Task,
+): Promise<Grounds | Obstacle> {
   const { services, signal } = parts;
   const consent = await findConsent(services, cluster, task);
-  if (typeof consent === "string") return consent;
+  if (typeof consent === "string") return { why: consent, isDoubt: false };
   const limit = await findLimit(parts, cluster, log, task);
-  if (limit !== null) return limit;
+  if (limit !== null) return { why: limit, isDoubt: false };
   const proofs = await proveTask({ services, signal, shutdownSignal: signal, report: () => undefined }, cluster, task);
-  return typeof proofs === "string" ? proofs : { ...task, consent, proofs };
+  return typeof proofs === "string" ? { why: proofs, isDoubt: true } : { ...task, consent, proofs };
 }
 
 /** The key of a task's note. */
@@ -97,6 +108,13 @@ async function advance(
   return startOwnRun(parts, cluster, { ...log, intent, notes }, grounds);
 }
 
+/**
+ * Whether the announcement of one server more or fewer outlasts a look without proof: full servers answer late now and then, and would
+ * never get help. The start needs a proof of its own.
+ */
+const canBearDoubt = ({ intent }: NightLog, { task, node }: Task, now: number): boolean =>
+  task !== "rejoin" && intent?.task === task && intent.node === node && now - intent.checkedAt <= longestGapMs;
+
 /** Decides about all that monitoring has found. */
 async function pursueTasks(
   parts: NightParts,
@@ -115,9 +133,9 @@ async function pursueTasks(
     // That stays the reason while Nonet announces it again.
     const wasUnheard = log.notes[subjectOf(task)]?.text.includes(unheard) === true;
     const noted = isNight && !wasUnheard ? withNote(cluster, log, task, "it was not yet time to act") : log;
-    const next =
-      typeof grounds === "string" ? grounds : await inTurn(() => advance(parts, cluster, noted, grounds, offSince));
+    const next = "why" in grounds ? grounds.why : await inTurn(() => advance(parts, cluster, noted, grounds, offSince));
     if (typeof next !== "string") return next;
+    if ("why" in grounds && grounds.isDoubt && canBearDoubt(log, task, clock.now())) return log;
     if (isNight) log = withNote(cluster, log, task, next);
   }
   return { ...log, intent: null };

@@ -176,8 +176,10 @@ export function checkLoad(
     database: databases.some(({ pressure }) => (pressure ?? 0) > 50) || newSlowQueries >= 30 * minutes,
     workers: listServedSites(cluster.blueprint).flatMap(({ key }) => (findUse(reading, key) >= 0.8 ? [key] : [])),
   };
-  const marks = [...(before?.marks ?? []).filter(({ at }) => now - at < 10 * minuteMs + longestGapMs), mark];
-  const tightMinutes = countTightMinutes(marks, now);
+  const earlier = (before?.marks ?? []).filter(({ at }) => now - at < 10 * minuteMs + longestGapMs);
+  // Web servers that are too busy to answer are not idle.
+  const marks = webs.length === 0 && !isAnyTight(mark) ? earlier : [...earlier, mark];
+  const tightMinutes = countTightMinutes(marks, Math.max(marks.at(-1)?.at ?? 0, now - longestGapMs));
   const hasLasted = now - (marks.find(isAnyTight)?.at ?? now) >= 8 * minuteMs;
   const isFull =
     (tightMinutes >= 8 && hasLasted) || (before?.isFull === true && (tightMinutes > 2 || isAnyTight(mark)));

@@ -67,6 +67,32 @@ describe("a full site", () => {
   });
 });
 
+describe("the announcement of a server", () => {
+  const announce = async () => {
+    const stage = await openStage(allowScaling(4));
+    stage.world.load.pressure = 140;
+    await stage.pass(14, 15, () => stage.list("nights announced").length > 0);
+    stage.world.trouble.pingMs = 500;
+    return stage;
+  };
+
+  test("outlasts a minute in which nodes answer slowly", async () => {
+    const stage = await announce();
+    await stage.pass(1, 15);
+    stage.world.trouble.pingMs = 0;
+    expect(await awaitOwnRun(stage)).toMatchObject({ playbook: "nights grow" });
+    expect(stage.list("nights announced")).toHaveLength(1);
+  });
+
+  test("is withdrawn when that lasts", async () => {
+    const stage = await announce();
+    await stage.pass(4, 15);
+    expect((await stage.bot.engine.notices.open()).map(({ key }) => key)).not.toContain("nights announced:demo");
+    await stage.pass(8);
+    expect([stage.list("nights announced").length, stage.ownRuns]).toEqual([1, []]);
+  });
+});
+
 describe("a server that was added for load", () => {
   test("leaves six quiet hours after it came, with `nodes.web.max` alone", async () => {
     const stage = await openStage(withMax(4), "07:00");
