@@ -70,7 +70,10 @@ export function createMovedClock(file: string) {
       await Promise.race([systemClock.sleep(end - now(), both), once(steps, "step", { signal: both })]);
     ended.abort();
   };
-  const clock: Clock = { now, sleep: (ms, signal) => (ms === 30_000 ? sleepUntilStep : systemClock.sleep)(ms, signal) };
+  const clock: Clock = {
+    now,
+    sleep: (ms, signal) => (ms === 30_000 ? sleepUntilStep(ms, signal) : systemClock.sleep(ms, signal)),
+  };
   const wrap =
     (access: NodeAccess): NodeAccess =>
     async (...given) => {

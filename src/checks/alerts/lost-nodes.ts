@@ -83,7 +83,7 @@ export function trackLosses(
   const losses = observations.flatMap((one): [string, NodeLoss][] => {
     const { node, failure } = one;
     const known = before[node.name];
-    const isInDoubt = (isRoleServed(observation, node.role) ?? known?.backAt != null) === false;
+    const isInDoubt = !(isRoleServed(observation, node.role) ?? known?.backAt != null);
     const unservedSince = isInDoubt ? (known?.unservedSince ?? now) : null;
     if (failure !== null) {
       const offSince = known?.backAt === null ? known.offSince : now;
