@@ -33,10 +33,16 @@ export async function beginNight(lab: TrialLab, clock: MovedClock, hour = 21) {
     if (notes !== reported) report(`after ${((clock.now() - begun) / minuteMs).toFixed(1)} min: ${notes}`);
     reported = notes;
   };
+  /** A step would turn one check that a node has missed into minutes without an answer. */
+  const isBeyondDoubt = async (): Promise<boolean> => {
+    const { losses = {} } = (await clock.getState().monitor.round("demo")) ?? {};
+    return Object.values(losses).every(({ unservedSince }) => clock.now() - (unservedSince ?? 0) > minuteMs);
+  };
   /** Lets minutes pass, in steps after which Nonet still trusts its proofs. Ends when it has started a run, which takes its real time. */
   const hurry = async (minutes: number): Promise<void> => {
     const [end, before] = [clock.now() + minutes * minuteMs, (await listRuns()).length];
     while (clock.now() < end && (await listRuns()).length === before) {
+      await waitUntil(60, isBeyondDoubt);
       const { intent } = await readLog();
       // A long step would put off the announcement, and with it the start.
       const untilNext = intent === null ? Infinity : (intent.startsAt ?? clock.now() + 31_000) - clock.now();
