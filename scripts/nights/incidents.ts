@@ -68,7 +68,7 @@ async function tryOwnWrites(lab: TrialLab, night: Night) {
   await onNode(stateDir, active.name, drop.split(" "));
   await runSql(Array.from({ length: 100 }, (_, id) => `INSERT INTO trial.own VALUES (${id});`).join("\n"));
   await cutForGood(lab, active);
-  await night.hurry(25);
+  await night.hurry(45);
   const result = await judgeNight(night, "failed");
   const [, path = "/dev/null"] = /saved in (\S+),/.exec(result.runs.join()) ?? [];
   const countSaved = ({ name }: Node) =>
@@ -128,7 +128,7 @@ export function listIncidents(lab: TrialLab, clock: MovedClock, record: Lab) {
     }),
     "dies-again": inNight(async (night) => {
       await cutForGood(lab, web);
-      await night.hurry(25);
+      await night.hurry(45);
       // Beyond the hour between two runs.
       await clock.pass(3_600_000);
       await cutForGood(lab, web);
@@ -140,8 +140,10 @@ export function listIncidents(lab: TrialLab, clock: MovedClock, record: Lab) {
     "never-well": inNight(async (night) => {
       await onNode(stateDir, web.name, ["sh", "-c", "systemctl mask nginx && sync"]);
       await cutForGood(lab, web);
-      await night.hurry(25);
+      await night.hurry(45);
       const [result, { said }] = [await judgeNight(night, "failed"), await lab.type("/nights status demo")];
+      // The parts that follow need it, also when Nonet has not booted it.
+      if (result.runs.length === 0) await lab.type(`/node rejoin demo ${web.name}`);
       await onNode(stateDir, web.name, ["sh", "-c", "systemctl unmask nginx && systemctl start nginx"]);
       await harness.heal(web);
       return {

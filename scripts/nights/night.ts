@@ -47,6 +47,8 @@ export async function beginNight(lab: TrialLab, clock: MovedClock, hour = 21) {
       // A long step would put off the announcement, and with it the start.
       const untilNext = intent === null ? Infinity : (intent.startsAt ?? clock.now() + 31_000) - clock.now();
       await clock.pass(Math.max(0, Math.min(100_000, untilNext)));
+      // Its proofs and the next check at once would be too much for an emulated node.
+      await waitUntil(20, async () => (await readLog()).intent?.checkedAt !== (intent?.checkedAt ?? 0));
       await reportNotes();
     }
     await waitForRuns();
