@@ -45,7 +45,8 @@ export async function beginNight(lab: TrialLab, clock: MovedClock, hour = 21) {
       await waitUntil(60, isBeyondDoubt);
       const { intent } = await readLog();
       // A long step would put off the announcement, and with it the start.
-      const untilNext = intent === null ? Infinity : (intent.startsAt ?? clock.now() + 31_000) - clock.now();
+      const isEarly = intent !== null || clock.now() - begun < 5 * minuteMs;
+      const untilNext = (intent?.startsAt ?? (isEarly ? clock.now() + 31_000 : Infinity)) - clock.now();
       await clock.pass(Math.max(0, Math.min(100_000, untilNext)));
       // Its proofs and the next check at once would be too much for an emulated node.
       await waitUntil(20, async () => (await readLog()).intent?.checkedAt !== (intent?.checkedAt ?? 0));
