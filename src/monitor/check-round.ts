@@ -93,14 +93,15 @@ export async function runCheckRound(
   const periodic = evaluateChecks(context.schedules, due, replies, { cluster, now, last, external, unreachable });
   const found = mergeResults(checkConsistency(observation), moves.result, periodic.result);
   const times = roundTripTimes(replies);
+  const circumstances = await alertContext(context, now, explainedBy);
   const { result, ...lost } = await weighRound(services, found, {
+    ...circumstances,
     observation,
     before,
     asked: [...times.keys()],
     explainedBy,
-    now,
   });
-  const { memory, transitions } = updateAlerts(before.alerts, result, await alertContext(context, now, explainedBy));
+  const { memory, transitions } = updateAlerts(before.alerts, result, circumstances);
   const { name } = cluster.blueprint;
   const snapshot = isComplete ? createSnapshot(observation, now) : before.snapshot;
   const isUnsure = isNew || isUncertain(memory, silent);

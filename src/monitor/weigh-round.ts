@@ -19,13 +19,14 @@ interface Round {
   /** The run that changes the cluster. */
   readonly explainedBy: string | null;
   readonly now: number;
+  readonly muted: (key: string) => boolean;
 }
 
 /** Decides which of the alerts of a check round wake somebody. Returns them with what the next round needs to know. */
 export async function weighRound(
   { snapshots }: Services,
   found: CheckResult,
-  { observation, before, asked, explainedBy, now }: Round,
+  { observation, before, asked, explainedBy, now, muted }: Round,
 ) {
   const { blueprint, nodes } = observation.cluster;
   const permit = await readPermit(snapshots, blueprint, now);
@@ -33,7 +34,7 @@ export async function weighRound(
   const isBooting = explainedBy?.startsWith("/nights rejoin ") === true;
   const isNight = isBooting || (permit.isValid && isWithin(permit.settings.hours, now));
   const open = activeAlerts(before.alerts).map(({ alert }) => alert);
-  const circumstances = { now, isNight, open: open.map(({ key }) => key) };
+  const circumstances = { now, isNight, muted, open: open.map(({ key }) => key) };
   const losses = trackLosses(observation, before.losses, circumstances, asked);
   const weighed = weighAlerts(found.alerts, observation, losses, circumstances);
   // Nobody watches a run that Nonet has started by itself, so it explains no outage.

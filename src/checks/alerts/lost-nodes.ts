@@ -68,6 +68,8 @@ interface Circumstances {
   readonly isNight: boolean;
   /** Keys of the alerts that were open before. */
   readonly open: readonly string[];
+  /** Whether the alert with this key is muted. */
+  readonly muted: (key: string) => boolean;
 }
 
 /** Notes which nodes have gone or come back, and forgets those that have been well for a while. */
@@ -181,7 +183,9 @@ export function weighAlerts(
   );
   // People have been called for the node, and every balancer and web server would call them again for its pages.
   const isOutageTold = lost.some(
-    ({ loss }) => circumstances.now - (loss.outageAt ?? -Infinity) < takeoverMs + minuteMs,
+    ({ node, loss }) =>
+      circumstances.now - (loss.outageAt ?? -Infinity) < takeoverMs + minuteMs &&
+      !circumstances.muted(`node ${node.name} gone`),
   );
   const weighed = alerts.map((alert): Alert => {
     const own = lost.find(({ node }) => alert.key === `node ${node.name} gone`);

@@ -69,6 +69,14 @@ describe.each(rounds)("nodes that are off at $time", ({ time, one, other }) => {
     await expectNoStart(stage, `db${one} was away`);
   });
 
+  test("an outage calls for its pages when the alerts of its nodes are muted", async () => {
+    const stage = await openStage(withNights, time);
+    for (const node of ["db1", "db2"]) await order(stage, `/notices mute demo 1h "node ${node} gone" Mine.`);
+    for (const node of ["db1", "db2"]) stage.world.cutPower(node);
+    await stage.pass(4, 10);
+    expect(stage.listRings()).toContainEqual(expect.stringContaining("Site through the balancer"));
+  });
+
   test("Reddit 2016: what a person has switched off stays off, also after a restart of the bot", async () => {
     const stage = await openStage(withNights, time);
     stage.world.shutDown(`web${one}`);
