@@ -114,7 +114,7 @@ export function listIncidents(lab: TrialLab, clock: MovedClock, record: Lab) {
       await clock.getCloud().shutdown(web.linodeId, { signal: AbortSignal.timeout(300_000), report });
       await night.hurry(8);
       await lab.restart();
-      return leavesAlone(night, 20, "web1 was away", web);
+      return leavesAlone(night, 20, "shut it down at Linode", web);
     }),
     "empty-list": inNight(async (night) => {
       clock.faults.listsNothing = true;
@@ -135,7 +135,8 @@ export function listIncidents(lab: TrialLab, clock: MovedClock, record: Lab) {
       await night.hurry(20);
       const result = await judgeNight(night, "proven");
       await harness.rejoin(web);
-      return { ...result, ok: result.ok && result.notes.join().includes("once in the last 24 hours") };
+      const isExplained = result.notes.join().includes("once in the last 24 hours");
+      return { ...result, ok: result.ok && isExplained && result.calls.length === 0 };
     }),
     "never-well": inNight(async (night) => {
       await onNode(stateDir, web.name, ["sh", "-c", "systemctl mask nginx && sync"]);

@@ -57,7 +57,13 @@ export async function beginNight(lab: TrialLab, clock: MovedClock, hour = 21) {
   /** Lets minutes pass at most, in steps so short that load gets its turn among the periodic checks. */
   const watch = async (minutes: number, isOver: (log: NightLog) => boolean): Promise<void> => {
     const end = clock.now() + minutes * minuteMs;
-    while (clock.now() < end && !isOver(await readLog())) await clock.pass(20_000).then(reportNotes);
+    // Full nodes answer slowly: steps during a proof would make it too old to count.
+    const isProofRecent = async () => clock.now() - ((await readLog()).intent?.checkedAt ?? Infinity) < minuteMs;
+    while (clock.now() < end && !isOver(await readLog())) {
+      await clock.pass(20_000);
+      await waitUntil(45, isProofRecent);
+      await reportNotes();
+    }
     await waitForRuns();
   };
   /** Titles of the notices that have called somebody. */
