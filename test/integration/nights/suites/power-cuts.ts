@@ -231,7 +231,11 @@ describe("people stop Nonet", () => {
       "somebody may be logged in on db1",
       async (stage: Stage) => stage.world.tell("db1", "terminals", () => ["pts/0"]),
     ],
-    ["unknown logins", "db1 does not say who", async (stage: Stage) => stage.world.hide("db1", "terminals")],
+    [
+      "unknown logins",
+      "db1 does not say who",
+      async (stage: Stage) => stage.world.tell("db1", "terminals", () => undefined),
+    ],
     ["a mute", "its alert is muted", (stage: Stage) => order(stage, '/notices mute demo 1h "node db2 gone" Mine.')],
   ])("with %s", async (_what, why, act) => {
     const stage = await openStage();
