@@ -126,9 +126,9 @@ export async function tryEndlessLoad(lab: TrialLab, clock: MovedClock, record: L
   await night.watch(24, hasNote("price"));
   const unpriced = await judgeNight(night);
   clock.faults.hasNoPrices = false;
-  await night.watch(60, isRunning);
+  await night.watch(24, isRunning);
   await clock.pass(hourMs);
-  await night.watch(60, hasNote("monthlyUsd"));
+  await night.watch(24, hasNote("monthlyUsd"));
   const result = await judgeNight(night, "proven");
   await endVisits();
   if (await hasThirdServer(lab)) await lab.type("/cluster scale demo web 2");
