@@ -8,6 +8,7 @@ import { serveKept } from "../../../../playbooks/steps/sites/serve-version.ts";
 import { HostedSite } from "../../../../src/core/hosted-site.ts";
 import { runInParallel, type Result, type Run } from "../../../../src/core/playbook.ts";
 import type { Services } from "../../../../src/core/services.ts";
+import { hasApplied } from "../../../../src/ops/facts/applied-position.ts";
 import { aCluster } from "../../../fixtures/cluster.ts";
 import { openPair, type Pair } from "../../../integration/playbooks/database/pair.ts";
 import { openWebMachine, readTree, type SmallDisk, type WebMachine } from "./web-machine.ts";
@@ -41,7 +42,7 @@ export interface ImportedSite {
   readFiles(): string;
   /** Asks the database that visitors get. */
   query(sql: string): string;
-  /** Puts back the site that was there at first. One of its disks may be small. */
+  /** Puts back the site that was there at first, in both databases. One of its disks may be small. */
   reset(disk?: SmallDisk): void;
   /** Ends the database that accepts writes as a power cut does, and has the other one take over with what it has. */
   failOver(): Promise<void>;
@@ -74,6 +75,12 @@ async function openAddress(port: number) {
       await once(server, "close");
     },
   };
+}
+
+/** After a restart of its master, the standby has what was dropped there until it connects again. */
+function waitForStandby(pair: Pair): void {
+  const position = pair.sql(1, "SELECT @@gtid_binlog_pos");
+  if (!pair.read(2, hasApplied(position, 60))) throw new Error(`the standby has not applied ${position}`);
 }
 
 /** Adds a site with one page and one row. */
@@ -150,6 +157,7 @@ export async function openImportedSite(): Promise<ImportedSite> {
     },
     reset(disk) {
       for (const name of databases()) if (name !== "site_blog") pair.sql(active, `DROP DATABASE ${name}`);
+      if (active === 1) waitForStandby(pair);
       web.reset({ "index.html": "old" }, disk);
     },
     async restartDatabase() {
