@@ -88,13 +88,13 @@ export function listIncidents(lab: TrialLab, clock: MovedClock, record: Lab) {
   const web = harness.node("web1");
   const inNight = (incident: (night: Night) => Promise<{ readonly ok: boolean }>) => async () =>
     incident(await beginNight(lab, clock));
-  /** Nonet starts nothing in so many minutes, and its notes say this; then these nodes are brought back. */
+  /** Nonet starts nothing in so many minutes, calls nobody, and its notes say this; then these nodes are brought back. */
   const leavesAlone = async (night: Night, minutes: number, why = "", ...nodes: readonly Node[]) => {
     await night.hurry(minutes);
     const result = await judgeNight(night);
     clock.faults.listsNothing = false;
     for (const node of nodes) await harness.rejoin(node);
-    return { ...result, ok: result.ok && result.notes.join().includes(why) };
+    return { ...result, ok: result.ok && result.calls.length === 0 && result.notes.join().includes(why) };
   };
   return {
     "slow-database": inNight(async (night) => {
@@ -156,9 +156,10 @@ export function listIncidents(lab: TrialLab, clock: MovedClock, record: Lab) {
     "all-isolated": inNight(async (night) => {
       const nodes = [...harness.regionalNodes, harness.node("admin1")];
       for (const node of nodes) await harness.isolate(node);
-      const result = await leavesAlone(night, 18);
+      await night.hurry(18);
+      const result = await judgeNight(night);
       for (const node of nodes) await harness.heal(node);
-      return result;
+      return { ...result, ok: result.ok && result.calls.length > 0 };
     }),
   };
 }
