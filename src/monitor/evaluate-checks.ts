@@ -41,14 +41,21 @@ export const markAllDue = (checks: CheckStates): CheckStates =>
   Object.fromEntries(Object.entries(checks).map(([name, { keep }]) => [name, { at: 0, keep }]));
 
 /**
- * The periodic check to add to this round: the most overdue one. Several at once would load a small machine, and the others
- * can wait for the next round. `now` in milliseconds since 1970.
+ * The periodic check to add to this round: one that cannot wait, or the most overdue one. Several at once would load a small machine,
+ * and the others can wait for the next round. `now` in milliseconds since 1970.
  */
 export function nextDueCheck(
   checks: readonly PeriodicCheck[],
   last: CheckStates,
   now: number,
 ): PeriodicCheck | undefined {
-  const overdue = ({ name, everyMs }: PeriodicCheck) => (now - (last[name]?.at ?? 0)) / everyMs;
-  return checks.filter((check) => overdue(check) >= 1).toSorted((a, b) => overdue(b) - overdue(a))[0];
+  const ageOf = ({ name }: PeriodicCheck) => now - (last[name]?.at ?? 0);
+  const overdue = (check: PeriodicCheck) => ageOf(check) / check.everyMs;
+  const isUrgent = (check: PeriodicCheck) => {
+    const [age, { longestGapMs = 0 }] = [ageOf(check), check];
+    // Never twice in a row: with long intervals, no other would get a turn.
+    return age >= longestGapMs / 2 && age < longestGapMs && checks.some((other) => ageOf(other) < age);
+  };
+  const due = checks.filter((check) => overdue(check) >= 1).toSorted((a, b) => overdue(b) - overdue(a));
+  return due.find(isUrgent) ?? due[0];
 }

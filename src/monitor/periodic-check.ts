@@ -40,6 +40,8 @@ export interface PeriodicCheck {
   /** First words of the keys of its alerts, which are unknown while it is not due. */
   readonly keyPrefixes: readonly string[];
   readonly everyMs: number;
+  /** After a longer pause it has to begin anew, so it goes before the others when half of that is over. */
+  readonly longestGapMs?: number;
   /** Queries Linode or the bot's store, in parallel to the nodes. */
   readonly readExternal?: (services: Services, cluster: Cluster, context: StepContext) => Promise<unknown>;
   /** Facts to read from a node; none when the check does not apply to it. */

@@ -1,6 +1,6 @@
 import type { StepContext } from "../core/playbook.ts";
 import type { Services } from "../core/services.ts";
-import { type LoadState, findConcerns, checkLoad } from "../checks/alerts/load.ts";
+import { type LoadState, findConcerns, checkLoad, longestGapMs } from "../checks/alerts/load.ts";
 import { nodeLoad } from "../ops/facts/load.ts";
 import { findBackupSummary } from "./backup-check.ts";
 import { checkMail } from "../checks/alerts/mail.ts";
@@ -85,6 +85,7 @@ export const sitesCheck = periodicCheck({
   name,
   keyPrefixes: ["mail", "load"],
   everyMs: 60_000,
+  longestGapMs,
   readExternal: readBesides,
   facts: (cluster, node, now) => Object.values<Fact<unknown>>(listFacts(cluster, node, now)),
   evaluate(readings, { cluster, now, before, external }) {

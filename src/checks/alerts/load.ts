@@ -144,7 +144,7 @@ const isAnyTight = ({ processors, database, workers }: LoadMark): boolean =>
   processors || database || workers.length > 0;
 
 /** Beyond this, nobody knows what was true between two checks. */
-const longestGapMs = 5 * minuteMs;
+export const longestGapMs = 5 * minuteMs;
 
 /**
  * How many of the last ten minutes were tight. A check stands for the time up to halfway to its neighbours, because busy nodes are checked
