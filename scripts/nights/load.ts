@@ -48,8 +48,6 @@ async function timeCommand(lab: TrialLab, command: string): Promise<number> {
 /** In real time: visitors fill the site, then one address floods it, and the server that the notice has offered is added. */
 export async function tryFullSite(lab: TrialLab, clock: MovedClock, record: Lab) {
   if (clock.now() - Date.now() > 1000) throw new Error("the balancers' logs need the real time: begin in a new lab");
-  const scaleSeconds = await timeCommand(lab, "/cluster scale demo web 3");
-  await timeCommand(lab, "/cluster scale demo web 2");
   const listOffers = async () => {
     const { notices } = NoticeList.parse((await lab.harness.type("/notices list demo")).data);
     return notices.find(({ title }) => title.includes("workers of shop"))?.next ?? [];
@@ -63,6 +61,9 @@ export async function tryFullSite(lab: TrialLab, clock: MovedClock, record: Lab)
   await waitForOffer(240, "throttle");
   const inFlood = await listOffers();
   await endFlood();
+  // Both under the same load: visitors and a new server share the processors of the lab.
+  const scaleSeconds = await timeCommand(lab, "/cluster scale demo web 3");
+  await timeCommand(lab, "/cluster scale demo web 2");
   const growSeconds = await timeCommand(lab, "/cluster grow demo");
   await endVisits();
   const notices = (await clock.getState().store.all("select id from notices where title like '%workers of shop%'"))
