@@ -112,7 +112,7 @@ async function migrate(sql: Transaction, name: string, report: (line: string) =>
   }
 }
 
-function createStatements(pool: postgres.Sql): Sql {
+function createStatements(pool: postgres.ISql): Sql {
   const all: Sql["all"] = async (text, params = []) => {
     let count = 0;
     const numbered = text.replaceAll("?", () => `$${(count += 1)}`);
@@ -133,17 +133,13 @@ async function transact<T>(pool: postgres.Sql, work: (transaction: Transaction) 
     await sql.run("begin");
     const value = await work({ ...sql, announce: (...message) => sql.run("select pg_notify(?, ?)", message) });
     await sql.run("commit");
-    connection.release();
     return value;
   } catch (error) {
-    // A lost connection has ended its transaction and is replaced; a rollback would open it again.
-    if (!isConnectionLoss(error)) {
-      await sql.run("rollback").then(
-        () => connection.release(),
-        () => undefined,
-      );
-    }
+    // A lost connection has ended its transaction already.
+    await sql.run("rollback").catch(() => undefined);
     throw error;
+  } finally {
+    connection.release();
   }
 }
 

@@ -1,4 +1,6 @@
+import { fork } from "node:child_process";
 import dns from "node:dns";
+import { once } from "node:events";
 import { chownSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { getCACertificates, setDefaultCACertificates } from "node:tls";
@@ -83,6 +85,29 @@ onPostgres((kind) => {
     expect((await askFiveTimes()).filter(({ status }) => status === "rejected")).toEqual([]);
     await backend.stop();
     await store.close();
+  });
+
+  test("restarts of the server leave no statement of a busy store unanswered, and no connection open", async () => {
+    const server = await postgresServer();
+    const child = fork(join(import.meta.dirname, "postgres-child.ts"), [(await server.database()).reveal()], {
+      execArgv: [],
+      timeout: 120_000,
+    });
+    onTestFinished(() => void child.kill());
+    const exit = once(child, "exit");
+    const waitForChild = async (state: string) => {
+      child.send(state);
+      expect((await Promise.race([once(child, "message"), exit]))[0]).toBe(state);
+    };
+    await once(child, "message");
+    for (let restarts = 0; restarts < 3; restarts += 1) {
+      await waitForChild("working");
+      await server.restart(() => waitForChild("failing"));
+    }
+    await waitForChild("working");
+    child.disconnect();
+    // An open connection would keep the process alive.
+    expect(await exit).toEqual([0, null]);
   });
 
   test("secrets that one bot makes are hidden by the other, also after its connection was lost", async () => {
