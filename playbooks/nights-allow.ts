@@ -7,22 +7,21 @@ import { permitDays, hashLimits, nightPermit, nightSkip } from "../src/core/nigh
 import { OpsError } from "../src/core/errors.ts";
 import type { Blueprint } from "../src/core/blueprint.ts";
 
-/** What people agree to, by what it is about. @throws OpsError `no_nights` */
-function describeLimits({ name, nights, nodes }: Blueprint): Record<string, string> {
+/** What people agree to, by what it is about, beside what holds without their yes. @throws OpsError `no_nights` */
+function describeLimits({ name, nights, nodes }: Blueprint): Record<string, readonly [have: string, want: string]> {
   if (nights === undefined) {
     const hint = `Add \`nights: { hours: { timezone: Europe/Berlin } }\` to it with your time zone, and reload Nonet.`;
     throw new OpsError({ code: "no_nights", message: `${name} has no \`nights\` in nonet.yaml.`, hint });
   }
   const { hours, may, monthlyUsd } = nights;
   return {
-    hours: `${hours.from} to ${hours.to} (${hours.timezone}), for ${permitDays} days`,
-    calls: "none for a node that is away while the site is served",
-    ...(may.includes("rejoin") && { boots: "a node that has been off for 15 minutes, once a day" }),
+    "acts alone": ["never", `from ${hours.from} to ${hours.to} (${hours.timezone}), for ${permitDays} days`],
+    calls: ["after 15 minutes", "in the morning, for a node that is off while the site is served"],
+    ...(may.includes("rejoin") && { boots: ["nothing", "a node that has been off for 15 minutes, once a day"] }),
     ...(may.includes("scale") && {
-      adds: `web servers up to ${nodes.web.max}, and up to $${monthlyUsd} a month for the cluster`,
+      adds: ["nothing", `web servers up to ${nodes.web.max}, and up to $${monthlyUsd} a month for the cluster`],
     }),
-    runs: "two a night, an hour apart, each announced ten minutes before",
-    never: "a failover, a restart by power, a deletion, an answer to a question",
+    starts: ["no runs", "at most two a night, an hour apart, each announced ten minutes before"],
   };
 }
 
@@ -40,9 +39,9 @@ export const nightsAllow = playbook({
     // Without these it could never prove anything, and people would sleep in vain.
     const { cloud } = context.services;
     await Promise.all([cloud.maintenance(context), cloud.listJobsSinceBoot(adminOf(cluster).linodeId, context)]);
-    const changes = Object.entries(limits).map(([field, want]) => ({ field, have: null, want }));
+    const changes = Object.entries(limits).map(([field, [have, want]]) => ({ field, have, want }));
     return {
-      summary: `Lets Nonet look after ${name} at night. After its first failure it stops on all clusters, and calls.`,
+      summary: `Lets Nonet look after ${name} at night. At night it never moves a role, cuts power, deletes or answers a question. After its first failure it stops on all clusters, and calls.`,
       changes: [{ node: "Nonet", operation: "nights", key: name, changes }],
       fingerprint: hashLimits(cluster.blueprint),
     };

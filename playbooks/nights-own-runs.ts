@@ -3,7 +3,8 @@ import { addServerForLoad } from "./steps/nights/add-server.ts";
 import { returnToService } from "./steps/maintenance/return-to-service.ts";
 import { joinSentences } from "./steps/join-text.ts";
 import { proveTask } from "./steps/nights/prove-task.ts";
-import { loadCluster, loadNode } from "./steps/load-cluster.ts";
+import { formatPrice } from "../src/core/cards/plan-lines.ts";
+import { loadBlueprint, loadCluster, loadNode } from "./steps/load-cluster.ts";
 import { endSentence, formatDateTime, joinWithAnd } from "../src/core/format.ts";
 import { type NightTask, ownActor, findConsent, permitCheck } from "../src/core/night-records.ts";
 import { type Run, type HelpfulResult, playbook } from "../src/core/playbook.ts";
@@ -61,6 +62,16 @@ export const nightsRejoin = ownPlaybook("rejoin", async (run, name, wanted) => {
   return returnToService(run, cluster, node);
 });
 
-export const nightsGrow = ownPlaybook("grow", (run, name, web) => addServerForLoad(run, name, numberOf(web)));
+export const nightsGrow = ownPlaybook("grow", async (run, name, web) => {
+  const result = await addServerForLoad(run, name, numberOf(web));
+  // Nobody has seen a plan, so the verdict takes the price to the report of the morning.
+  const price = await run.step({ name: "price", title: "Look up its price", value: z.string() }, async (context) => {
+    const { nodes, regions } = await loadBlueprint(context, name);
+    const prices = await run.services.cloud.prices([nodes.web.type], regions.cluster, context).catch(() => null);
+    const sentence = `The price of ${web} is ${formatPrice(prices?.get(nodes.web.type)?.monthlyUsd ?? null)}.`;
+    return { sentence, value: sentence };
+  });
+  return { ...result, verdict: joinSentences(endSentence(result.verdict), price) };
+});
 
 export const nightsShrink = ownPlaybook("shrink", (run, name, web) => scaleWebs(run, name, numberOf(web) - 1));

@@ -47,6 +47,24 @@ export const addedServers = snapshotOf(
 const nightTasks = ["rejoin", "grow", "shrink"] as const;
 export type NightTask = (typeof nightTasks)[number];
 
+/** The key of the notice that says what Nonet is about to do. */
+export const announcementKey = (cluster: string): string => `nights announced:${cluster}`;
+
+/** The command with which people finish a run that Nonet has started at night, which they cannot resume; `undefined` for other runs. */
+export function findManualCommand({
+  playbook,
+  input,
+}: {
+  readonly playbook: string;
+  readonly input: Json;
+}): string | undefined {
+  const task = nightTasks.find((one) => playbook === `nights ${one}`);
+  if (task === undefined) return undefined;
+  const { cluster, node } = z.object({ cluster: z.string(), node: z.string() }).parse(input);
+  if (task === "rejoin") return `/node rejoin ${cluster} ${node}`;
+  return `/cluster scale ${cluster} web ${Number(node.slice(3)) - (task === "shrink" ? 1 : 0)}`;
+}
+
 /** A run that Nonet has started by itself. It is stored before the run, so no restart forgets it. */
 const OwnRun = z.object({
   ...{ task: z.enum(nightTasks), node: z.string(), at: z.number(), runId: z.string().nullable() },

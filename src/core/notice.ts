@@ -44,6 +44,7 @@ export interface NoticeInput {
 
 /** How a problem was resolved. */
 export interface NoticeResolution {
+  /** The card says the one named `outcome` in place of “Resolved.” */
   readonly facts: readonly (readonly [name: string, value: string])[];
   /** Text to add to the notice. */
   readonly line: string | null;

@@ -4,7 +4,7 @@ import { checkPermit } from "./permit.ts";
 import { isWithin } from "../core/hours.ts";
 import { healingMs, type CheckRound } from "../core/monitoring.ts";
 import { endSentence } from "../core/format.ts";
-import { offerTask, announcementKey, announceTask, writeReport } from "./messages.ts";
+import { offerTask, announceTask, writeReport } from "./messages.ts";
 import { proveTask, findTasks } from "../../playbooks/steps/nights/prove-task.ts";
 import { findLimit, hasOpenRun } from "./limits.ts";
 import type { Cluster } from "../core/cluster.ts";
@@ -13,6 +13,7 @@ import { startOwnRun, followOwnRuns } from "./own-runs.ts";
 import {
   type OwnRun,
   type NightLog,
+  announcementKey,
   findConsent,
   readPermit,
   nightLog,
@@ -26,6 +27,7 @@ const warningMs = 10 * minuteMs;
 /** After a longer pause, nobody knows what was true in between. */
 const longestGapMs = 3 * minuteMs;
 const unheard = "no chat has taken its announcement";
+const withdrawn = "Withdrawn: Nonet has not started this.";
 
 type Task = Pick<OwnRun, "task" | "node">;
 type Grounds = Parameters<typeof startOwnRun>[3];
@@ -93,11 +95,11 @@ async function advance(
     const isAtNight = isWithin(nightHoursOf(cluster.blueprint), startsAt);
     if (isAtNight === (task === "shrink"))
       return `the ${isAtNight ? "day" : "night"} would have been over by its start`;
-    await engine.notices.resolve(key);
+    await engine.notices.resolve(key, withdrawn);
     await engine.notices.raise(announceTask(cluster, grounds, startsAt, grounds.proofs));
     return { ...log, intent: { ...intent, startsAt } };
   }
-  if (parts.hasChat() && !(await engine.notices.isShown(key))) {
+  if (parts.hasChat() && (await engine.notices.listShowingChannels(key)).length === 0) {
     // People get their ten minutes from when they can see it.
     return now - intent.since > healingMs
       ? unheard
@@ -155,7 +157,7 @@ async function visitCluster(parts: NightParts, cluster: Cluster, inTurn: InTurn)
   const isBusy = stored.runs.some(({ outcome }) => outcome === "open");
   if (!isBusy) log = await pursueTasks(parts, cluster, log, round, inTurn);
   if (stored.intent?.startsAt != null && log.intent?.startsAt == null)
-    await engine.notices.resolve(announcementKey(name));
+    await engine.notices.resolve(announcementKey(name), withdrawn);
   const report = isBusy || isWithin(nightHoursOf(blueprint), clock.now()) ? null : writeReport(cluster, log, round);
   if (report !== null) {
     await engine.notices.resolve(report.key);

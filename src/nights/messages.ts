@@ -4,9 +4,7 @@ import { formatLocalTime } from "../core/hours.ts";
 import type { NoticeInput } from "../core/notice.ts";
 import type { Cluster } from "../core/cluster.ts";
 import type { SuggestedCommand } from "../core/action.ts";
-import { type OwnRun, nightHoursOf, type NightLog } from "../core/night-records.ts";
-
-export const announcementKey = (cluster: string): string => `nights announced:${cluster}`;
+import { type OwnRun, announcementKey, nightHoursOf, type NightLog } from "../core/night-records.ts";
 
 /** What people can do about a task themselves. */
 export const offerTask = (

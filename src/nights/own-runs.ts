@@ -8,6 +8,7 @@ import { countRunsLeft } from "./limits.ts";
 import {
   type NightLog,
   type OwnRun,
+  announcementKey,
   nightLog,
   permitCheck,
   ownActor,
@@ -20,7 +21,10 @@ import { nightsRejoin, nightsGrow, nightsShrink } from "../../playbooks/nights-o
 
 const playbooks = { rejoin: nightsRejoin, grow: nightsGrow, shrink: nightsShrink };
 
-/** Starts a run in Nonet's name. It counts from before it exists, and the audit log says on what grounds it began. */
+/**
+ * Starts a run in Nonet's name, with its card where it was announced. It counts from before it exists, and the audit log says on what
+ * grounds it began.
+ */
 export async function startOwnRun(
   { services, engine }: NightParts,
   cluster: Cluster,
@@ -51,7 +55,9 @@ export async function startOwnRun(
     runsLeft: countRunsLeft(cluster, counted, run.at),
   };
   await engine.audit.record({ kind: "nights.started", actor: ownActor, cluster: name, data });
-  const { runId } = await engine.start(playbooks[task], { cluster: name, node, at: run.at }, ownActor);
+  const channelRefs = await engine.notices.listShowingChannels(announcementKey(name));
+  await engine.notices.resolve(announcementKey(name), "Started; the run has a card of its own.");
+  const { runId } = await engine.start(playbooks[task], { cluster: name, node, at: run.at }, ownActor, channelRefs);
   return { ...counted, runs: [...log.runs, { ...run, runId }] };
 }
 

@@ -1,16 +1,19 @@
 import { joinWithOr } from "../format.ts";
+import { announcementKey, findManualCommand } from "../night-records.ts";
 import { isTaken, type Notice } from "../notice.ts";
 import type { RunView } from "../run-events.ts";
 import { visiblePlan } from "./run-actions.ts";
 import { describeNextSteps, shortId } from "./run-summary.ts";
 
 const nothing = "No action is needed.";
+const onCall = "whoever is on call";
 
 /** What a run needs now, and from whom; `null` while its question says it. */
 export function nextStepOfRun(view: RunView): string | null {
   const { state, actor, failure, result, approval } = view;
   const behind = view.waits?.behind;
-  const forActor = (step: string): string => `Next step for ${actor}: ${step}`;
+  const who = findManualCommand(view) === undefined ? actor : onCall;
+  const forActor = (step: string): string => `Next step for ${who}: ${step}`;
   switch (state) {
     case "queued":
       if (behind === undefined) return nothing;
@@ -47,6 +50,8 @@ const describeHiddenPlan = ({ lines, left }: ReturnType<typeof visiblePlan>): st
 export function nextStepOfNotice(notice: Notice): string | null {
   const { topic, open, severity, acknowledgedBy, resolvedAt, actor, next } = notice;
   if (topic === "digest") return null;
+  if (notice.key === announcementKey(notice.cluster ?? "") && resolvedAt === null)
+    return `${nothing} Acknowledging does not stop it.`;
   const help = next.find(({ command }) => !command.startsWith("/notices "));
   // A run that only reads needs no acknowledgement, but who started it wants to know more.
   if (topic === "failed" && severity === "info" && help !== undefined && actor !== null)
@@ -54,6 +59,6 @@ export function nextStepOfNotice(notice: Notice): string | null {
   if (isTaken(notice)) return `${acknowledgedBy} is handling it${help === undefined ? "." : `: ${help.command}`}`;
   if (!open || severity === "info")
     return acknowledgedBy === null || resolvedAt !== null ? nothing : `${acknowledgedBy} is handling it.`;
-  const who = topic === "glass" && actor !== null ? `anybody but ${actor}` : "whoever is on call";
+  const who = topic === "glass" && actor !== null ? `anybody but ${actor}` : onCall;
   return `Next step for ${who}: acknowledge this${help === undefined ? "." : `, then ${help.command}`}`;
 }

@@ -14,7 +14,7 @@ export function noticeCard(notice: Notice): Card {
     title: notice.title,
     state: stateOf(notice),
     // What was wrong is a fact once it is over.
-    verdict: notice.resolvedAt === null ? notice.text : "Resolved.",
+    verdict: notice.resolvedAt === null ? notice.text : (new Map(notice.facts).get("outcome") ?? "Resolved."),
     nextStep: nextStepOfNotice(notice),
     facts: factsOf(notice),
     table: notice.table,
@@ -54,7 +54,7 @@ function factsOf(notice: Notice): Card["facts"] {
   // This says from when to when.
   const hasLasted = notice.facts.some(([name]) => name === "lasted");
   const facts = notice.facts.flatMap(([name, value]): [string, string][] =>
-    hasLasted && name === "since" ? [] : [[name, value]],
+    (hasLasted && name === "since") || (resolvedAt !== null && name === "outcome") ? [] : [[name, value]],
   );
   if (resolvedAt !== null) facts.unshift(["was", notice.text]);
   if (severity !== "info") facts.push(["severity", severity]);

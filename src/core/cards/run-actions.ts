@@ -1,3 +1,4 @@
+import { findManualCommand } from "../night-records.ts";
 import { formatActionId, type ActionField, type CardAction, type ButtonAction } from "../action.ts";
 import type { ApprovalView } from "../approval.ts";
 import { confirmationText } from "../approval-requirement.ts";
@@ -53,7 +54,8 @@ export function runActions(view: RunView): CardAction[] {
   if (state === "expired") return [...next, button("retry", "Ask again", { style: "primary" })];
   if (state === "rejected") return next;
   const details = hasDetails(view) ? [button("details", "Show details")] : [];
-  return risk === "read" || view.result?.ok === true ? [...next, ...details] : [...next, resumeAction(id), ...details];
+  const canResume = risk !== "read" && view.result?.ok !== true && findManualCommand(view) === undefined;
+  return [...next, ...(canResume ? [resumeAction(id)] : []), ...details];
 }
 
 function approvalActions(

@@ -1,3 +1,4 @@
+import { findManualCommand } from "../night-records.ts";
 import type { RunView } from "../run-events.ts";
 import { describeFailure } from "../errors.ts";
 import { joinWithAnd, pluralize } from "../format.ts";
@@ -52,7 +53,11 @@ function joinTitles(steps: RunView["steps"]): string {
 }
 
 /** How to continue or undo a stopped run, one sentence. */
-export function describeNextSteps(view: Pick<RunView, "id" | "cluster" | "risk" | "changed">): string {
+export function describeNextSteps(
+  view: Pick<RunView, "id" | "cluster" | "risk" | "changed" | "playbook" | "input">,
+): string {
+  const manual = findManualCommand(view);
+  if (manual !== undefined) return `To continue, run ${manual}.`;
   const { id, cluster, risk, changed } = view;
   const undo =
     cluster !== null && risk === "reversible" && changed > 0

@@ -1,5 +1,6 @@
 import { isUnresolved } from "./notice-cards.ts";
 import { OpsError } from "../../core/errors.ts";
+import type { ChannelRef } from "../../core/channel-ref.ts";
 import type { Notice, Notices, NoticeInput } from "../../core/notice.ts";
 import type { BreakGlassReviews } from "../../core/approval.ts";
 import type { Journal } from "../journal/journal.ts";
@@ -18,10 +19,10 @@ const isTaken = `topic = 'watch' and cluster is not null and open = 0 and acknow
 export interface EngineNotices extends Notices {
   /** Raises a notice that belongs to no event of a run. */
   raise(notice: NoticeInput): Promise<void>;
-  /** Resolves the notices of this key, if there are any. */
-  resolve(key: string): Promise<void>;
-  /** Whether a channel of a chat shows the unresolved notice of this key. */
-  isShown(key: string): Promise<boolean>;
+  /** Resolves the notices of this key, if there are any. Their cards then say `outcome`. */
+  resolve(key: string, outcome?: string): Promise<void>;
+  /** The channels of chats that show the unresolved notice of this key. */
+  listShowingChannels(key: string): Promise<ChannelRef[]>;
 }
 
 /** `now` is in milliseconds since 1970. */
@@ -33,11 +34,14 @@ export function openNotices(
 ): EngineNotices {
   return {
     raise: (notice) => journal.transaction((transaction) => transaction.raiseNotice(notice)),
-    resolve: (key) => journal.transaction((transaction) => transaction.resolveNotice(key)),
-    isShown: async (key) => {
-      const shown = `select 1 from notices join outbox on notice_id = notices.id where key = ? and ${isUnresolved}
+    resolve: (key, outcome) => {
+      const facts = outcome === undefined ? [] : [["outcome", outcome] as const];
+      return journal.transaction((transaction) => transaction.resolveNotice(key, { facts, line: null }));
+    },
+    listShowingChannels: async (key) => {
+      const shown = `select distinct place from notices join outbox on notice_id = notices.id where key = ? and ${isUnresolved}
         and outbox.kind = 'notice' and message_id is not null and place like '%:%'`;
-      return (await store.get(shown, [key])) !== undefined;
+      return (await store.all(shown, [key])).map((row) => String(row["place"]));
     },
     open: () => selectNotices(store, "open = 1 and severity <> 'info' order by first_at, id"),
     taken: () => selectNotices(store, `${isTaken} order by first_at, id`),

@@ -4,6 +4,7 @@ import { summarizeFailure } from "../../core/errors.ts";
 import type { RunEventBody } from "../../core/run-events.ts";
 import { commandLineOf } from "../../core/cards/run-queue-position.ts";
 import { shortId } from "../../core/cards/run-summary.ts";
+import { findManualCommand } from "../../core/night-records.ts";
 import type { Json } from "../../core/json.ts";
 import type { Notice, NoticeInput, Severity } from "../../core/notice.ts";
 import { resumeAction } from "../../core/cards/run-actions.ts";
@@ -47,12 +48,12 @@ function breakGlassNotice(entry: JournalEntry, event: Extract<RunEventBody, { ki
 }
 
 function finishedNotice(entry: JournalEntry, event: FinishedEvent): NoticeInput {
-  const { command, commandLine, cluster, starter } = describeRun(entry);
+  const { command, commandLine, cluster, starter, isOwn } = describeRun(entry);
   const topic = isSuccess(event) ? "ended" : "failed";
   const severity = severityOf(event, String(entry.run["risk"]));
   // A rejected run must not count as a repetition of an earlier failure that is still open.
   const group = topic === "failed" && severity === "info" ? "undone" : topic;
-  const canResume = topic === "failed" && entry.run["risk"] !== "read" && !isRejected(event);
+  const canResume = topic === "failed" && entry.run["risk"] !== "read" && !isRejected(event) && !isOwn;
   return {
     ...{ topic, key: `${group}:${command}`, severity, cluster, runId: entry.runId, actor: starter },
     title: `${commandLine}, started by ${starter}, ${describeEnd(event)}`,
@@ -103,6 +104,7 @@ function describeRun({ run }: JournalEntry) {
     command: cluster === null ? playbook : `${playbook} ${cluster}`,
     commandLine: commandLineOf({ playbook, cluster, input }),
     cluster,
+    isOwn: findManualCommand({ playbook, input }) !== undefined,
     starter: String(run["actor"]),
   };
 }

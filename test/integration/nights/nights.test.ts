@@ -5,4 +5,5 @@ describe("incidents of others", async () => void (await import("./suites/inciden
 describe("power cuts", async () => void (await import("./suites/power-cuts.ts")));
 describe("permits", async () => void (await import("./suites/permits.ts")));
 describe("load", async () => void (await import("./suites/load.ts")));
+describe("cards", async () => void (await import("./suites/cards.ts")));
 describe("whole nights", async () => void (await import("./suites/random-nights.ts")));
