@@ -1,13 +1,28 @@
+import { backupClean } from "../../playbooks/backup-clean.ts";
+import { weeklyBackupTest } from "../../playbooks/backup-test.ts";
+import { installCertificate } from "../../playbooks/install-certificate.ts";
+import { nightsGrow, nightsRejoin, nightsShrink } from "../../playbooks/nights-own-runs.ts";
+import { sitePush } from "../../playbooks/site-push.ts";
 import { commandLineOf } from "../core/cards/run-queue-position.ts";
-import { isFinished } from "../core/run-events.ts";
+import { type RunView, isFinished } from "../core/run-events.ts";
 import { isMuted } from "../core/monitoring.ts";
 import type { NightParts } from "./parts.ts";
 import { isWithin, findEndOfHours } from "../core/hours.ts";
-import { type NightLog, type OwnRun, nightHoursOf, ownActor, nightLog } from "../core/night-records.ts";
+import { type NightLog, type OwnRun, nightHoursOf, nightLog } from "../core/night-records.ts";
 import type { Cluster } from "../core/cluster.ts";
 
 const hourMs = 3_600_000;
 const mostRuns = 2;
+/** What no person starts. The actor does not tell: at the console of the service, people have the name `nonet`, too. */
+const unattended = [
+  nightsRejoin,
+  nightsGrow,
+  nightsShrink,
+  backupClean,
+  weeklyBackupTest,
+  installCertificate,
+  sitePush,
+];
 
 /** The runs of this night. Dropped ones did nothing. */
 function listCounted({ blueprint }: Cluster, { runs }: NightLog, now: number): OwnRun[] {
@@ -41,14 +56,11 @@ export async function findLimit(
     isMuted(mutes, task === "rejoin" ? `node ${node} gone` : "load")
   )
     return "its alert is muted";
-  const changes = (await engine.latest(name)).runs.filter(
-    ({ risk, playbook }) => risk !== "read" && playbook !== "nights allow",
-  );
-  const active = changes.find((run) => !isFinished(run));
+  const isChange = ({ risk, playbook }: RunView) => risk !== "read" && playbook !== "nights allow";
+  const active = (await engine.latest(name)).runs.find((run) => isChange(run) && !isFinished(run));
   if (active !== undefined) return `${commandLineOf(active)} is under way`;
-  const recent = changes.find(
-    ({ actor, changed, finishedAt }) =>
-      actor !== ownActor && changed > 0 && now - Date.parse(finishedAt ?? "") < hourMs,
+  const recent = (await engine.listChangesSince(name, now - hourMs)).find(
+    (run) => isChange(run) && !unattended.some((one) => one.name === run.playbook),
   );
   return recent === undefined ? null : `${recent.actor} has changed the cluster within the last hour`;
 }

@@ -5,7 +5,10 @@ import type { Services } from "../core/services.ts";
 /** What the keeper of the nights works with. */
 export interface NightParts {
   readonly services: Services;
-  readonly engine: Pick<Engine, "start" | "view" | "latest" | "cancel" | "notices" | "mutes" | "audit">;
+  readonly engine: Pick<
+    Engine,
+    "start" | "view" | "latest" | "listChangesSince" | "cancel" | "notices" | "mutes" | "audit"
+  >;
   /** By the configuration at the time of each call. */
   readonly rules: Pick<ApprovalRules, "mayApprove" | "mayRequest">;
   /** Whether Slack or Discord is connected: then an announcement counts only once a channel there has it. */

@@ -9,6 +9,8 @@ const maxUnfinished = 30;
 const maxFinished = 20;
 
 export interface RunQueries extends Pick<BotEngine, "view" | "latest" | "beginning"> {
+  /** The runs that have changed a cluster and ended after this time, in milliseconds since 1970; of its last 100 changes. */
+  listChangesSince(cluster: string, since: number): Promise<readonly RunView[]>;
   /** Oldest first. */
   unfinished(): Promise<RunView[]>;
   /** Resolves with the view of the run once it has finished; rejects with the signal's reason. */
@@ -40,6 +42,12 @@ export function createRunQueries(store: Store, journal: Journal): RunQueries {
         runs: await viewsOf([...unfinished.slice(0, maxUnfinished), ...finished]),
         more: Math.max(0, unfinished.length - maxUnfinished),
       };
+    },
+    listChangesSince: async (cluster, since) => {
+      const last =
+        "select id from runs where outcome is not null and cluster = ? and changed > 0 order by created_at desc limit 100";
+      const hasEndedSince = "(select at from events where run_id = runs.id order by seq desc limit 1) > ?";
+      return viewsOf(await idsWhere(`id in (${last}) and ${hasEndedSince}`, [cluster, new Date(since).toISOString()]));
     },
     beginning: async (id) => viewsOf(await idsWhere("id >= ? and id < ? order by id limit 5", [id, `${id}g`])),
     finished: async (runId, signal) => {

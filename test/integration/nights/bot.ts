@@ -8,6 +8,7 @@ import type { Services } from "../../../src/core/services.ts";
 import type { RunEvent } from "../../../src/core/run-events.ts";
 import { openEngine } from "../../../src/engine/engine.ts";
 import { openRegistry } from "../../../src/main/registry.ts";
+import { serviceUser } from "../../../src/main/service/host.ts";
 import { Monitor } from "../../../src/monitor/monitor.ts";
 import { keepNights } from "../../../src/nights/keeper.ts";
 import { openState } from "../../../src/store/state.ts";
@@ -45,7 +46,7 @@ export async function openNightBot({ stateDir, world, chat, access, onNotice, on
     ...{ clusters, snapshots, metricHistory, vault, clock, monitor: state.monitor },
     ...{ cloud: simulateCloud(world), connect: connectTo(world, clusters), portScanner: { scan: async () => null } },
   };
-  const authorizer = openAuthorizer({ current: access, owner: "root", commands });
+  const authorizer = openAuthorizer({ current: access, owner: serviceUser, commands });
   const engine = await openEngine({
     ...{ state, services, playbooks, storeId: "store", notifiers: [chat] },
     log: { error: (context: object) => onError(context) },

@@ -3,6 +3,7 @@ import { describe } from "vitest";
 // One file for all, so that the cluster of which each test gets a copy is built once.
 describe("incidents of others", async () => void (await import("./suites/incidents.ts")));
 describe("power cuts", async () => void (await import("./suites/power-cuts.ts")));
+describe("proofs", async () => void (await import("./suites/proofs.ts")));
 describe("permits", async () => void (await import("./suites/permits.ts")));
 describe("load", async () => void (await import("./suites/load.ts")));
 describe("cards", async () => void (await import("./suites/cards.ts")));

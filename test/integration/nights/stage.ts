@@ -79,7 +79,7 @@ export class Stage {
   }
 
   #hear(event: RunEvent): void {
-    if (event.kind === "run.queued" && event.actor === "nonet")
+    if (event.kind === "run.queued" && event.actor === "nonet" && event.playbook.startsWith("nights "))
       this.ownRuns.push({ id: event.runId, playbook: event.playbook, at: this.now() });
     if (["run.queued", "run.started", "approval.decided"].includes(event.kind)) this.#unfinished.add(event.runId);
     if (["run.finished", "run.waiting", "approval.requested"].includes(event.kind))

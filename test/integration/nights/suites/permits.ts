@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { consoleCaller } from "../../../../src/core/caller.ts";
 import { day, hour, isFull, minute } from "../clock.ts";
 import { awaitOwnRun, openStage, order, withNights } from "../harness.ts";
 import { alice, carol, describePeople, type Stage, timezone } from "../stage.ts";
@@ -115,4 +116,20 @@ describe("limits", () => {
       expect([stage.ownRuns.length, stage.world.orders, stage.listRings()]).toEqual([1, [`boot demo-${node}`], []]);
     },
   );
+});
+
+test.each([
+  ["alice", "in chat", alice, 0],
+  ["alice", "before many checks", alice, 25],
+  ["nonet", "at the console of the service", consoleCaller("nonet"), 0],
+])("a change by %s %s holds Nonet for an hour", async (name, _how, caller, checks) => {
+  const stage = await openStage();
+  await order(stage, "/cluster scale demo web 3", caller);
+  await stage.pass(1);
+  for (let count = 0; count < checks; count += 1) await order(stage, "/cluster status demo");
+  stage.world.cutPower("web1");
+  await stage.pass(56, 120);
+  expect(stage.ownRuns).toEqual([]);
+  expect(await stage.explain()).toContain(`${name} has changed the cluster within the last hour`);
+  expect(await awaitOwnRun(stage, 120)).toMatchObject({ result: { ok: true } });
 });
