@@ -20,9 +20,12 @@ export const packageIn = (folder: string): string => join(folder, "node_modules/
 export const programIn = (folder: string): string => join(packageIn(folder), "bin/nonet");
 export const versionIn = (folder: string): string => readManifest(packageIn(folder)).version;
 
-/** A folder for another version, beside the one in use. */
+/** A folder for another version, beside the one in use. Never one that exists: a failed update deletes it. */
 export function nameRelease({ paths }: Host): string {
-  return `${paths.program}-${new Date().toISOString().slice(0, 23).replaceAll(/[:.]/g, "-")}`;
+  for (let at = Date.now(); ; at += 1) {
+    const folder = `${paths.program}-${new Date(at).toISOString().slice(0, 23).replaceAll(/[:.]/g, "-")}`;
+    if (!existsSync(folder)) return folder;
+  }
 }
 
 /** The folder of the version in use; `null` without one. */

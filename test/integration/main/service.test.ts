@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { beforeEach, describe, expect, test, vi } from "vitest";
+import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { Blueprint } from "../../../src/core/cluster.ts";
 import { serviceError } from "../../../src/main/service/host.ts";
 import { installService, uninstallService } from "../../../src/main/service/service.ts";
@@ -211,4 +211,12 @@ describe("nonet update", () => {
       expect(installed).toEqual([expect.stringContaining(" --ignore-scripts ")]);
     }
   });
+});
+
+test("an update gets a folder of its own, also when the clock shows the time of the installation", async () => {
+  vi.useFakeTimers({ toFake: ["Date"] });
+  onTestFinished(() => void vi.useRealTimers());
+  await installService(host, (await openUsedFolder()).env);
+  await update(host, writeInstallation(freshDir(), "2.0.0"));
+  expect(await goBack(host)).toContain("The service runs 1.0.0 again.");
 });
