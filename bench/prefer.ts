@@ -14,7 +14,7 @@ const switchChecks = (stateDir: string, verb: "START" | "STOP"): Promise<unknown
 /**
  * Gives nodes the processor before all others until the function it returns is called. On Linode each has its own; here
  * what people notice would otherwise be the node's own waiting for those that have no part in it.
- * @param nice from -20, first of all, to 19. Machines with disks of their own, which go before others in the lab, have -10.
+ * @param nice from -20, first of all, to 19. Machines with data on a disk, which go before others in the lab, have -10.
  */
 export async function prefer(stateDir: string, nodes: readonly string[], nice = -15): Promise<() => Promise<void>> {
   const before = new Map<string, string>();

@@ -6,6 +6,7 @@ import type { Image } from "./images.ts";
 import { names, paths, type Lab } from "./lab.ts";
 import { diskLink, driveName } from "./disk-link.ts";
 import { plugVm } from "./network.ts";
+import { preferOnceWritten } from "./priority.ts";
 import { ended, signal, type ProcessRef } from "./process.ts";
 import { packSeed } from "./seed.ts";
 import type { Settings } from "./settings.ts";
@@ -68,16 +69,6 @@ const channels =
   "-device virtserialport,chardev=agent,name=org.qemu.guest_agent.0 " +
   "-device virtio-rng-pci -device virtio-scsi-pci,id=scsi";
 
-/**
- * On Linode each machine has a processor of its own. Here one with a disk beside the system goes before others: they wait for what
- * is on it, and a peer that misses it for seconds cuts its power. Autogroups are those of sched(7); `nice` counts where the kernel
- * has none.
- */
-function ranked(machine: Machine, command: readonly string[]): readonly string[] {
-  if (!machine.disks.some(({ content }) => content === "raw")) return command;
-  return ["sh", "-c", 'echo -10 >/proc/self/autogroup; exec nice -n -10 "$@"', "sh", ...command];
-}
-
 /** Starts a virtual machine with its disks in slot order on SCSI, as on Linode, and its cards as `eth0`, `eth1` … */
 export async function startVm(
   settings: Settings,
@@ -118,12 +109,15 @@ export async function startVm(
     ...drives.flatMap(driveArguments),
     ...machine.interfaces.flatMap(({ mac }, index) => cardArguments(names.port(machine.id, index), index, mac)),
   ];
-  return startInLab(lab, machine.id, join(dir, "console.log"), ranked(machine, command), dir);
+  const qemu = await startInLab(lab, machine.id, join(dir, "console.log"), command, dir);
+  for (const { file, isForData } of drives) if (isForData) await preferOnceWritten(qemu, file);
+  return qemu;
 }
 
 interface Drive {
   readonly file: string;
   readonly format: "qcow2" | "raw";
+  readonly isForData: boolean;
 }
 
 function driveArguments({ file, format }: Drive, index: number): string[] {
@@ -154,14 +148,14 @@ async function prepareDisk(settings: Settings, disk: MachineDisk, image: Image):
   if (disk.content === "image") {
     const file = join(dir, "root.qcow2");
     if (!existsSync(file)) await run("qemu-img", ["create", "-q", "-f", "qcow2", "-b", image.disk, "-F", "raw", file]);
-    return { file, format: "qcow2" };
+    return { file, format: "qcow2", isForData: false };
   }
   const file = join(dir, "raw.img");
   const isNew = !existsSync(file);
   // Also where the disk has grown since: what is on it stays.
   await run("truncate", ["-s", `${String(disk.sizeMb)}M`, file]);
   if (isNew && disk.content === "swap") await run("mkswap", ["-q", file]);
-  return { file, format: "raw" };
+  return { file, format: "raw", isForData: disk.content === "raw" };
 }
 
 /**

@@ -1,5 +1,6 @@
 import { readdir, rm } from "node:fs/promises";
 import { connect } from "node:net";
+import { getPriority } from "node:os";
 import { dirname } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { startLab, type RunningLab } from "../../src/daemon.ts";
@@ -47,6 +48,7 @@ describe.skipIf(reason !== null)("real machines", () => {
   };
   const inside = async (of: Machine, ...command: string[]): Promise<Outcome> =>
     runInside(settings.stateDir, await record(of), command);
+  const readPriority = async (of: Machine): Promise<number> => getPriority((await record(of)).process?.pid);
 
   beforeAll(async () => {
     settings = await ownSettings();
@@ -110,6 +112,12 @@ describe.skipIf(reason !== null)("real machines", () => {
   it("has DRBD, the NFS server and an empty disk in a virtual machine", async () => {
     expect((await inside(vm, "modprobe", "-a", "drbd", "nfsd", "softdog")).code).toBe(0);
     expect((await inside(vm, "lsblk", "-bdno", "SIZE", secondDisk)).stdout.trim()).toBe(String(64 * 1024 * 1024));
+  });
+
+  it("gives a virtual machine the processor first only when its data disk holds something", async () => {
+    expect(await readPriority(vm)).toBe(getPriority());
+    await inside(vm, "dd", "if=/dev/urandom", `of=${secondDisk}`, "count=8", "conv=fsync");
+    await expect.poll(() => readPriority(vm), { timeout: 60_000 }).toBe(-10);
   });
 
   it("carries VLAN and public traffic between machines, and none out of the lab", async () => {
@@ -200,6 +208,7 @@ describe.skipIf(reason !== null)("real machines", () => {
     await hypervisor.boot(vm);
     await sshdAnswers(address(vm));
     expect((await inside(vm, "stat", "/root/more")).code).toBe(0);
+    expect(await readPriority(vm)).toBe(-10);
   });
 
   it("forgets a machine that is removed", async () => {
