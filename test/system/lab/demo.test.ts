@@ -12,6 +12,8 @@ import { host } from "../../../packages/lab/test/machines/support.ts";
 const reason = await findLabObstacle();
 if (reason !== null) console.log(`lab tests are skipped: ${reason}`);
 
+const longestSilenceMs = 600_000;
+
 /** The demo as a person starts it, with a team in two chats: nine real machines, one life after another. */
 describe.skipIf(reason !== null)("npm run demo", () => {
   let folder: string;
@@ -24,8 +26,8 @@ describe.skipIf(reason !== null)("npm run demo", () => {
 
   beforeEach(({ skip }) => skip(isBuilt === false, "the demo was not built"));
 
-  /** Starts the demo and resolves with its lines up to the first that matches. */
-  const demoUntil = async (pattern: RegExp): Promise<string[]> => {
+  /** Starts the demo and waits for a line, as long as its build makes progress. */
+  const demoUntil = async (pattern: RegExp): Promise<void> => {
     const child = spawn(process.execPath, ["src/main.ts", "demo", "--real"], {
       env,
       stdio: ["pipe", "pipe", "inherit"],
@@ -34,12 +36,18 @@ describe.skipIf(reason !== null)("npm run demo", () => {
     const output = createInterface({ input: child.stdout });
     // Further lines may say why a build failed.
     output.on("line", (line) => said.push(line));
-    const lines: string[] = [];
-    for await (const [line] of on(output, "line", { close: ["close"] }) as AsyncIterable<[string]>) {
-      lines.push(line);
-      if (pattern.test(line)) return lines;
+    const silence = setTimeout(() => output.close(), longestSilenceMs);
+    try {
+      for await (const [line] of on(output, "line", { close: ["close"] }) as AsyncIterable<[string]>) {
+        if (pattern.test(line)) return;
+        if (/runs on 9 nodes|^✗/.test(line)) break;
+        silence.refresh();
+      }
+    } finally {
+      clearTimeout(silence);
     }
-    throw new Error(`the demo ended before it said ${pattern}`);
+    // A machine that hangs is gone when somebody reads the result, so the message holds what it showed.
+    throw new Error(`The demo failed, ended or fell silent before it said ${pattern}.\n${await describeMachines()}`);
   };
   const nonet = async (...args: string[]): Promise<Record<string, unknown>> => {
     const child = spawn(process.execPath, ["src/main.ts", "run", "--json", "--yes", ...args], { env });
@@ -103,15 +111,12 @@ describe.skipIf(reason !== null)("npm run demo", () => {
     await rm(folder, { recursive: true });
   });
 
-  it("builds and proves nine machines, carrying on where a kill -9 stopped it", async () => {
+  // Emulated machines take four times as long where the memory of the computer is slow, as on a crowded host.
+  it("builds and proves nine machines, carrying on where a kill -9 stopped it", { timeout: 1_800_000 }, async () => {
     isBuilt = false;
     await demoUntil(/✓ Role on lb1 /);
     demo?.kill("SIGKILL");
-    const lines = await demoUntil(/runs on 9 nodes|^✗/);
-    // A machine that hangs is gone when somebody reads the result, so the message holds what it showed.
-    if (lines.at(-1)?.includes("demo runs on 9 nodes; all checks passed") !== true) {
-      throw new Error(`The demo was not built.\n${await describeMachines()}`);
-    }
+    await demoUntil(/demo runs on 9 nodes; all checks passed/);
     const machines = JSON.parse(await lab("list", "--json")) as { label: string }[];
     expect(machines.map(({ label }) => label).toSorted()).toEqual(
       ["admin1", "db1", "db2", "lb1", "lb2", "nfs1", "nfs2", "web1", "web2"].map((name) => `demo-${name}`),
