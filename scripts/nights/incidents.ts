@@ -70,6 +70,11 @@ async function tryOwnWrites(lab: TrialLab, night: Night) {
   await cutForGood(lab, active);
   await night.hurry(45);
   const result = await judgeNight(night, "failed");
+  if (result.runs.length === 0) {
+    // The parts that follow need it, also when Nonet has not booted it.
+    await harness.rejoin(active);
+    return result;
+  }
   const [, path = "/dev/null"] = /saved in (\S+),/.exec(result.runs.join()) ?? [];
   const countSaved = ({ name }: Node) =>
     onNode(stateDir, name, ["sh", "-c", 'zcat -f "$0" | grep -c "^### INSERT INTO .trial" || true', path]);
