@@ -166,7 +166,10 @@ export async function openTestEngine(
   return { state, services, engine, clock, close };
 }
 
-/** Resolves with the event of this kind in the run: the first, or that of this number. */
+/**
+ * Resolves with the event of this kind in the run: the first, or that of this number. `step.started` can be read before
+ * the step's work is called, so a test that interrupts the work has to wait for a sign from inside it.
+ */
 export function eventOf<K extends RunEvent["kind"]>(
   engine: Engine,
   runId: string,

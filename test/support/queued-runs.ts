@@ -8,14 +8,16 @@ export const quick = (name: string): Playbook<Input> => testPlaybook({ name, run
 /** A playbook with one step that ends after `release()`. */
 export function held(name = "held") {
   const { promise, resolve } = Promise.withResolvers<void>();
+  const entered = Promise.withResolvers<void>();
   const run = async (run: Run) => {
     await run.step({ name: "hold", title: "Hold" }, async () => {
+      entered.resolve();
       await promise;
       return { sentence: "Held.", changed: 1 };
     });
     return ok;
   };
-  return { playbook: testPlaybook({ name, run }), release: resolve };
+  return { playbook: testPlaybook({ name, run }), entered: entered.promise, release: resolve };
 }
 
 /** The position of a queued run and what blocks it, after the `count`th notification. */

@@ -1,9 +1,10 @@
 import { once } from "node:events";
 import { z } from "zod";
 import { afterEach, expect, test } from "vitest";
-import type { Playbook, Run } from "../../../src/core/playbook.ts";
+import type { Playbook } from "../../../src/core/playbook.ts";
 import type { TypicalDurations } from "../../../src/core/run-events.ts";
-import { eventOf, never, openTestEngine, testPlaybook, type Input, type TestEngine } from "../../support/engine.ts";
+import { never, openTestEngine, testPlaybook, type Input, type TestEngine } from "../../support/engine.ts";
+import { held } from "../../support/queued-runs.ts";
 import { onBothStores } from "../../support/stores.ts";
 
 const opened: TestEngine[] = [];
@@ -14,18 +15,6 @@ afterEach(async () => {
 const demo = { cluster: "demo" };
 const sentence = (sentence: string, changed = 0) => Promise.resolve({ sentence, changed });
 const ok = { ok: true, verdict: "consistent" };
-/** A playbook with one step that ends after `release()`. */
-function held(): { playbook: Playbook<Input>; release: () => void } {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  const run = async (run: Run) => {
-    await run.step({ name: "hold", title: "Hold" }, async () => {
-      await promise;
-      return { sentence: "Held." };
-    });
-    return ok;
-  };
-  return { playbook: testPlaybook({ run }), release: resolve };
-}
 
 onBothStores(({ location: place }) => {
   const world = async (playbooks: readonly Playbook<Input>[]) => {
@@ -159,10 +148,12 @@ onBothStores(({ location: place }) => {
   });
 
   test("cancelling aborts the current step, starts no other but what cleans up, and is recorded", async () => {
+    const entered = Promise.withResolvers<void>();
     const playbook = testPlaybook({
       run: async (run) => {
         try {
           await run.step({ name: "first", title: "First" }, async ({ signal }) => {
+            entered.resolve();
             await once(signal, "abort");
             throw signal.reason as Error;
           });
@@ -176,7 +167,7 @@ onBothStores(({ location: place }) => {
     });
     const { engine } = await world([playbook]);
     const { runId } = await engine.start(playbook, demo, "alice");
-    await eventOf(engine, runId, "step.started");
+    await entered.promise;
     await engine.cancel(runId, "bob");
     const view = await engine.finished(runId, never);
     expect(view.steps).toMatchObject([{ state: "failed" }, { state: "done", sentence: "Cleaned up." }]);
@@ -186,12 +177,14 @@ onBothStores(({ location: place }) => {
   });
 
   test("cancelling does not abort the shutdown signal, so a change can finish", async () => {
+    const entered = Promise.withResolvers<void>();
     const finish = Promise.withResolvers<void>();
     const seen = Promise.withResolvers<boolean[]>();
     const playbook = testPlaybook({
       run: async (run) => {
         await run.step({ name: "apply", title: "Apply" }, async ({ signal, shutdownSignal }) => {
           signal.addEventListener("abort", () => seen.resolve([signal.aborted, shutdownSignal.aborted]));
+          entered.resolve();
           await finish.promise;
           return { sentence: "Applied.", changed: 1 };
         });
@@ -201,7 +194,7 @@ onBothStores(({ location: place }) => {
     });
     const { engine } = await world([playbook]);
     const { runId } = await engine.start(playbook, demo, "alice");
-    await eventOf(engine, runId, "step.started");
+    await entered.promise;
     await engine.cancel(runId, "bob");
     expect(await seen.promise).toEqual([true, false]);
     finish.resolve();

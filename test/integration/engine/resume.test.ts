@@ -31,6 +31,7 @@ onBothStores((store) => {
   test("a run that was interrupted by closing the engine is resumed by the next one", async () => {
     const location = await store.location();
     const counts = { first: 0, second: 0 };
+    const entered = Promise.withResolvers<void>();
     let stuck = true;
     const playbook = testPlaybook({
       run: async (run) => {
@@ -40,6 +41,7 @@ onBothStores((store) => {
         });
         await run.step({ name: "second", title: "Second" }, async ({ signal }) => {
           counts.second += 1;
+          entered.resolve();
           if (stuck)
             await new Promise((_resolve, reject) =>
               signal.addEventListener("abort", () => reject(signal.reason as Error)),
@@ -51,7 +53,7 @@ onBothStores((store) => {
     });
     const before = await openTestEngine([playbook], { location: location });
     const { runId } = await before.engine.start(playbook, demo, "alice");
-    await eventOf(before.engine, runId, "step.started", 2);
+    await entered.promise;
     await before.close();
     stuck = false;
     const { engine } = await world([playbook], { location: location });

@@ -79,7 +79,7 @@ onBothStores((store) => {
   });
 
   test("a queued run is cancelled at once, and the runs behind it move up", async () => {
-    const { playbook, release } = held();
+    const { playbook, entered, release } = held();
     const testEngine = await world([playbook, quick("second"), quick("third")]);
     const { engine } = testEngine;
     const first = await engine.start(playbook, demo, "alice");
@@ -91,7 +91,7 @@ onBothStores((store) => {
       failure: { message: "carol cancelled it while it was queued.", state: "Nothing was changed." },
     });
     expect(await describeTurn(testEngine, last.runId, 2)).toBe("1: held");
-    await eventOf(engine, first.runId, "step.started");
+    await entered;
     expect(await engine.cancel(first.runId, "carol")).toBe("at the next safe point");
     expect(await engine.view(first.runId)).toMatchObject({ state: "running", stoppedBy: "carol" });
     release();
@@ -99,7 +99,7 @@ onBothStores((store) => {
   });
 
   test("a cancelled run reports what it has changed and what can be done", async () => {
-    const { playbook, release } = held();
+    const { playbook, entered, release } = held();
     const withNext = testPlaybook({
       run: async (run) => {
         await playbook.run(run, demo);
@@ -109,7 +109,7 @@ onBothStores((store) => {
     });
     const { engine } = await world([withNext]);
     const { runId } = await engine.start(withNext, demo, "alice");
-    await eventOf(engine, runId, "step.started");
+    await entered;
     await engine.cancel(runId, "bob");
     release();
     const { failure } = await engine.finished(runId, never);
