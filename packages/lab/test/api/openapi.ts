@@ -1,13 +1,13 @@
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { Ajv2019 } from "ajv/dist/2019.js";
 import type { ValidateFunction } from "ajv/dist/2019.js";
 import addFormats from "ajv-formats";
 import { z } from "zod";
+import { findOutsideData, hasOutsideData } from "../../../../test/support/outside-data.ts";
 import type { Exchange } from "./harness.ts";
 
-const file = new URL("../../../../../shared/specs/linode-openapi-4.189.0.json", import.meta.url).pathname;
 /** Why tests that need Linode's OpenAPI document are skipped; null where it is there. */
-export const missingSpec = existsSync(file) ? null : `no OpenAPI document at ${file}`;
+export const missingSpec = hasOutsideData ? null : "(needs NONET_TEST_DATA)";
 
 const content = z.object({ content: z.object({ "application/json": z.object({ schema: z.looseObject({}) }) }) });
 const operation = z.object({
@@ -87,6 +87,7 @@ export class OpenApi {
       this.#ajv.addFormat(format, true);
     // The document writes times without a zone, as the wire does.
     this.#ajv.addFormat("date-time", /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d$/);
+    const file = findOutsideData("linode-openapi-4.189.0.json");
     const { paths } = document.parse(JSON.parse(readFileSync(file, "utf8")));
     this.#paths = Object.entries(paths)
       .toSorted(([a], [b]) => a.split("{").length - b.split("{").length)

@@ -1,12 +1,8 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { z } from "zod";
-
-/** Recorded traffic of the real API, where it is at hand. */
-const recordings = new URL("../../../../../shared/specs/linode-recorded/", import.meta.url).pathname;
-/** Why tests that need it are skipped; null where it is there. */
-export const missingRecordings = existsSync(recordings) ? null : `no recorded traffic at ${recordings}`;
+import { findOutsideData } from "../../../../test/support/outside-data.ts";
 
 const cassette = z.object({
   interactions: z.array(
@@ -48,6 +44,7 @@ function json(text: string): unknown {
 
 /** Every exchange of every recording. */
 export function readRecordings(): Recorded[] {
+  const recordings = findOutsideData("linode-recorded");
   return readdirSync(recordings)
     .toSorted()
     .flatMap((file) => {

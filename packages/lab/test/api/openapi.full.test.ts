@@ -1,9 +1,11 @@
+// @module-tag full
 import { expect, test } from "vitest";
+import { hasOutsideData } from "../../../../test/support/outside-data.ts";
 import { startBench } from "./harness.ts";
-import { missingSpec, OpenApi } from "./openapi.ts";
+import { OpenApi } from "./openapi.ts";
 import { redirect, walkThrough } from "./scenario.ts";
 
-test.skipIf(missingSpec !== null)(`answers are as documented ${missingSpec ?? ""}`, async () => {
+test.skipIf(!hasOutsideData)("answers are as documented", async () => {
   const bench = await startBench();
   redirect(bench.url);
   await walkThrough();
@@ -15,7 +17,7 @@ test.skipIf(missingSpec !== null)(`answers are as documented ${missingSpec ?? ""
   expect(bench.exchanges.length).toBeGreaterThan(80);
 });
 
-test.skipIf(missingSpec !== null)(`what is not as documented is found ${missingSpec ?? ""}`, async () => {
+test.skipIf(!hasOutsideData)("what is not as documented is found", async () => {
   const bench = await startBench();
   redirect(bench.url);
   await walkThrough();

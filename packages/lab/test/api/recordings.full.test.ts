@@ -1,16 +1,9 @@
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+// @module-tag full
+import { beforeAll, describe, expect, test } from "vitest";
+import { hasOutsideData } from "../../../../test/support/outside-data.ts";
 import { startBench } from "./harness.ts";
 import type { Bench } from "./harness.ts";
-import {
-  compareShapes,
-  emptyShape,
-  endpointOf,
-  entities,
-  kindOf,
-  learn,
-  missingRecordings,
-  readRecordings,
-} from "./recorded.ts";
+import { compareShapes, emptyShape, endpointOf, entities, kindOf, learn, readRecordings } from "./recorded.ts";
 import type { Recorded, Shape } from "./recorded.ts";
 import { Replay } from "./replay.ts";
 import { redirect, walkThrough } from "./scenario.ts";
@@ -44,7 +37,7 @@ function shapes(exchanges: readonly Answered[]): Map<string, Shape> {
   return all;
 }
 
-describe.skipIf(missingRecordings !== null)(`recorded traffic ${missingRecordings ?? ""}`, () => {
+describe.skipIf(!hasOutsideData)("recorded traffic", () => {
   let bench: Bench;
   let real: Recorded[];
   let ours: Answered[];
@@ -56,9 +49,7 @@ describe.skipIf(missingRecordings !== null)(`recorded traffic ${missingRecording
     await walkThrough();
     ours = bench.exchanges.map((exchange) => ({ ...exchange, endpoint: endpointOf(exchange.method, exchange.path) }));
     mine = new Set(ours.map((exchange) => exchange.endpoint));
-  }, 60_000);
-  afterAll(async () => {
-    await bench.close();
+    return () => bench.close();
   });
 
   test("answers have the recorded fields with the recorded types, no more and no fewer", () => {
