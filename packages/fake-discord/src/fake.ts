@@ -35,8 +35,6 @@ export interface FakeDiscordOptions {
   readonly state?: DiscordState;
   /** Other limits than those observed. */
   readonly limits?: Partial<Record<BucketKind, Limit>>;
-  /** Discord's is 41,250. */
-  readonly heartbeatMs?: number;
 }
 
 /** A strict Discord on 127.0.0.1: REST below `url`/api/v10, a gateway, and what people do. */
@@ -70,8 +68,7 @@ export class FakeDiscord {
     this.#snowflakes = snowflakes;
     this.limits = new RateLimits(now, options.limits ?? {});
     const gatewayUrl = () => this.#url.replace(/^http/, "ws");
-    const heartbeatMs = options.heartbeatMs ?? 41_250;
-    const gateway = new Gateway({ state, snowflakes, now, changed, wrong, acceptsToken, url: gatewayUrl, heartbeatMs });
+    const gateway = new Gateway({ state, snowflakes, now, changed, wrong, acceptsToken, url: gatewayUrl });
     this.gateway = gateway;
     const messages = new Messages({
       state,

@@ -22,7 +22,6 @@ export interface GatewayOptions {
   readonly acceptsToken: (token: string) => boolean;
   /** `ws://127.0.0.1:PORT`. */
   readonly url: () => string;
-  readonly heartbeatMs: number;
 }
 
 /** How long a session may be resumed; Discord says "a few minutes". */
@@ -40,6 +39,8 @@ export class Gateway {
   zombie = false;
   /** While true, no connection is accepted. */
   down = false;
+  /** The interval that new connections are told; Discord's by default. */
+  heartbeatMs = 41_250;
   /** Number of resumed sessions. */
   resumes = 0;
   readonly #options: GatewayOptions;
@@ -114,27 +115,27 @@ export class Gateway {
     const query = new URL(request.url ?? "/", "ws://127.0.0.1").searchParams;
     if (query.get("v") !== "10" || query.get("encoding") !== "json")
       return socket.close(4012, "Invalid API version(s)");
-    const { now, changed, heartbeatMs } = this.#options;
+    const { now, changed } = this.#options;
+    const { heartbeatMs } = this;
     const sends: number[] = [];
-    let silent: NodeJS.Timeout | undefined;
+    const openedAt = now();
     // Discord closes a socket whose client sent no heartbeat for somewhat more than an interval.
-    const heard = () => {
-      clearTimeout(silent);
-      silent = setTimeout(() => socket.close(4000), heartbeatMs * 2);
-    };
-    heard();
+    const watchdog = setInterval(() => {
+      if (now() - (sends.at(-1) ?? openedAt) > heartbeatMs * 2) socket.close(4000);
+    }, heartbeatMs / 4);
     socket.send(JSON.stringify({ op: Op.Hello, t: null, s: null, d: { heartbeat_interval: heartbeatMs } }));
     socket.on("message", (data: Buffer) => {
+      // A socket that is closing cannot answer, so it must neither start nor resume a session.
+      if (socket.readyState !== socket.OPEN) return undefined;
       sends.push(now());
       if (sends.filter((at) => now() - at < 60_000).length > 120) return socket.close(4008, "Rate limited.");
       if (data.length > 4096) return socket.close(4002, "Payload too large.");
-      heard();
       this.#receive(socket, data.toString());
       changed();
       return undefined;
     });
     socket.on("close", (code: number) => {
-      clearTimeout(silent);
+      clearInterval(watchdog);
       this.closes.push(code);
       this.#part(socket, code);
       changed();

@@ -6,6 +6,7 @@ import { WebSocket } from "ws";
 import type { FakeDiscord } from "../src/fake.ts";
 import { ids } from "../src/sample.ts";
 import { build, Clock, discordFor, gatewayFor, guildCommands, refusal, reply, restFor } from "./harness.ts";
+import { playZombie } from "./zombie.ts";
 
 const asBuild = (discord: FakeDiscord) => discord.as(ids.alice).in(ids.ops).types("cluster build", { name: "demo" });
 
@@ -120,12 +121,27 @@ test("a session is kept for three minutes", async () => {
 });
 
 test("a zombie is left by the real client, which then resumes", async () => {
-  const { discord } = await connected({ heartbeatMs: 40 });
-  discord.gateway.zombie = true;
-  await discord.until(() => discord.gateway.closes.length > 0);
-  discord.gateway.zombie = false;
-  await discord.until(() => discord.gateway.resumes > 0);
-  expect(discord.gateway.closes[0]).toBe(4200);
+  const { discord } = await connected();
+  await playZombie(discord);
+  await discord.until(() => discord.gateway.resumes === 2);
+  expect(discord.gateway.closes).toEqual([1006, 4200]);
+});
+
+test("a client that is silent for two intervals of the stand-in's clock is closed", async () => {
+  const clock = new Clock();
+  const discord = await discordFor({ now: clock.now });
+  discord.gateway.heartbeatMs = 20;
+  const closed = closeCode(discord, { op: 1, d: null });
+  await discord.until(() => discord.gateway.received.length === 1);
+  clock.forward(41);
+  expect(await closed).toBe(4000);
+});
+
+test("a socket that is closing starts no session", async () => {
+  const discord = await discordFor();
+  const identify = { op: 2, d: { token: discord.token, intents: 1, properties } };
+  expect(await closeCode(discord, "no json", identify)).toBe(4002);
+  expect(discord.gateway.starts.used).toBe(0);
 });
 
 test("a revoked token ends it", async () => {

@@ -27,9 +27,9 @@ export class Clock {
   }
 }
 
-/** Starts a Discord that is closed after the test. */
+/** Starts a Discord that is closed after the test. Its clock stands still, so that a busy machine misses no deadline. */
 export async function discordFor(options: FakeDiscordOptions = {}): Promise<FakeDiscord> {
-  const discord = await openFakeDiscord(options);
+  const discord = await openFakeDiscord({ now: new Clock().now, ...options });
   onTestFinished(() => discord.close());
   return discord;
 }

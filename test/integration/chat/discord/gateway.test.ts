@@ -2,7 +2,9 @@ import { expect, it } from "vitest";
 import { identifyDelay, recentIdentifies } from "../../../../src/chat/discord/session-limits.ts";
 import { Secret } from "../../../../src/core/secret.ts";
 import { ids } from "../../../../packages/fake-discord/src/sample.ts";
-import { openTeam, type Team } from "./harness.ts";
+import { playZombie } from "../../../../packages/fake-discord/test/zombie.ts";
+import { never } from "../../../support/engine.ts";
+import { identifyPauseMs, openTeam, type Team } from "./harness.ts";
 
 const opcodes = ({ discord }: Team, op: number) => discord.gateway.received.filter((each) => each.op === op).length;
 const identifies = (team: Team) => opcodes(team, 2);
@@ -41,22 +43,30 @@ it("stores the position of an event before it handles it", async () => {
 });
 
 it("resumes after every kind of interruption, without a new session", async () => {
-  const team = await openTeam({ heartbeatMs: 200 });
+  const team = await openTeam();
   const { discord } = team;
   const interruptions = [
     () => discord.gateway.reconnect(),
     () => discord.gateway.cut(4000),
     () => discord.gateway.cut(4009),
     () => discord.gateway.cut(),
-    () => (discord.gateway.zombie = true),
   ];
   for (const [count, interrupt] of interruptions.entries()) {
     interrupt();
-    await discord.until(() => discord.gateway.resumes > count);
-    discord.gateway.zombie = false;
     await expect.poll(() => logged(team, "the Discord session was resumed")).toBe(count + 1);
   }
   expect(identifies(team)).toBe(1);
+  expect(logged(team, "may have been missed")).toBe(0);
+});
+
+it("leaves a connection whose heartbeats are not answered, and resumes its session", async () => {
+  const team = await openTeam();
+  const { discord } = team;
+  await playZombie(discord);
+  const missed = discord.as(ids.alice).in(ids.ops).types("help");
+  await discord.until(() => missed.original?.loading === false);
+  expect(discord.gateway.closes).toEqual([1006, 4200]);
+  expect([identifies(team), discord.gateway.resumes]).toEqual([1, 2]);
   expect(logged(team, "may have been missed")).toBe(0);
 });
 
@@ -65,7 +75,7 @@ it("keeps its session while the gateway is unreachable", async () => {
   const { discord } = team;
   discord.gateway.down = true;
   discord.gateway.cut();
-  await expect.poll(() => logged(team, "the connection to Discord was lost"), { timeout: 10_000 }).toBeGreaterThan(2);
+  await expect.poll(() => logged(team, "the connection to Discord was lost")).toBeGreaterThan(2);
   expect(() => team.bot.check()).toThrow(/The connection to Discord is down since 2/);
   discord.gateway.down = false;
   await discord.until(() => discord.gateway.resumes === 1);
@@ -75,14 +85,15 @@ it("keeps its session while the gateway is unreachable", async () => {
 it("logs the period of missed events when its session is lost", async () => {
   const team = await openTeam();
   const { discord } = team;
+  team.pass(identifyPauseMs);
   discord.gateway.invalidate(false);
-  await expect.poll(() => logged(team, "events may have been missed between 20"), { timeout: 10_000 }).toBe(1);
+  await expect.poll(() => logged(team, "events may have been missed between 20")).toBe(1);
   expect(identifies(team)).toBe(2);
   await team.bot.close();
   discord.gateway.forget();
   team.pass(3_600_000);
   await team.restart();
-  await expect.poll(() => logged(team, "events may have been missed"), { timeout: 10_000 }).toBe(2);
+  await expect.poll(() => logged(team, "events may have been missed")).toBe(2);
   const { context } = team.log.findLast(({ message }) => message.includes("missed")) ?? { context: {} };
   const { from, to } = context as { from: string; to: string };
   expect(Date.parse(to) - Date.parse(from)).toBeGreaterThanOrEqual(3_600_000);
@@ -101,7 +112,7 @@ it("reports a revoked token and sends no more requests", async () => {
     mayBeDuplicate: false,
     runId: null,
     actor: null,
-    signal: AbortSignal.timeout(1000),
+    signal: never,
   };
   const reply = () => notifier.reply({ text: "hello", tone: "result", mentions: [] }, "100000000000000001", delivery);
   await expect(reply()).rejects.toMatchObject({
@@ -120,7 +131,7 @@ it("reports a token that was revoked while it had no session", async () => {
   discord.gateway.invalidate(false);
   await discord.until(() => discord.gateway.closes.length > 0);
   discord.revokeToken();
-  await expect.poll(() => logged(team, "Discord rejected the bot token"), { timeout: 10_000 }).toBe(1);
+  await expect.poll(() => logged(team, "Discord rejected the bot token")).toBe(1);
   expect(() => team.bot.check()).toThrow("Discord rejected the bot token");
 });
 

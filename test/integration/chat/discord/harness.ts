@@ -62,6 +62,9 @@ export interface Team {
   find(text: RegExp | string, channel?: string): MessageRecord;
 }
 
+/** The bot waits this long between its first two sessions, unless the clock is advanced. */
+export const identifyPauseMs = 5000;
+
 /** Rate limits that only tests about them reach. */
 const wideLimit = { count: 10_000, ms: 1000 };
 const wideLimits = { create: wideLimit, edit: wideLimit, webhook: wideLimit };

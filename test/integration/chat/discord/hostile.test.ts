@@ -10,11 +10,12 @@ import { faultsOf, isCode, markupIn, read, textOf } from "./assertions.ts";
 const now = 50_000;
 
 it("renders any card within Discord's limits, without markup or mentions", () => {
-  fc.assert(
-    fc.property(hostileCard, (card) => expectValid(card)),
-    { numRuns: 10_000 },
-  );
-}, 300_000);
+  fc.assert(fc.property(hostileCard, expectValid), { numRuns: 1000 });
+});
+
+it("renders ten thousand more cards within those limits", { tags: "full", timeout: 300_000 }, () => {
+  fc.assert(fc.property(hostileCard, expectValid), { numRuns: 10_000 });
+});
 
 it("renders cards of any size", () => {
   for (const card of hugeCards()) expectValid(card);

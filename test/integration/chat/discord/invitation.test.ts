@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { ids } from "../../../../packages/fake-discord/src/sample.ts";
 import { inviteUrl } from "../../../../src/chat/discord/permissions.ts";
-import { openTeam, read } from "./harness.ts";
+import { identifyPauseMs, openTeam, read } from "./harness.ts";
 
 it("registers its commands as soon as it is invited, and says until then that it is not", async () => {
   const team = await openTeam();
@@ -30,6 +30,7 @@ it.each(["of the same session", "after a restart that resumed the session", "tha
     const before = registered();
     if (when.includes("resumed")) await team.restart();
     if (when.includes("new session")) {
+      team.pass(identifyPauseMs);
       discord.gateway.down = true;
       discord.gateway.forget();
     }

@@ -5,6 +5,7 @@ import { DiscordRateBudget } from "../../../../src/chat/discord/rate-budget.ts";
 import { runCard } from "../../../../src/core/cards/run-card.ts";
 import { RateLimitedError, UndeliverableError, type Delivery } from "../../../../src/core/notifier.ts";
 import { ids } from "../../../../packages/fake-discord/src/sample.ts";
+import { never } from "../../../support/engine.ts";
 import { asking, openTeam, read, type Team } from "./harness.ts";
 
 const delivery = (key: string, channelRef = `discord:${ids.ops}`): Delivery => ({
@@ -13,7 +14,7 @@ const delivery = (key: string, channelRef = `discord:${ids.ops}`): Delivery => (
   mayBeDuplicate: false,
   runId: null,
   actor: null,
-  signal: AbortSignal.timeout(10_000),
+  signal: never,
 });
 
 async function cardsOf({ world }: Team, runId: string) {

@@ -1,5 +1,5 @@
 import { InteractionType } from "discord-api-types/v10";
-import { expect, it, vi } from "vitest";
+import { expect, it } from "vitest";
 import { Blueprint } from "../../../../src/core/cluster.ts";
 import { eventOf, never } from "../../../support/engine.ts";
 import { ids } from "../../../../packages/fake-discord/src/sample.ts";
@@ -157,7 +157,10 @@ it("updates cards after an outage of an hour", async () => {
   await api.answer(runId, { via: "discord", id: ids.bob, channel: ids.ops }, "yes");
   expect(await world.engine.finished(runId, never)).toMatchObject({ state: "done" });
   // The run may end before the closed connection is noticed.
-  await vi.waitFor(() => expect(() => team.bot.check()).toThrow("The connection to Discord is down"));
+  await expect
+    .poll(() => team.log.some(({ message }) => message.includes("connection to Discord was lost")))
+    .toBe(true);
+  expect(() => team.bot.check()).toThrow("The connection to Discord is down");
   team.pass(60 * minutes);
   comeBack();
   await discord.until(() => read(card).includes("All nodes are back."));

@@ -74,7 +74,7 @@ it("keeps details out of the channel when a moderator locks the thread, but neit
     mayBeDuplicate: false,
     runId: null,
     actor: null,
-    signal: AbortSignal.timeout(10_000),
+    signal: never,
   });
   const { notifier } = team.bot;
   await notifier.reply({ text: "a detail", tone: "log", mentions: [] }, thread, delivery("log"));
