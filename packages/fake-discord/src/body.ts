@@ -1,7 +1,6 @@
 import type { Context } from "hono";
-import { invalidForm, refusals, refuseFields } from "./errors.ts";
+import { invalidForm, refusals } from "./errors.ts";
 import type { Upload } from "./messages.ts";
-import { spec } from "./spec.ts";
 
 /** What a file and a request may have without boosts. */
 const maxFileBytes = 10 * 1024 * 1024;
@@ -13,20 +12,18 @@ export interface Body {
   readonly uploads: readonly Upload[];
 }
 
-/** The path behind `/api/v10`, as the OpenAPI document has it. */
+/** The path behind `/api/v10`. */
 export function barePath(context: Context): string {
   return new URL(context.req.url).pathname.replace(/^\/api\/v10/, "");
 }
 
-/** Reads JSON or multipart and holds it against Discord's OpenAPI document; throws the 50035. */
+/** Reads JSON or multipart; the route checks the fields. */
 export async function readBody(context: Context): Promise<Body> {
   const type = context.req.header("content-type") ?? "";
   if (Number(context.req.header("content-length") ?? 0) > maxRequestBytes) throw refusals.tooLarge();
-  const body = type.startsWith("multipart/form-data")
+  return type.startsWith("multipart/form-data")
     ? await readMultipart(context)
     : { json: await readJson(context, type), uploads: [] };
-  refuseFields(spec.check(context.req.method, barePath(context), body.json));
-  return body;
 }
 
 async function readJson(context: Context, type: string): Promise<unknown> {

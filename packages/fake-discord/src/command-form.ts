@@ -2,18 +2,25 @@ import {
   ApplicationCommandOptionType as Option,
   ApplicationCommandType,
   ApplicationIntegrationType,
+  EntryPointCommandHandlerType,
   InteractionContextType,
 } from "discord-api-types/v10";
 import { z } from "zod";
 import { readForm, refuseFields } from "./errors.ts";
 import type { FieldError } from "./errors.ts";
+import { channelTypes, choice, localize, refuseDuplicates, snowflake } from "./fields.ts";
 
 /** The numbers of "Application Commands" in Discord's documentation. */
 const name = z.string().regex(/^[-_'\p{L}\p{N}\p{sc=Deva}\p{sc=Thai}]{1,32}$/u);
 const description = z.string().min(1).max(100);
-const choice = z.object({ name: z.string().min(1).max(100), value: z.union([z.string().max(100), z.number()]) });
-const common = { name, description, required: z.boolean().nullish() };
-const length = z.number().int().min(0).max(6000).nullish();
+const commandName = z.string().min(1).max(32);
+const translations = { name_localizations: localize(commandName), description_localizations: localize(description) };
+const common = { name, description, ...translations, required: z.boolean().nullish() };
+const length = z.int().max(6000);
+/** Discord has 54 bits for permissions. */
+const permissions = z
+  .union([z.string().regex(/^\d+$/), z.int().min(0)])
+  .refine((bits) => Number(bits) <= 2 ** 54, "Unknown permissions");
 
 const valueOption = z.discriminatedUnion("type", [
   z.object({
@@ -21,29 +28,39 @@ const valueOption = z.discriminatedUnion("type", [
     ...common,
     choices: z.array(choice).max(25).nullish(),
     autocomplete: z.boolean().nullish(),
-    min_length: length,
-    max_length: length,
+    min_length: length.min(0).nullish(),
+    max_length: length.min(1).nullish(),
   }),
   z.object({
-    type: z.literal([Option.Integer, Option.Number]),
+    type: z.literal(Option.Integer),
+    ...common,
+    choices: z
+      .array(choice.extend({ value: z.int() }))
+      .max(25)
+      .nullish(),
+    autocomplete: z.boolean().nullish(),
+    min_value: z.int().nullish(),
+    max_value: z.int().nullish(),
+  }),
+  z.object({
+    type: z.literal(Option.Number),
     ...common,
     choices: z.array(choice).max(25).nullish(),
     autocomplete: z.boolean().nullish(),
     min_value: z.number().nullish(),
     max_value: z.number().nullish(),
   }),
-  z.object({ type: z.literal(Option.Channel), ...common, channel_types: z.array(z.number()).nullish() }),
+  z.object({ type: z.literal(Option.Channel), ...common, channel_types: channelTypes.nullish() }),
   z.object({
     type: z.literal([Option.Boolean, Option.User, Option.Role, Option.Mentionable, Option.Attachment]),
     ...common,
   }),
 ]);
 const values = z.array(valueOption).max(25).nullish();
-const sub = z.object({ type: z.literal(Option.Subcommand), name, description, options: values });
+const sub = z.object({ type: z.literal(Option.Subcommand), ...common, options: values });
 const group = z.object({
   type: z.literal(Option.SubcommandGroup),
-  name,
-  description,
+  ...common,
   options: z.array(sub).min(1).max(25),
 });
 const anyOption = z.discriminatedUnion("type", [...valueOption.options, sub, group]);
@@ -53,12 +70,16 @@ const commandForm = z.object({
   type: z
     .literal([ApplicationCommandType.ChatInput, ApplicationCommandType.User, ApplicationCommandType.Message])
     .default(ApplicationCommandType.ChatInput),
-  name: z.string().min(1).max(32),
+  id: snowflake.nullish(),
+  name: commandName,
+  ...translations,
   description: z.string().max(100).nullish(),
   options: z.array(anyOption).max(25).nullish(),
-  default_member_permissions: z.union([z.string().regex(/^\d+$/), z.number().int()]).nullish(),
-  contexts: z.array(z.enum(InteractionContextType)).min(1).nullish(),
-  integration_types: z.array(z.enum(ApplicationIntegrationType)).min(1).nullish(),
+  default_member_permissions: permissions.nullish(),
+  dm_permission: z.boolean().nullish(),
+  contexts: refuseDuplicates(z.array(z.enum(InteractionContextType)).min(1)).nullish(),
+  integration_types: refuseDuplicates(z.array(z.enum(ApplicationIntegrationType)).min(1)).nullish(),
+  handler: z.enum(EntryPointCommandHandlerType).nullish(),
   nsfw: z.boolean().nullish(),
 });
 export type CommandForm = z.infer<typeof commandForm>;

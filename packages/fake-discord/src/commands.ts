@@ -44,7 +44,7 @@ export class Commands {
 
   /** Replaces all; a command that keeps its name and type keeps its id. */
   overwrite(guildId: string, body: unknown): readonly CommandRecord[] {
-    const forms = readForm(z.array(z.unknown()), body ?? []).map((each, at) => readCommand(each, [at]));
+    const forms = (readForm(z.array(z.unknown()).nullable(), body) ?? []).map((each, at) => readCommand(each, [at]));
     const key = ({ type, name }: CommandForm) => `${String(type)} ${name}`;
     const keys = forms.map(key);
     refuseFields(

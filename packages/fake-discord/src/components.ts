@@ -1,18 +1,12 @@
 import { ButtonStyle, ComponentType as Type } from "discord-api-types/v10";
 import { z } from "zod";
+import { channelTypes, emoji, mediaUrl, snowflake, url } from "./fields.ts";
 
 /** The numbers of "Component Reference" in Discord's documentation. */
-const snowflake = z.string().regex(/^\d{1,20}$/);
 const customId = z.string().min(1).max(100);
 const id = z.number().int().min(0).max(2_147_483_647).nullish();
 const text = z.string().min(1).max(4000);
-const media = z.looseObject({
-  url: z
-    .string()
-    .regex(/^(?:https?|attachment):\/\/\S+$/)
-    .max(2048),
-});
-const emoji = z.looseObject({ id: snowflake.nullish(), name: z.string().nullish(), animated: z.boolean().nullish() });
+const media = z.looseObject({ url: mediaUrl });
 const short = z.string().min(1).max(100);
 
 const complain = (code: string, message: string, path: (string | number)[] = []) =>
@@ -26,7 +20,7 @@ const button = z
     label: z.string().max(80).nullish(),
     emoji: emoji.nullish(),
     custom_id: customId.nullish(),
-    url: z.string().max(512).nullish(),
+    url: url.max(512).nullish(),
     sku_id: snowflake.nullish(),
     disabled: z.boolean().nullish(),
   })
@@ -83,12 +77,25 @@ const stringSelect = z
         complain("SELECT_COMPONENT_INVALID_MAX_VALUES", "More values than may be chosen", ["max_values"]),
       );
   });
-const entitySelect = z.object({
-  type: z.literal([Type.UserSelect, Type.RoleSelect, Type.MentionableSelect, Type.ChannelSelect]),
-  default_values: z.array(z.looseObject({ id: snowflake, type: z.enum(["user", "role", "channel"]) })).nullish(),
-  channel_types: z.array(z.number().int()).nullish(),
-  ...selecting,
-});
+/** What each kind of select offers. */
+const entities = {
+  [Type.UserSelect]: ["user"],
+  [Type.RoleSelect]: ["role"],
+  [Type.MentionableSelect]: ["user", "role"],
+  [Type.ChannelSelect]: ["channel"],
+};
+const entity = z.looseObject({ id: snowflake, type: z.enum(["user", "role", "channel"]) });
+const entitySelect = z
+  .object({
+    type: z.literal([Type.UserSelect, Type.RoleSelect, Type.MentionableSelect, Type.ChannelSelect]),
+    default_values: z.array(entity).max(25).nullish(),
+    channel_types: channelTypes.nullish(),
+    ...selecting,
+  })
+  .refine((it) => (it.default_values ?? []).every(({ type }) => entities[it.type].includes(type)), {
+    path: ["default_values"],
+    message: "A default value has not the type of its select",
+  });
 
 /** Up to five buttons, or one select. */
 const actionRow = z
@@ -115,7 +122,7 @@ const thumbnail = z.object({
   type: z.literal(Type.Thumbnail),
   id,
   media,
-  description: z.string().max(1024).nullish(),
+  description: z.string().min(1).max(1024).nullish(),
   spoiler: z.boolean().nullish(),
 });
 const section = z.object({
@@ -126,7 +133,7 @@ const section = z.object({
 });
 const galleryItem = z.object({
   media,
-  description: z.string().max(1024).nullish(),
+  description: z.string().min(1).max(1024).nullish(),
   spoiler: z.boolean().nullish(),
 });
 const gallery = z.object({ type: z.literal(Type.MediaGallery), id, items: z.array(galleryItem).min(1).max(10) });

@@ -6,10 +6,12 @@ import {
   MessageType,
 } from "discord-api-types/v10";
 import type { APIInteraction, APIMessage } from "discord-api-types/v10";
-import { z } from "zod";
+import type { z } from "zod";
+import { callbackForm, choicesForm, deferredForm } from "./callback-form.ts";
 import { modalForm } from "./components.ts";
 import type { ModalForm } from "./components.ts";
 import { invalidForm, readForm, refuseFields, refusals } from "./errors.ts";
+import type { choice } from "./fields.ts";
 import { ofTree, readMessage } from "./message-form.ts";
 import type { Messages, MessageRecord, Origin, Upload } from "./messages.ts";
 import type { ChannelRecord, DiscordState } from "./state.ts";
@@ -28,10 +30,6 @@ const fitting: Readonly<Partial<Record<InteractionType, readonly Response[]>>> =
   [InteractionType.ModalSubmit]: replying,
 };
 
-const choice = z.object({
-  name: z.string().min(1).max(100),
-  value: z.union([z.string().max(100), z.number()]),
-});
 /** What a person may choose from while typing. */
 export type Choice = z.infer<typeof choice>;
 
@@ -84,10 +82,6 @@ export class Interaction {
   }
 }
 
-const callbackForm = z.object({ type: z.enum(Response), data: z.unknown().optional() });
-const choicesForm = z.object({ choices: z.array(choice).max(25) });
-const deferredForm = z.looseObject({ flags: z.number().int().nullish() });
-
 /** All interactions, and the rules by which they are answered. */
 export class Interactions {
   readonly all: Interaction[] = [];
@@ -138,6 +132,7 @@ export class Interactions {
       const flags = this.#deferredFlags(interaction, data);
       interaction.original = this.#say(interaction, {}, [], flags, { flags: MessageFlags.Loading });
     } else if (type === Response.UpdateMessage || type === Response.DeferredMessageUpdate) {
+      if (type === Response.DeferredMessageUpdate) readForm(deferredForm, data, at);
       interaction.original = interaction.source;
       const { source } = interaction;
       if (type === Response.UpdateMessage && source !== null)

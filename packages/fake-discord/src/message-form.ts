@@ -4,53 +4,7 @@ import { legacyComponent, topComponent } from "./components.ts";
 import type { TopComponent } from "./components.ts";
 import { readForm, refuseFields, refusals } from "./errors.ts";
 import type { FieldError } from "./errors.ts";
-
-const url = z.string().regex(/^(?:https?|attachment):\/\/\S+$/);
-const embed = z.looseObject({
-  title: z.string().max(256).nullish(),
-  description: z.string().max(4096).nullish(),
-  url: url.nullish(),
-  color: z.number().int().min(0).max(0xffffff).nullish(),
-  fields: z
-    .array(z.looseObject({ name: z.string().min(1).max(256), value: z.string().min(1).max(1024) }))
-    .max(25)
-    .nullish(),
-  footer: z.looseObject({ text: z.string().max(2048) }).nullish(),
-  author: z.looseObject({ name: z.string().max(256) }).nullish(),
-});
-const ids = z.array(z.string().regex(/^\d+$/)).max(100);
-
-/** The fields of a message that Discord lets a bot send; 25 characters of nonce, 10 files, 10 embeds. */
-const messageForm = z.object({
-  content: z.string().max(2000).nullish(),
-  embeds: z.array(embed).max(10).nullish(),
-  components: z.array(z.unknown()).nullish(),
-  flags: z.number().int().min(0).nullish(),
-  tts: z.boolean().nullish(),
-  poll: z.unknown().optional(),
-  sticker_ids: z.array(z.string()).max(3).nullish(),
-  nonce: z.union([z.string().max(25), z.number().int()]).nullish(),
-  enforce_nonce: z.boolean().nullish(),
-  message_reference: z.looseObject({ message_id: z.string() }).nullish(),
-  allowed_mentions: z
-    .object({
-      parse: z.array(z.enum(["roles", "users", "everyone"])).nullish(),
-      roles: ids.nullish(),
-      users: ids.nullish(),
-      replied_user: z.boolean().nullish(),
-    })
-    .nullish(),
-  attachments: z
-    .array(
-      z.object({
-        id: z.union([z.string(), z.number()]).transform(String),
-        filename: z.string().min(1).max(1024).nullish(),
-        description: z.string().max(1024).nullish(),
-      }),
-    )
-    .max(10)
-    .nullish(),
-});
+import { messageForm } from "./message-fields.ts";
 
 /** The form of a message that a client sends, checked without its context. */
 export type MessageForm = Omit<z.infer<typeof messageForm>, "components"> & {

@@ -188,7 +188,7 @@ export class Messages {
     const { wire } = message;
     if (form.content !== undefined) wire.content = form.content ?? "";
     if (form.embeds !== undefined)
-      wire.embeds = (form.embeds ?? []).map((embed) => ({ type: EmbedType.Rich, ...embed }) as APIEmbed);
+      wire.embeds = (form.embeds ?? []).map((embed) => ({ ...embed, type: EmbedType.Rich }) as APIEmbed);
     const had = wire.flags ?? 0;
     if (form.flags != null) {
       const ignored = form.flags & ~(settable | MessageFlags.Ephemeral | had);

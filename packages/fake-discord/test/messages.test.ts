@@ -11,6 +11,24 @@ const row = (...components: unknown[]) => ({ type: 1, components });
 /** What Discord refuses, and the complaint that says so. */
 const refused: readonly (readonly [what: string, body: Record<string, unknown>, complaint: string])[] = [
   ["2,001 characters", { content: "x".repeat(2001) }, "content[BASE_TYPE_MAX_LENGTH]"],
+  [
+    "a reply to something that is no id",
+    { content: "x", message_reference: { message_id: "no id" } },
+    "message_reference.message_id[",
+  ],
+  [
+    "a reply of an unknown type",
+    { content: "x", message_reference: { message_id: "1", type: "reply" } },
+    "message_reference.type[",
+  ],
+  ["a user who is allowed twice", { content: "x", allowed_mentions: { users: ["1", "1"] } }, "allowed_mentions.users["],
+  [
+    "a role in a select of users",
+    {
+      components: [{ type: 1, components: [{ type: 5, custom_id: "a", default_values: [{ type: "role", id: "1" }] }] }],
+    },
+    "default_values[",
+  ],
   ["eleven embeds", { embeds: Array.from({ length: 11 }, () => ({ title: "x" })) }, "embeds[BASE_TYPE_MAX_LENGTH]"],
   [
     "embeds of more than 6,000 characters",

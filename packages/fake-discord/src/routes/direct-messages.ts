@@ -2,11 +2,13 @@ import type { Hono } from "hono";
 import { z } from "zod";
 import { readBody } from "../body.ts";
 import { readForm, refusals } from "../errors.ts";
+import { snowflake } from "../fields.ts";
 import type { RouteContext } from "../settings.ts";
 import type { ChannelRecord, DiscordState } from "../state.ts";
 import { channelView } from "../views.ts";
 
-const form = z.object({ recipient_id: z.string().regex(/^\d+$/) });
+/** `access_tokens` and `nicks` open a group conversation, which is not played here and is refused. */
+const form = z.object({ recipient_id: snowflake, access_tokens: z.null().optional(), nicks: z.null().optional() });
 
 /** Opens the conversation of the bot and a user, or finds it again. */
 export function directMessageRoutes(routes: Hono, { state, snowflakes }: RouteContext): void {

@@ -1,18 +1,12 @@
+// @module-tag full
 import { InteractionResponseType as Response, Routes } from "discord-api-types/v10";
 import { expect, test } from "vitest";
+import { hasOutsideData } from "../../../test/support/outside-data.ts";
 import { ids } from "../src/sample.ts";
-import { missingSpec, spec } from "../src/spec.ts";
-import { build, discordFor, guildCommands, messagesOf, post, refusal, restFor } from "./harness.ts";
+import { build, discordFor, guildCommands, messagesOf } from "./harness.ts";
+import { spec } from "./spec.ts";
 
-test.skipIf(missingSpec !== null)(`bodies are held against Discord's document too ${missingSpec ?? ""}`, async () => {
-  const discord = await discordFor();
-  const rest = restFor(discord);
-  const error = await refusal(post(rest, { content: "x", message_reference: { message_id: "1", type: "reply" } }));
-  expect(error.message).toContain("message_reference");
-  expect(spec.check("POST", messagesOf, { content: "x" })).toEqual([]);
-});
-
-test.skipIf(missingSpec !== null)(`answers are as documented ${missingSpec ?? ""}`, async () => {
+test.skipIf(!hasOutsideData)("answers are as documented", async () => {
   const discord = await discordFor();
   const wrong: unknown[] = [];
   const ask = async (method: string, path: string, body?: unknown) => {

@@ -1,43 +1,71 @@
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { Ajv2020 } from "ajv/dist/2020.js";
-import type { ErrorObject, ValidateFunction } from "ajv/dist/2020.js";
+import type { ValidateFunction } from "ajv/dist/2020.js";
 import addFormats from "ajv-formats";
 import { z } from "zod";
-import type { FieldError } from "./errors.ts";
-
-const file = new URL("../../../../shared/specs/discord-openapi.json", import.meta.url).pathname;
-/** Why bodies are not held against Discord's OpenAPI document; null where it is there. */
-export const missingSpec = existsSync(file) ? null : `no OpenAPI document at ${file}`;
+import { findOutsideData } from "../../../test/support/outside-data.ts";
+import { type Boundaries, exceedLimit } from "./mutations.ts";
 
 const document = z.looseObject({ paths: z.record(z.string(), z.record(z.string(), z.unknown())) });
 type Json = z.core.util.JSONType;
 
-/** Discord's OpenAPI document, read when first asked. One for all stand-ins, because compiling takes a second. */
+/** Discord's OpenAPI document, read when first asked. One for all tests, because compiling takes a second. */
 class Spec {
   readonly #ajv = new Ajv2020({ strict: false, allErrors: true, logger: false });
   readonly #paths: [RegExp, string, Record<string, unknown>][] = [];
-  readonly #compiled = new Map<string, ValidateFunction | null>();
+  readonly #compiled = new Map<string, ValidateFunction>();
   #document: unknown = null;
 
-  /** What the document has against the body of a request; nothing where it has no body or is not there. */
-  check(method: string, path: string, body: unknown): FieldError[] {
+  /** What the document has against the body of a request. */
+  check(method: string, path: string, body: unknown): string[] {
     return this.#hold(method, path, ["requestBody"], numbersOfBits(body));
   }
 
   /** What the document has against the body of an answer. */
-  checkAnswer(method: string, path: string, status: number, body: unknown): FieldError[] {
+  checkAnswer(method: string, path: string, status: number, body: unknown): string[] {
     return this.#hold(method, path, ["responses", String(status)], body);
   }
 
-  #hold(method: string, path: string, place: readonly string[], body: unknown): FieldError[] {
-    if (missingSpec !== null) return [];
+  /** All fields that the body of a request can have, at any depth, with values beyond their limits. */
+  findBoundaries(method: string, path: string): Boundaries {
+    const boundaries = new Map<string, unknown[]>();
+    const visited = new Set<string>();
+    const visit = (schema: unknown, field: string): void => {
+      if (typeof schema !== "object" || schema === null) return;
+      const key = `${field} ${JSON.stringify(schema)}`;
+      if (visited.has(key)) return;
+      visited.add(key);
+      if (!boundaries.has(field)) boundaries.set(field, []);
+      for (const [keyword, value] of Object.entries(schema)) {
+        if (keyword === "$ref") visit(this.#read(String(value).split("/").slice(1)), field);
+        else if (keyword === "properties") for (const [name, inner] of Object.entries(value)) visit(inner, name);
+        else if (typeof value === "number") boundaries.get(field)?.push(...exceedLimit(keyword, value));
+        else visit(value, field);
+      }
+    };
+    visit(this.#read(this.#locate(method, path, ["requestBody"])), "");
+    return new Map([...boundaries].map(([field, values]) => [field, [...new Set(values)]]));
+  }
+
+  #hold(method: string, path: string, place: readonly string[], body: unknown): string[] {
+    const key = `${method} ${path} ${place.join()}`;
+    const validate = this.#compiled.get(key) ?? this.#compile(this.#locate(method, path, place));
+    this.#compiled.set(key, validate);
+    if (validate(body)) return [];
+    return (validate.errors ?? []).map(({ instancePath, message }) => `${instancePath} ${message ?? ""}`);
+  }
+
+  /** Where the document has the schema of a body. @throws when it lacks the route. */
+  #locate(method: string, path: string, place: readonly string[]): string[] {
     this.#load();
     const verb = method.toLowerCase();
     const found = this.#paths.find(([pattern, , methods]) => pattern.test(path) && verb in methods);
-    if (found === undefined) return [];
-    const validate = this.#compile(["paths", found[1], verb, ...place, "content", "application/json", "schema"]);
-    if (validate === null || validate(body)) return [];
-    return fieldErrors(validate.errors ?? []);
+    if (found === undefined) throw new Error(`Discord's OpenAPI document has no ${method} ${path}`);
+    return ["paths", found[1], verb, ...place, "content", "application/json", "schema"];
+  }
+
+  #read(place: readonly string[]): unknown {
+    return place.reduce<unknown>((inner, part) => Object(inner)[part], this.#document);
   }
 
   #load(): void {
@@ -47,7 +75,7 @@ class Spec {
     // `attachment://` addresses of files in the same request are URIs too.
     this.#ajv.addFormat("uri", (value: string) => URL.canParse(value));
     // Not checked with zod, which takes seconds for a megabyte.
-    const json = JSON.parse(readFileSync(file, "utf8")) as Json;
+    const json = JSON.parse(readFileSync(findOutsideData("discord-openapi.json"), "utf8")) as Json;
     const parsed = document.parse(byType(json, typesOf(json)));
     this.#document = parsed;
     this.#ajv.addSchema(parsed, "discord");
@@ -55,16 +83,10 @@ class Spec {
       this.#paths.push([new RegExp(`^${path.replaceAll(/\{[^}]+\}/g, "[^/]+")}$`), path, methods]);
   }
 
-  /** The schema at a place of the document; null where there is none. */
-  #compile(place: readonly string[]): ValidateFunction | null {
+  /** The schema at a place of the document. @throws where there is none. */
+  #compile(place: readonly string[]): ValidateFunction {
     const pointer = place.map((part) => encodeURIComponent(part.replaceAll("~", "~0").replaceAll("/", "~1"))).join("/");
-    let validate = this.#compiled.get(pointer);
-    if (validate === undefined) {
-      const schema = place.reduce<unknown>((inner, part) => Object(inner)[part], this.#document);
-      validate = schema === undefined ? null : this.#ajv.compile({ $ref: `discord#/${pointer}` });
-      this.#compiled.set(pointer, validate);
-    }
-    return validate;
+    return this.#ajv.compile({ $ref: `discord#/${pointer}` });
   }
 }
 
@@ -109,33 +131,6 @@ function numbersOfBits(body: unknown): unknown {
   if (typeof body !== "object" || body === null) return body;
   const bits = (body as Record<string, unknown>)["default_member_permissions"];
   return typeof bits === "string" && /^\d+$/.test(bits) ? { ...body, default_member_permissions: Number(bits) } : body;
-}
-
-/** What is wrong, without that the other branches of a union do not fit either. */
-function fieldErrors(errors: readonly ErrorObject[]): FieldError[] {
-  const telling = errors.filter(
-    ({ keyword, params }) => !["oneOf", "anyOf", "if"].includes(keyword) && params["type"] !== "null",
-  );
-  const chosen = telling.length > 0 ? telling : errors;
-  return [...new Map(chosen.map(fieldError).map((each) => [JSON.stringify(each), each])).values()].slice(0, 5);
-}
-
-function fieldError({ instancePath, keyword, params, message }: ErrorObject): FieldError {
-  const path = instancePath.split("/").slice(1);
-  const limit = String(params["limit"]);
-  if (keyword === "required")
-    return {
-      path: [...path, String(params["missingProperty"])],
-      code: "BASE_TYPE_REQUIRED",
-      message: "This field is required",
-    };
-  if (keyword === "maxLength" || keyword === "maxItems")
-    return { path, code: "BASE_TYPE_MAX_LENGTH", message: `Must be ${limit} or fewer in length.` };
-  if (keyword === "minLength" || keyword === "minItems")
-    return { path, code: "BASE_TYPE_BAD_LENGTH", message: `Must be at least ${limit} in length.` };
-  if (keyword === "enum" || keyword === "const")
-    return { path, code: "BASE_TYPE_CHOICES", message: `${message ?? ""} ${JSON.stringify(params)}` };
-  return { path, code: "BASE_TYPE_INVALID", message: `${message ?? ""} ${JSON.stringify(params)}` };
 }
 
 export const spec = new Spec();
