@@ -3,9 +3,11 @@
  * Functions and types are exported here under both; members are in `deprecated-members.ts`.
  */
 import type { z } from "zod";
+import type { Blueprint } from "./core/blueprint.ts";
 import { command, type Command } from "./core/command.ts";
 import { operationWithReader, type Operation, type StateReader } from "./core/operation.ts";
 import type { Playbook } from "./core/playbook.ts";
+import { findReservedNames as findAmongSites } from "./core/reserved-names.ts";
 
 export { waitUntilServing as untilServes } from "../playbooks/steps/wait-until-serving.ts";
 export { waitUntilTrue as untilHolds, type Condition as Proof } from "../playbooks/steps/wait-until-true.ts";
@@ -52,6 +54,10 @@ export {
   type LastChange as Claim,
 } from "./core/target.ts";
 export { describeStartTime as since, restartedSince as restarted, unitStartTime as startOf } from "./ops/restart.ts";
+
+/** The keys of `site.database` whose names are taken. Extensions may give a blueprint without `sites`. */
+export const findReservedNames = ({ site, sites = [] }: Pick<Blueprint, "site"> & Partial<Pick<Blueprint, "sites">>) =>
+  findAmongSites({ site, sites });
 
 type ReaderParts<S extends object, Q, A> = Parameters<typeof operationWithReader<S, Q, A>>[1];
 

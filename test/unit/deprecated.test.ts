@@ -23,6 +23,12 @@ it("exports all that extensions could import before", () => {
   expect(nonet).toMatchObject({ acceptOldMembers, acceptOldCommandMembers, commandFor, converge, playbook });
 });
 
+it("finds reserved names in a blueprint without sites", () => {
+  const { site } = nonet.Blueprint.parse({ name: "prod", operators: ["198.51.100.7/32"] });
+  const found = nonet.findReservedNames({ site: { ...site, database: { ...site.database, user: "root" } } });
+  expect(found).toMatchObject([{ key: "user", value: "root" }]);
+});
+
 it("declares a command by commandFor as by command", () => {
   expect(commandFor(restart, text)).toEqual(command({ ...text, playbook: restart }));
 });
