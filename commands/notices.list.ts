@@ -7,6 +7,7 @@ import { noticeToJson, type Notice } from "../src/core/notice.ts";
 import { formatAgo, formatDuration, pluralize } from "../src/core/format.ts";
 import { uniqueCommands } from "../playbooks/steps/inspection.ts";
 import { describeMute } from "./shared/mutes.ts";
+import { selectColumns, type Table } from "../src/core/cards/table.ts";
 
 export default command({
   name: "notices list",
@@ -23,14 +24,12 @@ export default command({
       ...taken.map((notice) => describeTaken(notice, now)),
       ...mutes.map((mute) => describeMute(mute, now)),
     ].join("\n");
-    // On a phone, only the first columns of a table are visible.
-    const columns = ["notice", "since", "severity", "times", "details", "no.", "id"];
     const count = open.length === 0 ? "No unacknowledged notices" : pluralize(open.length, "unacknowledged notice");
     const rows = open.map((notice) => row(notice, now, all.indexOf(notice) + 1));
     return respond({
       ok: true,
       verdict: `${count}${taken.length === 0 ? "" : `, ${taken.length} being worked on`}.`,
-      ...(open.length === 0 ? {} : { table: { columns, rows } }),
+      ...(open.length === 0 ? {} : { table: toTable(rows) }),
       ...(text === "" ? {} : { text }),
       ...(open.length === 0 ? {} : { next: suggestCommands(open, cluster) }),
       data: { notices: open.map(noticeToJson), taken: taken.map(noticeToJson) },
@@ -41,8 +40,15 @@ export default command({
 const describeTaken = ({ title, severity, firstAt, acknowledgedBy }: Notice, now: number): string =>
   `${acknowledgedBy} works on: ${title} (${severity}, for ${formatDuration(now - firstAt)})`;
 
+function toTable(rows: Table["rows"]): Table {
+  const table = { columns: ["id", "severity", "notice", "times", "since", "details", "no."], rows };
+  // On a phone, only the first columns of a table are visible.
+  const noticeFirst = selectColumns(table, ["notice", "since", "severity", "times", "details", "no.", "id"]);
+  return { ...table, card: noticeFirst, secondLayout: noticeFirst };
+}
+
 function row({ id, severity, title, count, firstAt, text }: Notice, now: number, number: number): string[] {
-  return [title, formatAgo(now - firstAt), severity, String(count), text, String(number), shortId(id)];
+  return [shortId(id), severity, title, String(count), formatAgo(now - firstAt), text, String(number)];
 }
 
 /** What helps with the first few notices, and to acknowledge what is listed. */

@@ -6,6 +6,7 @@ import { shortId } from "../src/core/cards/run-summary.ts";
 import { commandLineOf } from "../src/core/cards/run-queue-position.ts";
 import { runCard } from "../src/core/cards/run-card.ts";
 import { formatAgo, pluralize } from "../src/core/format.ts";
+import { selectColumns, type Table } from "../src/core/cards/table.ts";
 
 export default command({
   name: "runs list",
@@ -22,11 +23,7 @@ export default command({
     return respond({
       ok: true,
       verdict: `${count}${unlisted(more)}; the last ${runs.length - open} finished ones are listed.`,
-      table: {
-        // On a phone, only the first columns of a table are visible; scripts take the id from the first one.
-        columns: ["run", "command", "state", "since", "by", "result", "no."],
-        rows: runs.map((run) => row(run, now, numberOf(run))),
-      },
+      table: toTable(runs.map((run) => row(run, now, numberOf(run)))),
       data: {
         runs: runs.map(({ id, playbook, cluster: of, actor, state }) => ({ id, playbook, cluster: of, actor, state })),
       },
@@ -36,8 +33,15 @@ export default command({
 
 const unlisted = (more: number): string => (more === 0 ? "" : ` (${more} of them not listed)`);
 
+function toTable(rows: Table["rows"]): Table {
+  const table = { columns: ["run", "command", "by", "state", "since", "result", "no."], rows };
+  // On a phone, only the first columns of a table are visible.
+  const stateFirst = selectColumns(table, ["run", "command", "state", "since", "by", "result", "no."]);
+  return { ...table, card: stateFirst, secondLayout: stateFirst };
+}
+
 function row(run: RunView, now: number, number: string): string[] {
   const age = formatAgo(now - Date.parse(run.finishedAt ?? run.queuedAt));
   const { verdict, question } = runCard(run);
-  return [shortId(run.id), commandLineOf(run), run.state, age, run.actor, question?.text ?? verdict, number];
+  return [shortId(run.id), commandLineOf(run), run.actor, run.state, age, question?.text ?? verdict, number];
 }

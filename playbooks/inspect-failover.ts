@@ -78,6 +78,7 @@ function toReport(role: PairRole, dead: string, survivor: string, transition: Tr
     findings,
     table: {
       columns: ["resource", "now", `if ${dead} dies`],
+      keys: ["resource", "now", "afterFailure"],
       rows: ids.map((id) => [id, locations(before, id), locations(after, id)]),
     },
     lines:

@@ -4,6 +4,7 @@ import { joinWithOr } from "../core/format.ts";
 import type { RunView } from "../core/run-events.ts";
 import type { Result } from "../core/playbook.ts";
 import { describeRunState } from "../core/cards/run-summary.ts";
+import { toCardTable } from "../core/cards/table.ts";
 
 /** How a run ended, also when it did not come to its own end; `null` while it goes on. */
 export function resultOf(view: RunView): Result | null {
@@ -25,7 +26,7 @@ export function resultCard(title: string, result: Result): Card {
     state: result.ok ? "done" : "failed",
     verdict: result.verdict,
     nextStep: next.length === 0 ? null : `Next step: ${joinWithOr(next.map(({ command }) => command))}`,
-    table: result.table ?? null,
+    table: toCardTable(result.table),
     text: result.text ?? null,
     diff: result.diff ?? [],
     actions: commandActions(next),

@@ -1,5 +1,5 @@
 import { valueIfKnown } from "../core/fact.ts";
-import type { Table } from "../core/cards/table.ts";
+import { createComparisonTable, type Table } from "../core/cards/table.ts";
 import type { DrbdState } from "../ops/facts/drbd.ts";
 import type { DiskObservation } from "./disks.ts";
 
@@ -11,14 +11,12 @@ export function drbdTable(observations: readonly DiskObservation[]): Table {
       return state === undefined ? "unknown" : state === null ? "not up" : of(state);
     }),
   ];
-  return {
-    columns: ["what", ...observations.map(({ node }) => node.name)],
-    rows: [
-      cells("connection", ({ connection }) => connection),
-      cells("role", ({ role }) => role),
-      cells("own disk", ({ disk }) => disk),
-      cells("peer disk", ({ peerDisk }) => peerDisk),
-      cells("out of sync", ({ outOfSyncKib }) => `${outOfSyncKib} KiB`),
-    ],
-  };
+  const nodes = observations.map(({ node }) => node.name);
+  return createComparisonTable(nodes, [
+    cells("connection", ({ connection }) => connection),
+    cells("role", ({ role }) => role),
+    cells("own disk", ({ disk }) => disk),
+    cells("peer disk", ({ peerDisk }) => peerDisk),
+    cells("out of sync", ({ outOfSyncKib }) => `${outOfSyncKib} KiB`),
+  ]);
 }

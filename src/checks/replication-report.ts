@@ -1,6 +1,6 @@
 import type { Node } from "../core/cluster.ts";
 import { valueIfKnown } from "../core/fact.ts";
-import type { Table } from "../core/cards/table.ts";
+import { createComparisonTable, type Table } from "../core/cards/table.ts";
 import { formatAgo } from "../core/format.ts";
 import type { DatabaseState } from "../ops/facts/database.ts";
 import { databaseStates } from "./consistency/observation.ts";
@@ -40,21 +40,19 @@ export function replicationTable(observations: readonly DatabaseObservation[], w
     }),
   ];
   const none = (text: string) => (text === "" ? "–" : text);
-  return {
-    columns: ["what", ...observations.map(({ node }) => node.name)],
-    rows: [
-      cells("role", (_, { name }) => (writer === undefined ? "unknown" : name === writer ? "active" : "standby")),
-      cells("accepts writes", ({ readOnly }) => (readOnly ? "no" : "yes")),
-      cells("receives", ({ source }) => source?.receives ?? "no source"),
-      cells("applies", ({ source }) => source?.applies ?? "–"),
-      cells("lag", ({ source }) => (source?.lag === null || source === null ? "unknown" : `${source.lag} s`)),
-      cells("written", ({ written }) => none(written)),
-      cells("applied", ({ applied }) => none(applied)),
-      cells("next event", ({ source }) => source?.at ?? "–"),
-      cells("auto-increment", ({ autoIncrement: { step, offset } }) => `${offset}, ${offset + step}, …`),
-      cells("semi-sync", ({ semiSync }) => `source ${semiSync.source}, replica ${semiSync.replica}`),
-    ],
-  };
+  const nodes = observations.map(({ node }) => node.name);
+  return createComparisonTable(nodes, [
+    cells("role", (_, { name }) => (writer === undefined ? "unknown" : name === writer ? "active" : "standby")),
+    cells("accepts writes", ({ readOnly }) => (readOnly ? "no" : "yes")),
+    cells("receives", ({ source }) => source?.receives ?? "no source"),
+    cells("applies", ({ source }) => source?.applies ?? "–"),
+    cells("lag", ({ source }) => (source?.lag === null || source === null ? "unknown" : `${source.lag} s`)),
+    cells("written", ({ written }) => none(written)),
+    cells("applied", ({ applied }) => none(applied)),
+    cells("next event", ({ source }) => source?.at ?? "–"),
+    cells("auto-increment", ({ autoIncrement: { step, offset } }) => `${offset}, ${offset + step}, …`),
+    cells("semi-sync", ({ semiSync }) => `source ${semiSync.source}, replica ${semiSync.replica}`),
+  ]);
 }
 
 /** What to store for the next inspection. */

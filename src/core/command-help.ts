@@ -68,7 +68,8 @@ function explainCommand(about: Command): Result {
     description,
     required ? "required" : "optional",
   ]);
-  const table = rows.length === 0 ? {} : { table: { columns: ["option", "what", ""], rows } };
+  const keys = ["option", "what", "required"];
+  const table = rows.length === 0 ? {} : { table: { columns: ["option", "what", ""], keys, rows } };
   const text = `For example:\n${examplesOf(about).join("\n")}`;
   return { ok: true, verdict: `${usage(about)}: ${about.summary}.`, ...table, text };
 }

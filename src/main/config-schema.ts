@@ -7,6 +7,7 @@ import { WebConfig } from "../chat/web/settings.ts";
 import { Blueprint, ClusterName } from "../core/cluster.ts";
 import { Token } from "../core/secret.ts";
 import { isLocalHost } from "../desired/cidr.ts";
+import { jsonLayouts } from "./json-table.ts";
 
 /** Read before everything else, because access rules can name commands of extensions. */
 export const Extensions = z.object({
@@ -137,6 +138,10 @@ export const Environment = z.object({
     })
     .optional(),
   NONET_LOG_LEVEL: z.enum(["debug", "info", "warn", "error"]).default("info").describe("The least severe log entries."),
+  NONET_JSON_LAYOUT: z
+    .enum(jsonLayouts)
+    .default("1")
+    .describe("The [order of columns](scripts.md#tables) in `--json`."),
   ...ChatEnvironment.shape,
   HTTPS_PROXY: z
     .string()

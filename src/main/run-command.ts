@@ -10,6 +10,7 @@ import { withOldKeys } from "./deprecated-keys.ts";
 import { serviceError, serviceUser } from "./service/host.ts";
 import { findServiceBot, ownerOf } from "./service/service-bot.ts";
 import { machineOwner, readLogin, socketPath, stateDirOf, demoStateDirs } from "./state-dir.ts";
+import { readJsonLayout, toJsonTable, type JsonLayout } from "./json-table.ts";
 
 /** `npm run nonet -- '/cluster status demo' [--json] [--as USER] [--yes]`: runs one command; 0 if it succeeded. */
 export async function main(args: readonly string[]): Promise<number> {
@@ -28,17 +29,17 @@ export async function main(args: readonly string[]): Promise<number> {
   }
   const json = values.json === true;
   try {
+    const layout = readJsonLayout(process.env);
     return await withBot(async (socket, owner) => {
       const run = (line: string) =>
         runCommand(socket, line, { user: values.as ?? owner, login: readLogin(), json, yes: values.yes === true });
       const outcome = await run(text);
-      if (json) await printJson(outcome, run);
+      if (json) await printJson(outcome, run, layout);
       return outcome.result.ok ? 0 : 1;
     });
   } catch (error) {
     if (!json) throw error;
-    const failure = toFailure(error);
-    console.log(toJsonText({ ok: false, verdict: describeFailure(failure), failure }));
+    console.log(toErrorJson(error));
     return 1;
   }
 }
@@ -124,9 +125,10 @@ const Part = z.object({ records: z.array(z.json()), next: z.string().nullable() 
 export async function printJson(
   outcome: CommandOutcome,
   run: (line: string) => Promise<CommandOutcome>,
+  layout?: JsonLayout,
 ): Promise<void> {
   let part = Part.safeParse(outcome.result.data).data;
-  if (typeof part?.next !== "string") return console.log(toJson(outcome));
+  if (typeof part?.next !== "string") return console.log(toJson(outcome, layout));
   let count = 0;
   process.stdout.write('{"records":[');
   while (part !== undefined) {
@@ -143,9 +145,16 @@ const toJsonText = (value: unknown): string =>
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
 
+/** One line of JSON for a command that was refused, or got no answer. */
+export function toErrorJson(error: unknown): string {
+  const failure = toFailure(error);
+  return toJsonText({ ok: false, verdict: describeFailure(failure), failure });
+}
+
 /** One line of JSON: all that the command answered, and its data by their own keys. */
-export function toJson({ result }: Pick<CommandOutcome, "result">): string {
-  const { ok, verdict, table, text, diff } = result;
+export function toJson({ result }: Pick<CommandOutcome, "result">, layout: JsonLayout = "1"): string {
+  const { ok, verdict, text, diff } = result;
+  const table = result.table && toJsonTable(result.table, layout);
   const data = withOldKeys(result.data ?? null);
   return toJsonText({ ok, verdict, table, text, diff, ...(typeof data === "object" ? data : {}) });
 }

@@ -11,6 +11,7 @@ import { describeRunState, shortId } from "./run-summary.ts";
 import { commandLineOf } from "./run-queue-position.ts";
 import { runActions, visiblePlan } from "./run-actions.ts";
 import { joinWithAnd, pluralize } from "../format.ts";
+import { toCardTable } from "./table.ts";
 
 /** Creates the card of a run. */
 export function runCard(view: RunView): Card {
@@ -24,7 +25,7 @@ export function runCard(view: RunView): Card {
     facts: factsOf(view),
     checklist: view.steps.map((step) => stepOf(view, step)),
     question: questionOf(view),
-    table: view.result?.brief?.table ?? view.result?.table ?? evidence?.table ?? null,
+    table: toCardTable(view.result?.brief?.table ?? view.result?.table ?? evidence?.table),
     text: view.result?.text ?? evidence?.text ?? view.failure?.output ?? null,
     diff: diffOf(view),
     picture: needsPicture(view) ? pictureOf(view) : null,

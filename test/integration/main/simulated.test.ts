@@ -141,7 +141,7 @@ it.each(["/cluster status demo", "/cluster list", "/cluster export demo", "/runs
     const { ok, table = null, text: lines = null, verdict } = JSON.parse(toJson({ result }));
     expect({ ok, table, lines, verdict }).toEqual({
       ok: result.ok,
-      table: result.table ?? null,
+      table: result.table ? expect.objectContaining({ columns: result.table.columns, rows: result.table.rows }) : null,
       lines: result.text ?? null,
       verdict: result.verdict,
     });

@@ -157,7 +157,7 @@ it("allows a break-glass approval if configured, and its review by another perso
     const submitted = await api.submit(text, caller);
     return submitted.kind === "answer" ? submitted.result : undefined;
   };
-  const [review = []] = (await typed("/reviews list", slack("U1")))?.table?.rows ?? [];
+  const [review = []] = (await typed("/reviews list", slack("U1")))?.table?.card?.rows ?? [];
   expect(review).toContain("just now");
   const id = review.at(-1) ?? "";
   await expect(typed(`/reviews ack ${id}`, console("al"))).rejects.toMatchObject({ code: "own_review" });

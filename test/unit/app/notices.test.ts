@@ -127,7 +127,7 @@ it("is listed and acknowledged at the console", async () => {
   await world.engine.notices.raise({ ...lag, key: "other", cluster: "staging", title: "web1 is gone" });
   const listed = await answer("/notices list prod", console("root"));
   const number = expect.stringMatching(/^[12]$/) as string;
-  expect(listed.table?.rows).toEqual([
+  expect(listed.table?.card?.rows).toEqual([
     [
       "db2 lags behind",
       "just now",
@@ -139,7 +139,7 @@ it("is listed and acknowledged at the console", async () => {
     ],
   ]);
   expect(listed.next).toEqual([{ command: "/notices ack prod", label: "Acknowledge" }]);
-  const id = listed.table?.rows[0]?.at(-1) ?? "";
+  const id = listed.table?.card?.rows[0]?.at(-1) ?? "";
   expect(await answer(`/notices ack ${id}`, console("root"))).toMatchObject({
     verdict: "Acknowledged: db2 lags behind.",
   });
