@@ -6,7 +6,7 @@ import type { Risk } from "../../src/core/plan.ts";
 import { optionsOf, type Option } from "../../src/core/option.ts";
 import { markdownTable } from "./markdown-table.ts";
 import { joinWithOr } from "../../src/core/format.ts";
-import type { Registry } from "../../src/main/registry.ts";
+import type { Declarations } from "../../src/main/extension-names.ts";
 
 const who: Record<Access, string> = {
   anyone: "Everybody whom the configuration names may use it.",
@@ -23,7 +23,7 @@ const asks: Record<Risk, string> = {
 };
 
 /** The page of the documentation about all commands, as Markdown; written from their own declarations. */
-export function commandsPage({ commands, playbooks }: Registry): string {
+export function commandsPage({ commands, playbooks }: Declarations): string {
   const sections = commands.map((command) => {
     const risk = playbooks.find(({ name }) => name === command.starts)?.risk;
     const options = optionsOf(command).map((option) => optionRow(option, command.input.shape[option.name] ?? z.any()));
@@ -41,6 +41,7 @@ In a shell, \`nonet cluster status prod\` runs one command, in the bot that is r
 (in a clone: \`bin/nonet\`). \`--yes\` also approves the plan, \`--as USER\` tries the rights of
 another user of this machine, and \`--help\` explains the command. \`--json\` prints one line of JSON with the whole answer:
 \`ok\`, \`verdict\`, \`table\`, \`text\`, \`diff\` and the command's own data; after an error, \`failure\` with its \`code\`.
+[Scripts](scripts.md) says what they can rely on.
 
 | exit code | means                                                        |
 | --------- | ------------------------------------------------------------ |

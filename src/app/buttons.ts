@@ -21,6 +21,7 @@ import { acknowledgeNotice } from "./notice-actions.ts";
 import type { ApiRequest } from "./request-audit.ts";
 import { resultCard } from "./results.ts";
 import { submitText } from "./submit.ts";
+import { toBuiltInLine } from "../core/built-in-names.ts";
 
 /** A button that its message has at this moment, and what it belongs to. */
 type FoundButton = { readonly action: CardAction; readonly actionRef: ActionRef } & (
@@ -47,7 +48,8 @@ export async function pressButton(
   const { actionRef, notice, run } = await resolveButton(context.engine, id, messageRef);
   const { action } = actionRef;
   if (action === "next") {
-    return submitText(context, findSuggestedCommand(actionRef, notice?.next ?? run?.result?.next), request);
+    const line = findSuggestedCommand(actionRef, notice?.next ?? run?.result?.next);
+    return submitText(context, await qualifySuggestion(context, line, notice ? notice.runId : run.id), request);
   }
   if (notice !== undefined) {
     request.audited = { kind: "acknowledge", cluster: notice.cluster, data: { notice: notice.id }, understood: true };
@@ -55,7 +57,7 @@ export async function pressButton(
   } else if (action === "resume" || action === "retry") {
     return submitText(context, `/runs ${action} ${run.id}`, request);
   } else if (action === "details") {
-    return submitText(context, `/runs details ${shortId(run.id)}`, request);
+    return submitText(context, toBuiltInLine(context.commands, `/runs details ${shortId(run.id)}`), request);
   } else if (action === "plan") {
     return showPlan(context, run, request);
   } else if (action === "cancel") {
@@ -117,6 +119,18 @@ function findSuggestedCommand({ hash }: ActionRef, commands: readonly SuggestedC
   const suggested = commands[Number.parseInt(hash, 16)];
   if (suggested === undefined) throw staleButtonError("This command is no longer suggested.");
   return suggested.command;
+}
+
+/** Only a run of the extension means the extension's command by a name that Nonet has, too. */
+async function qualifySuggestion(
+  { commands, engine, extension }: BotApiContext,
+  line: string,
+  runId: string | null,
+): Promise<string> {
+  const qualified = toBuiltInLine(commands, line);
+  if (qualified === line || runId === null) return qualified;
+  const run = await engine.view(runId);
+  return extension?.playbooks.some(({ name }) => name === run?.playbook) === true ? line : qualified;
 }
 
 async function showPlan(context: BotApiContext, run: RunView, { caller }: ApiRequest): Promise<SubmitResult> {

@@ -12,6 +12,7 @@ import type { Services } from "../core/services.ts";
 import type { BotApiContext } from "./context.ts";
 import { listNodes } from "./known-names.ts";
 import { noticeReadAccess } from "./notice-actions.ts";
+import { findNamed } from "../core/built-in-names.ts";
 
 /** See `BotApi.formFor`. */
 export function getCommandForm(
@@ -33,7 +34,7 @@ export async function completeOption(
   question: Parameters<BotApi["complete"]>[0],
   caller: Caller,
 ): Promise<readonly Suggestion[]> {
-  const command = context.commands.find(({ name }) => name === question.command);
+  const command = findNamed(context.commands, question.command);
   const asked = command && currentOptionName(question.option, command.input.shape);
   const option = command && optionsOf(command).find(({ name }) => name === asked);
   if (command === undefined || option === undefined) return [];

@@ -8,13 +8,17 @@ import type { Command } from "../core/command.ts";
 import { OpsError } from "../core/errors.ts";
 import { joinWithAnd } from "../core/format.ts";
 import { isId } from "../core/listed.ts";
+import type { Playbook } from "../core/playbook.ts";
 import type { RunView } from "../core/run-events.ts";
 import type { Services } from "../core/services.ts";
 import type { RequestAudit } from "./request-audit.ts";
+import { findBuiltIn } from "../core/built-in-names.ts";
 
 /** What the bot's API is made of. */
 export interface BotApiOptions {
   readonly commands: readonly Command[];
+  /** What comes from the extension. Its buttons run commands as typed; all others run those of Nonet. */
+  readonly extension?: { readonly commands: readonly Command[]; readonly playbooks: readonly Playbook[] };
   readonly services: Services;
   readonly engine: BotEngine;
   readonly authorizer: Authorizer;
@@ -39,7 +43,7 @@ export interface BotApiContext extends BotApiOptions {
 
 /** A command that comes with Nonet. */
 export function getCommand(commands: readonly Command[], name: string): Command {
-  const command = commands.find((candidate) => candidate.name === name);
+  const command = findBuiltIn(commands, name);
   if (command === undefined) throw new TypeError(`there is no command ${name}`);
   return command;
 }

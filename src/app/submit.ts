@@ -8,11 +8,13 @@ import type { Card } from "../core/cards/card.ts";
 import { commandLineOf } from "../core/cards/run-queue-position.ts";
 import { describeStanding } from "../core/cards/run-standing.ts";
 import { OpsError } from "../core/errors.ts";
+import type { Result } from "../core/playbook.ts";
 import { createCommandContext, getOwnChannels, startRun } from "./command-context.ts";
 import type { BotApiContext } from "./context.ts";
 import { chooseNames } from "./known-names.ts";
 import type { ApiRequest } from "./request-audit.ts";
 import { resultCard } from "./results.ts";
+import { findNamed, toBuiltInLine } from "../core/built-in-names.ts";
 
 /** Commands that change nothing. */
 const readAccess: ReadonlySet<Command["access"]> = new Set(["anyone", "viewer"]);
@@ -32,7 +34,7 @@ export async function submitForm(
   values: FormValues,
   request: ApiRequest,
 ): Promise<SubmitResult> {
-  const command = context.commands.find((candidate) => candidate.name === name);
+  const command = findNamed(context.commands, name);
   if (command === undefined) throw new OpsError({ code: "unknown_command", message: `There is no command /${name}.` });
   return useCommand(context, command, formatCommand(command, values), () => normalizeOptions(command, values), request);
 }
@@ -67,7 +69,8 @@ async function useCommand(
       ? await command.run(createCommandContext(context, command, caller, actor), input)
       : await startRun(context, command.playbook, input, caller, actor);
   if (result.kind === "result") {
-    return { kind: "answer", card: resultCard(title, result.result), result: result.result, shared: !isRead };
+    const answer = qualifySuggestions(context, command, result.result);
+    return { kind: "answer", card: resultCard(title, answer), result: answer, shared: !isRead };
   }
   const { runId, joined = false } = result;
   for (const channelRef of getOwnChannels(caller)) await engine.placements.show(runId, channelRef);
@@ -75,6 +78,12 @@ async function useCommand(
   if (run === undefined) return { kind: "run", runId };
   const standing = describeStanding(run, actor, context.services.clock.now());
   return { kind: "run", runId, known: { title: commandLineOf(run), standing } };
+}
+
+/** What a command of Nonet suggests is a command of Nonet, also where an extension has its name. */
+function qualifySuggestions({ commands, extension }: BotApiContext, command: Command, result: Result): Result {
+  if (result.next === undefined || extension?.commands.includes(command) === true) return result;
+  return { ...result, next: result.next.map((next) => ({ ...next, command: toBuiltInLine(commands, next.command) })) };
 }
 
 /** An archive's address may let everybody fetch a whole site, so neither runs nor the audit log have all of it. */

@@ -27,7 +27,7 @@ export interface KnownRun {
 }
 
 /** A run's card; `result` is `null` until the run has ended. */
-interface RunState {
+export interface RunState {
   readonly card: Card;
   readonly result: Result | null;
 }

@@ -5,6 +5,7 @@ import type { Command } from "./command.ts";
 import { OpsError } from "./errors.ts";
 import { currentOptionName, freeText, optionsOf, takesSeveralWords, unwrapOptional } from "./option.ts";
 import { joinWithOr } from "./format.ts";
+import { qualifyName } from "./built-in-names.ts";
 
 /**
  * Splits what a person typed into words: blanks separate, quotes group.
@@ -52,8 +53,9 @@ export function findCommand(
   const typed = words.map(([word]) => cleanWord(word));
   const help = commands.find(({ name }) => name === "help");
   if (help !== undefined && asksForHelp(typed, commands)) return { command: help, rest: typed.slice(0, -1).join(" ") };
-  const [found] = commands
-    .map((command) => ({ command, parts: command.name.split(" ") }))
+  const byName = commands.map((command) => ({ command, parts: command.name.split(" ") }));
+  const byQualifiedName = commands.map((command) => ({ command, parts: qualifyName(command.name).split(" ") }));
+  const [found] = [...byName, ...byQualifiedName]
     .filter(({ parts }) => parts.every((part, at) => part === typed[at]))
     .toSorted((a, b) => b.parts.length - a.parts.length);
   if (found === undefined) throw unknownCommand(typed, usable());

@@ -8,6 +8,7 @@ import { SuggestedCommand } from "./action.ts";
 import { type Json, canonicalJson } from "./json.ts";
 import type { SnapshotStore, Services } from "./services.ts";
 import { z } from "zod";
+import { unqualifyName } from "./built-in-names.ts";
 
 /** Reads and writes one kind of snapshot. Each kind has one writer, so nobody overwrites another one's change. */
 const snapshotOf = <S extends z.ZodType>(kind: string, schema: S) => ({
@@ -58,9 +59,11 @@ export function findManualCommand({
   readonly playbook: string;
   readonly input: Json;
 }): string | undefined {
-  const task = nightTasks.find((one) => playbook === `nights ${one}`);
-  if (task === undefined) return undefined;
-  const { cluster, node } = z.object({ cluster: z.string(), node: z.string() }).parse(input);
+  const task = nightTasks.find((one) => unqualifyName(playbook) === `nights ${one}`);
+  // A playbook of an extension can have such a name, with other options.
+  const options = z.object({ cluster: z.string(), node: z.string() }).safeParse(input);
+  if (task === undefined || !options.success) return undefined;
+  const { cluster, node } = options.data;
   if (task === "rejoin") return `/node rejoin ${cluster} ${node}`;
   return `/cluster scale ${cluster} web ${Number(node.slice(3)) - (task === "shrink" ? 1 : 0)}`;
 }

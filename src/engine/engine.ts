@@ -17,7 +17,7 @@ import type { Outbox } from "./outbox/outbox.ts";
 import { openRecords, type RecordOptions } from "./records.ts";
 import { Runs } from "./runs/runs.ts";
 import { openCardPlacements } from "./outbox/card-placements.ts";
-import { createRunStarter } from "./runs/run-starter.ts";
+import { createRunStarter, type RunStarter } from "./runs/run-starter.ts";
 import { openSignIns } from "./sign-ins.ts";
 import { openMonitorStore } from "./monitor-store.ts";
 import { openWorker, type RunHandler } from "./runs/worker.ts";
@@ -28,7 +28,7 @@ export interface EngineOptions extends RecordOptions, ExecutionOptions {
 }
 
 /** Executes durable runs, and stores all that belongs to them: approvals, notices, audit. */
-export interface Engine extends BotEngine, RunQueries {
+export interface Engine extends BotEngine, RunQueries, RunStarter {
   readonly notices: EngineNotices;
   readonly monitorStore: MonitorStore;
   readonly outbox: Pick<Outbox, "age">;

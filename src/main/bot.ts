@@ -21,7 +21,7 @@ import { startBackgroundWork } from "./background-work.ts";
 import { openChats, sharedChannelNotice, type Chats } from "./chats.ts";
 import { loadConfig, type Config } from "./config.ts";
 import { openPushDeploys } from "./push-deploys.ts";
-import { commands as builtIn, openRegistry } from "./registry.ts";
+import { openRegistry } from "./registry.ts";
 import { liveConfig, reload, type LiveConfig } from "./reload.ts";
 import { machineOwner, socketPath } from "./state-dir.ts";
 import { openTelemetry, type Telemetry } from "./telemetry.ts";
@@ -69,9 +69,9 @@ export async function openBot(live: LiveConfig, access: NodeAccess = sshAccess):
   const telemetry = openTelemetry(config, state, registry);
   const { log, ioMetrics } = telemetry;
   const { services, disconnect } = await openServices(state, access, current, telemetry);
-  const { commands, playbooks } = registry;
+  const { commands, playbooks, extension } = registry;
   const accessConfig = () => current().accessConfig;
-  const custom = commands.filter((command) => !builtIn.includes(command));
+  const custom = extension.commands;
   const authorizer = openAuthorizer({ current: accessConfig, owner: machineOwner, commands, custom, web: config.web });
   const consoles = createConsoleNotifier();
   const told = new Set<string>();
@@ -86,7 +86,7 @@ export async function openBot(live: LiveConfig, access: NodeAccess = sshAccess):
     });
   };
   const onShared = (channelRef: ChannelRef) => tellOnce(sharedChannelNotice(current(), channelRef));
-  const chats = await openChats({ current, commands, log, onRateLimit: ioMetrics.rateLimit, onShared });
+  const chats = await openChats({ current, commands, custom, log, onRateLimit: ioMetrics.rateLimit, onShared });
   const engine = await openEngine({
     ...{ state, services, playbooks, log, observe: telemetry.observe },
     rules: createApprovalPolicy(authorizer, accessConfig, chats.isMember),
@@ -97,10 +97,10 @@ export async function openBot(live: LiveConfig, access: NodeAccess = sshAccess):
     onChatFailure: ({ channelRef, gone }) => ioMetrics.chatFailure(platformOf(channelRef), gone),
   });
   const parts = { live, saveBlueprints, state, telemetry, services, disconnect, engine, chats };
-  return serve({ ...parts, commands, authorizer, consoles });
+  return serve({ ...parts, commands, extension, authorizer, consoles, startNotices: registry.notices });
 }
 
-interface BotParts extends Pick<BotApiOptions, "commands" | "services" | "authorizer"> {
+interface BotParts extends Pick<BotApiOptions, "commands" | "extension" | "services" | "authorizer"> {
   readonly live: LiveConfig;
   readonly saveBlueprints: () => Promise<void>;
   readonly state: State;
@@ -109,6 +109,8 @@ interface BotParts extends Pick<BotApiOptions, "commands" | "services" | "author
   readonly engine: Engine;
   readonly chats: Chats;
   readonly consoles: ConsoleNotifier;
+  /** Raised by a bot that stays, not by one that runs a single command. */
+  readonly startNotices: readonly NoticeInput[];
 }
 
 /** Lets people reach the engine. */
@@ -131,6 +133,7 @@ async function serve(parts: BotParts): Promise<Bot> {
     keySource: state.keySource,
     async listen() {
       monitoring ??= startBackgroundWork(state, services, engine, parts.authorizer, live.current, telemetry);
+      await raiseStartNotices(parts);
       return chats.listen(api);
     },
     reload: () => reload(live, parts.saveBlueprints, telemetry.reloadLog),
@@ -160,6 +163,14 @@ async function serve(parts: BotParts): Promise<Bot> {
   } catch (error) {
     await bot.close();
     throw error;
+  }
+}
+
+/** A store that is full must not keep the bot from starting. */
+async function raiseStartNotices({ startNotices, engine, telemetry: { log } }: BotParts): Promise<void> {
+  for (const notice of startNotices) {
+    log.warn(`${notice.title}. ${notice.text}`);
+    await engine.notices.raise(notice).catch((error: unknown) => log.error({ err: error }, "a notice was lost"));
   }
 }
 

@@ -15,6 +15,7 @@ import type { NoticeInput } from "../core/notice.ts";
 import type { ChannelRef, Notifier } from "../core/notifier.ts";
 import type { Log } from "../telemetry/log.ts";
 import type { HealthChecks } from "../telemetry/health.ts";
+import { separateFirstWords } from "./extension-names.ts";
 
 /** All configured chats. */
 export interface Chats {
@@ -32,9 +33,14 @@ export interface Chats {
   close(): Promise<void>;
 }
 
+/** Where Slack sends signed requests. */
+export const slackEventsPath = "/slack/events";
+
 interface ChatOptions {
   readonly current: () => Config;
   readonly commands: readonly Command[];
+  /** Those among them that come from the extension. */
+  readonly custom?: readonly Command[];
   readonly log: Log;
   /** Called when a chat limits the rate of requests. */
   readonly onRateLimit: (chat: string) => void;
@@ -43,7 +49,8 @@ interface ChatOptions {
 }
 
 /** Loads only the adapters that are configured. */
-export async function openChats({ current, commands, log, onRateLimit, onShared }: ChatOptions): Promise<Chats> {
+export async function openChats(options: ChatOptions): Promise<Chats> {
+  const { current, commands, custom = [], log, onRateLimit, onShared } = options;
   const { chat, stateDir } = current();
   const idIn = (via: "slack" | "discord") => (name: string) =>
     current().accessConfig.people.find((person) => person.name === name)?.[via];
@@ -66,6 +73,7 @@ export async function openChats({ current, commands, log, onRateLimit, onShared 
     (await import("../chat/discord/discord.ts")).openDiscord({
       ...shared,
       ...chat.discord,
+      commands: separateFirstWords(commands, custom),
       idOf: idIn("discord"),
       hasChannel: (id) => current().accessConfig.channels.some(({ discord: channel }) => channel === id),
       keep: createTextFile(join(stateDir, "discord-session.json")),
@@ -88,7 +96,7 @@ export async function openChats({ current, commands, log, onRateLimit, onShared 
       return (await isMember?.(id)) ?? true;
     },
     notifiers: [...open.map(({ adapter }) => adapter.notifier), ...(pagerDuty === null ? [] : [pagerDuty])],
-    routes: slack?.http ? { "/slack/events": slack.http } : {},
+    routes: slack?.http ? { [slackEventsPath]: slack.http } : {},
     findUnreached: () => findUnreachedPeople(current(), slack?.reach ?? null, Date.now()),
     listen: (api) =>
       Promise.all(open.map(({ name, adapter }) => connect(name, () => adapter.listen(api), current(), log))),

@@ -20,6 +20,7 @@ import { openHost } from "./service/open-host.ts";
 import { findServiceBot, readServiceVariables } from "./service/service-bot.ts";
 import { loadConfig, type Config } from "./config.ts";
 import { openRegistry } from "./registry.ts";
+import { separateFirstWords } from "./extension-names.ts";
 
 /**
  * Prints the result of one check, and returns whether it passed. `run` throws an `OpsError` that says what to fix. What it
@@ -63,9 +64,11 @@ export async function main(): Promise<number> {
   const config = await loading;
   const { databaseUrl } = config;
   for (const warning of config.warnings) console.log(`! ${warning}`);
+  const { commands, extension, notices } = await openRegistry(config.extensions);
+  for (const { title, text } of notices) console.log(`! ${title}. ${text}`);
   if (service !== null) await check("service", ({ signal }) => checkService(openHost(), signal));
   if (databaseUrl !== null) await check("store", () => describePostgres(databaseUrl));
-  for (const { what, run } of chatChecks(config, (await openRegistry(config.extensions)).commands)) {
+  for (const { what, run } of chatChecks(config, separateFirstWords(commands, extension.commands))) {
     await check(what, run);
   }
   for (const line of await findUnreachedPeople(config, reachOf(config), Date.now())) console.log(`! ${line}`);

@@ -4,16 +4,19 @@ import { extname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { command, type Command } from "../core/command.ts";
 import { OpsError } from "../core/errors.ts";
+import type { NoticeInput } from "../core/notice.ts";
 import type { Playbook } from "../core/playbook.ts";
 import { explainDenied } from "./config/denied.ts";
 import { acceptOldCommandMembers, acceptOldMembers } from "../deprecated-members.ts";
 import { importBuiltIn } from "./built-in.ts";
+import { addExtension, listNameNotices, type Declarations } from "./extension-names.ts";
 
 /** All commands and playbooks. */
-export interface Registry {
-  /** In the order of their names. */
-  readonly commands: readonly Command[];
-  readonly playbooks: readonly Playbook[];
+export interface Registry extends Declarations {
+  /** Those among them that come from the extension. */
+  readonly extension: Declarations;
+  /** About names that both Nonet and the extension have. */
+  readonly notices: readonly NoticeInput[];
 }
 
 /** Compiled in a package, TypeScript in a checkout. */
@@ -38,16 +41,17 @@ export const { commands } = builtIn;
  * @throws OpsError `bad_extension`.
  */
 export async function openRegistry(extensions: string | null): Promise<Registry> {
-  if (extensions === null) return builtIn;
+  if (extensions === null) return { ...builtIn, extension: { commands: [], playbooks: [] }, notices: [] };
   const custom = collect(await importExtensions(extensions));
-  return {
-    commands: requireUniqueNames("commands", [...builtIn.commands, ...custom.commands.map(acceptOldCommandMembers)]),
-    playbooks: requireUniqueNames("playbooks", [...builtIn.playbooks, ...custom.playbooks.map(acceptOldMembers)]),
+  const extension = {
+    commands: custom.commands.map(acceptOldCommandMembers),
+    playbooks: custom.playbooks.map(acceptOldMembers),
   };
+  return { ...addExtension(builtIn, extension), extension, notices: listNameNotices(builtIn, extension) };
 }
 
 /** The commands and playbooks among what modules export. A playbook with a summary is a command as well. */
-function collect(modules: readonly object[]): Registry {
+function collect(modules: readonly object[]): Declarations {
   // One value can have two exported names.
   const values = [...new Set<unknown>(modules.flatMap(Object.values))];
   const playbooks = values.filter(isPlaybook);
@@ -102,12 +106,6 @@ function isPlaybook(value: unknown): value is Playbook {
 
 function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null;
-}
-
-function requireUniqueNames<T extends { readonly name: string }>(kind: string, all: readonly T[]): readonly T[] {
-  const duplicate = all.find(({ name }, at) => all.findIndex((other) => other.name === name) !== at);
-  if (duplicate === undefined) return all;
-  throw extensionError(`Two ${kind} are called “${duplicate.name}”.`, "Rename the one in your own folder.");
 }
 
 function extensionError(message: string, hint?: string, cause?: unknown): OpsError {

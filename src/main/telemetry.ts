@@ -13,7 +13,7 @@ import { createRequestLog } from "../telemetry/request-log.ts";
 import { createRunLog } from "../telemetry/run-log.ts";
 import { createRunMetrics } from "../telemetry/run-metrics.ts";
 import { createServiceManager } from "../telemetry/systemd.ts";
-import type { Registry } from "./registry.ts";
+import type { Declarations } from "./extension-names.ts";
 import type { ReloadLog } from "./reload.ts";
 
 /** Log, metrics and health of a bot. */
@@ -35,7 +35,7 @@ export interface Telemetry {
 }
 
 /** Opens log and metrics. Tokens and the database's address and password are removed from everything that is logged. */
-export function openTelemetry(config: Config, state: State, { playbooks }: Registry): Telemetry {
+export function openTelemetry(config: Config, state: State, { playbooks }: Declarations): Telemetry {
   const { linodeToken, databaseUrl, chat } = config;
   const { botToken, appToken, signingSecret } = chat.slack ?? {};
   const chatSecrets = [botToken, appToken, signingSecret, chat.discord?.token, chat.pagerduty?.key];

@@ -10,6 +10,7 @@ import type { NightParts } from "./parts.ts";
 import { isWithin, findEndOfHours } from "../core/hours.ts";
 import { type NightLog, type OwnRun, nightHoursOf, nightLog } from "../core/night-records.ts";
 import type { Cluster } from "../core/cluster.ts";
+import { unqualifyName } from "../core/built-in-names.ts";
 
 const hourMs = 3_600_000;
 const mostRuns = 2;
@@ -56,11 +57,11 @@ export async function findLimit(
     isMuted(mutes, task === "rejoin" ? `node ${node} gone` : "load")
   )
     return "its alert is muted";
-  const isChange = ({ risk, playbook }: RunView) => risk !== "read" && playbook !== "nights allow";
+  const isChange = ({ risk, playbook }: RunView) => risk !== "read" && unqualifyName(playbook) !== "nights allow";
   const active = (await engine.latest(name)).runs.find((run) => isChange(run) && !isFinished(run));
   if (active !== undefined) return `${commandLineOf(active)} is under way`;
   const recent = (await engine.listChangesSince(name, now - hourMs)).find(
-    (run) => isChange(run) && !unattended.some((one) => one.name === run.playbook),
+    (run) => isChange(run) && !unattended.some((one) => one.name === unqualifyName(run.playbook)),
   );
   return recent === undefined ? null : `${recent.actor} has changed the cluster within the last hour`;
 }

@@ -18,6 +18,7 @@ import {
 import type { Cluster } from "../core/cluster.ts";
 import type { NightParts } from "./parts.ts";
 import { nightsRejoin, nightsGrow, nightsShrink } from "../../playbooks/nights-own-runs.ts";
+import { unqualifyName } from "../core/built-in-names.ts";
 
 const playbooks = { rejoin: nightsRejoin, grow: nightsGrow, shrink: nightsShrink };
 
@@ -104,7 +105,8 @@ export async function followOwnRuns(parts: NightParts, cluster: string, log: Nig
   const follow = async (run: OwnRun): Promise<OwnRun> => {
     if (run.outcome !== "open") return run;
     const isIt = ({ playbook, input }: RunView) =>
-      playbook === playbooks[run.task].name && z.object({ at: z.literal(run.at) }).safeParse(input).success;
+      unqualifyName(playbook) === playbooks[run.task].name &&
+      z.object({ at: z.literal(run.at) }).safeParse(input).success;
     // After a crash, the run may exist although its id was not stored.
     const view = run.runId === null ? (await engine.latest(cluster)).runs.find(isIt) : await engine.view(run.runId);
     if (view?.waits != null && view.steps.length === 0) await engine.cancel(view.id, ownActor);

@@ -7,7 +7,7 @@ export interface NightParts {
   readonly services: Services;
   readonly engine: Pick<
     Engine,
-    "start" | "view" | "latest" | "listChangesSince" | "cancel" | "notices" | "mutes" | "audit"
+    "start" | "getBuiltInName" | "view" | "latest" | "listChangesSince" | "cancel" | "notices" | "mutes" | "audit"
   >;
   /** By the configuration at the time of each call. */
   readonly rules: Pick<ApprovalRules, "mayApprove" | "mayRequest">;

@@ -24,7 +24,8 @@ export async function checkPermit({ services, engine, rules }: NightParts, bluep
     await engine.notices.resolve(`nights failed:${cluster}`);
   }
   if (check.ended !== null) return;
-  const run = { playbook: "nights allow", cluster, input: { cluster }, risk: "outage", actor: by } as const;
+  const playbook = engine.getBuiltInName("nights allow");
+  const run = { playbook, cluster, input: { cluster }, risk: "outage", actor: by } as const;
   const former = rules.mayRequest(run) ? check.agreed.find((person) => !rules.mayApprove(person, run)) : by;
   const state = await readPermit(snapshots, blueprint, clock.now());
   const ended = state.isValid ? former && `${former}, who allowed it, has lost that right` : state.why;

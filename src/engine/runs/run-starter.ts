@@ -3,11 +3,22 @@ import { OpsError } from "../../core/errors.ts";
 import type { Json } from "../../core/json.ts";
 import type { Playbook } from "../../core/playbook.ts";
 import type { Runs, RunRequest } from "./runs.ts";
+import { findBuiltIn } from "../../core/built-in-names.ts";
 
-export function createRunStarter(runs: Runs, playbooks: readonly Playbook[]): Pick<BotEngine, "start" | "repeat"> {
+export interface RunStarter extends Pick<BotEngine, "start" | "repeat"> {
+  /** What runs of this playbook of Nonet are called: an extension may have its name. */
+  getBuiltInName(playbook: string): string;
+}
+
+export function createRunStarter(runs: Runs, playbooks: readonly Playbook[]): RunStarter {
   return {
-    start: async (playbook, input, actor, channelRefs = []) =>
-      runs.admit(toRequest(playbook, input, actor, null), channelRefs, playbook),
+    getBuiltInName: (name) => findBuiltIn(playbooks, name)?.name ?? name,
+    start: async (declared, input, actor, channelRefs = []) => {
+      // A run finds its code by name, and an extension may have the one that a playbook of Nonet is declared with.
+      const builtIn = findBuiltIn(playbooks, declared.name);
+      const playbook = builtIn?.run === declared.run ? { ...declared, name: builtIn.name } : declared;
+      return runs.admit(toRequest(playbook, input, actor, null), channelRefs, playbook);
+    },
     repeat: async (view, actor, isResume, channelRefs = []) => {
       const playbook = playbooks.find(({ name }) => name === view.playbook);
       if (playbook === undefined) throw noSuchPlaybook(view.playbook);

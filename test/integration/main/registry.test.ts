@@ -47,18 +47,12 @@ it.each([
     /commands\/a\.ts cannot be loaded: broken/,
   ],
   [
-    "a name that is taken",
+    "a name that Nonet depends on",
     { "commands/a.ts": hello.replace("hello", "cluster build") },
     /Two commands are called “cluster build”/,
   ],
-  [
-    "a fact whose name is taken",
-    {
-      "playbooks/a.ts": `import { fact, sh } from "nonet";
-export const used = fact({ name: "disk use", script: sh\`df /\`, parse: Number, simulate: () => "1" });\n`,
-    },
-    /playbooks\/a\.ts cannot be loaded: Nonet has a fact “disk use” already/,
-  ],
+  ["a name that it has twice", { "commands/a.ts": hello, "commands/b.ts": hello }, /both are in your extension/],
+  ["a qualified name", { "commands/a.ts": hello.replace("hello", "nonet-mail test") }, /Nonet itself depends on/],
 ])("refuses %s and names it", async (_what, files, message) => {
   const folder = await extension(files);
   await expect(openRegistry(folder)).rejects.toMatchObject({
