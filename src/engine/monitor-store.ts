@@ -5,6 +5,7 @@ import type { ChangingRun, MonitorStore } from "../core/monitoring.ts";
 import type { Journal } from "./journal/journal.ts";
 import { writeStateSamples } from "../store/metric-history.ts";
 import type { Store } from "../store/sql/store.ts";
+import { qualifyName } from "../core/built-in-names.ts";
 
 /** `self` returns the current id of this instance. */
 export function openMonitorStore(store: Store, journal: Journal, self: () => string): MonitorStore {
@@ -41,10 +42,10 @@ export function openMonitorStore(store: Store, journal: Journal, self: () => str
       }),
     changes: (cluster) => listChanges(store, cluster),
     isBuilt: async (cluster) => {
-      const finished = "select max(created_at) from runs where cluster = ? and outcome = 'done' and playbook =";
+      const finished = "select max(created_at) from runs where cluster = ? and outcome = 'done' and playbook in";
       const row = await store.get(
-        `select coalesce((${finished} 'build'), '') > coalesce((${finished} 'destroy'), '') as built`,
-        [cluster, cluster],
+        `select coalesce((${finished} ('build', ?, ?)), '') > coalesce((${finished} ('destroy')), '') as built`,
+        [cluster, "cluster restore", qualifyName("cluster restore"), cluster],
       );
       // SQLite returns 1, PostgreSQL true.
       return ["1", "true"].includes(String(row?.["built"]));
