@@ -1,0 +1,134 @@
+import { mkdtemp, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { vi } from "vitest";
+import type { RunState } from "../../../../src/core/bot-api.ts";
+import { consoleCaller } from "../../../../src/core/caller.ts";
+import { findCommand } from "../../../../src/core/command-parser.ts";
+import type { Result } from "../../../../src/core/playbook.ts";
+import { systemClock } from "../../../../src/engine/clock.ts";
+import type { Bot } from "../../../../src/main/bot.ts";
+import { readConfig } from "../../../../src/main/config.ts";
+import { commands } from "../../../../src/main/registry.ts";
+import { Secret } from "../../../../src/core/secret.ts";
+import * as mail from "../../../../src/ops/mail.ts";
+import { storeBackups } from "../../../support/backed-up-cluster.ts";
+import { openQuickEnvironment } from "../../../support/quick-environment.ts";
+import { openBotIn } from "../../../support/simulated-bot.ts";
+
+/** A bot with all features on simulated nodes, used by the admins alice and bob. */
+export interface Session {
+  readonly getBot: () => Bot;
+  /** All answers so far, by the name of their command. */
+  readonly answers: ReadonlyMap<string, readonly Result[]>;
+  /** Runs a command to its end, with all approvals. */
+  readonly type: (line: string, user?: string) => Promise<Result>;
+  /** Starts a run of alice, and returns its id once it waits for an approval. */
+  readonly request: (line: string) => Promise<string>;
+  /** Stores backups, as simulated nodes do not. That takes a new bot. */
+  readonly fillBuckets: () => Promise<void>;
+  readonly close: () => Promise<void>;
+}
+
+const configuration = `
+people:
+  - { name: alice, console: alice, roles: [admin] }
+  - { name: bob, console: bob, roles: [admin] }
+breakGlass: true
+dataloss: { oneTimeCode: false }
+web: {}
+`;
+
+const cluster = {
+  nodes: { web: { count: 2, max: 3 } },
+  sites: [
+    {
+      name: "shop",
+      domains: ["shop.example.org"],
+      source: { git: "https://git.example.org/shop.git" },
+      commands: { clear: ["php", "clear.php"] },
+    },
+  ],
+  mail: { relay: "smtp.example.net", user: "nonet" },
+  nights: { hours: { from: "22:00", to: "07:00", timezone: "UTC" }, may: ["rejoin"] },
+};
+
+export async function openSession(): Promise<Session> {
+  skipShortWaits();
+  simulateHeldMail();
+  const folder = await mkdtemp(join(tmpdir(), "nonet-surface-"));
+  await writeFile(join(folder, "nonet.yaml"), configuration);
+  const { accessConfig, web } = await readConfig({ NONET_CONFIG: join(folder, "nonet.yaml") }, commands);
+  const http = { host: "127.0.0.1", port: 0 };
+  const settings = {
+    accessConfig,
+    http,
+    web: web && { ...web, ...http },
+    mailPassword: new Secret("simulated-password"),
+  };
+  const environment = await openQuickEnvironment();
+  const open = () => openBotIn(environment, folder, cluster, settings);
+  let { bot } = await open();
+  const answers = new Map<string, readonly Result[]>();
+  return {
+    getBot: () => bot,
+    answers,
+    close: () => bot.close().then(() => environment.remove()),
+    async fillBuckets() {
+      await bot.close();
+      await storeBackups(environment, folder);
+      ({ bot } = await open());
+    },
+    async type(line, user = "alice") {
+      const submitted = await bot.api.submit(line, consoleCaller(user));
+      const result = submitted.kind === "answer" ? submitted.result : await finishRun(bot, submitted.runId);
+      const { name } = findCommand(line, commands, () => commands).command;
+      answers.set(name, [...(answers.get(name) ?? []), result]);
+      return result;
+    },
+    async request(line) {
+      const submitted = await bot.api.submit(line, consoleCaller("alice"));
+      if (submitted.kind === "answer") throw new Error(`${line} started no run: ${submitted.result.verdict}`);
+      await waitForPeople(bot, submitted.runId);
+      return submitted.runId;
+    },
+  };
+}
+
+/** Gives the commands about mail something to work on. */
+function simulateHeldMail(): void {
+  const { mailCount, queuedMails } = mail;
+  const held = JSON.stringify([{ state: "held", at: 0, to: ["ann@example.org"], subject: "Order", text: "" }]);
+  vi.spyOn(mail, "mailCount").mockImplementation((selection) => ({ ...mailCount(selection), simulate: () => "1" }));
+  vi.spyOn(mail, "queuedMails").mockImplementation((site) => ({ ...queuedMails(site), simulate: () => held }));
+}
+
+/** Playbooks wait for two seconds at most. Such waits move the clock instead. */
+function skipShortWaits(): void {
+  const sleep = systemClock.sleep.bind(systemClock);
+  let skipped = 0;
+  vi.spyOn(systemClock, "now").mockImplementation(() => Date.now() + skipped);
+  vi.spyOn(systemClock, "sleep").mockImplementation((milliseconds, signal) => {
+    if (milliseconds > 2000) return sleep(milliseconds, signal);
+    skipped += milliseconds;
+    return sleep(0, signal);
+  });
+}
+
+/** Resolves when a run has ended, or asks something. */
+function waitForPeople({ api }: Bot, runId: string): Promise<RunState> {
+  const { promise, resolve } = Promise.withResolvers<RunState>();
+  const stop = api.follow(runId, (state) => {
+    if (state.result !== null || state.card.question !== null) resolve(state);
+  });
+  return promise.finally(stop);
+}
+
+async function finishRun(bot: Bot, runId: string): Promise<Result> {
+  const { card, result } = await waitForPeople(bot, runId);
+  if (result !== null) return result;
+  const run = await bot.api.getRun(runId, consoleCaller("alice"));
+  const approver = run.approval?.votes.length === 0 ? "bob" : "alice";
+  await bot.api.answer(runId, consoleCaller(approver), card.question?.approveWith ?? "yes");
+  return finishRun(bot, runId);
+}
