@@ -18,9 +18,10 @@ export const stateName = (operation: string, key: string): string => `${operatio
 /** The states of one operation on a node. */
 export function statesOf(simulated: SimulatedCluster, node: string, operation: string): Record<string, unknown>[] {
   const found: Record<string, unknown>[] = [];
-  for (const [name, state] of simulated.states.get(node) ?? []) {
-    if (name.startsWith(`${operation}/`)) found.push(state as Record<string, unknown>);
-  }
+  // Every simulated answer comes by here dozens of times, so the cheapest comparison goes first.
+  simulated.states.get(node)?.forEach((state, name) => {
+    if (name[operation.length] === "/" && name.startsWith(operation)) found.push(state as Record<string, unknown>);
+  });
   return found;
 }
 

@@ -1,4 +1,4 @@
-import { randomBytes } from "node:crypto";
+import { createSecretKey, randomBytes, type KeyObject } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { OpsError } from "../core/errors.ts";
@@ -7,7 +7,8 @@ import { readOwnFile } from "./own-file.ts";
 /** The key that encrypts all generated secrets. */
 export interface MasterKey {
   /** 32 bytes. */
-  readonly bytes: Buffer;
+  /** A cipher is created three times as fast from a key object as from bytes. */
+  readonly secret: KeyObject;
   /** Where it came from, for people. */
   readonly source: string;
 }
@@ -47,5 +48,5 @@ export function parseKey(text: string, source: string): MasterKey {
       hint: "Create one with: openssl rand -hex 32",
     });
   }
-  return { bytes: Buffer.from(text.trim(), "hex"), source };
+  return { secret: createSecretKey(text.trim(), "hex"), source };
 }

@@ -66,7 +66,7 @@ export async function packRecoveryCopy(source: RecoverySource, password: Secret<
   const files = [...source.files];
   const contents: z.infer<typeof Contents> = {
     at: source.at,
-    key: source.key.bytes.toString("hex"),
+    key: source.key.secret.export().toString("hex"),
     store: store.length,
     files: files.map(([name, content]) => [name, content.length]),
   };

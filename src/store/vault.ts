@@ -91,7 +91,7 @@ export async function openVault(
   { served, now, onError }: VaultOptions,
 ): Promise<OpenVault> {
   const known = new KnownSecrets();
-  known.add(key.bytes.toString("hex"));
+  known.add(key.secret.export().toString("hex"));
   const given: { fencing: FencingAccess | null; mailPassword?: Secret<string> | null } = { fencing: null };
   let configuredFiles: ReadonlyMap<string, Secret<string>> = new Map();
   const rows = openSecretRows(store, key, now);

@@ -1,7 +1,7 @@
 import { chmodSync, closeSync, mkdirSync, openSync } from "node:fs";
 import { stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
-import { DatabaseSync } from "node:sqlite";
+import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { BackendSqlite } from "openworkflow/sqlite";
 import { storeFullError, storeUnusableError, type Row, type Sql, type Store } from "./store.ts";
 import { isDiskFull, upgradeSqlite } from "./upgrade-sqlite.ts";
@@ -77,11 +77,23 @@ function connect(path: string): DatabaseSync {
   }
 }
 
+/** More than Nonet has; only statements with lists of varying length can fill the cache. */
+const maxCachedStatements = 500;
+
 export function createStatements(connection: DatabaseSync): Sql {
+  // Compiling a statement takes longer than running it.
+  const cache = new Map<string, StatementSync>();
+  const prepare = (text: string): StatementSync => {
+    const mayChangeSchema = !/^\s*(select|insert|update|delete|with)\b/i.test(text);
+    if (mayChangeSchema || cache.size >= maxCachedStatements) cache.clear();
+    const statement = cache.get(text) ?? connection.prepare(text);
+    cache.set(text, statement);
+    return statement;
+  };
   return {
-    all: async (text, params = []) => connection.prepare(text).all(...params) as unknown as Row[],
-    get: async (text, params = []) => connection.prepare(text).get(...params) as Row | undefined,
-    run: async (text, params = []) => void connection.prepare(text).run(...params),
+    all: async (text, params = []) => prepare(text).all(...params) as unknown as Row[],
+    get: async (text, params = []) => prepare(text).get(...params) as Row | undefined,
+    run: async (text, params = []) => void prepare(text).run(...params),
   };
 }
 
