@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import type { Machine } from "./hypervisor.ts";
 import { names, paths, type Lab } from "./lab.ts";
 import { bridgeName } from "./network.ts";
@@ -6,7 +7,7 @@ import { removeCgroup } from "./process.ts";
 import { attempt, run } from "./shell.ts";
 import { startInLab } from "./start.ts";
 
-const script = new URL("delay.py", import.meta.url).pathname;
+const script = fileURLToPath(new URL("delay.py", import.meta.url));
 
 /**
  * Puts a slow cable between each port of a machine and its bridge, or takes it out again (`slow` null). A program of

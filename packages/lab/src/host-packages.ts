@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import type { Progress } from "./images.ts";
 import { attempt, LabError, lastLines } from "./shell.ts";
 
@@ -28,7 +29,7 @@ const keyring = { file: "/usr/share/keyrings/debian-archive-trixie-stable.gpg", 
 
 /**
  * What only tests need: the services that nodes run, which check the files that Nonet writes for them and are tried in
- * pairs, a browser, shells, and PostgreSQL. `npm test` installs these and all that the lab needs.
+ * pairs, a browser, shells, and PostgreSQL. `npm run test:full` installs these and all that the lab needs.
  */
 const testPackages: readonly string[] = [
   ...[
@@ -83,7 +84,7 @@ export async function missingTestPackages(): Promise<string[]> {
 export async function installPackages(packages: readonly string[], user: string, progress: Progress): Promise<void> {
   if (packages.length === 0) return;
   progress(`Installing what ${user} needs on this machine (no service is started): ${packages.join(" ")}.`);
-  const script = new URL("install-packages.sh", import.meta.url).pathname;
+  const script = fileURLToPath(new URL("install-packages.sh", import.meta.url));
   const outcome = await attempt("sh", [script, ...packages]);
   if (outcome.stdout !== "") progress(outcome.stdout.trim());
   if (outcome.code === 0) return;

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import type { PackagesMode } from "./settings.ts";
 import { LabError } from "./shell.ts";
 
@@ -124,7 +125,7 @@ export function recipe(system: SystemId, mode: PackagesMode, rootDiskMb: number)
   const roles = rolesWith(php);
   const install = mode === "image" ? [...base, ...roles] : [...base];
   const download = mode === "image" ? [...extras] : [...roles, ...extras];
-  const script = new URL("image.sh", import.meta.url).pathname;
+  const script = fileURLToPath(new URL("image.sh", import.meta.url));
   const parts = JSON.stringify([suite, install, download, rootDiskMb, readFileSync(script, "utf8"), ...prepare]);
   const key = `${mode}-${createHash("sha256").update(parts).digest("hex").slice(0, 12)}`;
   return { name, suite, install, download, prepare, script, key };
