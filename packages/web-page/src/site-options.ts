@@ -27,7 +27,8 @@ export function optionsForm(
       const text = (value || (name === "check" ? "/" : "none")).replaceAll(/["\\]/g, "\\$&");
       return value === options[name] ? [] : [`${name}="${text}"`];
     });
-    void submit([`/site change ${cluster} ${site}`, ...changed].join(" ")).then(
+    // The qualified name reaches Nonet's own command, also where an extension has the plain one.
+    void submit([`/nonet-site change ${cluster} ${site}`, ...changed].join(" ")).then(
       (isStarted) => isStarted || scrollTo(0, 0),
     );
   };

@@ -110,7 +110,7 @@ function settingsForm({ settings }: SiteView, path: string, cluster: string, sit
       isSaved
         ? html`<p role="status">
             Saved. Visitors get them with the next release.
-            <button type="button" class="primary" @click=${() => submit(`/site deploy ${cluster} ${site}`)}>
+            <button type="button" class="primary" @click=${() => submit(`/nonet-site deploy ${cluster} ${site}`)}>
               Deploy ${site}
             </button>
           </p>`
