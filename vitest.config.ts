@@ -1,5 +1,7 @@
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
+import { fullFiles, fullTag, quickFiles } from "./scripts/test-files.ts";
+import { TotalsReporter } from "./scripts/totals-reporter.ts";
 import { compileCache } from "./test/support/compile-cache.ts";
 
 // Workers and all that they start inherit it.
@@ -9,7 +11,9 @@ Object.assign(process.env, compileCache);
 const sideBySide = { maxWorkers: 4, sequence: { groupOrder: 2 } };
 
 const withServers = {
-  ...{ ...sideBySide, testTimeout: 180_000, hookTimeout: 180_000 },
+  ...sideBySide,
+  testTimeout: 180_000,
+  hookTimeout: 180_000,
   // These tests wait for a state; how soon it comes is not what they check.
   expect: { poll: { timeout: 30_000 } },
 };
@@ -23,55 +27,70 @@ const isolated = ["test/integration/desired/**/*.test.ts", "packages/lab/test/ap
 /** Tests that boot the lab's machines. */
 const machines = ["test/system/lab/**/*.test.ts", "packages/lab/test/machines/**/*.test.ts"];
 
-/**
- * `unit` needs nothing but Node and takes half a minute. `integration` and `isolated` start servers, databases, browsers
- * and bots, beside `chaos`, which kills bots. `lab` builds real machines, takes minutes, and runs alone, because
- * Pacemaker's time limits are real.
- */
-export default defineConfig({
+const unit = {
   test: {
-    globalSetup: "test/support/temporary-folder.ts",
-    reporters: ["default", "./scripts/totals-reporter.ts"],
-    projects: [
-      {
-        test: {
-          name: "unit",
-          include: ["test/unit/**/*.test.ts", "bench/**/*.test.ts"],
-          // A test takes a moment; this is for computers with much else to do.
-          ...{ testTimeout: 60_000, hookTimeout: 60_000 },
-          // Half of the time would go into importing the same modules for each file.
-          isolate: false,
-          maxWorkers: "100%",
-          sequence: { groupOrder: 1 },
-        },
-      },
-      {
-        // Extensions get the classes that the tests use.
-        resolve: { alias: { nonet: join(import.meta.dirname, "src/nonet.ts") } },
-        test: {
-          ...{ name: "integration", include: ["test/integration/**/*.test.ts", "packages/*/test/**/*.test.ts"] },
-          ...{ exclude: [...machines, ...isolated], ...withServers, isolate: false, restoreMocks: true },
-        },
-      },
-      { test: { name: "isolated", include: isolated, ...withServers } },
-      {
-        test: {
-          ...{ name: "chaos", include: ["test/system/chaos/**/*.test.ts"], ...sideBySide },
-          ...{ testTimeout: 300_000, hookTimeout: 300_000 },
-        },
-      },
-      {
-        test: {
-          name: "lab",
-          include: machines,
-          globalSetup: "packages/lab/test/machines/image.ts",
-          // One lab at a time: the machines of two would slow each other down.
-          fileParallelism: false,
-          testTimeout: 1_200_000,
-          hookTimeout: 1_200_000,
-          sequence: { groupOrder: 3 },
-        },
-      },
-    ],
+    name: "unit",
+    include: ["test/unit/**/*.test.ts", "bench/**/*.test.ts"],
+    // A test takes a moment; this is for computers with much else to do.
+    testTimeout: 60_000,
+    hookTimeout: 60_000,
+    expect: withServers.expect,
+    // Half of the time would go into importing the same modules for each file.
+    isolate: false,
+    maxWorkers: "100%",
+    sequence: { groupOrder: 1 },
   },
-});
+};
+
+const integration = {
+  // Extensions get the classes that the tests use.
+  resolve: { alias: { nonet: join(import.meta.dirname, "src/nonet.ts") } },
+  test: {
+    ...withServers,
+    name: "integration",
+    include: ["test/integration/**/*.test.ts", "packages/*/test/**/*.test.ts"],
+    exclude: [...machines, ...isolated],
+    isolate: false,
+    restoreMocks: true,
+  },
+};
+
+const chaos = {
+  test: {
+    ...withServers,
+    name: "chaos",
+    include: ["test/system/chaos/**/*.test.ts"],
+    testTimeout: 300_000,
+    hookTimeout: 300_000,
+  },
+};
+
+/** Runs last and alone, because Pacemaker's time limits are real. */
+const lab = {
+  test: {
+    name: "lab",
+    include: machines,
+    globalSetup: "packages/lab/test/machines/image.ts",
+    // One lab at a time: the machines of two would slow each other down.
+    fileParallelism: false,
+    testTimeout: 1_200_000,
+    hookTimeout: 1_200_000,
+    sequence: { groupOrder: 3 },
+  },
+};
+
+/** The two parts into which `--mode` divides the tests. Without it, all run. */
+const parts: Readonly<Record<string, { tagsFilter: string[]; exclude: string[] }>> = {
+  quick: { tagsFilter: [`!${fullTag}`], exclude: fullFiles },
+  rest: { tagsFilter: [fullTag], exclude: quickFiles },
+};
+
+export default defineConfig(({ mode }) => ({
+  test: {
+    ...parts[mode],
+    tags: [{ name: fullTag }],
+    globalSetup: "test/support/temporary-folder.ts",
+    reporters: [["minimal", { summary: true }], new TotalsReporter(mode)],
+    projects: [unit, integration, { test: { ...withServers, name: "isolated", include: isolated } }, chaos, lab],
+  },
+}));

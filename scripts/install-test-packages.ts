@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { installPackages, missingTestPackages } from "../packages/lab/src/host-packages.ts";
 
-/** Run by `npm test` before everything else: installs the Debian packages that tests need, where it may. */
+/** Run by `npm run test:full` before everything else: installs the Debian packages that tests need, where it may. */
 const system = await readFile("/etc/os-release", "utf8").catch(() => "");
 if (!/^ID=debian$/m.test(system)) {
   console.log("This is not Debian, so nothing is installed. Tests are skipped when a program they need is missing.");

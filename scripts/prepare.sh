@@ -1,6 +1,5 @@
 #!/bin/sh
-# Run by npm after `npm ci`, before `npm pack`, and in its clone of a git URL. As `prepare`, npm would warn of it whenever
-# the package is installed, although it does not run then.
+# Completes an installation and builds `dist`. Run by npm after `npm ci`, before `npm pack`, and in its clone of a git URL.
 set -eu
 
 # Puts the Node.js of this system where npm looks for programs first. npm 10 and older lose their own link when they leave
@@ -21,3 +20,5 @@ fi
 node scripts/install-optional-packages.ts
 link_node
 node scripts/build.ts
+# Tells install.sh what is installed.
+cp package-lock.json node_modules/.installed-lock.json

@@ -12,7 +12,7 @@ if (files.length === 0) throw new Error(`no file matches ${patterns.join(" ")}`)
 
 const results = files.map((file) => spawnSync(program, [...options, file], { encoding: "utf8" }));
 if (results.some(({ error }) => error !== undefined)) {
-  console.error(`${program} is not installed, so ${files.length} files were not checked.`);
+  console.error(`${program} is not installed, so ${files.length} files are left to npm run test:full.`);
   process.exitCode = (process.env["CI"] ?? "") === "" ? 0 : 1;
 } else {
   const failed = results.filter(({ status }) => status !== 0);

@@ -1,3 +1,4 @@
+// @module-tag full
 import { X509Certificate } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { newAccountKey } from "../../src/acme/account-key.ts";

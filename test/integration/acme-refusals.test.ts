@@ -1,3 +1,4 @@
+// @module-tag full
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { usualRules } from "../../packages/fake-authority/src/rules.ts";
 import { startAcmeClient } from "../support/acme-client.ts";

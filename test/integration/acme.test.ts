@@ -1,3 +1,4 @@
+// @module-tag full
 import { X509Certificate } from "node:crypto";
 import tls from "node:tls";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";

@@ -1,8 +1,12 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 
-/** Test data of other projects, which the repository does not contain. */
-type OutsideData = "discord-openapi.json" | "linode-openapi-4.189.0.json" | "linode-recorded";
+/** Test data that the repository does not contain: specifications of other projects, and stores of released versions. */
+type OutsideData =
+  | "specs/discord-openapi.json"
+  | "specs/linode-openapi-4.189.0.json"
+  | "specs/linode-recorded"
+  | "releases";
 
 const folder = process.env["NONET_TEST_DATA"] ?? "";
 

@@ -43,11 +43,9 @@ export function putBelow(folder: string, files: ReadonlyMap<string, string>): vo
   }
 }
 
-/** Whether a program is here; says so when it is not, because the test that needs it is skipped. */
+/** Whether a program is here. Tests that ask have the tag `full`. */
 export function present(program: string): boolean {
-  const found = spawnSync("sh", ["-c", `command -v "$1"`, "sh", program], { env: withSbin }).status === 0;
-  if (!found) process.stderr.write(`skipped: ${program} is not installed, so its files are not validated here\n`);
-  return found;
+  return spawnSync("sh", ["-c", `command -v "$1"`, "sh", program], { env: withSbin }).status === 0;
 }
 
 const withSbin = { ...process.env, PATH: `${process.env["PATH"]}:/usr/sbin:/sbin:/lib/drbd` };

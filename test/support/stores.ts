@@ -35,7 +35,8 @@ export function onBothStores(tests: (store: StoreKind) => void): void {
 export function onPostgres(tests: (store: StoreKind) => void): void {
   const [, store] = kinds;
   if (store === undefined) throw new TypeError("there is no PostgreSQL store");
-  describe.skipIf(noPostgres !== undefined)(`PostgreSQL 15${noPostgres === undefined ? "" : `: ${noPostgres}`}`, () => {
+  const title = `PostgreSQL 15${noPostgres === undefined ? "" : `: ${noPostgres}`}`;
+  describe.skipIf(noPostgres !== undefined)(title, { tags: "full" }, () => {
     afterAll(stopPostgres);
     tests(store);
   });

@@ -75,7 +75,7 @@ class Spec {
     // `attachment://` addresses of files in the same request are URIs too.
     this.#ajv.addFormat("uri", (value: string) => URL.canParse(value));
     // Not checked with zod, which takes seconds for a megabyte.
-    const json = JSON.parse(readFileSync(findOutsideData("discord-openapi.json"), "utf8")) as Json;
+    const json = JSON.parse(readFileSync(findOutsideData("specs/discord-openapi.json"), "utf8")) as Json;
     const parsed = document.parse(byType(json, typesOf(json)));
     this.#document = parsed;
     this.#ajv.addSchema(parsed, "discord");

@@ -1,9 +1,10 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 
 test("the command prints an address and a key, and ends when it is told to", async () => {
-  const main = new URL("../src/main.ts", import.meta.url).pathname;
+  const main = fileURLToPath(new URL("../src/main.ts", import.meta.url));
   const child = spawn(process.execPath, [main, "--port", "0"], { stdio: ["ignore", "pipe", "inherit"] });
   const ended = once(child, "exit");
   const [output] = await once(child.stdout, "data");

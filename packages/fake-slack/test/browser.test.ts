@@ -1,3 +1,4 @@
+// @module-tag full
 import { existsSync } from "node:fs";
 import { AxeBuilder } from "@axe-core/playwright";
 import { chromium } from "playwright-core";

@@ -1,3 +1,4 @@
+// @module-tag full
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { dumpRestored, loadRestored } from "../../../src/ops/restored-databases.ts";
 import {

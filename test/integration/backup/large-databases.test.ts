@@ -1,3 +1,4 @@
+// @module-tag full
 import { describe, expect, onTestFinished, test } from "vitest";
 import { hasDatabasePrograms, openDatabaseBackups, startReplicatingPair } from "./database-backups.ts";
 

@@ -1,3 +1,4 @@
+// @module-tag full
 import { describe, expect, test } from "vitest";
 import { undeleteObjects } from "../../../playbooks/steps/backups/undelete-objects.ts";
 import { S3Storage } from "../../../src/cloud/object-storage.ts";

@@ -1,11 +1,13 @@
+// @module-tag full
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 import { siteShares } from "../../../src/ops/facts/site-shares.ts";
 
-const program = new URL("../../../packages/node-programs/storage/limit_sites.sh", import.meta.url).pathname;
+const program = fileURLToPath(new URL("../../../packages/node-programs/storage/limit_sites.sh", import.meta.url));
 const mb = (number: number): number => number * 1024;
 
 /** Runs the program on a storage of 10,000 MB with programs that answer as those of Debian do; returns the limits that it sets, in KB. */

@@ -1,3 +1,4 @@
+// @module-tag full
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { desiredItem } from "../../../src/core/operation.ts";
 import { timeZones } from "../../../src/ops/time-zones.ts";

@@ -56,11 +56,11 @@ test("bash completes", { timeout: 30_000 }, async () => {
   expect(await run("bash", "-c", press)).toBe("prod\n");
 });
 
-test.skipIf(!existsSync("/usr/bin/fish"))("fish completes", { timeout: 30_000 }, async () => {
+test.skipIf(!existsSync("/usr/bin/fish"))("fish completes", { tags: "full", timeout: 30_000 }, async () => {
   expect(await run("fish", "-c", `source ./fish; complete -C "nonet cluster status "`)).toBe("prod\n");
 });
 
-test.skipIf(!existsSync("/usr/bin/zsh"))("zsh completes", { timeout: 60_000 }, async () => {
+test.skipIf(!existsSync("/usr/bin/zsh"))("zsh completes", { tags: "full", timeout: 60_000 }, async () => {
   // Its completion works only while somebody types.
   const press = String.raw`
 zmodload zsh/zpty

@@ -48,7 +48,7 @@ async function approveOnPage(page: Page, active: string): Promise<void> {
 
 test.skipIf(browserPath === undefined || noPty !== null)(
   "one person carries a failover to its end, on the page at any width and at the prompt",
-  { timeout: 240_000 },
+  { tags: "full", timeout: 240_000 },
   async () => {
     await using prompt = openDemo([], {});
     let url = "";

@@ -1,3 +1,5 @@
+// @module-tag full
+// Needs only Node, but its hundreds of plans take 30 s of processor time.
 import { describe, expect, it } from "vitest";
 import { checkConsistency, checkObservedDisks } from "../../../src/checks/alerts/consistency.ts";
 import type { Interfaces } from "../../../src/ops/facts/address.ts";

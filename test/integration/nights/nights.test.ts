@@ -1,3 +1,5 @@
+// @module-tag full
+// Needs only Node, but its simulated nights take 35 s of processor time.
 import { describe } from "vitest";
 
 // One file for all, so that the cluster of which each test gets a copy is built once.

@@ -1,3 +1,4 @@
+// @module-tag full
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { array, assert, asyncProperty } from "fast-check";

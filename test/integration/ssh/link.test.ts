@@ -1,3 +1,4 @@
+// @module-tag full
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { openLink } from "../../../src/ssh/link.ts";
 import { cableTo } from "./proxy.ts";

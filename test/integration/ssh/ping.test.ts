@@ -1,3 +1,4 @@
+// @module-tag full
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { sh } from "../../../src/core/shell.ts";
 import { createFleet } from "../../../src/ssh/fleet.ts";

@@ -1,3 +1,4 @@
+// @module-tag full
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { alice, bob, finishRun, openReleased, start } from "./released-bot.ts";
 import { noReleases } from "./releases.ts";

@@ -1,13 +1,14 @@
 import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { findOutsideData, hasOutsideData } from "../../support/outside-data.ts";
 
 const repository = join(import.meta.dirname, "../../..");
-/** What released versions stored, with their configurations and extensions; it lies beside the checkout. */
-const folder = join(repository, "../shared/releases");
+/** What released versions stored, with their configurations and extensions. */
+const folder = hasOutsideData ? findOutsideData("releases") : "";
 
 /** Why none can be tried here; empty when they can. */
-export const noReleases = existsSync(folder) ? "" : ": needs ../shared/releases";
+export const noReleases = hasOutsideData ? "" : ": needs NONET_TEST_DATA";
 
 /** The released versions, named after their commits. */
 export const releases =

@@ -90,7 +90,7 @@ test("certificates have the names that Corosync checks and are signed by the clu
   await state.close();
 });
 
-test("OpenSSH and ssh2 can read the SSH keys", (context) => {
+test("OpenSSH and ssh2 can read the SSH keys", { tags: "full" }, (context) => {
   const { publicKey, privateKey } = newKeyPair();
   const parsed = ssh2.utils.parseKey(privateKey.reveal());
   if (parsed instanceof Error) throw parsed;

@@ -1,6 +1,6 @@
 import { execFileSync, spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { afterEach, describe, expect, test, vi } from "vitest";
@@ -28,7 +28,7 @@ test("the service starts the same program as npm start", () => {
   const { scripts } = JSON.parse(readFileSync(join(repository, "package.json"), "utf8")) as {
     readonly scripts: { readonly start: string };
   };
-  const options = /^exec node (.*) src\/main.ts start$/.exec(scripts.start)?.[1];
+  const options = / exec node (.*) src\/main.ts start$/.exec(scripts.start)?.[1];
   expect(options).toContain("--heap");
   expect(readFileSync(join(repository, "bin/nonet"), "utf8")).toContain(`exec "$node" ${options} "$program" "$@"`);
 });
@@ -50,13 +50,14 @@ test("the service cannot take all memory of its machine", () => {
   expect(readFileSync(unit, "utf8")).toMatch(/^MemoryMax=\d+[MG]$/m);
 });
 
-describe.skipIf(noAnalyze !== null)(`the unit file${skipped(noAnalyze)}`, () => {
+describe.skipIf(noAnalyze !== null)(`the unit file${skipped(noAnalyze)}`, { tags: "full" }, () => {
   test("is valid, and all files that it names exist", () => {
-    const installed = join(mkdtempSync(join(tmpdir(), "nonet-unit-")), "nonet.service");
-    writeFileSync(
-      installed,
-      readFileSync(unit, "utf8").replaceAll(/\/opt\/nonet(\/node_modules\/nonet)?/g, repository),
-    );
+    const folder = mkdtempSync(join(tmpdir(), "nonet-unit-"));
+    const installed = join(folder, "nonet.service");
+    // The path of the clone may have spaces.
+    const program = join(folder, "nonet");
+    symlinkSync(repository, program);
+    writeFileSync(installed, readFileSync(unit, "utf8").replaceAll(/\/opt\/nonet(\/node_modules\/nonet)?/g, program));
     const { status, stderr } = spawnSync("systemd-analyze", ["verify", installed], { encoding: "utf8" });
     expect([status, stderr]).toEqual([0, ""]);
   });
@@ -68,7 +69,7 @@ describe.skipIf(noAnalyze !== null)(`the unit file${skipped(noAnalyze)}`, () => 
   });
 });
 
-describe.skipIf(noNotify !== null)(`systemd's socket${skipped(noNotify)}`, () => {
+describe.skipIf(noNotify !== null)(`systemd's socket${skipped(noNotify)}`, { tags: "full" }, () => {
   const processes: ChildProcess[] = [];
   afterEach(() => processes.splice(0).forEach((one) => one.kill()));
 

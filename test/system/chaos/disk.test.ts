@@ -1,3 +1,4 @@
+// @module-tag full
 import { afterAll, describe, expect, test } from "vitest";
 import { OpsError } from "../../../src/core/errors.ts";
 import type { StorageLocation } from "../../../src/store/state.ts";

@@ -1,3 +1,5 @@
+// @module-tag full
+// Needs only Node, but starts so many bots that it takes 20 s of processor time.
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { withSite, type Site } from "./build.ts";

@@ -1,3 +1,4 @@
+// @module-tag full
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { postgresServer } from "../../support/postgres.ts";

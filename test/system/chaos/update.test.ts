@@ -1,3 +1,4 @@
+// @module-tag full
 import { execFile, execFileSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";

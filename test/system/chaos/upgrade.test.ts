@@ -1,3 +1,5 @@
+// @module-tag full
+// Needs only Node, but starts so many bots that it takes 20 s of processor time.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { build } from "../../../playbooks/cluster-build.ts";
 import type { Playbook } from "../../../src/core/playbook.ts";

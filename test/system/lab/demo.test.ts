@@ -1,3 +1,4 @@
+// @module-tag full
 import { spawn, type ChildProcess } from "node:child_process";
 import { on, once } from "node:events";
 import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";

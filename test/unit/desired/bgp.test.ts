@@ -40,7 +40,7 @@ describe("the route servers", () => {
   });
 });
 
-describe.runIf(present("vtysh"))("what FRR is told", () => {
+describe.runIf(present("vtysh"))("what FRR is told", { tags: "full" }, () => {
   const check = () => validate("vtysh", ["-C", "--config_dir", join(folder, "etc/frr")]);
   test("is a configuration", () => {
     expect(check()).toBe("");
@@ -54,7 +54,7 @@ describe.runIf(present("vtysh"))("what FRR is told", () => {
   });
 });
 
-test.runIf(present("xmllint"))("the agent that counts sessions describes itself in XML", () => {
+test.runIf(present("xmllint"))("the agent that counts sessions describes itself in XML", { tags: "full" }, () => {
   const [, xml = ""] =
     /<<'END'\n([\s\S]*?)\nEND\n/.exec(
       readFileSync(join(folder, "usr/lib/ocf/resource.d/nonet/bgp_sessions"), "utf8"),
@@ -63,7 +63,7 @@ test.runIf(present("xmllint"))("the agent that counts sessions describes itself 
   validate("xmllint", ["--noout", join(folder, "agent.xml")]);
 });
 
-describe.runIf(present("crm_simulate"))("the public address", () => {
+describe.runIf(present("crm_simulate"))("the public address", { tags: "full" }, () => {
   const file = join(folder, "cib.xml");
   const nodes = ["-u", "lb1", "-u", "lb2"];
   const told = (name: string, sessions: number) =>

@@ -29,14 +29,18 @@ describe.each(names)("%s", (name) => {
     await expect(rules[family]).toMatchFileSnapshot(`rules/${name}.${family}`);
   });
 
-  test.skipIf(why !== "").each(families)(`a kernel prints IP%s rules exactly as written${why}`, (family, tool) => {
-    const loaded = netns(
-      `t=$(mktemp); trap 'rm -f "$t"' EXIT; cat >"$t"; ${tool}-restore --test "$t"; ${tool}-restore "$t"; ${tool}-save -t filter`,
-      rules[family],
-    );
-    expect(loaded.stderr).toBe("");
-    expect(normalizeRules(loaded.stdout)).toBe(rules[family]);
-  });
+  test.skipIf(why !== "").each(families)(
+    `a kernel prints IP%s rules exactly as written${why}`,
+    { tags: "full" },
+    (family, tool) => {
+      const loaded = netns(
+        `t=$(mktemp); trap 'rm -f "$t"' EXIT; cat >"$t"; ${tool}-restore --test "$t"; ${tool}-restore "$t"; ${tool}-save -t filter`,
+        rules[family],
+      );
+      expect(loaded.stderr).toBe("");
+      expect(normalizeRules(loaded.stdout)).toBe(rules[family]);
+    },
+  );
 
   test("every rule has a meaning", () => {
     const lines = [...rules.v4.split("\n"), ...rules.v6.split("\n")].filter((line) => /^[-:]/.test(line));

@@ -1,4 +1,5 @@
 import { globSync, readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import { desiredItem, type Change, type Operation } from "../../../src/core/operation.ts";
@@ -21,7 +22,7 @@ const Case = z.strictObject({
 });
 type Case = z.infer<typeof Case>;
 
-const folder = new URL(".", import.meta.url).pathname;
+const folder = fileURLToPath(new URL(".", import.meta.url));
 const files = globSync("*/*.json", { cwd: folder }).toSorted();
 
 const secrets = (_key: string, value: unknown): unknown => {

@@ -43,15 +43,19 @@ test.each([
   expect(drbdSecret.diff(statesIn(drbdSecret, output, [want])[0], want)).toEqual(changes);
 });
 
-test.runIf(present("drbdadm-84"))("DRBD takes the new secret as an option of the connection that it has", () => {
-  const files = renderedFiles(aCluster(), "nfs1");
-  writeFileSync(join(folder, "r0.conf"), files.get("/etc/drbd.d/r0.res") ?? "");
-  program("drbdadm", `exec /lib/drbd/drbdadm-84 -d -c ${folder}/r0.conf "$@" 2>/dev/null`);
-  const [action] = drbdSecret.apply(want, [], undefined);
-  if (action?.kind !== "run") throw new Error("expected a script");
-  const env = { ...process.env, PATH: `${folder}:${process.env["PATH"]}`, __DRBD_NODE__: "nfs1" };
-  const done = spawnSync("sh", ["-c", action.script], { input: want.secret.reveal(), encoding: "utf8", env });
-  expect(done.stdout).toMatch(
-    / net-options ipv4:10\.10\.0\.31:7788 ipv4:10\.10\.0\.32:7788 --shared-secret=new-secret_1$/m,
-  );
-});
+test.runIf(present("drbdadm-84"))(
+  "DRBD takes the new secret as an option of the connection that it has",
+  { tags: "full" },
+  () => {
+    const files = renderedFiles(aCluster(), "nfs1");
+    writeFileSync(join(folder, "r0.conf"), files.get("/etc/drbd.d/r0.res") ?? "");
+    program("drbdadm", `exec /lib/drbd/drbdadm-84 -d -c ${folder}/r0.conf "$@" 2>/dev/null`);
+    const [action] = drbdSecret.apply(want, [], undefined);
+    if (action?.kind !== "run") throw new Error("expected a script");
+    const env = { ...process.env, PATH: `${folder}:${process.env["PATH"]}`, __DRBD_NODE__: "nfs1" };
+    const done = spawnSync("sh", ["-c", action.script], { input: want.secret.reveal(), encoding: "utf8", env });
+    expect(done.stdout).toMatch(
+      / net-options ipv4:10\.10\.0\.31:7788 ipv4:10\.10\.0\.32:7788 --shared-secret=new-secret_1$/m,
+    );
+  },
+);

@@ -87,7 +87,7 @@ export class OpenApi {
       this.#ajv.addFormat(format, true);
     // The document writes times without a zone, as the wire does.
     this.#ajv.addFormat("date-time", /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d$/);
-    const file = findOutsideData("linode-openapi-4.189.0.json");
+    const file = findOutsideData("specs/linode-openapi-4.189.0.json");
     const { paths } = document.parse(JSON.parse(readFileSync(file, "utf8")));
     this.#paths = Object.entries(paths)
       .toSorted(([a], [b]) => a.split("{").length - b.split("{").length)

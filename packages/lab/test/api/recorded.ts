@@ -44,7 +44,7 @@ function json(text: string): unknown {
 
 /** Every exchange of every recording. */
 export function readRecordings(): Recorded[] {
-  const recordings = findOutsideData("linode-recorded");
+  const recordings = findOutsideData("specs/linode-recorded");
   return readdirSync(recordings)
     .toSorted()
     .flatMap((file) => {

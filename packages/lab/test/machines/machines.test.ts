@@ -1,3 +1,4 @@
+// @module-tag full
 import { readdir, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { getPriority } from "node:os";

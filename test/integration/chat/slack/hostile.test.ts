@@ -11,13 +11,15 @@ import { faultsOf, faultsOfFallback, textsIn } from "./assertions.ts";
 
 const now = 50_000;
 
+const pictureId = fc.option(fc.constant("F012AB3CD"), { nil: undefined });
+
 it("renders any card within Slack's limits, without markup or mentions", () => {
-  const picture = fc.option(fc.constant("F012AB3CD"), { nil: undefined });
-  fc.assert(
-    fc.property(hostileCard, picture, (card, file) => expectValid(card, file)),
-    { numRuns: 10_000 },
-  );
-}, 300_000);
+  fc.assert(fc.property(hostileCard, pictureId, expectValid), { numRuns: 1000 });
+});
+
+it("renders ten thousand more cards within those limits", { tags: "full", timeout: 300_000 }, () => {
+  fc.assert(fc.property(hostileCard, pictureId, expectValid), { numRuns: 10_000 });
+});
 
 it("renders cards of any size", () => {
   for (const card of hugeCards()) {

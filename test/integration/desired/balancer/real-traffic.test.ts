@@ -1,3 +1,4 @@
+// @module-tag full
 import type { OutgoingHttpHeaders } from "node:http";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { present } from "../../../support/rendered-files.ts";

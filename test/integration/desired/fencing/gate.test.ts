@@ -1,7 +1,9 @@
+// @module-tag full
 import { spawn, type ChildProcess } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Machine } from "../../../../packages/lab/src/hypervisor.ts";
 import { paths, writeMachine } from "../../../../packages/lab/src/lab.ts";
@@ -18,7 +20,7 @@ let url: string;
 beforeAll(async () => {
   bench = await startBench({ stateDir, socket: paths.apiSocket(stateDir) });
   const port = await freePort();
-  const script = new URL("../../../../packages/lab/src/gate.ts", import.meta.url).pathname;
+  const script = fileURLToPath(new URL("../../../../packages/lab/src/gate.ts", import.meta.url));
   const args = [script, "127.0.0.1", String(port), paths.apiSocket(stateDir), stateDir];
   gate = spawn(process.execPath, args, { stdio: "inherit" });
   url = `http://127.0.0.1:${port}`;

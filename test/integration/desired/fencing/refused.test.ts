@@ -1,3 +1,4 @@
+// @module-tag full
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Secret } from "../../../../src/core/secret.ts";
 import type { FencingAccess } from "../../../../src/core/secrets.ts";

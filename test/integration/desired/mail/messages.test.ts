@@ -1,3 +1,4 @@
+// @module-tag full
 import { describe, expect, test } from "vitest";
 import { mailPrograms } from "../../../../src/ops/mail.ts";
 import { present } from "../../../support/rendered-files.ts";

@@ -1,3 +1,4 @@
+// @module-tag full
 import { mkdirSync, readdirSync, renameSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { mailPrograms, queuedMails } from "../../../../src/ops/mail.ts";

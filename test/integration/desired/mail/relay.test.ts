@@ -1,3 +1,4 @@
+// @module-tag full
 import { describe, expect, test } from "vitest";
 import { selfSigned } from "../../../../packages/fake-relay/src/certificate.ts";
 import { mailCount, mailOutcome, queuedMails } from "../../../../src/ops/mail.ts";

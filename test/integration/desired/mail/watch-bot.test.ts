@@ -1,3 +1,4 @@
+// @module-tag full
 import { utimesSync } from "node:fs";
 import { expect, test } from "vitest";
 import { botStamp, botStampFile } from "../../../../src/ops/mail.ts";

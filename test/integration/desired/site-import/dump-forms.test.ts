@@ -1,3 +1,4 @@
+// @module-tag full
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { present } from "../../../support/rendered-files.ts";
 import { describeDump, loadDump } from "./load-dump.ts";

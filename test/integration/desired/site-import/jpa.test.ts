@@ -1,3 +1,4 @@
+// @module-tag full
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
 import { deflateRawSync } from "node:zlib";

@@ -1,3 +1,4 @@
+// @module-tag full
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { desiredItem } from "../../../../src/core/operation.ts";
 import { accountStage } from "../../../../src/desired/db-accounts.ts";

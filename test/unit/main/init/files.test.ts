@@ -1,6 +1,7 @@
 import { mkdtempSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { beforeEach, describe, expect, it } from "vitest";
 import { editConfigFile } from "../../../../src/main/init/config-file.ts";
 import { setVariables } from "../../../../src/main/init/env-file.ts";
@@ -15,7 +16,7 @@ beforeEach(() => {
 
 describe("the configuration file", () => {
   it("is unchanged where nothing was set", async () => {
-    const example = new URL("../../../../nonet.example.yaml", import.meta.url).pathname;
+    const example = fileURLToPath(new URL("../../../../nonet.example.yaml", import.meta.url));
     const file = await editConfigFile({ NONET_CONFIG: example });
     expect(file.toString()).toBe(readFileSync(example, "utf8"));
     file.setIn("clusters", "prod", { operators: ["198.51.100.7/32"], "regions.cluster": "us-ord" });
