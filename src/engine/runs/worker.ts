@@ -51,7 +51,7 @@ export async function openWorker(
     closing,
     () => loop.wake(),
   );
-  const client = new OpenWorkflow({ backend: ownBackend });
+  const client = new OpenWorkflow({ backend: skipEmptyClaims(ownBackend) });
   const workflow = defineRun(client, handler, () => waitForStore(store, closing));
   const worker = client.newWorker({ concurrency });
   let isStarted = false;
@@ -123,6 +123,17 @@ async function waitForStore(store: Store, signal: AbortSignal): Promise<void> {
       await delay(500, undefined, { signal }).catch(() => undefined);
     }
   }
+}
+
+/** In each poll, OpenWorkflow asks for a run for all free slots at once. The others need not ask if the first one gets none. */
+function skipEmptyClaims(backend: Backend): Backend {
+  let first: Promise<unknown> | undefined;
+  return wrapBackend(backend, async (name, params, call) => {
+    if (name !== "claimWorkflowRun") return call(params);
+    if (first !== undefined) return (await first) === null ? null : call(params);
+    first = call(params).finally(() => (first = undefined));
+    return first;
+  });
 }
 
 /** Makes a workflow due at once. */
