@@ -89,7 +89,9 @@ export default defineConfig(({ mode }) => ({
   test: {
     ...parts[mode],
     tags: [{ name: fullTag }],
-    globalSetup: "test/support/temporary-folder.ts",
+    // Fewer garbage collections, for 200 MB more in each worker.
+    execArgv: ["--min-semi-space-size=64"],
+    globalSetup: ["test/support/own-settings.ts", "test/support/temporary-folder.ts"],
     reporters: [["minimal", { summary: true }], new TotalsReporter(mode)],
     projects: [unit, integration, { test: { ...withServers, name: "isolated", include: isolated } }, chaos, lab],
   },

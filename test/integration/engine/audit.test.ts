@@ -121,7 +121,7 @@ onBothStores(({ kind, location: newLocation }) => {
     await close();
   });
 
-  test("the documented check without Nonet agrees, whatever people type", async () => {
+  test("the documented check without Nonet agrees, whatever people type", { tags: "full" }, async () => {
     const { engine, close } = await openTestEngine([], { location: await newLocation() });
     const texts = [
       "the site is down",

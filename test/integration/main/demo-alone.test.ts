@@ -16,7 +16,7 @@ function openDemo(args: readonly string[], config: object): Pty & AsyncDisposabl
   writeFileSync(file, JSON.stringify(config));
   const environment = { ...compileCache, HOME: home, NONET_STATE_DIR: join(home, "state"), NONET_CONFIG: file };
   const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
-  const pty = openPty(["env", ...variables, process.execPath, main, "demo", ...args], 120);
+  const pty = openPty(["env", "-C", home, ...variables, process.execPath, main, "demo", ...args], 120);
   return {
     ...pty,
     async [Symbol.asyncDispose]() {

@@ -74,7 +74,10 @@ test("the package says where it is connected, and serves the web console", async
 
 test.skipIf(noPty !== null)("over SSH the demo names a tunnel, draws, and ends with its terminal", async () => {
   const variables = { ...env, SSH_CONNECTION: "192.0.2.1 50000 203.0.113.7 2222", SUDO_USER: "ann" };
-  const pty = openPty(["env", ...Object.entries(variables).map((pair) => pair.join("=")), "nonet", "demo"], 200);
+  const pty = openPty(
+    ["env", "-C", home, ...Object.entries(variables).map((pair) => pair.join("=")), "nonet", "demo"],
+    200,
+  );
   onTestFinished(() => pty.close());
   let shown = "";
   await pty.until((screen) => (shown = screen.join("\n")).includes("nonet>"));

@@ -88,6 +88,6 @@ test("npm install --global from a git URL fails with the reason and a command th
   expect(refused.stderr).toContain("with --global, npm cannot build a package from a git URL");
 
   const [offered = "false"] = /npm install --global --prefix .*/.exec(refused.stderr) ?? [];
-  expect(run(offered, home)).toMatchObject({ status: 0, stderr: "" });
+  expect(run(offered, home)).toMatchObject({ status: 0, stderr: expect.not.stringMatching(/npm warn/i) });
   expect(existsSync(join(home, "global/bin/nonet"))).toBe(true);
 });

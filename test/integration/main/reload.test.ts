@@ -15,7 +15,8 @@ it("reloads the configuration on SIGHUP, and keeps the old one if the new one is
   const path = join(dir, "nonet.yaml");
   const write = (people: string, clusters: string) => writeFile(path, `people: [${people}]\nclusters: [${clusters}]\n`);
   await write("{ name: dave, console: dave, roles: [viewer] }", cluster("prod"));
-  const bot = spawn(process.execPath, ["src/main.ts", "start"], {
+  const bot = spawn(process.execPath, [join(import.meta.dirname, "../../../src/main.ts"), "start"], {
+    cwd: dir,
     env: { ...process.env, NONET_CONFIG: path, NONET_STATE_DIR: dir },
     stdio: ["ignore", "pipe", "inherit"],
   });

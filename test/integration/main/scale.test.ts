@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
+import { machineOwner } from "../../../src/main/state-dir.ts";
 import { openHarness, titles } from "./cluster-harness.ts";
 
 let harness: Awaited<ReturnType<typeof openHarness>>;
@@ -35,7 +36,7 @@ it("adds two web servers: firewalls first, then one load balancer after the othe
     data: { proof: { truth: true, page: true, nagios: true, flows: true } },
   });
   expect(harness.script().failed).toEqual([]);
-  expect(end.asked[0]?.question?.text).toContain("root can approve it");
+  expect(end.asked[0]?.question?.text).toContain(`${machineOwner} can approve it`);
   const plan = JSON.stringify(end.asked[0]);
   for (const part of ["creates web3 and web4", "more a month", "10.10.0.43/32"]) expect(plan).toContain(part);
   const endpoints = ["db1", "db2", "nfs1", "nfs2"].map((node) => at(`${node} firewall`));

@@ -157,7 +157,7 @@ describe("settings of a site", () => {
     });
     await expect(change("A=1", [], "blog")).rejects.toThrow("come from blog.env");
     await expect(change("A=1", [], "none")).rejects.toThrow("demo has no site none");
-    await expect(simulated.bot.api.getSite(shop, consoleCaller("stranger"))).rejects.toMatchObject({
+    await expect(simulated.bot.api.getSite(shop, consoleCaller("not-the-owner"))).rejects.toMatchObject({
       code: "forbidden",
     });
   });

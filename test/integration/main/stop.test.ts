@@ -8,6 +8,7 @@ import { openBot } from "../../../src/main/bot.ts";
 import { liveConfig } from "../../../src/main/reload.ts";
 import { quickAccess } from "../../support/quick-environment.ts";
 import { benchConfig, logOf, openBench, type, type Bench } from "../../support/linode-process.ts";
+import { maskEnvFile } from "../../support/own-settings.ts";
 
 let bench: Bench;
 let child: ChildProcess | undefined;
@@ -147,7 +148,7 @@ test("it exits in time, even if it cannot shut down cleanly", { timeout: 90_000 
 });
 
 test("npm start forwards the signal, and exits with the bot", { timeout: 90_000 }, async () => {
-  const env = { ...process.env, NONET_STATE_DIR: bench.stateDir, NONET_CONFIG: "/dev/null" };
+  const env = { ...maskEnvFile(), ...process.env, NONET_STATE_DIR: bench.stateDir, NONET_CONFIG: "/dev/null" };
   const npm = spawn("npm", ["start"], {
     env,
     cwd: join(import.meta.dirname, "../../.."),

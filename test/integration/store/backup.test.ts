@@ -7,6 +7,7 @@ import { expect, test } from "vitest";
 import { appendToChain, openAuditChain } from "../../../src/engine/journal/audit-chain.ts";
 import { openState } from "../../../src/store/state.ts";
 import { freshDir, key } from "../../support/engine.ts";
+import { maskEnvFile } from "../../support/own-settings.ts";
 
 const repository = resolve(import.meta.dirname, "../../..");
 
@@ -14,7 +15,10 @@ const repository = resolve(import.meta.dirname, "../../..");
 const backUp = (stateDir: string, file: string, { before = ":", env = {} } = {}) =>
   new Promise<{ code: number; output: string }>((done) => {
     const command = `${before}; exec "$0" src/main.ts backup "$1"`;
-    const options = { cwd: repository, env: { ...process.env, NONET_STATE_DIR: stateDir, ...env } };
+    const options = {
+      cwd: repository,
+      env: { ...maskEnvFile(), ...process.env, NONET_CONFIG: "/dev/null", NONET_STATE_DIR: stateDir, ...env },
+    };
     execFile("sh", ["-c", command, process.execPath, file], options, (error, stdout, stderr) =>
       done({ code: Number(error?.code ?? 0), output: stdout + stderr }),
     );

@@ -9,6 +9,7 @@ import { findLabObstacle } from "../../../packages/lab/src/host-check.ts";
 import { buildIt } from "../../support/two-chats/session.ts";
 import { openTeam, teamEnvironment, teamFile, type Team } from "../../support/two-chats/people.ts";
 import { host } from "../../../packages/lab/test/machines/support.ts";
+import { maskEnvFile } from "../../support/own-settings.ts";
 
 const reason = await findLabObstacle();
 if (reason !== null) console.log(`lab tests are skipped: ${reason}`);
@@ -95,6 +96,7 @@ describe.skipIf(reason !== null)("npm run demo", () => {
     await mkdir(join(folder, "nonet-demo"));
     await writeFile(join(folder, "nonet-demo", "nonet.db"), "an earlier cluster");
     env = {
+      ...maskEnvFile(),
       ...process.env,
       ...teamEnvironment(team),
       NONET_CONFIG: config,

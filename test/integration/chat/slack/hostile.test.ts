@@ -21,14 +21,14 @@ it("renders ten thousand more cards within those limits", { tags: "full", timeou
   fc.assert(fc.property(hostileCard, pictureId, expectValid), { numRuns: 10_000 });
 });
 
-it("renders cards of any size", () => {
+it("renders cards of any size", { tags: "full", timeout: 300_000 }, () => {
   for (const card of hugeCards()) {
     expectValid(card, undefined);
     const modal = resultModal(card, now);
     expect(wrongInView({ ...modal }, "modal", "Nonet")).toEqual([]);
     expect(faultsOf(modal.blocks as SlackMessage["blocks"], { blocks: 100, text: 45_000 })).toEqual([]);
   }
-}, 300_000);
+});
 
 it("mentions only the given users", () => {
   const ids = fc.array(fc.oneof(fc.constantFrom("U012AB3CD", "W012AB3CE"), text), { maxLength: 40 });
