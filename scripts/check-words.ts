@@ -15,6 +15,7 @@ const exported = /^export (?:default )?(?:abstract )?(?:async )?(?:const|let|fun
 /** Old names that live on: aliases for extensions, names in stores of earlier versions, and recorded output. */
 const exempt = [
   /^src\/deprecated(-members)?\.ts$/,
+  /^docs\/public-surface\.txt$/,
   /^test\/integration\/store\/releases\.test\.ts$/,
   /^src\/store\/sql\/migrations\.ts$/,
   /^test\/integration\/store\/migrations\.test\.ts$/,

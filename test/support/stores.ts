@@ -35,8 +35,8 @@ export function onBothStores(tests: (store: StoreKind) => void): void {
 export function onPostgres(tests: (store: StoreKind) => void): void {
   const [, store] = kinds;
   if (store === undefined) throw new TypeError("there is no PostgreSQL store");
-  const title = `PostgreSQL 15${noPostgres === undefined ? "" : `: ${noPostgres}`}`;
-  describe.skipIf(noPostgres !== undefined)(title, { tags: "full" }, () => {
+  const why = noPostgres === undefined ? "" : `: ${noPostgres}`;
+  describe.skipIf(noPostgres !== undefined)(`PostgreSQL 15${why}`, { tags: "full" }, () => {
     afterAll(stopPostgres);
     tests(store);
   });
