@@ -5,6 +5,9 @@ import { expect, it } from "vitest";
 import { readConfig } from "../../../src/main/config.ts";
 import { toFailure } from "../../../src/core/errors.ts";
 import { commands } from "../../../src/main/registry.ts";
+import { runInEmptyFolder } from "../../support/empty-folder.ts";
+
+runInEmptyFolder();
 
 async function read(text: string) {
   const path = join(await mkdtemp(join(tmpdir(), "nonet-config-")), "nonet.yaml");

@@ -3,6 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { readConfig } from "../../../src/main/config.ts";
+import { runInEmptyFolder } from "../../support/empty-folder.ts";
+
+runInEmptyFolder();
 
 const dir = mkdtempSync(join(tmpdir(), "nonet-config-"));
 

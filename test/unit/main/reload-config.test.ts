@@ -5,6 +5,9 @@ import { beforeEach, expect, it } from "vitest";
 import { readConfig } from "../../../src/main/config.ts";
 import { commands } from "../../../src/main/registry.ts";
 import { liveConfig, reload } from "../../../src/main/reload.ts";
+import { runInEmptyFolder } from "../../support/empty-folder.ts";
+
+runInEmptyFolder();
 
 const before = `
 people:

@@ -5,6 +5,9 @@ import { expect, it } from "vitest";
 import { toFailure } from "../../../../src/core/errors.ts";
 import { readConfig } from "../../../../src/main/config.ts";
 import { commands } from "../../../../src/main/registry.ts";
+import { runInEmptyFolder } from "../../../support/empty-folder.ts";
+
+runInEmptyFolder();
 
 const sample = await readFile("nonet.example.yaml", "utf8");
 const folder = await mkdtemp(join(tmpdir(), "nonet-saved-"));

@@ -4,6 +4,9 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { readConfig } from "../../../../src/main/config.ts";
 import { commands } from "../../../../src/main/registry.ts";
+import { runInEmptyFolder } from "../../../support/empty-folder.ts";
+
+runInEmptyFolder();
 
 const text = `clusters:
   - name: prod
