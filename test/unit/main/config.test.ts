@@ -39,7 +39,7 @@ it("uses the defaults for everything that was left out", async () => {
 });
 
 it("accepts the example file", async () => {
-  const config = await readConfig({ NONET_CONFIG: "nonet.example.yaml" }, commands);
+  const config = await readConfig({ NONET_CONFIG: join(import.meta.dirname, "../../../nonet.example.yaml") }, commands);
   expect(config.clusters.map(({ name }) => name)).toEqual(["prod", "staging"]);
   expect(config.accessConfig.people.length).toBeGreaterThan(2);
   // Balancers face the internet: whoever copies the example gives them no token that can delete machines.
