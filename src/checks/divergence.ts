@@ -1,5 +1,13 @@
 import { z } from "zod";
-import { difference, holdings, unionPositions, positions, Holdings, type GtidRange } from "../ops/gtid.ts";
+import {
+  difference,
+  holdings,
+  unionPositions,
+  positions,
+  slavePosition,
+  Holdings,
+  type GtidRange,
+} from "../ops/gtid.ts";
 
 /** Transactions of a database server, and where its binary logs begin. */
 export const ReplicaHistory = Holdings.extend({ start: z.string() });
@@ -7,7 +15,7 @@ export type ReplicaHistory = Readonly<z.infer<typeof ReplicaHistory>>;
 
 /** Difference between a returning database and the active one. */
 export interface Divergence {
-  /** Transactions that only the returning one has: acknowledged by it and never replicated. */
+  /** Transactions that only the returning one has: committed there and never replicated. */
   readonly orphans: readonly GtidRange[];
   readonly missing: readonly GtidRange[];
   /** Those of `missing` that are no longer in the binary logs of the active one. */
@@ -34,9 +42,23 @@ function unloggedTransactions({ start, written, applied }: ReplicaHistory): Retu
 export const canCatchUp = ({ orphans, forgotten }: Divergence): boolean =>
   orphans.length === 0 && forgotten.length === 0;
 
-/** Options for `mariadb-binlog` to read these ranges: the positions right before them, and their domains. */
-export function logRange(segments: readonly GtidRange[]): { readonly start: string; readonly domains: string } {
-  const start = segments.flatMap(({ place, from }) => (from > 1n ? [`${place}-${from - 1n}`] : []));
-  const domains = [...new Set(segments.map(({ place }) => place.split("-")[0] ?? ""))];
-  return { start: start.join(","), domains: domains.join(",") };
+/** Where the transactions that only one server has are in its binary logs. */
+export interface OrphanLocation {
+  /** For `mariadb-binlog`: the position right before them, and their domains. */
+  readonly start: string;
+  readonly domains: string;
+  /** Those that the logs no longer have, so that they cannot be saved. */
+  readonly purged: readonly GtidRange[];
+}
+
+export function locateOrphans(node: ReplicaHistory, peer: ReplicaHistory): OrphanLocation {
+  const { orphans } = divergence(node, peer);
+  const before = new Map(orphans.filter(({ from }) => from > 1n).map(({ place, from }) => [place, from - 1n]));
+  const domains = new Set(orphans.map(({ place }) => place.split("-")[0]));
+  return {
+    // The tool refuses a start before that of the oldest log, in any domain: also in those that it is told to skip.
+    start: slavePosition(unionPositions(before, positions(node.start))),
+    domains: [...domains].join(","),
+    purged: difference(unloggedTransactions(node), holdings(peer)),
+  };
 }

@@ -161,6 +161,8 @@ export interface Result {
   readonly diff?: readonly string[];
   /** Follow-up commands, offered as buttons. */
   readonly next?: readonly SuggestedCommand[];
+  /** What a person has to do after a run, where no command does it. Completes “Next step for alice:”. */
+  readonly manualStep?: string;
   /** Structured data for `--json`. */
   readonly data?: Json;
 }

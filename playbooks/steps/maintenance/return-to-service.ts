@@ -27,14 +27,14 @@ import { Condition, waitUntilTrue } from "../wait-until-true.ts";
 /** Boots a node that was off, has Pacemaker use it, synchronizes its data with that of its peer, and verifies its pair. */
 export async function returnToService(run: Run, cluster: Cluster, node: Node): Promise<HelpfulResult> {
   await bootNode(run, cluster, node);
-  const { ok, said, next } = await rejoin(run, cluster, node);
+  const { ok, said, next, ...followUp } = await rejoin(run, cluster, node);
   const again = findWayOut("unused", cluster.blueprint.name, node.name);
-  if (!ok) return { ok, verdict: endSentence(said), next: next ?? [{ ...again, label: "Retry" }] };
+  if (!ok) return { ...followUp, ok, verdict: endSentence(said), next: next ?? [{ ...again, label: "Retry" }] };
   const health = await verifyNode(run, cluster, node);
-  if (health.ok) return { ok, verdict: endSentence(`${node.name} is back in service: ${said}`) };
+  if (health.ok) return { ...followUp, ok, verdict: endSentence(`${node.name} is back in service: ${said}`) };
   const verdict = endSentence(`${said}, but problems remain: ${health.sentence}`);
   const others = health.next.filter(({ command }) => command !== again.command);
-  return { ok: false, verdict, next: others.length > 0 ? others : [{ ...again, label: "Retry" }] };
+  return { ...followUp, ok: false, verdict, next: others.length > 0 ? others : [{ ...again, label: "Retry" }] };
 }
 
 /** Boots the machine of a node, and waits until it answers. */

@@ -19,7 +19,7 @@ const Comparison = z.object({
 });
 
 /** Whether a node is in sync with its peer. `said` explains it, without a full stop. */
-export const RejoinOutcome = z.object({ ok: z.boolean(), said: z.string() });
+export const RejoinOutcome = z.object({ ok: z.boolean(), said: z.string(), manualStep: z.string().exactOptional() });
 export type RejoinOutcome = z.infer<typeof RejoinOutcome>;
 
 /** A node that returns to its pair, and the active one from which it gets its data. */

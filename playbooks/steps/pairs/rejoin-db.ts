@@ -2,6 +2,7 @@ import { z } from "zod";
 import { convergeNode, readFact, readNode } from "../../../src/checks/collect/query-node.ts";
 import { compareContent, type RejoinOutcome, type ReturningNode } from "./compare-tables.ts";
 import type { Node } from "../../../src/core/cluster.ts";
+import { docsPath } from "../../../src/core/command-line.ts";
 import { OpsError } from "../../../src/core/errors.ts";
 import { desiredItem } from "../../../src/core/operation.ts";
 import { nodeStep, type Run, type PlanContext } from "../../../src/core/playbook.ts";
@@ -20,7 +21,13 @@ import {
 import { gtidPosition, oldData, ownWrites, upgradedTables } from "../../../src/ops/database-copy.ts";
 import { unitItem } from "../../../src/ops/systemd.ts";
 import { peerAccessStage, replicationStage } from "../../../src/desired/db.ts";
-import { canCatchUp, divergence, ReplicaHistory, type Divergence } from "../../../src/checks/divergence.ts";
+import {
+  canCatchUp,
+  divergence,
+  locateOrphans,
+  ReplicaHistory,
+  type Divergence,
+} from "../../../src/checks/divergence.ts";
 import { convergeStep } from "../converge-step.ts";
 import { allowDatabase, confirmReseed, checkDiskSpace, reseed, saveOrphans, type RejoinPhase } from "./reseed.ts";
 import { waitForCheck, waitUntilTrue } from "../wait-until-true.ts";
@@ -35,17 +42,22 @@ export async function rejoinDatabase(run: Run, pair: ReturningNode): Promise<Rej
   await prepareReplication(run, pair, "at first");
   const histories = await compare(run, pair);
   const difference = divergence(histories.node, histories.writer);
-  if (!canCatchUp(difference)) {
-    const saved = difference.orphans.length === 0 ? null : await saveOrphans(run, pair, difference);
-    const isOlder = await checkDiskSpace(run, pair);
-    if (!(await confirmReseed(run, pair, difference, saved))) {
-      const kept = saved === null ? "" : ` Its own transactions are saved in ${saved.path}, also on ${active.name}.`;
-      const said = `${node.name} runs, but does not replicate: ${describeDivergence(difference, node, active)}.${kept}`;
-      return { ok: false, said };
-    }
-    await copy(run, pair, isOlder);
+  if (canCatchUp(difference)) return synchronize(run, pair, "caught up with");
+
+  const location = locateOrphans(histories.node, histories.writer);
+  const saved = difference.orphans.length === 0 ? null : await saveOrphans(run, pair, difference, location);
+  const file = saved !== null && saved.count > 0 ? saved.path : null;
+  const isOlder = await checkDiskSpace(run, pair);
+  if (!(await confirmReseed(run, pair, difference, saved))) {
+    const kept = file === null ? "" : ` Its own logged transactions are saved in ${file}, also on ${active.name}.`;
+    const said = `${node.name} runs, but does not replicate: ${describeDivergence(difference, node, active)}.${kept}`;
+    return { ok: false, said };
   }
-  return synchronize(run, pair, canCatchUp(difference) ? "caught up with" : "has a new copy of");
+  await copy(run, pair, isOlder);
+  const outcome = await synchronize(run, pair, "has a new copy of");
+  if (file === null) return outcome;
+  const manualStep = `review the writes in ${file} on ${active.name}, which are missing from the database. ${docsPath("runbooks.md")} shows how to apply them.`;
+  return { ...outcome, manualStep };
 }
 
 /** Fills a new database, which Pacemaker does not run yet, with a copy of the active one. */

@@ -15,7 +15,7 @@ import {
 } from "../../../src/ops/facts/orphaned-transactions.ts";
 import { countTransactions, formatGtidRange, type GtidRange } from "../../../src/ops/gtid.ts";
 import { receiveCopy, seededData, sendCompleteCopy, sendCopy } from "../../../src/ops/database-copy.ts";
-import { logRange, type Divergence } from "../../../src/checks/divergence.ts";
+import type { Divergence, OrphanLocation } from "../../../src/checks/divergence.ts";
 import { convergeStep } from "../converge-step.ts";
 import { waitForCheck } from "../wait-until-true.ts";
 import type { ReturningNode } from "./compare-tables.ts";
@@ -43,26 +43,37 @@ export async function allowDatabase(run: Run, pair: ReturningNode, allowed: bool
 }
 
 /** The file with transactions, and the tables that they affect. */
-const SavedOrphans = z.object({ path: z.string(), touched: AffectedTables });
-type SavedOrphans = z.infer<typeof SavedOrphans>;
+const OrphansFile = z.object({ path: z.string(), touched: AffectedTables });
+
+interface SavedOrphans extends z.infer<typeof OrphansFile>, Pick<OrphanLocation, "purged"> {
+  /** How many transactions the file has. */
+  readonly count: number;
+}
 
 /**
  * Saves the transactions that only one server has, on both nodes, readable by root only. Returns the path and the affected
  * tables; rows are never shown.
  */
-export async function saveOrphans(run: Run, pair: ReturningNode, { orphans }: Divergence): Promise<SavedOrphans> {
+export async function saveOrphans(
+  run: Run,
+  pair: ReturningNode,
+  { orphans }: Divergence,
+  { start, domains, purged }: OrphanLocation,
+): Promise<SavedOrphans> {
   const { cluster, node, from } = pair;
   const path = `/var/lib/nonet/orphans/${node.name}-${run.id}.sql`;
-  const { start, domains } = logRange(orphans);
+  const count = Number(countTransactions(orphans) - countTransactions(purged));
   const [decode, write] = [decodeBinlog(start, domains), writePrivateFile(path)];
-  return run.step({ ...nodeStep(node, "save", "Save its own transactions"), value: SavedOrphans }, async (context) => {
+  const step = { ...nodeStep(node, "save", "Save its own transactions"), value: OrphansFile };
+  const file = await run.step(step, async (context) => {
     for (const keeper of [from, node]) {
       await pipeNodes(uninterruptible(context), cluster, [node, decode], [keeper, write], decodeMs);
     }
     const touched = await readFact(context, cluster, from, affectedTables(path), 120_000);
-    const sentence = `${pluralize(Number(countTransactions(orphans)), "transaction")} saved in ${path} on ${from.name} and ${node.name}.`;
+    const sentence = `${pluralize(count, "transaction")} saved in ${path} on ${from.name} and ${node.name}.`;
     return { sentence, value: { path, touched }, changed: 2 };
   });
+  return { ...file, count, purged };
 }
 
 /** Whether a version of MariaDB comes before another one: `10.11.19` before `11.8.9`. */
@@ -158,14 +169,12 @@ export async function confirmReseed(
   if (forgotten.length > 0) facts.push(["no longer in binary logs", count(forgotten)]);
   if (saved !== null) {
     facts.push(["saved in", `${saved.path} on both nodes, readable by root only`]);
+    if (saved.purged.length > 0) facts.push(["not saved", count(saved.purged)]);
     if (saved.touched.statements > 0) facts.push(["schema changes", `${saved.touched.statements}`]);
   }
   const rows = saved?.touched.rows.map(({ table, verb, count }) => [table, verb.toLowerCase(), String(count)]) ?? [];
   const table = rows.length === 0 ? {} : { table: { columns: ["table", "change", "rows"], rows } };
-  const lost =
-    orphans.length === 0
-      ? ""
-      : ` ${pluralize(Number(countTransactions(orphans)), "transaction")} of ${node.name} will remain only in the saved file.`;
+  const lost = saved === null ? "" : ` ${describeLoss(node.name, saved)}`;
   const outcome = await run.ask({
     name: `replace ${node.name}`,
     title: `Approve replacing data of ${node.name}`,
@@ -175,4 +184,14 @@ export async function confirmReseed(
     otherwise: `${node.name} keeps its data and does not replicate`,
   });
   return outcome === "approved";
+}
+
+function describeLoss(node: string, { count, purged }: SavedOrphans): string {
+  const unsaved = pluralize(Number(countTransactions(purged)), "transaction");
+  const sentences = [
+    count > 0 && `${pluralize(count, "transaction")} of ${node} will remain only in the saved file.`,
+    purged.length > 0 && `${unsaved} will be lost for good: the binary logs of ${node} no longer go back that far.`,
+    "Clients may have been told that these writes succeeded.",
+  ];
+  return sentences.filter(Boolean).join(" ");
 }

@@ -72,7 +72,7 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
   },
   "database errant": {
     severity: "warning",
-    text: "These transactions bypassed the active database. No failover is possible until both are compared.",
+    text: "The active database lacks these transactions: they were not replicated before a takeover, or were written to the standby. No failover is possible until both are compared.",
     trouble: "unused",
     of: "standby",
   },

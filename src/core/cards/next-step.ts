@@ -29,7 +29,8 @@ export function nextStepOfRun(view: RunView): string | null {
       return forActor("start it again if it is still needed.");
     case "done": {
       const commands = (result?.next ?? []).map(({ command }) => command);
-      if (commands.length > 0) return forActor(joinWithOr(commands));
+      const steps = [commands.length > 0 && joinWithOr(commands), result?.manualStep].filter(Boolean);
+      if (steps.length > 0) return forActor(steps.join(", then "));
       if (result?.ok !== false) return nothing;
       // Extensions, and runs of earlier versions, may name none.
       return forActor(view.cluster === null ? `/runs details ${shortId(view.id)}` : `/cluster status ${view.cluster}`);

@@ -75,8 +75,20 @@ describe("/node rejoin", () => {
       expect(result.verdict).toMatch(/db2 runs, but does not replicate.*\/var\/lib\/nonet\/orphans\/db2-.*also on db1/);
     });
 
-    it("replaces its data with a copy after an approval", async () => {
-      const { result } = await harness.type("/node rejoin demo db2");
+    it("says before the approval what its logs no longer have", async () => {
+      harness.play().told.set("db2 database copy", (size: object) => ({ ...size, start: "1-1-9,2-2-2" }));
+      const { asked } = await harness.type("/node rejoin demo db2", ["yes", "no"]);
+      expect(asked[1]?.question?.text).toMatch(
+        /1 transaction of db2 will remain.* 2 transactions will be lost for good/,
+      );
+      expect(asked[1]?.facts).toContainEqual(["not saved", "2 (2-2-1 to 2-2-2)"]);
+    });
+
+    it("replaces its data with a copy after an approval, and says what is left to do", async () => {
+      const { result, card } = await harness.type("/node rejoin demo db2");
+      expect(card.nextStep).toMatch(
+        /review the writes in \/var\/lib\/nonet\/orphans\/db2-\S+ on db1, which are missing/,
+      );
       expect(result.verdict).toContain("db2 has a new copy of db1");
       expect(result.ok).toBe(true);
       const { changes } = harness.play();

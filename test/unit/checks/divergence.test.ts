@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { findReplicationRisk, slavePosition, positions, type ReplicationPeer } from "../../../src/ops/gtid.ts";
-import { canCatchUp, divergence, logRange, type ReplicaHistory } from "../../../src/checks/divergence.ts";
+import { canCatchUp, divergence, locateOrphans, type ReplicaHistory } from "../../../src/checks/divergence.ts";
 
 const copy = (written: string, applied = "", start = ""): ReplicaHistory => ({ written, applied, start });
 const words = (found: ReturnType<typeof divergence>) =>
@@ -41,8 +41,12 @@ describe("a server that comes back", () => {
   });
 
   it("has its tail looked up by what stands before it", () => {
-    const { orphans } = divergence(copy("1-1-9,3-1-2"), copy("1-1-7"));
-    expect(logRange(orphans)).toEqual({ start: "1-1-7", domains: "1,3" });
+    expect(locateOrphans(copy("1-1-9,3-1-2"), copy("1-1-7"))).toEqual({ start: "1-1-7", domains: "1,3", purged: [] });
+  });
+
+  it("has its logs read from where they begin in the other domain", () => {
+    const { start } = locateOrphans(copy("1-1-9,2-2-40", "2-2-40", "2-2-34"), copy("1-1-7,2-2-50"));
+    expect(start).toBe("1-1-7,2-2-34");
   });
 });
 

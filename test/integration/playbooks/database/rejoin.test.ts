@@ -16,7 +16,7 @@ import {
   seededData,
   sendCopy,
 } from "../../../../src/ops/database-copy.ts";
-import { divergence, logRange, type ReplicaHistory } from "../../../../src/checks/divergence.ts";
+import { divergence, locateOrphans, type ReplicaHistory } from "../../../../src/checks/divergence.ts";
 import { present } from "../../../support/rendered-files.ts";
 import { openPair, type Pair } from "./pair.ts";
 
@@ -95,7 +95,7 @@ describe.runIf(here)("a database that comes back with what nobody else has", () 
   });
 
   test("what only it has is kept for root, and told without its content", () => {
-    const { start, domains } = logRange(divergence(copy(1), copy(2)).orphans);
+    const { start, domains } = locateOrphans(copy(1), copy(2));
     expect(pair.pipe(1, decodeBinlog(start, domains), 2, writePrivateFile(saved))).toMatchObject({
       code: 0,
       error: "",
