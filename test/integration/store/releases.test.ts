@@ -9,6 +9,7 @@ import { submit } from "../../../src/chat/console/client.ts";
 import type { Inventory } from "../../../src/core/cluster.ts";
 import { openBot } from "../../../src/main/bot.ts";
 import { loadConfig } from "../../../src/main/config.ts";
+import { loadEnvFile } from "../../../src/main/config/env-file.ts";
 import { liveConfig } from "../../../src/main/reload.ts";
 import { toJson } from "../../../src/main/run-command.ts";
 import { machineOwner, socketPath } from "../../../src/main/state-dir.ts";
@@ -47,6 +48,7 @@ async function openReleased(home: string, config: string) {
     LINODE_API_URL: "http://127.0.0.1:9",
     LINODE_TOKEN: "none",
   };
+  loadEnvFile(env, join(home, ".env"));
   const bot = await openBot(await liveConfig(() => loadConfig(env)));
   const ignore = { card: () => undefined, ask: () => Promise.resolve(null) };
   return {
