@@ -65,13 +65,17 @@ export async function startAuthority({ folder, httpPort, lifeSeconds = 90 * 24 *
     answer: createAuthorityRules(rules, lifeSeconds * 1000),
   });
   const directory = `https://localhost:${front.port}/dir`;
+  let cause: unknown;
   const answers = (url: string) =>
     fetch(url).then(
       () => true,
-      () => false,
+      (error: unknown) => {
+        cause = error;
+        return false;
+      },
     );
   for (let tries = 0; !(await answers(directory)) || !(await answers(`http://127.0.0.1:${control}/`)); tries += 1) {
-    if (tries === 300) throw new Error("Pebble does not answer");
+    if (tries === 300) throw new Error("Pebble does not answer", { cause });
     await setTimeout(100);
   }
   const tell = async (path: string, body: object): Promise<void> => {

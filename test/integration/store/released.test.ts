@@ -19,8 +19,11 @@ describe.skipIf(noReleases !== "")(`a store of the first release${noReleases}`, 
     bot = await openReleased();
   }, 300_000);
   afterAll(async () => {
-    await bot.close();
-    vi.useRealTimers();
+    try {
+      await bot.close();
+    } finally {
+      vi.useRealTimers();
+    }
   });
 
   test("runs, notices, secrets and the state of monitoring are there, and the audit is unbroken", async () => {

@@ -4,7 +4,7 @@ import { cpSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { submit } from "../../../src/chat/console/client.ts";
 import type { Inventory } from "../../../src/core/cluster.ts";
 import { openBot } from "../../../src/main/bot.ts";
@@ -121,6 +121,7 @@ describe.each(releases)("what %s left", (release) => {
     const notices = readTables(join(home, "store")).get("notices") ?? [];
     const latest = Math.max(...notices.map(({ first_at }) => Number(first_at)));
     vi.useFakeTimers({ now: noonAfter(latest), toFake: ["Date"], shouldAdvanceTime: true });
+    onTestFinished(() => void vi.useRealTimers());
     const bot = await openReleased(home, "nonet.yaml");
     try {
       const channels = [...new Set(held.map(({ place }) => String(place)))].toSorted();
@@ -136,7 +137,6 @@ describe.each(releases)("what %s left", (release) => {
       await expect.poll(told).toEqual({ held: 0, channels });
     } finally {
       await bot.close();
-      vi.useRealTimers();
     }
   });
 
