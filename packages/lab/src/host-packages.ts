@@ -54,6 +54,10 @@ const testPackages: readonly string[] = [
   ...["pacemaker-cli-utils", "resource-agents", "drbd-utils", "nagios4-core", "monitoring-plugins-basic"],
   ...["libnss3-tools", "libxml2-utils", "shellcheck", "pyflakes3", "postgresql", "chromium", "fonts-noto-color-emoji"],
   ...["zsh", "fish", "jq", "git", "pebble", "dnsmasq-base", "restic", "rclone", "nullmailer"],
+  // The model checker compiles each model.
+  "spin",
+  "gcc",
+  "libc6-dev",
 ];
 
 /** The lab's commands that this machine does not have. */
