@@ -7,6 +7,8 @@ import { attempt, LabError, lastLines } from "./shell.ts";
 const labCommands: ReadonlyMap<string, string> = new Map([
   ["apt-ftparchive", "apt-utils"],
   ["cpio", "cpio"],
+  // For mmdebstrap's hook eatmydata.
+  ["dpkg-architecture", "dpkg-dev"],
   ["ip", "iproute2"],
   ["ip6tables", "iptables"],
   ["losetup", "mount"],
