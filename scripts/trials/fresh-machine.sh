@@ -36,6 +36,10 @@ unshare --mount --uts --ipc --pid --fork --kill-child sh -euc '
 	mount --rbind /sys "$root/sys"
 	mount --rbind /dev "$root/dev"
 	mount -t tmpfs tmpfs "$root/run"
-	exec chroot --userspec="$user:$user" "$root" /usr/bin/env -i --chdir="$home/my nonet" \
+	# Not chroot, under which services in the containers of the lab get no user namespace.
+	cd "$root"
+	pivot_root . mnt
+	umount --lazy /mnt
+	exec setpriv --reuid="$user" --regid="$user" --clear-groups /usr/bin/env -i --chdir="$home/my nonet" \
 		HOME="$home" USER="$user" LANG=C.UTF-8 PATH=/usr/sbin:/usr/bin:/sbin:/bin sh -c "$4"
 ' sh "$root" "$user" "$home" "$command" </dev/null
