@@ -18,7 +18,7 @@ import { liveConfig } from "../src/main/reload.ts";
 import { demoStateDir, machineOwner, socketPath } from "../src/main/state-dir.ts";
 import { startAuthority } from "../packages/fake-authority/src/authority.ts";
 import { serveZones } from "./trial-zones.ts";
-import { resolveAllTo } from "../packages/demo/src/hosting.ts";
+import { installAuthority, resolveAllTo } from "../packages/demo/src/hosting.ts";
 
 /** A command, and how it ended. */
 interface Typed {
@@ -72,6 +72,7 @@ export async function openTrialLab({
     process.exit(2);
   }
   const folder = await mkdtemp(join(tmpdir(), "nonet-trial-"));
+  await installAuthority("the trial", report);
   const authority = await startAuthority({ folder, httpPort: 80, ...(lifeSeconds !== undefined && { lifeSeconds }) });
   const defaults = await readConfig({ ...process.env, NONET_CONFIG: "/dev/null" }, commands);
   const demoDir = demoStateDir(defaults, environment.kind);

@@ -20,10 +20,15 @@ export interface Hosting {
   close(): Promise<void>;
 }
 
+/** Installs Pebble, the certificate authority for tests, where it is missing. */
+export async function installAuthority(user: string, report: (line: string) => void): Promise<void> {
+  if (!existsSync("/usr/bin/pebble")) await installPackages(["pebble"], user, report);
+}
+
 /** Lets the user of this machine bring files from `operator`, and starts a certificate authority. Its files go into `folder`. */
 export async function openHosting(folder: string, operator: string, report: (line: string) => void): Promise<Hosting> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  if (!existsSync("/usr/bin/pebble")) await installPackages(["pebble"], "the demo", report);
+  await installAuthority("the demo", report);
   const authority = await startAuthority({ folder, httpPort: 80 });
   const root = join(folder, "authority.pem");
   await writeFile(root, await authority.root());
