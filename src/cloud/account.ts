@@ -27,11 +27,17 @@ function ignoreDenied(error: unknown): null {
   throw error;
 }
 
+const readSettings = (client: LinodeClient) =>
+  client.call("read the settings of the account", accountSettingsSchema, getAccountSettings).catch(ignoreDenied);
+
+/** Whether the account enrols each new machine in Linode's paid Backups service, as far as the token may know. */
+export async function enrolsInBackups(client: LinodeClient): Promise<boolean> {
+  return (await readSettings(client))?.backups_enabled === true;
+}
+
 /** See `Cloud.allowsConfigInterfaces`. */
 export async function allowsConfigInterfaces(client: LinodeClient): Promise<boolean | null> {
-  const settings = await client
-    .call("read the settings of the account", accountSettingsSchema, getAccountSettings)
-    .catch(ignoreDenied);
+  const settings = await readSettings(client);
   return settings === null ? null : settings.interfaces_for_new_linodes !== "linode_only";
 }
 

@@ -4,24 +4,44 @@ import type { CloudRegion, NodePrice } from "../core/cloud.ts";
 import { suggestName } from "../core/command-words.ts";
 import { OpsError } from "../core/errors.ts";
 import { endSentence } from "../core/format.ts";
+import { enrolsInBackups } from "./account.ts";
 import type { LinodeClient } from "./client.ts";
-import { regionSchema, availabilitySchema, planSchema } from "./schemas.ts";
+import { regionSchema, availabilitySchema, planSchema, type PricedResponse } from "./schemas.ts";
 
-type Plan = z.infer<typeof planSchema>;
+/** Linode's plans, as they are sold to the account. */
+interface PriceList {
+  readonly plans: readonly z.infer<typeof planSchema>[];
+  /** Whether each machine comes with Linode's Backups service. */
+  readonly hasBackups: boolean;
+}
 
-export const listPlans = (client: LinodeClient): Promise<Plan[]> =>
-  client.all("read the prices", planSchema, getLinodeTypes);
+type Price = Pick<NodePrice, "monthlyUsd" | "hourlyUsd">;
 
-/** See `Cloud.prices`. `plans` may come from a cache; what Linode has left of them is asked each time. */
-export async function readPrices(client: LinodeClient, plans: Promise<Plan[]>, ids: readonly string[], region: string) {
-  const [all, soldOut] = await Promise.all([plans, soldOutIn(client, region)]);
+export async function readPriceList(client: LinodeClient): Promise<PriceList> {
+  const [plans, hasBackups] = await Promise.all([
+    client.all("read the prices", planSchema, getLinodeTypes),
+    enrolsInBackups(client),
+  ]);
+  return { plans, hasBackups };
+}
+
+/** See `Cloud.prices`. `list` may come from a cache; what Linode has left of the plans is asked each time. */
+export async function readPrices(
+  client: LinodeClient,
+  list: Promise<PriceList>,
+  ids: readonly string[],
+  region: string,
+) {
+  const [{ plans: all, hasBackups }, soldOut] = await Promise.all([list, soldOutIn(client, region)]);
   const unknown = ids.filter((id) => all.every((type) => type.id !== id));
   if (unknown.length > 0) throw unknownTypeError(unknown, all);
   const prices = ids
     .flatMap((id) => all.filter((type) => type.id === id))
     .map((type): [string, NodePrice] => {
       const { id, label, disk: diskMb, memory: memoryMb, vcpus } = type;
-      return [id, { ...findPrice(type, region), label, diskMb, memoryMb, vcpus, inStock: !soldOut.has(id) }];
+      const own = findPrice(type, region);
+      const price = hasBackups ? addPrices(own, findPrice(type.addons?.backups ?? {}, region)) : own;
+      return [id, { ...price, label, diskMb, memoryMb, vcpus, inStock: !soldOut.has(id) }];
     });
   return new Map(prices);
 }
@@ -30,11 +50,17 @@ export async function readPrices(client: LinodeClient, plans: Promise<Plan[]>, i
 const hoursPerMonth = 730;
 
 /** A region with prices of its own is dearer, so the list price never stands in for them. No plan is free: 0 is no price. */
-function findPrice(plan: Plan, region: string): Pick<NodePrice, "monthlyUsd" | "hourlyUsd"> {
-  const price = plan.region_prices?.find(({ id }) => id === region) ?? plan.price;
+function findPrice(item: PricedResponse, region: string): Price {
+  const price = item.region_prices?.find(({ id }) => id === region) ?? item.price;
   const hourlyUsd = price?.hourly || null;
   const byTheHour = hourlyUsd === null ? null : Math.round(hourlyUsd * hoursPerMonth * 100) / 100;
   return { monthlyUsd: price?.monthly || byTheHour, hourlyUsd };
+}
+
+/** A sum with an unknown part is unknown. Linode's prices have four decimals at most. */
+function addPrices(one: Price, other: Price): Price {
+  const add = (a: number | null, b: number | null) => (a === null || b === null ? null : Number((a + b).toFixed(4)));
+  return { monthlyUsd: add(one.monthlyUsd, other.monthlyUsd), hourlyUsd: add(one.hourlyUsd, other.hourlyUsd) };
 }
 
 function unknownTypeError(unknown: readonly string[], types: readonly { readonly id: string }[]): OpsError {

@@ -191,7 +191,11 @@ export class LinodeClient {
    * "Linode reports …": people see both after a minute.
    * @throws OpsError `cloud_stuck` when that takes longer than a job may
    */
-  async pollUntil<T>(what: string, check: (note: NoteStatus) => Promise<T | null | false>): Promise<T> {
+  async pollUntil<T>(
+    what: string,
+    check: (note: NoteStatus) => Promise<T | null | false>,
+    limitMs = this.#options.jobMs,
+  ): Promise<T> {
     const wait = new LinodeWait(this.context, `for ${what}`);
     let status = "no change";
     const note: NoteStatus = (latest) => {
@@ -203,14 +207,14 @@ export class LinodeClient {
         wait.end();
         return result;
       }
-      if (wait.elapsedMs >= this.#options.jobMs) throw this.#createTimeout("cloud_stuck", `for ${what}`, status);
+      if (wait.elapsedMs >= limitMs) throw this.#createTimeout("cloud_stuck", `for ${what}`, status, limitMs);
       wait.report(status);
       await this.#pause(this.#pollPause(poll));
     }
   }
 
-  #createTimeout(code: string, what: string, status: string): OpsError {
-    const limit = pluralize(Math.round(this.#options.jobMs / 60_000), "minute");
+  #createTimeout(code: string, what: string, status: string, limitMs = this.#options.jobMs): OpsError {
+    const limit = pluralize(Math.round(limitMs / 60_000), "minute");
     return new OpsError({
       code,
       message: `Timed out after ${limit} waiting ${what}: Linode reports ${status}.`,

@@ -12,10 +12,10 @@ import type { z } from "zod";
 import { smallestRootMb, swapMb, type NodeSpec } from "../core/cloud.ts";
 import { OpsError } from "../core/errors.ts";
 import type { LinodeClient } from "./client.ts";
+import { checkDiskCreation, runJob } from "./jobs.ts";
 import { hasLinodeInterfaces, checkLinodeInterfaces } from "./linode-interfaces.ts";
-import { configSchema, diskSchema, type LinodeResponse } from "./schemas.ts";
+import { configSchema, diskSchema, type DiskResponse, type LinodeResponse } from "./schemas.ts";
 
-type Disk = z.infer<typeof diskSchema>;
 type Config = z.infer<typeof configSchema>;
 
 /** What is left of the plan's disk for the root disk. Throws when that is too little. */
@@ -31,32 +31,43 @@ export function rootSizeMb(planDiskMb: number, spec: NodeSpec): number {
 }
 
 /** All disks of a Linode. */
-export async function listDisks(client: LinodeClient, id: number): Promise<Disk[]> {
+export async function listDisks(client: LinodeClient, id: number): Promise<DiskResponse[]> {
   return client.all(`list the disks of Linode ${id}`, diskSchema, (params) => getLinodeDisks(id, params));
 }
 
 /** Whether it is the disk beside the system, on which Linode knows no file system. */
-export const isDataDisk = ({ filesystem }: Disk): boolean => filesystem === "raw";
+export const isDataDisk = ({ filesystem }: DiskResponse): boolean => filesystem === "raw";
 
-const describeDisk = (disk: Disk | null): string =>
+const describeDisk = (disk: DiskResponse | null): string =>
   disk === null ? "no such disk" : `it as ${disk.status}, with ${disk.size} MB`;
 
 async function ensureDisk(client: LinodeClient, linode: LinodeResponse, disk: LinodeDiskCreationData): Promise<number> {
-  const find = async (): Promise<Disk | null> =>
+  const find = async (): Promise<DiskResponse | null> =>
     (await listDisks(client, linode.id)).find((candidate) => candidate.label === disk.label) ?? null;
-  if ((await find()) === null) {
+  const create = (): Promise<DiskResponse> => {
     client.context.report(`creating the disk ${disk.label}`);
-    const send = () => createLinodeDisk(linode.id, disk);
     const what = `create the disk ${disk.label} of ${linode.label}`;
-    await client.call(what, diskSchema, send, find);
-  }
+    return client.call(what, diskSchema, () => createLinodeDisk(linode.id, disk), find);
+  };
+  const ordered = (await find()) ?? (await create());
   // By the list: a disk that was just created is not found by its id.
   const ready = await client.pollUntil(`the disk ${disk.label} of ${linode.label} to become ready`, async (note) => {
     const seen = await find();
+    if (seen?.status === "ready") return seen;
     note(describeDisk(seen));
-    return seen?.status === "ready" ? seen : null;
+    await checkDiskCreation(client, linode, ordered);
+    return null;
   });
   return ready.id;
+}
+
+/** Resizes a disk of a Linode that is off. */
+export async function resizeDisk(client: LinodeClient, { id, label }: LinodeResponse, diskId: number, size: number) {
+  const reached = async (): Promise<boolean> =>
+    (await listDisks(client, id)).some((disk) => disk.id === diskId && disk.size === size);
+  const send = async () => ((await reached()) ? null : resizeLinodeDisk(id, diskId, size));
+  const start = () => client.send(`resize a disk of ${label}`, send);
+  await runJob(client, { id, label, action: "disk_resize", start, reached });
 }
 
 /** The public interface, and the VLAN if the node is on one. */
@@ -110,17 +121,8 @@ async function dataDisk(client: LinodeClient, linode: LinodeResponse, size: numb
 async function addDataDisk(client: LinodeClient, linode: LinodeResponse, config: Config, spec: NodeSpec, size: number) {
   const { devices } = config;
   const wanted = rootSizeMb(linode.specs.disk, spec);
-  const root = async () =>
-    (await listDisks(client, linode.id)).find((disk) => disk.id === devices.sda?.disk_id) ?? null;
-  const disk = await root();
-  if (disk !== null && disk.size > wanted) {
-    await client.send(`shrink the root disk of ${linode.label}`, () => resizeLinodeDisk(linode.id, disk.id, wanted));
-    await client.pollUntil(`the root disk of ${linode.label} to shrink`, async (note) => {
-      const seen = await root();
-      note(describeDisk(seen));
-      return seen?.size === wanted;
-    });
-  }
+  const root = (await listDisks(client, linode.id)).find((disk) => disk.id === devices.sda?.disk_id);
+  if (root !== undefined && root.size > wanted) await resizeDisk(client, linode, root.id, wanted);
   const ids = [devices.sda?.disk_id, devices.sdb?.disk_id, await dataDisk(client, linode, size)];
   const [sda, sdb, sdc] = ids.map((id) => (id == null ? null : device(id)));
   return { sda: sda ?? null, sdb: sdb ?? null, sdc: sdc ?? null };

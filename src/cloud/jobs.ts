@@ -3,7 +3,7 @@ import { getEvent, getEvents, getLinode } from "@linode/api-v4";
 import { OpsError } from "../core/errors.ts";
 import type { LinodeClient } from "./client.ts";
 import { hasCode } from "./errors.ts";
-import { eventSchema, linodeSchema, type EventResponse, type LinodeResponse } from "./schemas.ts";
+import { eventSchema, linodeSchema, type DiskResponse, type EventResponse, type LinodeResponse } from "./schemas.ts";
 import { describeJob } from "./wait.ts";
 
 const activeStatuses = new Set(["scheduled", "started"]);
@@ -39,26 +39,50 @@ export async function listJobsSinceBoot(client: LinodeClient, id: number): Retur
   return all.slice(booted + 1).map(({ action, created }) => ({ action, at: Date.parse(`${created}Z`) }));
 }
 
+const hasFailed = ({ status }: EventResponse): boolean => status === "failed" || status === "canceled";
+
+function jobError({ action, message }: EventResponse, label: string, hint: string): OpsError {
+  const reason = message ? ` (${message})` : "";
+  return new OpsError({
+    code: "cloud_job_failed",
+    message: `Linode's job ${action} for ${label} failed${reason}.`,
+    hint,
+  });
+}
+
 /** Throws when the job failed, else says whether it has ended. */
 function ended(event: EventResponse, label: string): boolean {
-  if (event.status === "failed" || event.status === "canceled")
-    throw new OpsError({
-      code: "cloud_job_failed",
-      message: `Linode's job ${event.action} for ${label} failed${event.message ? ` (${event.message})` : ""}.`,
-      hint: "Run the same command again; it resumes where it stopped.",
-    });
+  if (hasFailed(event)) throw jobError(event, label, "Run the same command again; it resumes where it stopped.");
   return !activeStatuses.has(event.status);
+}
+
+/** @throws OpsError `cloud_job_failed` when Linode has given up creating the disk, which would never become ready */
+export async function checkDiskCreation(
+  client: LinodeClient,
+  linode: LinodeResponse,
+  disk: DiskResponse,
+): Promise<void> {
+  const creation = (await events(client, linode.id)).find(
+    (event) => event.action === "disk_create" && event.secondary_entity?.id === disk.id,
+  );
+  if (creation === undefined || !hasFailed(creation)) return;
+  const hint = `If Cloud Manager still lists the disk “${disk.label}” on the Linode's Storage tab, delete it. Then run the same command again.`;
+  throw jobError(creation, linode.label, hint);
 }
 
 function describe(event: EventResponse): string {
   return `${actionNames[event.action] ?? event.action.replaceAll("_", " ")} ${event.percent_complete ?? 0} %`;
 }
 
+/** Jobs that copy all disks to another host. Linode's guide to migrations gives them “20 minutes to multiple hours”. */
+const migrations = new Set(["linode_resize", "linode_migrate", "linode_migrate_datacenter"]);
+const longestMigrationMs = 12 * 3_600_000;
+
 async function followEvent(client: LinodeClient, label: string, event: EventResponse): Promise<void> {
   if (ended(event, label)) return;
   let lastReport = describe(event);
   client.context.report(lastReport);
-  await client.pollUntil(`a job of ${label} to finish`, async (note) => {
+  const hasEnded = async (note: (status: string) => void): Promise<boolean> => {
     const latest = await client.call(`follow a job of ${label}`, eventSchema, () => getEvent(event.id));
     if (ended(latest, label)) return true;
     note(describeJob(latest));
@@ -66,7 +90,12 @@ async function followEvent(client: LinodeClient, label: string, event: EventResp
     if (sentence !== lastReport) client.context.report(sentence);
     lastReport = sentence;
     return false;
-  });
+  };
+  await client.pollUntil(
+    `a job of ${label} to finish`,
+    hasEnded,
+    migrations.has(event.action) ? longestMigrationMs : undefined,
+  );
 }
 
 /** A job to start and to wait for. */
@@ -122,12 +151,19 @@ const stable = new Set(["running", "offline", "stopped"]);
 
 /** Waits until nothing happens to a Linode any more; resolves with what it then is. */
 export async function waitUntilIdle(client: LinodeClient, id: number): Promise<LinodeResponse> {
-  return client.pollUntil(`Linode ${id} to become idle`, async (note) => {
-    const linode = await readLinode(client, id);
-    note(`the status ${linode.status} for ${linode.label}`);
-    if (stable.has(linode.status)) return linode;
-    const current = (await events(client, id)).find((event) => activeStatuses.has(event.status));
-    if (current !== undefined) await followEvent(client, linode.label, current);
-    return null;
-  });
+  const followed = new Set<number>();
+  // Each job has a time limit of its own.
+  for (;;) {
+    const { linode, job } = await client.pollUntil(`Linode ${id} to become idle`, async (note) => {
+      const seen = await readLinode(client, id);
+      note(`the status ${seen.status} for ${seen.label}`);
+      if (stable.has(seen.status)) return { linode: seen, job: null };
+      const all = await events(client, id);
+      const current = all.find((event) => activeStatuses.has(event.status) && !followed.has(event.id));
+      return current === undefined ? null : { linode: seen, job: current };
+    });
+    if (job === null) return linode;
+    followed.add(job.id);
+    await followEvent(client, linode.label, job);
+  }
 }

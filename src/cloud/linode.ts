@@ -10,7 +10,7 @@ import {
   whoAmI,
 } from "./account.ts";
 import { ensureExtraIpv4, readAddresses, shareIpv4 } from "./addresses.ts";
-import { listPlans, readPrices, readRegions } from "./catalogue.ts";
+import { readPriceList, readPrices, readRegions } from "./catalogue.ts";
 import { readDomainRecords, addRecord, removeRecord } from "./domains.ts";
 import { LinodeClient, type LinodeOptions } from "./client.ts";
 import { announcements } from "./maintenance.ts";
@@ -31,11 +31,11 @@ import { domainScopes, missingScopes } from "./scopes.ts";
 export function linodeCloud(options: LinodeOptions): Cloud {
   const clientFor = (context: CloudContext) => new LinodeClient(options, context);
   const readAccount = cached(whoAmI);
-  const plans = cached(listPlans);
+  const priceList = cached(readPriceList);
   const regions = cached(readRegions);
   return {
     regions: (context) => regions(clientFor(context)),
-    prices: (ids, region, context) => readPrices(clientFor(context), plans(clientFor(context)), ids, region),
+    prices: (ids, region, context) => readPrices(clientFor(context), priceList(clientFor(context)), ids, region),
     domainRecords: async (name, context) => {
       const { scopes } = await readAccount(clientFor(context));
       return missingScopes(domainScopes, scopes).length === 0 ? readDomainRecords(clientFor(context), name) : null;

@@ -1,8 +1,8 @@
-import { getType, resizeLinode, resizeLinodeDisk } from "@linode/api-v4";
+import { getType, resizeLinode } from "@linode/api-v4";
 import { smallestRootMb, type NodeSpec } from "../core/cloud.ts";
 import { OpsError } from "../core/errors.ts";
 import type { LinodeClient } from "./client.ts";
-import { isDataDisk, listDisks } from "./disks.ts";
+import { isDataDisk, listDisks, resizeDisk } from "./disks.ts";
 import { readLinode, runJob, waitUntilIdle } from "./jobs.ts";
 import { boot, shutdown, requireTag } from "./nodes.ts";
 import { planSchema, type LinodeResponse } from "./schemas.ts";
@@ -74,16 +74,10 @@ async function fitDisks(
     .filter(({ disk, size }) => size !== disk.size)
     // One becomes smaller before another takes its place.
     .toSorted((a, b) => a.size - a.disk.size - (b.size - b.disk.size));
-  for (const { disk, size } of due) await resizeDisk(client, linode, disk.id, size);
+  for (const { disk, size } of due) {
+    // Linode may have started it after the change of its plan.
+    await shutdown(client, linode.id);
+    await resizeDisk(client, linode, disk.id, size);
+  }
   return due.length > 0;
-}
-
-async function resizeDisk(client: LinodeClient, { id, label }: LinodeResponse, diskId: number, size: number) {
-  // Linode may have started it after the change of its plan.
-  await shutdown(client, id);
-  const reached = async (): Promise<boolean> =>
-    (await listDisks(client, id)).some((disk) => disk.id === diskId && disk.size === size);
-  const send = async () => ((await reached()) ? null : resizeLinodeDisk(id, diskId, size));
-  const start = () => client.send(`resize a disk of ${label}`, send);
-  await runJob(client, { id, label, action: "disk_resize", start, reached });
 }

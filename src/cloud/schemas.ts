@@ -28,6 +28,7 @@ export const diskSchema = z.object({
   size: z.number(),
   filesystem: z.string(),
 });
+export type DiskResponse = z.infer<typeof diskSchema>;
 
 const deviceWire = z.object({ disk_id: z.number().nullish() }).nullish();
 
@@ -66,6 +67,8 @@ export const eventSchema = z.object({
   /** UTC, without a zone. */
   created: z.string().optional(),
   message: z.string().nullish(),
+  /** For a job on a disk, that disk. */
+  secondary_entity: z.object({ id: z.union([z.number(), z.string()]).nullish() }).nullish(),
 });
 export type EventResponse = z.infer<typeof eventSchema>;
 
@@ -91,12 +94,18 @@ export const firewallSchema = z.object({ label: z.string() });
 
 const priceWire = z.object({ hourly: z.number().nullish(), monthly: z.number().nullish() });
 
-/** A plan. */
-export const planSchema = z.object({
-  id: z.string(),
-  label: z.string(),
+/** The list price of something, and the regions in which it is dearer. */
+const pricedSchema = z.object({
   price: priceWire.nullish(),
   region_prices: z.array(priceWire.extend({ id: z.string() })).nullish(),
+});
+export type PricedResponse = z.infer<typeof pricedSchema>;
+
+/** A plan. */
+export const planSchema = pricedSchema.extend({
+  id: z.string(),
+  label: z.string(),
+  addons: z.object({ backups: pricedSchema.nullish() }).nullish(),
   disk: z.number(),
   memory: z.number(),
   vcpus: z.number(),
@@ -106,7 +115,10 @@ export const planSchema = z.object({
 export const imageSchema = z.object({ id: z.string(), deprecated: z.boolean() });
 
 /** Settings of the account. */
-export const accountSettingsSchema = z.object({ interfaces_for_new_linodes: z.string().nullish() });
+export const accountSettingsSchema = z.object({
+  interfaces_for_new_linodes: z.string().nullish(),
+  backups_enabled: z.boolean().nullish(),
+});
 
 /** Whether a region has a plan left. */
 export const availabilitySchema = z.object({ plan: z.string(), available: z.boolean() });

@@ -68,7 +68,7 @@ export interface KnownAddresses {
   readonly floating?: string | undefined;
 }
 
-/** Price and size of a Linode plan in a region. */
+/** Price and size of a Linode plan in a region. The price includes what the account adds to every machine. */
 export interface NodePrice {
   /** 730 hours where the provider names only an hourly price; `null` where it names none. */
   readonly monthlyUsd: number | null;

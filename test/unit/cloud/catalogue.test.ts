@@ -41,6 +41,21 @@ test.each([
   expect((await cloudOn(bench).prices(["g8"], "us-ord", testContext())).get("g8")?.monthlyUsd).toBe(usd);
 });
 
+test("an account that enrols every machine in Linode's Backups pays for them with each plan", async () => {
+  const answers: Record<string, object> = { "account/settings": { backups_enabled: true } };
+  bench.trouble = (_method, path) => {
+    const answer = answers[path.replace(/^\/v4(beta)?\//, "")];
+    return answer === undefined ? null : { status: 200, body: JSON.stringify(answer) };
+  };
+  const readPrice = async (id: string, region: string) =>
+    (await cloudOn(bench).prices([id], region, testContext())).get(id);
+  expect(await readPrice("g6-nanode-1", "us-ord")).toMatchObject({ monthlyUsd: 7, hourlyUsd: 0.0105 });
+  expect(await readPrice("g6-nanode-1", "br-gru")).toMatchObject({ monthlyUsd: 9.8 });
+  const withoutAddons = { id: "g8", label: "G8", disk: 1, memory: 1, vcpus: 1, price: { monthly: 24 } };
+  answers["linode/types"] = { data: [withoutAddons], pages: 1 };
+  expect(await readPrice("g8", "us-ord")).toMatchObject({ monthlyUsd: null });
+});
+
 test("what is sold out, and what the account may not have, is told before and when it is ordered", async () => {
   const cloud = cloudOn(bench);
   const order = () => failure(cloud.ensureNode(webSpec, testContext()));
@@ -68,7 +83,14 @@ test("what Linode offers is asked once, what is left of it for each plan; what f
     expect(await cloud.regions(testContext())).toHaveLength(2);
     await cloud.prices(["g6-nanode-1"], region, testContext());
   }
-  const paths = ["profile", "regions", "linode/types", "regions/availability", "regions/availability"];
+  const paths = [
+    "profile",
+    "regions",
+    "linode/types",
+    "account/settings",
+    "regions/availability",
+    "regions/availability",
+  ];
   const names = asked.map((path) => path.replace(/^\/v4(beta)?\//, ""));
   expect(names.toSorted()).toEqual(paths.toSorted());
 });

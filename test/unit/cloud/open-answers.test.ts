@@ -119,3 +119,23 @@ test("machines, disks and records are listed in one order, so that an approved p
   bench.trouble = (_method, path) => (path.endsWith("/records") ? toAnswer(toPage(...records)) : null);
   expect(await cloud.domainRecords("example.org", context)).toMatchObject([{ value: "9" }, { value: "10" }]);
 });
+
+test.each([
+  ["stays", true],
+  ["is gone", false],
+])("a disk whose creation failed and that %s is not waited for", async (_what, isListed) => {
+  const { bench, cloud } = await openAccount();
+  const disk = { id: 9, label: "root", status: "not ready", size: 1, filesystem: "ext4" };
+  const event = { id: 7, action: "disk_create", status: "failed", message: "No space", secondary_entity: { id: 9 } };
+  let isOrdered = false;
+  bench.trouble = (method, path) => {
+    const isAboutDisks = path.endsWith("/disks");
+    isOrdered ||= isAboutDisks && method === "POST";
+    if (!isOrdered) return null;
+    if (!isAboutDisks) return path.endsWith("/events") ? toAnswer(toPage(event)) : null;
+    return toAnswer(method === "POST" ? disk : toPage(...(isListed ? [disk] : [])));
+  };
+  await expect(cloud.ensureNode({ ...webSpec, dataDiskMb: 1024 }, context)).rejects.toThrow(
+    "Linode's job disk_create for demo-web1 failed (No space).",
+  );
+});

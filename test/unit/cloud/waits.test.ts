@@ -59,6 +59,20 @@ test.each([
   expect(error).toMatchObject({ code: "cloud_stuck", message: expect.stringContaining(`Linode reports ${status}.`) });
 });
 
+test("a change of plan may take hours", async () => {
+  const resize = { ...job, action: "linode_resize" };
+  const end = Date.now() + 3 * 3_600_000;
+  bench.trouble = (_method, path) => {
+    const isOver = Date.now() >= end;
+    if (path.includes("/events/")) {
+      pass(1800);
+      return reply(isOver ? { ...resize, status: "finished" } : resize);
+    }
+    return path.includes("/events") ? replyList(resize) : reply(isOver ? { ...linode, status: "offline" } : linode);
+  };
+  expect(await waitUntilIdle(client, 7)).toMatchObject({ status: "offline" });
+});
+
 test("a busy Linode is reported with the job that is in the way", async () => {
   bench.trouble = (method) => {
     if (method === "GET") return replyList(job);
