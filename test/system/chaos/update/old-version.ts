@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { mkdirSync, rmSync, symlinkSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import type * as bot from "../../../../src/main/bot.ts";
 import type * as config from "../../../../src/main/config.ts";
@@ -42,7 +42,8 @@ export function checkOut(commit: string, folder: string): void {
 
 /** Loads the version whose files are in a folder. */
 export async function loadVersion(folder = repository): Promise<Version> {
-  const environment = folder === repository ? "packages/demo/src/environment" : "src/main/demo-environment";
+  const hasDemoPackage = existsSync(join(folder, "packages/demo"));
+  const environment = hasDemoPackage ? "packages/demo/src/environment" : "src/main/demo-environment";
   const names = [environment, ...["bot", "config", "registry", "reload"].map((name) => `src/main/${name}`)];
   const parts = await Promise.all(names.map(async (name) => (await import(join(folder, `${name}.ts`))) as object));
   return Object.assign({}, ...parts) as Version;

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout as delay } from "node:timers/promises";
 import { startApi } from "../../../../packages/lab/src/api/server.ts";
+import { noVariation } from "../../../../packages/lab/src/api/variation/variation.ts";
 import { simulatedHypervisor } from "../../../../packages/lab/src/simulated.ts";
 import { linodeCloud } from "../../../../src/cloud/linode.ts";
 import { Blueprint } from "../../../../src/core/cluster.ts";
@@ -84,11 +85,16 @@ export const createSite = (parent: string): SavedSite => {
 };
 
 /** Opens a site for good: what happens there changes what was saved. */
-export async function openSite(version: Version, { folder, machines }: SavedSite, cluster: object): Promise<OpenSite> {
+export async function openSite(
+  version: Version,
+  { folder, machines }: SavedSite,
+  cluster: object,
+  variation = noVariation,
+): Promise<OpenSite> {
   const [stateDir, accountDir] = [join(folder, "store"), join(folder, "account")];
   const hypervisor = simulatedHypervisor({ bootMs: 0, shutdownMs: 0 });
   for (const id of runningMachines(accountDir)) await hypervisor.boot({ id } as Parameters<typeof hypervisor.boot>[0]);
-  const api = await startApi({ ...provider, hypervisor, stateDir: accountDir });
+  const api = await startApi({ ...provider, hypervisor, stateDir: accountDir, variation });
   const access = simulateNodes(0, machines);
   const secret = new Secret(token);
   // Both versions use the provider's client of today, because it admits no other one in its process.
