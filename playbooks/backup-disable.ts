@@ -1,4 +1,5 @@
 import type { IdleBackups } from "../src/core/backup.ts";
+import { storageBillingHint } from "../src/core/object-storage.ts";
 import { OpsError } from "../src/core/errors.ts";
 import { joinWithAnd } from "../src/core/format.ts";
 import { nodeStep, playbook } from "../src/core/playbook.ts";
@@ -54,7 +55,7 @@ export const backupDisable = playbook({
 function describeRest({ region, buckets }: Pick<IdleBackups, "region" | "buckets">): string {
   const names = joinWithAnd([...new Set(Object.values(buckets))]);
   if (region === null) return `The backups in ${names} are kept.`;
-  return `The backups in ${names} are kept and still cost $5 a month with 250 GB and $0.02 for each GB more, until you delete these buckets in Linode's Cloud Manager; locked backups cannot be deleted before 35 days have passed.`;
+  return `The backups in ${names} are kept and still cost $5 a month with 250 GB and $0.02 for each GB more. Locked backups cannot be deleted for 35 days. ${storageBillingHint}`;
 }
 
 const describedError = (name: string): OpsError =>

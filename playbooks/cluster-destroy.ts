@@ -2,11 +2,11 @@ import { z } from "zod";
 import { clusterTag, pairRoles } from "../src/core/cluster.ts";
 import { sha256 } from "../src/core/hash.ts";
 import { playbook, type HelpfulResult, type PlanContext } from "../src/core/playbook.ts";
-import type { CloudNode } from "../src/core/cloud.ts";
-import { OpsError } from "../src/core/errors.ts";
-import { joinWithAnd, pluralize } from "../src/core/format.ts";
+import { storageBillingHint } from "../src/core/object-storage.ts";
+import { pluralize } from "../src/core/format.ts";
 import type { Services } from "../src/core/services.ts";
 import { clusterInput } from "./steps/inspection.ts";
+import { requireUnlocked } from "./steps/machines/require-unlocked.ts";
 
 /** Machines that carry the cluster's tag at Linode, split by whether the inventory has them. */
 async function findMachines(context: PlanContext, name: string) {
@@ -19,17 +19,6 @@ async function findMachines(context: PlanContext, name: string) {
       .map((machine) => ({ ...machine, node: known.get(machine.id) ?? "" })),
     foreign: tagged.filter(({ id }) => !known.has(id)),
   };
-}
-
-/** @throws OpsError `locked`: Linode would refuse one machine when all others are gone */
-function requireUnlocked(machines: readonly CloudNode[]): void {
-  const locked = machines.filter(({ locks }) => locks.length > 0).map(({ label }) => label);
-  if (locked.length === 0) return;
-  throw new OpsError({
-    code: "locked",
-    message: `${joinWithAnd(locked)} cannot be deleted because of a lock at Linode.`,
-    hint: "Remove the lock in Linode's Cloud Manager if it is no longer needed, then run the command again.",
-  });
 }
 
 const Machine = z.object({ id: z.int(), label: z.string(), node: z.string() });
@@ -104,9 +93,9 @@ async function deleteGroups(context: PlanContext, name: string, deleted: readonl
 async function describeEnd({ vault }: Services, name: string, left: readonly string[]): Promise<HelpfulResult> {
   const canRestore = (await vault.backups.read(name)) !== null;
   const hasBuckets = canRestore || (await vault.backups.readIdle(name)) !== null;
-  const kept = hasBuckets ? " Its backups are kept and still cost money." : "";
+  const kept = hasBuckets ? ` Its backups are kept and still cost money. ${storageBillingHint}` : "";
   if (left.length > 0) {
-    const verdict = `${name} is deleted, except for machines that Nonet did not create. They carry the tag ${clusterTag(name)} and still cost money: ${left.join(", ")}.${kept}`;
+    const verdict = `${name} is deleted, except for machines that were not in its inventory. They carry the tag ${clusterTag(name)} and still cost money: ${left.join(", ")}. Delete them in Cloud Manager if nobody needs them.${kept}`;
     return { ok: false, verdict, next: [{ command: `/cluster destroy ${name}`, label: "Check again" }] };
   }
   if (!hasBuckets) return { ok: true, verdict: `${name} is deleted. No machine is left, and no more costs arise.` };

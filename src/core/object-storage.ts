@@ -103,3 +103,7 @@ export interface StorageAccount {
   /** Any object storage that speaks S3. @param endpoint `https://us-east-1.linodeobjects.com` */
   openObjectStorage(endpoint: string, key: StorageKey): Promise<ObjectStorage>;
 }
+
+/** Linode bills its base price for object storage also without buckets. */
+export const storageBillingHint =
+  "Billing ends only when you cancel Object Storage under Account Settings in Cloud Manager, which deletes all buckets of the account.";

@@ -16,6 +16,7 @@ import {
   type Prices,
 } from "../machines/availability.ts";
 import { checkCreation } from "../machines/check-creation.ts";
+import { requireUnlocked } from "../machines/require-unlocked.ts";
 import { planCluster, splitIntoLines, plannedChangesOn, missingMachines, unknownNodeChange } from "./plan-changes.ts";
 import { findWebScaling, type CurrentWebScaling } from "./web-scaling.ts";
 
@@ -33,6 +34,7 @@ export async function planScale(context: PlanContext, name: string, count: numbe
   );
   const notes = await checkCreation(context, set.target, creates, prices);
   const deletes = planDeletes(scaling, prices);
+  requireUnlocked(existing.filter((machine) => deletes.some(({ id }) => id === machine.id)));
   const changes = await planChanges(context, scaling);
   if (creates.length + deletes.length + changes.length === 0)
     throw sameSizeError(name, `${name} has ${pluralize(count, "web server")}`);

@@ -38,17 +38,20 @@ export async function createMachines(run: Run, blueprint: Blueprint): Promise<nu
     return { sentence: "The nodes of each pair run on different hosts." };
   });
   const holder = nodePlan(blueprint, "lb", 1);
-  const others = plannedNodes(blueprint).filter(({ name }) => name !== holder.name);
-  const first = await createMachine(run, blueprint, holder);
-  // Linode may want a support ticket first, so it is asked before the other machines cost money.
+  const peers = plannedNodes(blueprint).filter(({ role, name }) => role === "lb" && name !== holder.name);
+  const others = plannedNodes(blueprint).filter(({ role }) => role !== "lb");
+  const create = (plan: NodePlan) => createMachine(run, blueprint, plan);
+  const first = await create(holder);
+  // Linode may want a support ticket for the address, or refuse to share it. Both show before further machines cost money.
   await run.step({ name: "public address", title: "Public floating address" }, (context) =>
     allocateAddress(context, blueprint, holder),
   );
-  const started = await run.parallel(others, (plan) => createMachine(run, blueprint, plan));
+  const balancers = await run.parallel(peers, create);
   await run.step({ name: "share address", title: "Share the public address" }, (context) =>
-    shareAddress(context, blueprint, holder),
+    shareAddress(context, blueprint, peers),
   );
-  return [first, ...started].filter(Boolean).length;
+  const rest = await run.parallel(others, create);
+  return [first, ...balancers, ...rest].filter(Boolean).length;
 }
 
 /** Creates a machine as one step, or prepares the existing one. Returns whether it changed anything. */
@@ -152,17 +155,16 @@ function ticketError(failure: Failure, cluster: string, { label, linodeId }: Inv
 }
 
 /** Lets the other load balancers take over the public address. */
-async function shareAddress(context: PlanContext, blueprint: Blueprint, holder: NodePlan) {
+async function shareAddress(context: PlanContext, blueprint: Blueprint, peers: readonly NodePlan[]) {
   const inventory = await context.services.clusters.inventory(blueprint.name);
   const address = inventory?.publicAddress?.address;
   if (address === undefined) throw new Error("the public address is not in the inventory");
-  const others = plannedNodes(blueprint).filter(({ role, name }) => role === "lb" && name !== holder.name);
-  for (const { name } of others) {
+  for (const { name } of peers) {
     const id = inventory?.nodes[name]?.linodeId;
     if (id === undefined) throw new Error(`${name} is not in the inventory`);
     await context.services.cloud.shareIpv4(id, [address], context);
   }
-  return { sentence: `${joinWithAnd(others.map(({ name }) => name))} can take over ${address}.` };
+  return { sentence: `${joinWithAnd(peers.map(({ name }) => name))} can take over ${address}.` };
 }
 
 const queues = new Map<string, Promise<unknown>>();

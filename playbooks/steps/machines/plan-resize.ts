@@ -109,7 +109,24 @@ export async function planResizes(
       return { ...machine, changes: [change, ...storage] };
     }),
   );
-  return { changes, summary: describe(resizes, blueprint) };
+  const obstacles = await describeObstacles(context, newMachines);
+  return { changes, summary: joinSentences(describe(resizes, blueprint), ...obstacles) };
+}
+
+/** Linode changes no plan while a payment is due or the machine waits for a migration, and says so only after the shutdown. */
+async function describeObstacles(context: PlanContext, nodes: readonly Node[]): Promise<string[]> {
+  if (nodes.length === 0) return [];
+  // Not every token may read them.
+  const announced = await observeValue(context, () => context.services.cloud.maintenance(context));
+  if (!announced.known) return [];
+  const { maintenance, notifications } = announced.value;
+  const migrations = [...maintenance, ...notifications].filter(({ type }) => type.includes("migration"));
+  const waiting = nodes.filter(({ linodeId }) => migrations.some(({ nodeId }) => nodeId === linodeId));
+  const causes = [
+    ...(notifications.some(({ type }) => type === "payment_due") ? ["a payment is due"] : []),
+    ...waiting.map(({ name }) => `a migration of ${name} is pending`),
+  ];
+  return causes.length === 0 ? [] : [`Linode will probably refuse the new plan, because ${joinWithAnd(causes)}.`];
 }
 
 /**
@@ -145,7 +162,7 @@ function describe(order: readonly Resize[], { storageMb }: Blueprint): string {
   return joinSentences(
     planned.length > 0 && `Changes the Linode plan of ${joinWithAnd(planned)}.`,
     grown.length > 0 && `Enlarges the storage disk of ${joinWithAnd(grown)} to ${formatStorage(storageMb)}.`,
-    `${order.length === 1 ? "It is" : "One after the other, each is"} off for some minutes while the others serve.`,
+    `${order.length === 1 ? "It is" : "One after the other, each is"} off for ${planned.length > 0 ? "20 minutes or more" : "some minutes"} while the others serve.`,
     ...moves.map(
       (role) => `When the active ${role} node is changed, the other one takes over: ${failoverImpact[role]}`,
     ),

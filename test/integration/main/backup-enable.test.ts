@@ -61,5 +61,6 @@ test("a destroy names the buckets that it keeps, also after backups were switche
   await harness.reopen();
   expect((await harness.type("/backup disable demo")).result.ok).toBe(true);
   const { verdict } = (await harness.type("/cluster destroy demo")).result;
-  expect(verdict).toBe("demo is deleted. No machine is left. Its backups are kept and still cost money.");
+  expect(verdict).toContain("demo is deleted. No machine is left. Its backups are kept and still cost money.");
+  expect(verdict).toContain("Billing ends only when you cancel Object Storage");
 });

@@ -112,6 +112,12 @@ export async function openHarness(extensions: string | null = null, usual = (blu
       await script.afterRebuild(spec.label.replace(/^demo-/, ""));
       return done;
     },
+    async shareIpv4(...given) {
+      if (script.refused?.label === "sharing")
+        throw new OpsError({ code: script.refused.code, message: "No sharing." });
+      await real.shareIpv4(...given);
+    },
+    maintenance: async (context) => script.announcements ?? real.maintenance(context),
     findImage: async (...of) => (script.refused?.label === "image" ? null : real.findImage(...of)),
     async resizeNode(id, spec, context) {
       const done = await real.resizeNode(id, spec, context);

@@ -32,3 +32,11 @@ it("destroy deletes a machine whose creation failed, once it is not locked, and 
   expect(await harness.send("GET", "/linode/instances")).toMatchObject({ data: [{ label: "other" }] });
   expect(await harness.send("GET", "/placement/groups")).toMatchObject({ results: 1 });
 });
+
+it("a build buys no more than the balancers where Linode does not share their address", async () => {
+  const harness = await openHarness();
+  onTestFinished(() => harness.remove());
+  harness.script().refused = { label: "sharing", code: "cloud_refused" };
+  expect((await harness.type("/cluster build demo")).result.verdict).toContain("No sharing.");
+  expect(await harness.send("GET", "/linode/instances")).toMatchObject({ results: 2 });
+});

@@ -1,3 +1,4 @@
+import type { CloudAnnouncements } from "../../../src/core/cloud-announcements.ts";
 import type { Target } from "../../../src/core/target.ts";
 
 /** What nodes, visitors and the provider do in a test, and what they have done. */
@@ -25,6 +26,8 @@ export interface Script {
   factsByNode: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   /** The provider does not answer. */
   apiDown: boolean;
+  /** What the provider announces instead of its own. */
+  announcements: CloudAnnouncements | null;
 }
 
 /** Nothing special happens. */
@@ -41,4 +44,5 @@ export const defaultScript = (): Script => ({
   facts: {},
   factsByNode: {},
   apiDown: false,
+  announcements: null,
 });

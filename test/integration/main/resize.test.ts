@@ -110,6 +110,17 @@ it("names price and outage before the approval", { timeout: timeoutMs }, async (
   expect(harness.script().changes).toEqual([]);
 });
 
+it("says before the shutdown what would make Linode refuse a new plan", async () => {
+  const { id: nodeId } = await harness.machine("web2");
+  harness.script().announcements = {
+    maintenance: [{ nodeId, type: "cold_migration", started: false, at: null, reason: "" }],
+    notifications: [{ type: "payment_due", severity: "major", message: "", nodeId: null, region: null, at: null }],
+  };
+  const { asked } = await harness.type("/cluster scale demo web g6-standard-1", ["no"]);
+  expect(JSON.stringify(asked)).toContain("because a payment is due and a migration of web2 is pending.");
+  expect(JSON.stringify(asked)).toContain("off for 20 minutes or more");
+});
+
 it("changes web servers and the storage, too", { timeout: timeoutMs }, async () => {
   for (const role of ["web", "nfs"]) {
     expect((await harness.type(`/cluster scale demo ${role} g6-standard-1`)).result).toMatchObject({ ok: true });

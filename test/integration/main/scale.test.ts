@@ -56,6 +56,14 @@ it("adds two web servers: firewalls first, then one load balancer after the othe
   expect(steps.filter((title) => between.includes(title))).toEqual(between);
 });
 
+it("drains no web server that Linode would refuse to delete", async () => {
+  const unlock = await harness.lock("web4");
+  const { result, asked } = await harness.type("/cluster scale demo web 2");
+  await unlock();
+  expect(result.verdict).toContain("demo-web4 cannot be deleted because of a lock at Linode");
+  expect([asked, harness.script().changes]).toEqual([[], []]);
+});
+
 it("keeps the number after a restart of the bot, and a build changes nothing", async () => {
   await harness.close();
   await harness.reopen();

@@ -194,7 +194,7 @@ it("destroys a cluster only after its name was typed, and leaves only what other
   );
   const { id } = await callInstances("POST", "", unknownMachine("demo-files"));
   const gone = await type(bot.api, "/cluster destroy demo");
-  expect(gone.verdict).toContain("except for machines that Nonet did not create");
+  expect(gone.verdict).toContain("except for machines that were not in its inventory");
   expect(gone.verdict).toContain("demo-files");
   await callInstances("DELETE", `/${id}`);
   expect((await type(bot.api, "/cluster plan demo")).data).toMatchObject({ creates: 9 });
