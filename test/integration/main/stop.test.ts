@@ -21,8 +21,8 @@ beforeEach(async () => {
   release = held.resolve;
   const hypervisor: Hypervisor = simulatedHypervisor({ bootMs: 0, shutdownMs: 0 });
   const boot: Hypervisor["boot"] = async (machine) => {
-    // The build creates the other eight once this one has the public address.
-    if (machine.label === "demo-lb1") return hypervisor.boot(machine);
+    // The build creates the other seven once the balancers share the public address.
+    if (machine.label.startsWith("demo-lb")) return hypervisor.boot(machine);
     booting.resolve();
     await held.promise;
     await hypervisor.boot(machine);
@@ -35,7 +35,7 @@ afterEach(async () => {
   await bench.close();
 });
 
-/** A bot in its own process that builds a cluster whose machines, after the first, do not boot until the test lets them. */
+/** A bot in its own process that builds a cluster whose machines, after the balancers, do not boot until the test lets them. */
 async function buildingChild(drainMs: number, exitMs = 60_000) {
   const script = join(import.meta.dirname, "child.ts");
   const started = spawn(process.execPath, [script, bench.apiUrl, bench.stateDir, `${drainMs}`, `${exitMs}`], {
@@ -103,7 +103,7 @@ test(
     const told = sentences().findIndex((sentence) => sentence.startsWith("Nonet is stopping:"));
     expect(told).toBeGreaterThan(0);
     const after = events(told);
-    expect(after.filter((event) => event.startsWith("step.finished create "))).toHaveLength(8);
+    expect(after.filter((event) => event.startsWith("step.finished create "))).toHaveLength(7);
     expect(after.filter((event) => event.startsWith("step.started "))).toEqual([]);
     expect(sentences().at(-1)).toBe("Nonet has stopped.");
 
@@ -120,10 +120,13 @@ test("steps that do not finish in time are repeated at the next start", { timeou
   expect(await exited).toEqual([0, null]);
   await gone;
   const before = sentences().length;
-  expect(events(0).filter((event) => event.startsWith("step.finished create "))).toEqual(["step.finished create lb1"]);
+  expect(events(0).filter((event) => event.startsWith("step.finished create "))).toEqual([
+    "step.finished create lb1",
+    "step.finished create lb2",
+  ]);
   release();
   expect(await nextStart()).toMatchObject({ ok: true, data: { nodes: 9 } });
-  expect(events(before).filter((event) => event.startsWith("step.finished create "))).toHaveLength(8);
+  expect(events(before).filter((event) => event.startsWith("step.finished create "))).toHaveLength(7);
 });
 
 test("a second signal exits immediately", { timeout: 90_000 }, async () => {
