@@ -25,6 +25,7 @@ export const backupDisable = playbook({
     if ((await services.clusters.configured(name))?.backup !== undefined) throw describedError(name);
     return {
       summary: `Stops all backups of ${name}: later mistakes or break-ins cannot be undone. ${describeRest({ region: access.region, buckets: bucketNames(access) })}`,
+      impact: "No outage, but nothing that is written from now on can be restored.",
       changes: backupChanges(nodes, [`in ${access.region ?? access.endpoint}`, "nowhere"]),
     };
   },
@@ -61,6 +62,6 @@ function describeRest({ region, buckets }: Pick<IdleBackups, "region" | "buckets
 const describedError = (name: string): OpsError =>
   new OpsError({
     code: "backup_described",
-    message: `\`backup\` of ${name} is set in nonet.yaml, so the next build would switch backups on again.`,
+    message: `“backup” of ${name} is set in nonet.yaml, so the next build would switch backups on again.`,
     hint: `Remove it there and reload Nonet, then run /backup disable ${name}.`,
   });

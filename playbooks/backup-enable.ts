@@ -36,6 +36,7 @@ export const backupEnable = playbook({
     const place = await findBackupPlace(context, blueprint, choice.region);
     return {
       summary: describeBackups(place, lockOf(blueprint, choice)),
+      ...(place.region !== null && { cost: "from $5.00 a month for the account" }),
       changes: backupChanges(nodes, ["nowhere", `in ${formatPlace(place)}`]),
     };
   },

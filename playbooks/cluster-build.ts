@@ -42,10 +42,13 @@ export const build = playbook({
       const backups = await switchOnConfiguredBackups(run, cluster);
       const verification = await verifyCluster(run, cluster);
       const after = await inspectAfter(run, cluster, before);
+      const built = `${input.cluster} runs on ${pluralize(cluster.nodes.length, "node")}; all checks passed.`;
+      const address = `Public address: ${cluster.floating.lb.address}.`;
       return {
         ok: verification.ok,
+        ...(verification.ok && { brief: { verdict: `${built}${changed === 0 ? " No changes." : ""} ${address}` } }),
         verdict: verification.ok
-          ? `${input.cluster} runs on ${pluralize(cluster.nodes.length, "node")}; all checks passed. ${changed === 0 ? "No changes" : pluralize(changed, "change")} (${pluralize(checked, "check")}). Public address: ${cluster.floating.lb.address}.`
+          ? `${built} ${changed === 0 ? "No changes" : pluralize(changed, "change")} (${pluralize(checked, "check")}). ${address}`
           : `${input.cluster} is built, but these checks failed: ${verification.failed.join(" ")}`,
         ...after,
         text: joinLines(backups, after.text),

@@ -30,7 +30,7 @@ export const clusterGrow = playbook({
     const { count: now, max } = (await loadBlueprint(context, cluster)).nodes.web;
     const count = wanted ?? now + 1;
     if (count !== now + 1 || count > (max ?? 0)) {
-      const limit = max === undefined ? "nonet.yaml has no `nodes.web.max`" : `\`nodes.web.max\` is ${max}`;
+      const limit = max === undefined ? "nonet.yaml has no “nodes.web.max”" : `“nodes.web.max” is ${max}`;
       throw new OpsError({
         code: "no_growth",
         message: `${cluster} has ${now} web servers and grows by one at a time, and ${limit}.`,
@@ -38,7 +38,7 @@ export const clusterGrow = playbook({
       });
     }
     const plan = await planScale(context, cluster, count);
-    const summary = `${plan.summary} Nonet deletes it by itself after ${formatDuration(quietMs)} in which it is not needed, by day.`;
+    const summary = `${plan.summary} Nonet deletes it again, in the daytime, once it has not been needed for ${formatDuration(quietMs)}.`;
     return { ...plan, summary, input: { cluster, count } };
   },
   run(run, { cluster, count }) {

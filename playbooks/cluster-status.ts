@@ -2,7 +2,7 @@ import { z } from "zod";
 import { describeLock } from "../src/core/cards/run-queue-position.ts";
 import type { TopologyDrawing } from "../src/core/cards/drawing.ts";
 import { SuggestedCommand } from "../src/core/action.ts";
-import type { Table } from "../src/core/cards/table.ts";
+import { Table } from "../src/core/cards/table.ts";
 import { playbook } from "../src/core/playbook.ts";
 import { clusterInput } from "./steps/inspection.ts";
 import { loadCluster } from "./steps/load-cluster.ts";
@@ -21,12 +21,15 @@ import { findWayOut } from "../src/checks/ways-out.ts";
 import { fileSystems } from "../src/ops/facts/file-systems.ts";
 import { leftOut } from "../src/ops/facts/left-out.ts";
 import { nodeTable } from "../src/checks/consistency/node-table.ts";
+import { hostState } from "../src/ops/facts/host.ts";
 
 const Health = z.object({
   rows: z.array(ConsistencyRow),
   verdict: z.string(),
   locks: z.array(z.string()),
   drawing: z.custom<TopologyDrawing>(),
+  /** A run of an earlier version has none. */
+  glance: Table.exactOptional(),
   next: z.array(SuggestedCommand).readonly().exactOptional(),
   /** A line about backups; none where there is nothing to say. */
   backups: z.array(z.string()).default([]),
@@ -47,7 +50,7 @@ export const status = playbook({
     const step = { name: "look", title: `Query all nodes of ${name}`, value: Health };
     const health = await run.step(step, async (context) => {
       const [observation, sites, backups] = await Promise.all([
-        observeCluster(context, cluster, { disks: fileSystems, leftOut }),
+        observeCluster(context, cluster, { disks: fileSystems, leftOut, host: hostState }),
         findFailingSites(context, cluster),
         observeValue(context, () => describeBackups(context, cluster)),
       ]);
@@ -68,6 +71,7 @@ export const status = playbook({
         verdict,
         locks: locks.map(describeLock),
         drawing,
+        glance: nodeTable(drawing, observation.observations),
         next: isFine(all) ? [] : next,
         backups: backups.known ? backups.value : [],
       };
@@ -81,7 +85,7 @@ export const status = playbook({
       ok,
       verdict: health.verdict,
       table: toTable(health.rows),
-      brief: { verdict: ok ? healthy : health.verdict, table: nodeTable(health.drawing) },
+      brief: { verdict: ok ? healthy : health.verdict, table: health.glance ?? nodeTable(health.drawing, []) },
       ...(text.length === 0 ? {} : { text: text.join("\n") }),
       drawing: health.drawing,
       next: health.next ?? [],

@@ -8,6 +8,8 @@ import { firewallRules } from "../src/desired/firewall.ts";
 import { queryNode, slowQueryTimeouts } from "../src/checks/collect/query-node.ts";
 import { inspection, clusterInput, type InspectionReport } from "./steps/inspection.ts";
 import { findNode } from "./steps/load-cluster.ts";
+import { formatHunks } from "../src/core/cards/diff-hunks.ts";
+import { diffFirewall } from "../src/checks/firewall-diff.ts";
 
 /** Compares the firewall rules of nodes, running and saved for boot, with the declared ones, and explains each difference. */
 export const inspectIptables = inspection({
@@ -15,6 +17,8 @@ export const inspectIptables = inspection({
   summary: "Compare firewall rules, running and at boot, with the declared ones",
   access: "viewer",
   title: "Compare with the declared rules",
+  healthy: ({ node }) =>
+    `${node === undefined ? "All firewalls match" : `The firewall of ${node} matches`} the declared rules, running and at boot.`,
   input: clusterInput.extend({ node: NodeName.optional() }),
   otherwise: ({ cluster }) => `/cluster status ${cluster}`,
   inspect: (context, cluster, { node }) =>
@@ -44,11 +48,10 @@ export function checkFirewalls(cluster: Cluster, observations: readonly Firewall
   const reports = observations.map(({ node, observed }): FirewallReport => {
     if (observed.known) return firewallReport(cluster, node, observed.value);
     // Unread rules may be open to everybody, so they come first.
-    return { findings: [{ rank: 0, level: "unknown", message: `${node.name}: ${observed.why}` }], diff: [] };
+    return { findings: [{ rank: 0, level: "unknown", message: `${node.name}: ${observed.why}` }] };
   });
   return {
     findings: reports.flatMap(({ findings }) => findings).toSorted((a, b) => a.rank - b.rank),
-    diff: reports.flatMap(({ diff }) => diff),
   };
 }
 
@@ -58,7 +61,11 @@ export async function inspectFirewall(
   cluster: Cluster,
   nodes = cluster.nodes,
 ): Promise<InspectionReport> {
-  const { findings, diff } = checkFirewalls(cluster, await readFirewalls(context, cluster, nodes));
+  const observations = await readFirewalls(context, cluster, nodes);
+  const { findings } = checkFirewalls(cluster, observations);
+  const diff = formatHunks(
+    observations.flatMap(({ node, observed }) => (observed.known ? diffFirewall(cluster, node, observed.value) : [])),
+  );
   const command = `/repair firewall ${cluster.blueprint.name}`;
   return {
     findings: findings.map(({ level, message }) => ({ level, message })),

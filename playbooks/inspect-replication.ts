@@ -26,6 +26,7 @@ export const inspectReplication = inspection({
   summary: "Check database replication in both directions, and what is new since the last inspection",
   access: "viewer",
   title: "Query both databases",
+  healthy: () => "Replication works in both directions.",
   input: clusterInput.extend({
     checksums: z.enum(["no", "yes"]).default("no").describe("yes compares every row of all tables"),
   }),

@@ -31,7 +31,7 @@ async function loadSender(services: Services, { cluster: name, site }: Input) {
   const cluster = await loadCluster(services, name);
   const { blueprint } = cluster;
   if (blueprint.mail === undefined) {
-    const hint = `Add \`mail\` to it in nonet.yaml, set MAIL_PASSWORD, restart Nonet and run /cluster build ${name}.`;
+    const hint = `Add “mail” to it in nonet.yaml, set MAIL_PASSWORD, restart Nonet and run /cluster build ${name}.`;
     throw new OpsError({ code: "no_relay", message: `${name} has no mail relay.`, hint });
   }
   const sender = findServedSite(blueprint, site ?? listServedSites(blueprint)[0]?.name ?? "yet");
@@ -132,7 +132,7 @@ export const mailTest = playbook({
     );
     const after = ok
       ? "Look into the inbox, and into spam."
-      : `After a change of \`mail\` or its password, run /cluster build ${wanted.cluster}.`;
+      : `After a change of “mail” or its password, run /cluster build ${wanted.cluster}.`;
     return {
       ...{
         ok,

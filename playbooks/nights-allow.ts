@@ -11,7 +11,7 @@ import type { Blueprint } from "../src/core/blueprint.ts";
 function describeLimits({ name, nights, nodes }: Blueprint): Record<string, readonly [have: string, want: string]> {
   if (nights === undefined) {
     const hint = `Add \`nights: { hours: { timezone: Europe/Berlin } }\` to it with your time zone, and reload Nonet.`;
-    throw new OpsError({ code: "no_nights", message: `${name} has no \`nights\` in nonet.yaml.`, hint });
+    throw new OpsError({ code: "no_nights", message: `${name} has no “nights” in nonet.yaml.`, hint });
   }
   const { hours, may, monthlyUsd } = nights;
   return {
@@ -42,6 +42,7 @@ export const nightsAllow = playbook({
     const changes = Object.entries(limits).map(([field, [have, want]]) => ({ field, have, want }));
     return {
       summary: `Lets Nonet look after ${name} at night. At night it never moves a role, cuts power, deletes or answers a question. After its first failure it stops on all clusters, and calls.`,
+      impact: "None now. At night, Nonet acts without asking, within the limits below.",
       changes: [{ node: "Nonet", operation: "nights", key: name, changes }],
       fingerprint: hashLimits(cluster.blueprint),
     };

@@ -13,6 +13,7 @@ import { loadCluster } from "./steps/load-cluster.ts";
 import { inspectAfter, inspectBefore } from "./steps/compare-inspections.ts";
 import { splitIntoLines } from "./steps/build/plan-changes.ts";
 import { clusterInput } from "./steps/inspection.ts";
+import { explainFirewallChanges } from "../src/checks/firewall-diff.ts";
 
 const asDeclared = "No changes: the firewall rules are as declared.";
 
@@ -30,7 +31,7 @@ export const repairFirewall = playbook({
       changes.length === 0 ? asDeclared : `Restores the declared firewall rules on ${joinWithAnd(nodes)}.`,
       failures.length > 0 && `Skipped, because their rules could not be read: ${failures.join(" ")}`,
     );
-    return { summary, changes };
+    return { summary, impact: "No outage expected. A node reverts the rules if they lock Nonet out.", changes };
   },
 
   async run(run, { cluster: name }) {
@@ -62,13 +63,14 @@ async function findChanges(context: PlanContext, cluster: Cluster) {
   const compare = (node: Node) =>
     findDifferences(connectNode(context, cluster, node), firewallStage(cluster, node).items, options);
   const replies = await Promise.all(
-    cluster.nodes.map(async (node) => ({ node: node.name, found: await observeValue(context, () => compare(node)) })),
+    cluster.nodes.map(async (node) => ({ node, found: await observeValue(context, () => compare(node)) })),
   );
   const changes = replies.flatMap(({ node, found }) =>
     (valueIfKnown(found) ?? []).map(({ item: { operation, key }, changes: fields }): PlannedChange => {
-      return { node, operation: operation.name, key, changes: fields.flatMap(splitIntoLines) };
+      const effects = explainFirewallChanges(cluster, node, fields);
+      return { node: node.name, operation: operation.name, key, changes: fields.flatMap(splitIntoLines), effects };
     }),
   );
-  const failures = replies.flatMap(({ node, found }) => (found.known ? [] : [`${node}: ${found.why}`]));
+  const failures = replies.flatMap(({ node, found }) => (found.known ? [] : [`${node.name}: ${found.why}`]));
   return { changes, nodes: [...new Set(changes.map(({ node }) => node))], failures };
 }

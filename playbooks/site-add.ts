@@ -114,7 +114,7 @@ export const siteAdd = playbook({
     const missing = await checkDomains(run, cluster, site, true);
     const isTrusted = cluster.blueprint.certificates !== undefined;
     const untrusted =
-      "Browsers do not trust its certificate: add `certificates` to the cluster in nonet.yaml, reload Nonet and build the cluster.";
+      "Browsers do not trust its certificate: add “certificates” to the cluster in nonet.yaml, reload Nonet and build the cluster.";
     const text = joinLines(result.text, missing, !isTrusted && untrusted);
     const next = [
       ...(result.next ?? []),
@@ -173,7 +173,7 @@ async function begin(
   const live = `${name} serves ${site.name} at https://${site.domains.join(", ")}`;
   if (source !== wordpress) return { ok, verdict: ok ? live : `${site.name} exists: ${verdict}`, text, next };
   if (ok)
-    return { ok, verdict: live, text: "Open it now: whoever comes first chooses the password of its administrator." };
+    return { ok, verdict: live, text: "Finish the WordPress setup now: until then, any visitor can become admin." };
   // People who move a site in bring their own files next.
   return {
     ok: true,

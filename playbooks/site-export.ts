@@ -37,7 +37,7 @@ export const siteExport = playbook({
     const { cluster, site } = await loadSite(context.services, input);
     const changes = [{ field: "export", have: null, want: "a new archive" }];
     const people = listFileKeepers(cluster.blueprint, site).map((keeper) => keeper.name);
-    const who = people.length === 0 ? "whoever `files` in nonet.yaml names for it" : joinWithAnd(people);
+    const who = people.length === 0 ? "whoever “files” in nonet.yaml names for it" : joinWithAnd(people);
     return {
       summary: `Packs files and database of ${site.name} into one archive on the storage. Visitors notice nothing. For 30 days ${who} can download it by SFTP, with all passwords and keys in its settings, such as its .env.`,
       changes: [{ node: "storage", operation: "site", key: site.name, changes }],
@@ -49,7 +49,7 @@ export const siteExport = playbook({
     const file = await packSite(run, cluster, site, describeExport(site));
     const text =
       listFileKeepers(cluster.blueprint, site).length === 0
-        ? `Nobody can download it yet: name people under \`files\` of the cluster in nonet.yaml, then run /cluster build ${input.cluster}.`
+        ? `Nobody can download it yet: name people under “files” of the cluster in nonet.yaml, then run /cluster build ${input.cluster}.`
         : `Download it with: ${sftpCommand(cluster, site)}:export/${file}`;
     return { ok: true, verdict: `Exported ${site.name} with its database to export/${file}`, text, data: { file } };
   },

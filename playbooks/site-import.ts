@@ -98,6 +98,9 @@ export const siteImport = playbook({
     const how = `The current site stays live until ${mode === "preview" ? "you switch" : "the new one answers"}.`;
     return {
       summary: `Imports ${nameOfArchive(from)} into ${site.name}: ${describeLook(look, site.domains, wanted.address, hasFilesBeside)}${since} ${how} ${kept}`,
+      ...(mode !== "preview" && {
+        impact: `Visitors of ${site.name} get the imported content instead of the current one.`,
+      }),
       changes,
       fingerprint: JSON.stringify([look.site, look.database]),
     };

@@ -38,7 +38,8 @@ export const sitePause = playbook({
     const cluster = await loadCluster(services, name);
     const { domains } = findServedSite(cluster.blueprint, site);
     return {
-      summary: `For ${formatDuration(Duration.parse(duration))}, all visitors of ${joinWithAnd(domains)} get the status 503 and read: “${reason}” Its jobs go on.`,
+      summary: `Pauses ${site} for ${formatDuration(Duration.parse(duration))}. Its jobs go on. Visitors read: “${reason}”`,
+      impact: `All visitors of ${joinWithAnd(domains)} get the status 503.`,
       changes: gateChanges(cluster, site, { field: "paused", have: null, want: duration }),
     };
   },

@@ -20,7 +20,7 @@ export const siteResume = playbook({
     const cluster = await loadCluster(services, name);
     findServedSite(cluster.blueprint, site);
     return {
-      summary: `Visitors get ${site} again.`,
+      summary: `Ends the pause of ${site}.`,
       changes: gateChanges(cluster, site, { field: "paused", have: null, want: "no" }),
     };
   },

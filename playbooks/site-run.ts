@@ -74,6 +74,6 @@ function findCommand({ name, commands }: HostedSite, wanted: string) {
     code: "no_such_site_command",
     message: `${name} has no command ${wanted}.`,
     state: "Nothing was changed.",
-    hint: `Its commands: ${known.join(", ") || "none"}. They are defined under \`commands\` of the site in nonet.yaml.`,
+    hint: `Its commands: ${known.join(", ") || "none"}. They are defined under “commands” of the site in nonet.yaml.`,
   });
 }

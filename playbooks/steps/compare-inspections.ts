@@ -1,12 +1,11 @@
 import { z } from "zod";
 import { joinInventory, type Blueprint, type Cluster, type Node } from "../../src/core/cluster.ts";
 import { valueIfKnown } from "../../src/core/fact.ts";
-import { lineDiff } from "../../src/core/line-diff.ts";
+import { formatHunks, type DiffHunk } from "../../src/core/cards/diff-hunks.ts";
 import type { Result, Run, PlanContext } from "../../src/core/playbook.ts";
 import { ipFamilies } from "../../src/ops/facts/firewall.ts";
-import { firewallEffects } from "../../src/checks/firewall-effects.ts";
-import { ipVersionLabels } from "../../src/checks/firewall-report.ts";
-import { summarizeFindings, Finding } from "../../src/checks/finding.ts";
+import { diffRules } from "../../src/checks/firewall-diff.ts";
+import { isFine, summarizeFindings, Finding } from "../../src/checks/finding.ts";
 import { readFirewalls, checkFirewalls } from "../inspect-iptables.ts";
 import { replicationReport } from "../inspect-replication.ts";
 
@@ -53,13 +52,12 @@ export async function inspectAfter(
 ): Promise<Required<Pick<Result, "text" | "diff">>> {
   return run.step(comparison, async (context) => {
     const { snapshot, changes } = await takeSnapshot(context, cluster);
-    const nodes = before === null ? [] : cluster.nodes.map((node) => compareRules(cluster, node, before, snapshot));
+    const hunks = before === null ? [] : cluster.nodes.flatMap((node) => compareRules(cluster, node, before, snapshot));
     const lines = [
-      ...nodes.flatMap(({ effects }) => effects),
-      compareVerdicts("Firewall", before?.firewall, snapshot.firewall),
-      compareVerdicts("Replication", before?.replication, snapshot.replication),
+      ...compareVerdicts("Firewall", before?.firewall ?? [], snapshot.firewall),
+      ...compareVerdicts("Replication", before?.replication ?? [], snapshot.replication),
     ];
-    const diff = [...nodes.flatMap((one) => one.diff), ...(before === null ? [] : changes)];
+    const diff = [...formatHunks(hunks), ...(before === null ? [] : changes)];
     return { sentence: formatSnapshot(snapshot), value: { text: lines.join("\n"), diff } };
   });
 }
@@ -81,27 +79,15 @@ async function takeSnapshot(
 const formatSnapshot = ({ firewall, replication }: InspectionSnapshot): string =>
   `Firewall: ${summarizeFindings(firewall)}. Replication: ${summarizeFindings(replication)}.`;
 
-/** `Firewall: consistent (unchanged).` */
-function compareVerdicts(what: string, before: readonly Finding[] | undefined, after: readonly Finding[]): string {
-  const now = summarizeFindings(after);
-  if (before === undefined) return `${what}: ${now}.`;
-  const then = summarizeFindings(before);
-  return then === now ? `${what}: ${now} (unchanged).` : `${what}: ${now} (before: ${then}).`;
+/** A line where there was or is a problem. That all is well stands in the verdict, and in the step. */
+function compareVerdicts(what: string, before: readonly Finding[], after: readonly Finding[]): string[] {
+  if (isFine(before) && isFine(after)) return [];
+  const [then, now] = [summarizeFindings(before), summarizeFindings(after)];
+  return [then === now ? `${what}, as before: ${now}.` : `${what}: ${now} (before: ${then}).`];
 }
 
-/** The changed firewall rules of a node, and their effects. */
-function compareRules(cluster: Cluster, node: Node, before: InspectionSnapshot, after: InspectionSnapshot) {
+function compareRules(cluster: Cluster, node: Node, before: InspectionSnapshot, after: InspectionSnapshot): DiffHunk[] {
   const [old, fresh] = [before.rules[node.name], after.rules[node.name]];
-  if (!old || !fresh) return { effects: [], diff: [] };
-  const effects = ipFamilies.flatMap((family) =>
-    firewallEffects(cluster, node, family, old[family], fresh[family]).map(
-      ({ message }) => `${node.name}, ${ipVersionLabels[family]}: ${message}.`,
-    ),
-  );
-  const diff = ipFamilies.flatMap((family) =>
-    lineDiff(old[family].split("\n"), fresh[family].split("\n")).map(
-      ({ sign, line }) => `${sign} ${node.name} ${ipVersionLabels[family]}: ${line}`,
-    ),
-  );
-  return { effects, diff };
+  if (!old || !fresh) return [];
+  return ipFamilies.map((family) => diffRules({ cluster, node, family }, old[family], fresh[family]));
 }

@@ -41,11 +41,13 @@ export function inspection<S extends z.ZodObject<{ cluster: typeof ClusterName }
   readonly access: Access;
   readonly title: string;
   readonly input: S;
+  /** What its card says where nothing is wrong. Scripts read the verdict `consistent`. */
+  readonly healthy?: (input: z.infer<S>) => string;
   readonly inspect: (context: PlanContext, cluster: Cluster, input: z.infer<S>) => Promise<InspectionReport>;
   /** Offered for problems that neither the state of the cluster nor the report has a command for: `/inspect logs CLUSTER db1`. */
   readonly otherwise: (input: z.infer<S>) => string;
 }) {
-  const { title, inspect, otherwise, ...declaration } = parts;
+  const { title, inspect, otherwise, healthy = () => "No problems found.", ...declaration } = parts;
   return playbook({
     ...declaration,
     risk: "read",
@@ -56,7 +58,8 @@ export function inspection<S extends z.ZodObject<{ cluster: typeof ClusterName }
         const value = { ...found, next: await findNext(context, cluster, found, otherwise(values)) };
         return { sentence: countFindings(value.findings), value };
       });
-      return toResult(report);
+      const result = toResult(report);
+      return result.verdict === "consistent" ? { ...result, brief: { verdict: healthy(values) } } : result;
     },
   });
 }

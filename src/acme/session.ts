@@ -58,7 +58,7 @@ export async function openSession({ directory, email, key, ...choice }: Login, s
   if (urls === undefined) throw new CertificateRefused(`${directory} is not the directory of an ACME authority.`);
   if (urls.meta?.externalAccountRequired === true && choice.onlyReturnExisting !== true)
     throw new CertificateRefused(
-      `${new URL(directory).host} requires external account binding, which Nonet does not support. Set \`directory\` under \`certificates\` to https://acme-v02.api.letsencrypt.org/directory, or provide your own certificate as \`file\`.`,
+      `${new URL(directory).host} requires external account binding, which Nonet does not support. Set “directory” under “certificates” to https://acme-v02.api.letsencrypt.org/directory, or provide your own certificate as “file”.`,
     );
   // Each counts once, and requests are sent side by side.
   let nonces: (string | null)[] = [];

@@ -135,7 +135,7 @@ async function refreshRenewal(
 /** What people have to do about domains without a certificate; `null` without any. */
 function describeLost(cluster: Cluster, lost: readonly string[], refused: Refusals): string | null {
   const [wildcards, names] = [lost.filter(isWildcard), lost.filter((domain) => !isWildcard(domain))];
-  const zones = `${joinWithAnd(wildcards)} can only get a certificate if Linode hosts the DNS zone and LINODE_TOKEN has the scope domains:read_write. Otherwise, provide your own certificate as \`file\` under \`certificates\`.`;
+  const zones = `${joinWithAnd(wildcards)} can only get a certificate if Linode hosts the DNS zone and LINODE_TOKEN has the scope domains:read_write. Otherwise, provide your own certificate as “file” under “certificates”.`;
   const texts = [
     ...new Set([...refused.values()].flatMap(({ problem }) => problem ?? [])),
     ...(names.length === 0 ? [] : [describeNames(cluster, names)]),

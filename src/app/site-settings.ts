@@ -71,5 +71,5 @@ const fromFileError = (site: string, file: string): OpsError =>
     code: "bad_settings",
     message: `The settings of ${site} come from ${file}, next to nonet.yaml.`,
     state: "Nothing was saved.",
-    hint: "Change them there, or remove `settings` from nonet.yaml first.",
+    hint: "Change them there, or remove “settings” from nonet.yaml first.",
   });

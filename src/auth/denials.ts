@@ -82,7 +82,7 @@ function hintFor({ kind }: DenialReason, names: readonly string[]): string {
   if (kind === "unbound") return "The team's channels are listed in nonet.yaml.";
   if (kind === "elsewhere") return "Use a channel of that cluster.";
   if (kind === "unnamed")
-    return `Ask ${joinWithOr(names)}, or log in to the machine under your own account, which is your \`console\` in nonet.yaml, and use sudo.`;
+    return `Ask ${joinWithOr(names)}, or log in to the machine under your own account, which is your “console” in nonet.yaml, and use sudo.`;
   return names.length === 0 ? "Roles are assigned in nonet.yaml." : `Ask ${joinWithOr(names)}.`;
 }
 

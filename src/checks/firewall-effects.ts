@@ -2,14 +2,23 @@ import type { Cluster, Node } from "../core/cluster.ts";
 import { joinWithAnd } from "../core/format.ts";
 import { lastResortPort } from "../desired/flows.ts";
 import type { IpFamily } from "../ops/facts/firewall.ts";
-import { otherTraffic, trafficSenders, trafficServices, type TrafficSender } from "./traffic-samples.ts";
+import {
+  findNamedSenders,
+  otherTraffic,
+  trafficSenders,
+  trafficServices,
+  type TrafficSender,
+} from "./traffic-samples.ts";
 import { parsePacketFilter, evaluatePacket, type PacketFilter, type Packet } from "./packet-filter.ts";
 
 /** An effect of firewall rules that differ from the declared ones. */
 export interface FirewallEffect {
   /** 0 is the most severe: open to the whole internet. */
   readonly rank: number;
+  /** As a state: `MariaDB (TCP 3306) is newly open to web3`. */
   readonly message: string;
+  /** As a change, for plans and diffs: `opens MariaDB (TCP 3306) to web3`. */
+  readonly change: string;
   /** Left out, the difference is a problem. */
   readonly level?: "note";
 }
@@ -31,7 +40,10 @@ export function firewallEffects(
   if (declared === real) return [];
   const tables = { declared: parsePacketFilter(declared), real: parsePacketFilter(real) };
   const services = trafficServices([declared, real], family);
-  const differences = trafficSenders(cluster, node, family).map((sender) => {
+  const differences = [
+    ...trafficSenders(cluster, node, family),
+    ...findNamedSenders(cluster, node, family, [declared, real]),
+  ].map((sender) => {
     const found: Record<AccessChange, Set<string>> = { opened: new Set(), closed: new Set(), uncertain: new Set() };
     for (const { name, packet } of services) {
       const change = compareAccess(tables, { ...packet, nic: sender.nic, source: sender.source });
@@ -114,17 +126,19 @@ function describeOpened(group: Group): FirewallEffect {
   return {
     rank: internet ? 0 : affectsEverybody(group) ? 1 : 4,
     message: `${serviceNames(group)} ${plural} newly open to ${senderNames(group)}`,
+    change: `opens ${serviceNames(group)} to ${senderNames(group)}`,
     ...(isFromBefore(group) && ({ level: "note" } as const)),
   };
 }
 
 function describeClosed(group: Group): FirewallEffect {
   if (group.senders.some(({ kind }) => kind === "itself")) {
-    return { rank: 2, message: "it can no longer connect to itself" };
+    return { rank: 2, message: "it can no longer connect to itself", change: "blocks connections to itself" };
   }
   return {
     rank: affectsEverybody(group) ? 2 : 3,
     message: `${senderNames(group)} can no longer reach ${serviceNames(group)}`,
+    change: `closes ${serviceNames(group)} to ${senderNames(group)}`,
     ...(isFromBefore(group) && ({ level: "note" } as const)),
   };
 }
@@ -132,6 +146,7 @@ function describeClosed(group: Group): FirewallEffect {
 const describeUncertain = (group: Group): FirewallEffect => ({
   rank: 5,
   message: `whether ${senderNames(group)} can reach ${serviceNames(group)} depends on a rule that Nonet cannot evaluate`,
+  change: `may affect ${serviceNames(group)} for ${senderNames(group)}`,
 });
 
 function otherEffects(tables: FilterPair, family: IpFamily): FirewallEffect[] {
@@ -139,8 +154,11 @@ function otherEffects(tables: FilterPair, family: IpFamily): FirewallEffect[] {
   return otherTraffic(family).flatMap(({ opened, closed, packet, ...rest }) => {
     const change = compareAccess(tables, { ...packet, nic: "eth0", source });
     if (change === undefined) return [];
-    if (change === "uncertain")
-      return [{ rank: 5, message: `whether it ${opened} depends on a rule that Nonet cannot evaluate` }];
-    return [change === "opened" ? { ...rest, rank: 1, message: `it ${opened}` } : { rank: 2, message: `it ${closed}` }];
+    if (change === "uncertain") {
+      const message = `whether it ${opened} depends on a rule that Nonet cannot evaluate`;
+      return [{ rank: 5, message, change: message }];
+    }
+    if (change === "opened") return [{ ...rest, rank: 1, message: `it ${opened}`, change: opened }];
+    return [{ rank: 2, message: `it ${closed}`, change: closed }];
   });
 }

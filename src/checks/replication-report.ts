@@ -7,6 +7,7 @@ import { databaseStates } from "./consistency/observation.ts";
 import type { DatabaseObservation } from "./databases.ts";
 import type { Finding } from "./finding.ts";
 import { difference, positions, countTransactions, formatGtidRange } from "../ops/gtid.ts";
+import { formatHeading } from "../core/cards/diff-hunks.ts";
 
 /** What an inspection stores for the next one. */
 export interface ReplicationSnapshot {
@@ -71,36 +72,55 @@ export function toReplicationSnapshot(
   return { writer: writer ?? null, since: { ...Object.fromEntries(now), ...kept }, states };
 }
 
-/** Changes since the last inspection, a line each. @param age milliseconds */
+/** What is compared between two inspections. Positions are left out, because every write changes them. */
+const comparedRows: Readonly<Record<string, (state: DatabaseState) => string>> = {
+  writable: ({ readOnly }) => (readOnly ? "no" : "yes"),
+  receives: ({ source }) => source?.receives.toLowerCase() ?? "no",
+  applies: ({ source }) => source?.applies.toLowerCase() ?? "no",
+  lag: ({ source }) => (typeof source?.lag === "number" ? `${source.lag} s` : "–"),
+  error: ({ source }) => String((source?.applyError ?? source?.receiveError)?.code ?? "none"),
+  "semi-sync": ({ semiSync: { source } }) => ({ ON: "on", OFF: "off" })[source] ?? "stalled",
+};
+
+/**
+ * Both databases side by side. A row that has changed since the last inspection stands twice, as in a diff: before with `-`,
+ * now with `+`. Empty where nothing has changed.
+ * @param age milliseconds since the last inspection
+ */
 export function replicationChanges(
   before: ReplicationSnapshot | undefined,
   now: ReplicationSnapshot,
   age: number,
 ): string[] {
   if (before === undefined) return [];
-  const lines = Object.keys({ ...before.states, ...now.states }).flatMap((name) => {
-    const [old, fresh] = [flatten(before.states[name]), flatten(now.states[name])];
-    return Object.keys({ ...old, ...fresh }).flatMap((field) => {
-      const [was, is] = [old[field] ?? "nothing", fresh[field] ?? "nothing"];
-      return was === is ? [] : [`~ ${name} ${field}: ${was} → ${is}`];
-    });
+  const nodes = Object.keys(now.states);
+  const [old, fresh] = [listRows(before, nodes), listRows(now, nodes)];
+  const rows = fresh.flatMap((row, at) => {
+    const earlier = old[at] ?? row;
+    return earlier.join() === row.join()
+      ? [[" ", ...row]]
+      : [
+          ["-", ...earlier],
+          ["+", ...row],
+        ];
   });
-  const writer =
-    before.writer === now.writer
-      ? []
-      : [`~ active database: ${before.writer ?? "unknown"} → ${now.writer ?? "unknown"}`];
-  const all = [...writer, ...lines];
-  return all.length === 0 ? [] : [`  since the last inspection, ${formatAgo(age)}:`, ...all];
+  if (rows.length === fresh.length) return [];
+  const all = [[" ", "", ...nodes], ...rows];
+  const widths = all[0]?.map((_, column) => Math.max(...all.map((row) => row[column]?.length ?? 0))) ?? [];
+  const lines = all.map((row) =>
+    row
+      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+      .join(" ")
+      .trimEnd(),
+  );
+  return [formatHeading(`replication: - ${age < 60_000 ? "before" : formatAgo(age)}, + now`), ...lines];
 }
 
-/** Fields by their path: `source receives`. */
-function flatten(value: object | null | undefined, path = ""): Record<string, string> {
-  const found: Record<string, string> = {};
-  for (const [name, part] of Object.entries(value ?? {}) as [string, unknown][]) {
-    const key = path === "" ? name : `${path} ${name}`;
-    if (typeof part === "object" && part !== null) Object.assign(found, flatten(part, key));
-    else if (typeof part === "string" ? part !== "" : part !== null)
-      found[key] = typeof part === "string" ? part : JSON.stringify(part);
-  }
-  return found;
+function listRows({ writer, states }: ReplicationSnapshot, nodes: readonly string[]): string[][] {
+  const roles = nodes.map((name) => (writer === null ? "unknown" : name === writer ? "active" : "standby"));
+  const compared = Object.entries(comparedRows).map(([label, describe]) => [
+    label,
+    ...nodes.map((name) => (states[name] ? describe(states[name]) : "unknown")),
+  ]);
+  return [["role", ...roles], ...compared];
 }

@@ -29,7 +29,7 @@ function checkSpf(name: string, { spf }: MailSettings, texts: readonly string[])
     return isIncluded ? [] : byHand(`add include:${spf} to the TXT record of ${name}, before its “all”.`);
   }
   if (spf === undefined)
-    return byHand(`${name} has no record. Your mail service names one; with \`mail.spf\`, Nonet can write it.`);
+    return byHand(`${name} has no record. Your mail service names one; with “mail.spf”, Nonet can write it.`);
   // Neutral about all others: the domain may send from elsewhere, too.
   const value = `v=spf1 include:${spf} ?all`;
   return [{ name, value, text: `SPF: ${name} TXT "${value}"` }];

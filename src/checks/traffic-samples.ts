@@ -1,4 +1,5 @@
-import type { Cluster, Node } from "../core/cluster.ts";
+import { WebCount } from "../core/blueprint.ts";
+import { nodePlan, type Cluster, type Node } from "../core/cluster.ts";
 import type { IpFamily } from "../ops/facts/firewall.ts";
 import { cidrContains, parseCidr } from "../desired/cidr.ts";
 import { metadataAddresses } from "../desired/firewall.ts";
@@ -65,6 +66,25 @@ export function trafficSenders(cluster: Cluster, node: Node, family: IpFamily): 
     }),
     { kind: "itself", name: "it", nic: "lo", source: family === "v4" ? "127.0.0.1" : "::1" },
   ];
+}
+
+/** Senders that only one of two tables names, and that are none of `trafficSenders`: a stranger, or a deleted web server. */
+export function findNamedSenders(
+  cluster: Cluster,
+  node: Node,
+  family: IpFamily,
+  tables: readonly [string, string],
+): TrafficSender[] {
+  const listSources = (table: string) => new Set(table.match(/(?<= -s )[\da-f.:]+\/\d+/g));
+  const known = new Set(trafficSenders(cluster, node, family).map(({ source }) => source));
+  const { blueprint } = cluster;
+  const webs = Array.from({ length: WebCount.maxValue ?? 0 }, (_, at) => nodePlan(blueprint, "web", at + 1));
+  return [...listSources(tables[0]).symmetricDifference(listSources(tables[1]))].flatMap((network): TrafficSender[] => {
+    const source = network.replace(/\/\d+$/, "");
+    if (known.has(source)) return [];
+    const name = webs.find(({ privateIp }) => privateIp === source)?.name ?? network.replace(/\/(32|128)$/, "");
+    return [{ kind: "node", name, nic: source.startsWith(`${blueprint.network.vlan}.`) ? "eth1" : "eth0", source }];
+  });
 }
 
 const names: Readonly<Record<number, string>> = {

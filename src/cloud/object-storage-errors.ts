@@ -65,7 +65,7 @@ function describeClock(date: string | undefined, now: number): Words {
   return {
     code: "storage_clock",
     why: `this machine's clock is ${Number.isNaN(minutes) ? "more than 15 minutes wrong" : gap}`,
-    hint: "Set the clock, and check time synchronisation with `timedatectl`.",
+    hint: "Set the clock, and check time synchronisation with “timedatectl”.",
   };
 }
 

@@ -217,32 +217,41 @@ export function parseResponse(
   });
 }
 
-/** Who still has to approve, and how, in sentences. */
-export function describeRequirement(
+/** Who still has to approve. Completes “Needs approval from …”. */
+export function describeApprovers(requirement: ApprovalRequirement, votes: readonly Vote[]): string {
+  const missing = requirement.who.filter((name) => !votes.some(({ actor }) => actor === name));
+  const anyOne = missing.length === 0 ? "someone with the required role" : joinWithOr(missing);
+  const [first] = votes;
+  if (first !== undefined) return `${anyOne}; ${first.actor} has approved (${votes.length} of ${requirement.people})`;
+  if (requirement.alone) return `${anyOne} alone, as nobody else has permission`;
+  if (requirement.people === 1) return requirement.self ? anyOne : `${anyOne} (not the requester)`;
+  if (missing.length < 2) return "two people with the required role";
+  return `${missing.length === 2 ? "both" : "two of"} ${joinWithAnd(missing)}`;
+}
+
+/** What else an approval takes, a sentence each. */
+export function describeConditions(
   requirement: ApprovalRequirement,
   votes: readonly Vote[],
   requester: string,
-): string {
-  const missing = requirement.who.filter((name) => !votes.some(({ actor }) => actor === name));
-  const names = missing.length === 0 ? "someone with the required role" : joinWithOr(missing);
+): string[] {
   const word = confirmationText(requirement, votes);
-  const [first] = votes;
   const { gone = [] } = requirement;
-  const typing =
-    word === "yes" ? "" : `, and ${requirement.people === 1 ? "must type" : "one of them must type"} ${word}`;
-  const sentences = [
-    first !== undefined
-      ? `${votes.length} of ${requirement.people}: ${first.actor} has approved, ${names} must also approve${word === "yes" ? "" : ` and type ${word}`}.`
-      : requirement.alone
-        ? `${names} can approve it alone, because nobody else has permission${word === "yes" ? "" : `, and must type ${word}`}.`
-        : requirement.people === 2
-          ? `Two people must approve: ${names}${typing}.`
-          : requirement.self
-            ? `${names} can approve it.`
-            : `Another person must approve: ${names}.`,
+  return [
+    ...(word === "yes" ? [] : [`Type “${word}” to confirm.`]),
     ...(gone.length === 0 ? [] : [`No longer in the chat: ${joinWithAnd(gone)}. Update people in nonet.yaml.`]),
     ...(requirement.code ? ["Each answer needs a one-time code."] : []),
     ...(requirement.breakGlass ? [`In an emergency ${requester} can approve alone: break-glass REASON.`] : []),
   ];
-  return sentences.join(" ");
 }
+
+/** Who still has to approve, and how, in sentences. */
+export const describeRequirement = (
+  requirement: ApprovalRequirement,
+  votes: readonly Vote[],
+  requester: string,
+): string =>
+  [
+    `Needs approval from ${describeApprovers(requirement, votes)}.`,
+    ...describeConditions(requirement, votes, requester),
+  ].join(" ");

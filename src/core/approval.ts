@@ -21,7 +21,7 @@ export interface ApprovalQuestion {
   };
   /** One sentence with a question mark: `Promote db2?` */
   readonly question: string;
-  /** What happens without a yes, completing “Without an answer …”: `db1 stays the primary`. */
+  /** What happens without a yes, completing “Expires at 20:32; then …”: `db1 stays the primary`. */
   readonly otherwise: string;
 }
 

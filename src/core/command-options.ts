@@ -109,7 +109,7 @@ export function validateOptions(command: Command, values: OptionValues): object 
 }
 
 /** The command as one would type it: `/failover db prod to=db2`. */
-export function formatCommand({ name, input }: Command, values: OptionValues): string {
+export function formatCommand({ name, input }: Pick<Command, "name" | "input">, values: OptionValues): string {
   let isInOrder = true;
   const words = Object.entries(input.shape).flatMap(([option, schema]) => {
     const value = values[option];

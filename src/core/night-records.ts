@@ -111,7 +111,7 @@ export type PermitState =
 /** Whether people have allowed what the file says now. */
 export async function readPermit(snapshots: SnapshotStore, blueprint: Blueprint, now: number): Promise<PermitState> {
   const refuse = (why: string) => ({ isValid: false, why }) as const;
-  if (blueprint.nights === undefined) return refuse("it has no `nights` in nonet.yaml");
+  if (blueprint.nights === undefined) return refuse("it has no “nights” in nonet.yaml");
   const permit = await nightPermit.read(snapshots, blueprint.name);
   if (permit === null) return refuse("nobody has allowed it");
   if (permit.limits !== hashLimits(blueprint)) return refuse("its limits have changed since it was allowed");
@@ -141,10 +141,10 @@ export async function findConsent(
   const added = (await addedServers.read(snapshots, name))?.find(({ linodeId }) => linodeId === id);
   const consent = task === "shrink" ? added : state.isValid ? state.permit : undefined;
   if (consent === undefined) return task === "shrink" || state.isValid ? `${node} was not added for load` : state.why;
-  if (task === "shrink" && blueprint.nodes.web.max === undefined) return "nonet.yaml has no `nodes.web.max` any more";
+  if (task === "shrink" && blueprint.nodes.web.max === undefined) return "nonet.yaml has no “nodes.web.max” any more";
   const needed = task === "rejoin" ? "rejoin" : "scale";
   if (task !== "shrink" && blueprint.nights?.may.includes(needed) !== true)
-    return `\`nights.may\` does not name ${needed}`;
+    return `“nights.may” does not name ${needed}`;
   if (isWithin(nightHoursOf(blueprint), now) === (task === "shrink"))
     return task === "shrink" ? "it is night" : "the night is over";
   const [stop, skip] = [await nightStop.read(snapshots, allClusters), await nightSkip.read(snapshots, name)];

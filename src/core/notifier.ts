@@ -1,5 +1,6 @@
 import type { Caller } from "./caller.ts";
 import type { Card } from "./cards/card.ts";
+import type { Drawing } from "./cards/drawing.ts";
 import type { ChannelRef } from "./channel-ref.ts";
 import { OpsError } from "./errors.ts";
 import type { Notice } from "./notice.ts";
@@ -27,14 +28,18 @@ export interface Delivery {
   readonly signal: AbortSignal;
 }
 
+export const messageTones = ["log", "news", "result", "file", "diff", "timeline"] as const;
+
 /** A text message that belongs to a card. */
 export interface TextMessage {
   readonly text: string;
   /**
    * Where it appears: `log` (details) and `news` (important) as replies to the card, `result` as one line in the channel,
-   * `file` as a file below the card, for output that is too long for it.
+   * `file` and `diff` as files below the card, for what is too long for it, and `timeline` as a picture there.
    */
-  readonly tone: "log" | "news" | "result" | "file";
+  readonly tone: (typeof messageTones)[number];
+  /** The picture of a `timeline`. */
+  readonly drawing?: Drawing;
   /** Names of the people to mention. */
   readonly mentions: readonly string[];
 }

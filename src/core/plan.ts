@@ -2,6 +2,7 @@ import { z } from "zod";
 import { sha256 } from "./hash.ts";
 import { canonicalJson, type Json } from "./json.ts";
 import { Change } from "./operation.ts";
+import { removeEffects } from "./plan-effects.ts";
 
 /** The worst effect a run may have; decides which approval it needs. */
 const Risk = z.enum(["read", "reversible", "outage", "dataloss"]);
@@ -25,6 +26,8 @@ const PlannedChange = z.object({
   operation: z.string(),
   key: z.string(),
   changes: z.array(Change).readonly(),
+  /** What they mean, where that takes knowledge of the cluster: `MariaDB (TCP 3306) opens to web3`. */
+  effects: z.array(z.string()).readonly().exactOptional(),
 });
 export type PlannedChange = Readonly<z.infer<typeof PlannedChange>>;
 
@@ -44,8 +47,12 @@ export const Plan = z.object({
   cluster: z.string().nullable(),
   input: z.custom<Json>(),
   risk: Risk,
-  /** One sentence. */
+  /** The effect in one sentence; further ones explain it. */
   summary: z.string(),
+  /** What visitors or data suffer, in a sentence or two. By default, cards say what the risk allows. */
+  impact: z.string().exactOptional(),
+  /** How the bill changes, where that is not the price of `creates` and `deletes`: `$24.00 more a month`. */
+  cost: z.string().exactOptional(),
   creates: z.array(PlannedNode).readonly(),
   changes: z.array(PlannedChange).readonly(),
   deletes: z.array(PlannedDelete).readonly(),
@@ -92,8 +99,8 @@ export function isEmptyPlan(plan: Plan): boolean {
   return plan.creates.length + plan.changes.length + plan.deletes.length === 0;
 }
 
-/** SHA-256 (hexadecimal) of what people approve: the plan without its summary and typical duration. */
+/** SHA-256 (hexadecimal) of what people approve: the plan without its explanations and typical duration. */
 export function planHash(plan: Plan): string {
-  const { summary: _summary, usualSeconds: _usualSeconds, ...approved } = plan;
-  return sha256(canonicalJson(approved));
+  const { summary: _summary, impact: _impact, cost: _cost, usualSeconds: _usualSeconds, ...approved } = plan;
+  return sha256(canonicalJson({ ...approved, changes: removeEffects(plan.changes) }));
 }

@@ -150,7 +150,7 @@ export interface Result {
   readonly verdict: string;
   readonly table?: Table;
   /** What the card shows instead of `verdict` and `table`, which `/runs details` has. */
-  readonly brief?: { readonly verdict: string; readonly table: Table };
+  readonly brief?: { readonly verdict: string; readonly table?: Table };
   /** Preformatted text. */
   readonly text?: string;
   /** Illustrates the verdict, table or text; must not add facts, because not every chat shows pictures. */

@@ -26,6 +26,8 @@ export interface RunOrigin {
   readonly input: Json;
   readonly risk: Risk;
   readonly actor: string;
+  /** The command with all its options: `/cluster scale prod web 4`. Runs of earlier versions have none. */
+  readonly commandLine?: string;
 }
 
 /** The events of a run. */

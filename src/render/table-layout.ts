@@ -19,10 +19,9 @@ export function layoutTable(table: Table, maxWidth: number): TableLayout {
   const widths = head.map((name, index) =>
     Math.max(...[name, ...rows.map((row) => row[index] ?? "")].map(displayWidth)),
   );
-  const separator = "  ";
-  if (widths.reduce((sum, width) => sum + width + separator.length, -separator.length) > maxWidth) {
-    return { kind: "list", rows: rows.map((row) => toListedRow(head, row)) };
-  }
+  const fits = ({ length }: string) => widths.reduce((sum, width) => sum + width + length, -length) <= maxWidth;
+  const separator = ["  ", " "].find(fits);
+  if (separator === undefined) return { kind: "list", rows: rows.map((row) => toListedRow(head, row)) };
   const line = (row: readonly string[]) =>
     widths
       .map((width, index) => padToWidth(row[index] ?? "", width))

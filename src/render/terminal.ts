@@ -68,8 +68,17 @@ const diffColors = { "+": "green", "-": "red", "~": "yellow" } as const;
 const diffColor = (line: string) => Object.entries(diffColors).find(([sign]) => line.startsWith(sign))?.[1] ?? "gray";
 
 /** Renders a question, never truncated: people must see all of what they approve. */
-export function questionLines({ text, details }: CardQuestion, { width }: TerminalStyle): string[] {
-  const lines = [...details.map((line) => `  ${line}`), ...wrap(text, width - 4)];
+export function questionLines(question: CardQuestion, { width }: TerminalStyle): string[] {
+  const { effect, fields, notes, changes, details } = question;
+  const hang = (label: string, text: string) =>
+    wrap(text, width - 4 - label.length).map((line, at) => (at === 0 ? label : " ".repeat(label.length)) + line);
+  const lines = [
+    ...details.map((line) => `  ${line}`),
+    ...hang("", effect),
+    ...changes.flatMap((change) => hang("• ", change)),
+    ...(notes === "" ? [] : hang("", notes)),
+    ...fields.flatMap(([label, value]) => hang(padToWidth(label, 10), value)),
+  ];
   return lines.map((line) => `  ${truncateToWidth(line, width - 2)}`);
 }
 

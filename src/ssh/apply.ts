@@ -148,7 +148,7 @@ function failure(node: string, batch: readonly Done[], last: Frame | undefined, 
     node,
     message: `${doing} failed (exit status ${last.status}).`,
     state: tally(done, total),
-    hint: "See the output for the reason; once it is gone, run the command again: it carries on from here.",
+    hint: "Fix the error below, then resume the run.",
     output: excerpt(output, knownSecrets),
   });
 }

@@ -1,4 +1,4 @@
-import type { Card, CardStep } from "../../src/core/cards/card.ts";
+import type { Card, CardQuestion, CardStep } from "../../src/core/cards/card.ts";
 import { lag } from "./sample-pictures.ts";
 
 const now = 200_000;
@@ -18,7 +18,21 @@ const emptyCard: Card = {
   actions: [],
   startedAt: 0,
   endedAt: null,
+  expectedEndAt: null,
 };
+
+/** A question that is one sentence, unless `parts` say more. */
+export const sampleQuestion = (text: string, parts: Partial<CardQuestion> = {}): CardQuestion => ({
+  id: "1",
+  text,
+  effect: text,
+  fields: [],
+  notes: "",
+  changes: [],
+  details: [],
+  approveWith: "yes",
+  ...parts,
+});
 
 const step = (title: string, parts: Partial<CardStep>): CardStep => ({
   title,
@@ -40,12 +54,14 @@ export const cards = {
     state: "asking",
     facts: [...emptyCard.facts, ["plan", "2 machines to create, 1 to delete"], ["price", "$216.00 a month"]],
     diff: ["+ create db1 (prod-db1)", "- delete db3 (prod-db3)", "~ db2: nginx conf: workers 2 → 4"],
-    question: {
-      id: "1",
-      text: "Build prod? Two different people must approve, of bob or carol, and one of them must type prod.",
+    question: sampleQuestion("Build prod? Needs approval from both bob and carol. Type “prod” to confirm.", {
+      effect: "Build prod?",
+      fields: [["Approver", "both bob and carol"]],
+      notes: "Type “prod” to confirm.",
+      changes: ["Delete db3, with all disks"],
       details: ["+ create db1", "- delete db3"],
       approveWith: "prod",
-    },
+    }),
     actions: [
       { id: "approve:1f6f2f0c:00", label: "Approve", style: "primary", fields: [] },
       { id: "refuse:1f6f2f0c:00", label: "Reject", style: "danger", fields: [] },
@@ -118,10 +134,11 @@ export const cards = {
     nextStep: "Open the full plan before you approve.",
     facts: [...emptyCard.facts, ["evidence", "as seen at noon"]],
     checklist: [step("Plan", { state: "failed", sentence: "was another one" })],
-    question: {
-      ...{ id: "1", details: [], approveWith: "yes" },
-      text: "Creates web3. Another person must approve: bob.",
-    },
+    question: sampleQuestion("Creates web3. Needs approval from bob.", {
+      effect: "Creates web3.",
+      fields: [["Approver", "bob"]],
+      changes: ["db1, db2: opens MariaDB to web3"],
+    }),
     diff: ["+ create web3"],
     table: { columns: ["node", "state"], rows: [["web3", "new"]] },
     text: "output",

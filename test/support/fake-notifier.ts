@@ -76,7 +76,7 @@ export class FakeNotifier implements Notifier {
     return this.#accept(delivery, () => {
       if (this.keys.filter((key) => key === delivery.key).length > 1) return;
       const message = this.#find(messageId, delivery);
-      if (tone === "log") message.log.push(...text.split("\n"));
+      if (tone === "log" || tone === "timeline") message.log.push(...text.split("\n"));
       else message.lines.push(text);
       message.mentions.push(...mentions);
     });

@@ -116,7 +116,18 @@ export const hostileCard: fc.Arbitrary<Card> = fc.record({
     fc.tuple(fc.oneof(fc.constant("run"), text), fc.oneof(fc.constant("1f6f2f0c-1111-2222, started by bob"), text)),
   ),
   checklist: list(step),
-  question: fc.option(fc.record({ id: text, text, details: list(change), approveWith: text })),
+  question: fc.option(
+    fc.record({
+      id: text,
+      text,
+      effect: text,
+      fields: list(fc.tuple(text, text)),
+      notes: text,
+      changes: list(text),
+      details: list(change),
+      approveWith: text,
+    }),
+  ),
   table: fc.option(fc.record({ columns: list(text), rows: list(list(text)) })),
   text: fc.option(text),
   diff: list(change),
@@ -124,6 +135,7 @@ export const hostileCard: fc.Arbitrary<Card> = fc.record({
   actions: list(action),
   startedAt: time,
   endedAt: time,
+  expectedEndAt: time,
 });
 
 /** Cards that exceed every limit. */
@@ -147,7 +159,16 @@ export function hugeCards(): Card[] {
           endedAt: null,
           usualMs: 1e12,
         }),
-        question: { id: "1", text: line, details: many(5000, `- ${line}`), approveWith: line },
+        question: {
+          id: "1",
+          text: line,
+          effect: line,
+          fields: many(50, [line, line] as const),
+          notes: line,
+          changes: many(5000, line),
+          details: many(5000, `- ${line}`),
+          approveWith: line,
+        },
         table: { columns: many(50, line), rows: many(1000, many(50, line)) },
         text: line,
         diff: many(5000, `- ${line}`),
@@ -155,6 +176,7 @@ export function hugeCards(): Card[] {
         actions: many(1, { id: line, label: line, style: "danger", fields: [] }),
         startedAt: 0,
         endedAt: null,
+        expectedEndAt: null,
       };
     },
   );
@@ -167,3 +189,9 @@ export const invisible =
 
 /** Whether a card says that it is truncated. */
 export const isTruncated = (shown: string): boolean => shown.includes("✂ Truncated.");
+
+/** All that people must see of a question before they approve. */
+export const listQuestionParts = ({ question }: Card): string[] =>
+  question === null
+    ? []
+    : [question.effect, question.notes, ...question.changes, ...question.fields.map(([, value]) => value)];

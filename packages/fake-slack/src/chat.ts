@@ -1,4 +1,4 @@
-import { tablesIn, wrongInMessage } from "./blocks/check.ts";
+import { newBlockTypes, tablesIn, wrongInMessage } from "./blocks/check.ts";
 import { channelOf, writableChannel, type Call } from "./call.ts";
 import type { Population } from "./people.ts";
 import { Refusal, refuseFor } from "./refusal.ts";
@@ -30,6 +30,8 @@ function blocksOf({ args, workspace }: Call): Shape[] | undefined {
     throw new Refusal("markdown_text_conflict");
   const blocks = checkedBlocks(args.json("blocks", "invalid_blocks_format"));
   checkPictures(workspace, blocks ?? []);
+  const unknown = workspace.hasNewBlocks ? undefined : blocks?.find(({ type }) => newBlockTypes.includes(String(type)));
+  if (unknown !== undefined) throw refuseFor("invalid_blocks", [`unsupported type: ${String(unknown.type)}`]);
   return blocks;
 }
 

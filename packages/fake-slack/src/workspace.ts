@@ -79,6 +79,8 @@ export class Workspace {
   readonly files = new Map<string, FakeFile>();
   /** How many messages with an uploaded picture are refused from now on: Slack takes a moment to look at a new file. */
   unseenPictures = 0;
+  /** Whether it takes `plan`, `task_card` and `data_table`, which Slack began to offer as a preview. */
+  hasNewBlocks = true;
   readonly pings: Ping[] = [];
   /** What the app did that Slack lets pass but should not be done. */
   readonly problems: string[] = [];

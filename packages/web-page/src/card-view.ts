@@ -1,6 +1,6 @@
 import { html, nothing, type TemplateResult } from "lit-html";
 import { repeat } from "lit-html/directives/repeat.js";
-import type { Card, CardState, CardStep } from "../../../src/core/cards/card.ts";
+import type { Card, CardQuestion, CardState, CardStep } from "../../../src/core/cards/card.ts";
 import type { Table } from "../../../src/core/cards/table.ts";
 import type { PictureRef } from "../../../src/core/web-protocol.ts";
 import { buttons } from "./buttons.ts";
@@ -32,17 +32,31 @@ export function cardView(card: Card, on: string | null, picture: PictureRef | nu
     <div aria-live="polite">
       ${card.verdict === "" ? nothing : html`<p class="verdict ${card.state}">${localizeTimes(card.verdict)}</p>`}
       ${card.nextStep === null ? nothing : html`<p>${localizeTimes(card.nextStep)}</p>`}
-      ${card.question === null ? nothing : html`<p class="question">${localizeTimes(card.question.text)}</p>`}
+      ${card.question === null ? nothing : questionView(card.question)}
     </div>
     ${card.question === null || card.question.details.length === 0 ? nothing : diffView(card.question.details)}
     ${on === null ? nothing : buttons(card.actions, on)} ${card.diff.length === 0 ? nothing : diffView(card.diff)}
     ${pictureView(picture)} ${card.checklist.length === 0 ? nothing : checklist(card.checklist)}
     ${card.table === null ? nothing : tableView(card.table, card.title)}
-    ${card.text === null ? nothing : html`<pre tabindex="0">${card.text}</pre>`} ${factsView(card)}
+    ${card.text === null ? nothing : html`<pre tabindex="0">${card.text}</pre>`} ${factsView(card.facts)}
   `;
 }
 
-function factsView({ facts }: Card): TemplateResult | typeof nothing {
+function questionView({ effect, fields, notes, changes }: CardQuestion): TemplateResult {
+  return html`<div class="question">
+    <p><b>${localizeTimes(effect)}</b></p>
+    ${factsView(fields)} ${notes === "" ? nothing : html`<p>${localizeTimes(notes)}</p>`}
+    ${
+      changes.length === 0
+        ? nothing
+        : html`<ul aria-label="Planned changes">
+            ${changes.map((change) => html`<li>${change}</li>`)}
+          </ul>`
+    }
+  </div>`;
+}
+
+function factsView(facts: Card["facts"]): TemplateResult | typeof nothing {
   if (facts.length === 0) return nothing;
   return html`<dl class="facts">
     ${facts.map(

@@ -98,13 +98,13 @@ export const otherBackupsError = (name: string, place: string, wanted: string): 
     code: "other_backups",
     message: `${name} has its backups in ${place}, not in ${wanted}.`,
     state,
-    hint: `Backups cannot be moved. To keep using them: /backup enable ${name}. Where \`backup\` in nonet.yaml names another place, correct it first.`,
+    hint: `Backups cannot be moved. To keep using them: /backup enable ${name}. Where “backup” in nonet.yaml names another place, correct it first.`,
   });
 
 /** The error for a token that suffices for everything but backups. */
 export function noScopeError(missing: readonly string[]): OpsError {
   const { code, message, hint = "" } = missingScopeError(missing);
-  const without = "Everything else works without them; to continue without backups, remove `backup` from nonet.yaml.";
+  const without = "Everything else works without them; to continue without backups, remove “backup” from nonet.yaml.";
   return new OpsError({
     code,
     message: `Backups need more token scopes. ${message}`,
@@ -120,7 +120,7 @@ const noStorageError = (region: string, offered: readonly StorageRegion[]): OpsE
     state,
     hint:
       offered.length === 0
-        ? "It offers none in any region. Ask Linode's support, or name a bucket of your own under `backup` in nonet.yaml."
+        ? "It offers none in any region. Ask Linode's support, or name a bucket of your own under “backup” in nonet.yaml."
         : `Choose a region that has object storage: ${joinWithAnd(offered.map((one) => one.region).toSorted())}.`,
   });
 
@@ -133,7 +133,7 @@ function readCredentials(name: string, file: Secret<string> | null): StorageKey 
   if (accessKey !== undefined && secretKey !== undefined) return { accessKey, secretKey: new Secret(secretKey) };
   throw new OpsError({
     code: "bad_config",
-    message: `The file that \`backup.credentials\` of ${name} names has no key.`,
+    message: `The file that “backup.credentials” of ${name} names has no key.`,
     state,
     hint: "Write two lines into it: aws_access_key_id=… and aws_secret_access_key=…. Then reload Nonet.",
   });

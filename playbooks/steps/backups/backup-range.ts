@@ -91,5 +91,5 @@ export function checkRange(
       `The nearest restore points: ${joinWithAnd(nearest.toSorted((a, b) => a - b).map(write))}.`,
     );
   }
-  throw refuse(`The backups begin later than ${write(moment.at)}.`, `The earliest restore point is ${write(first)}.`);
+  throw refuse(`There is no backup as old as ${write(moment.at)}.`, `The earliest is from ${write(first)}.`);
 }

@@ -3,6 +3,7 @@ import { plannedNodes, type Blueprint, type Inventory } from "../../../src/core/
 import { OpsError } from "../../../src/core/errors.ts";
 import { canonicalJson } from "../../../src/core/json.ts";
 import type { Plan, PlannedChange, PlanDetails } from "../../../src/core/plan.ts";
+import { removeEffects } from "../../../src/core/plan-effects.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
 import type { Services } from "../../../src/core/services.ts";
 import { systems } from "../../../src/desired/debian.ts";
@@ -20,17 +21,18 @@ import {
   missingMachines,
   unknownNodeChange,
 } from "./plan-changes.ts";
-import { adoptedPlans, adoptPlans, findResizes, planResizes } from "../machines/plan-resize.ts";
+import { adoptedPlans, adoptPlans, describeResizeImpact, findResizes, planResizes } from "../machines/plan-resize.ts";
 import { listMachines } from "../machines/storage-disk.ts";
 import { planConfiguredBackups } from "../backups/switch-on-backups.ts";
 import { isOlder } from "../maintenance/upgrade-system.ts";
 import { checkRecreatable } from "../pairs/sync-record.ts";
 import { joinWithAnd, pluralize } from "../../../src/core/format.ts";
+import { formatPrice } from "../../../src/core/cards/plan-lines.ts";
 
 /** Nine machines take four to six minutes in the lab, and about one more at Linode. */
 const usualSeconds = 360;
 
-const limitNote = "A new account may also need a ticket for this many machines: Linode does not tell its limit.";
+const limitNote = "A new account may also need a ticket to raise its limit of machines.";
 
 /** The plan of `/cluster build`: machines to create, and differences on existing ones (one round trip each). */
 export async function planBuild(context: PlanContext, name: string): Promise<PlanDetails> {
@@ -54,6 +56,7 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
   const onNodes = [...(await planChanges(context, planned, labels)), ...newPlans];
   const backups = await planConfiguredBackups(context, blueprint);
   const changes = [...onNodes, ...adopted, ...backups.changes];
+  const monthlyUsd = monthlyTotal(blueprint, prices, services.cloud.extraIpv4MonthlyUsd);
   const notes = [
     formatSummary(creates.length, onNodes),
     summary,
@@ -72,11 +75,13 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
   return {
     risk: newPlans.length > 0 ? "outage" : "reversible",
     summary: joinSentences(...notes),
+    ...(existing.length === 0 && { impact: "None; the cluster is new.", cost: formatPrice(monthlyUsd) }),
+    ...(newPlans.length > 0 && { impact: describeResizeImpact(resizes) }),
     creates,
     changes,
-    monthlyUsd: monthlyTotal(blueprint, prices, services.cloud.extraIpv4MonthlyUsd),
+    monthlyUsd,
     usualSeconds: creates.length === 0 ? 60 : usualSeconds,
-    fingerprint: sha256(canonicalJson({ blueprint, labels: [...labels].toSorted(), changes })),
+    fingerprint: sha256(canonicalJson({ blueprint, labels: [...labels].toSorted(), changes: removeEffects(changes) })),
   };
 }
 
@@ -116,7 +121,7 @@ const allStages = (...parts: Parameters<typeof desiredState>) => desiredState(..
 /** A note about what Linode may refuse: the public floating address is the second one of the first load balancer. */
 const describeTicket = (creates: Plan["creates"]): string | false =>
   creates.some(({ node }) => node === "lb1") &&
-  "Linode may require a support ticket before it gives lb1 a second IPv4 address; the build asks for it first, and then says what to write.";
+  "lb1 needs a second IPv4 address. If Linode refuses, Nonet drafts the ticket.";
 
 /** A note about machines that the blueprint no longer wants: only scaling drains them before it deletes them. */
 function describeSurplus(blueprint: Blueprint, inventory: Inventory | undefined): string {

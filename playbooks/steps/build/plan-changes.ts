@@ -19,6 +19,8 @@ import { priceKey, type Prices } from "../machines/availability.ts";
 import { lineDiff } from "../../../src/core/line-diff.ts";
 import type { Change } from "../../../src/core/operation.ts";
 import type { CloudNode } from "../../../src/core/cloud.ts";
+import { explainFirewallChanges } from "../../../src/checks/firewall-diff.ts";
+import { firewall } from "../../../src/ops/iptables.ts";
 
 export function missingMachines(blueprint: Blueprint, labels: ReadonlySet<string>, prices: Prices): Plan["creates"] {
   return plannedNodes(blueprint).flatMap(({ name, region, type }) => {
@@ -46,6 +48,7 @@ export async function plannedChangesOn(
       operation: item.operation.name,
       key: item.key,
       changes: changes.map((change) => ({ ...change, want: report(change.want) })),
+      ...(item.operation === firewall && { effects: explainFirewallChanges(cluster, node, changes) }),
     }));
   } catch (error) {
     context.signal.throwIfAborted();

@@ -4,6 +4,7 @@ import { OpsError } from "../../../src/core/errors.ts";
 import { canonicalJson } from "../../../src/core/json.ts";
 import type { Change } from "../../../src/core/operation.ts";
 import type { Plan, PlannedChange, PlanDetails } from "../../../src/core/plan.ts";
+import { removeEffects } from "../../../src/core/plan-effects.ts";
 import type { PlanContext } from "../../../src/core/playbook.ts";
 import { joinWithAnd, pluralize } from "../../../src/core/format.ts";
 import { webScalingStages } from "../../../src/desired/web-scaling.ts";
@@ -38,13 +39,21 @@ export async function planScale(context: PlanContext, name: string, count: numbe
   const changes = await planChanges(context, scaling);
   if (creates.length + deletes.length + changes.length === 0)
     throw sameSizeError(name, `${name} has ${pluralize(count, "web server")}`);
-  const facts = { target: set.target, existing: existing.map(({ id }) => id).toSorted((a, b) => a - b), changes };
+  const facts = {
+    target: set.target,
+    existing: existing.map(({ id }) => id).toSorted((a, b) => a - b),
+    changes: removeEffects(changes),
+  };
   return {
     summary: joinSentences(
       formatSummary(set.target, { creates, deletes, changes }),
       ...notes,
       describeUnknownPrices(set.target, prices),
     ),
+    impact:
+      deletes.length > 0
+        ? "Less capacity. Open requests finish first, and no site data is deleted."
+        : "No outage. New servers get traffic once they pass all checks.",
     risk: deletes.length > 0 ? "outage" : "reversible",
     creates,
     changes,
@@ -120,16 +129,9 @@ function formatSummary(
   const parts = [
     ...(creates.length === 0 ? [] : [`creates ${joinWithAnd(creates.map(({ node }) => node))}`]),
     ...(deletes.length === 0 ? [] : [`drains and deletes ${joinWithAnd(deletes.map(({ node }) => node))}`]),
-    ...(changes.length === 0 ? [] : [`${pluralize(changes.length, "change")} on ${pluralize(nodes, "other node")}`]),
+    ...(creates.length + deletes.length > 0
+      ? []
+      : [`${pluralize(changes.length, "change")} on ${pluralize(nodes, "other node")}`]),
   ];
-  return `Scales ${target.name} to ${pluralize(target.nodes.web.count, "web server")}: ${parts.join("; ")}.${formatPriceChange(creates, deletes)}`;
-}
-
-function formatPriceChange(creates: Plan["creates"], deletes: Plan["deletes"]): string {
-  if ([...creates, ...deletes].some(({ monthlyUsd }) => monthlyUsd === null)) return " The change in cost is unknown.";
-  const sum = (list: readonly { readonly monthlyUsd: number | null }[]) =>
-    list.reduce((total, { monthlyUsd }) => total + (monthlyUsd ?? 0), 0);
-  const [more, less] = [sum(creates), sum(deletes)];
-  if (more === less) return "";
-  return ` Costs $${Math.abs(more - less).toFixed(2)} ${more > less ? "more" : "less"} a month.`;
+  return `Scales ${target.name} to ${pluralize(target.nodes.web.count, "web server")}: ${parts.join("; ")}.`;
 }

@@ -157,18 +157,21 @@ const withPrice = (type: string, usd: number | null | undefined): string =>
 function describe(order: readonly Resize[], { storageMb }: Blueprint): string {
   const planned = order.filter(({ node, have }) => node.type !== have).map(({ node }) => node.name);
   const grown = order.filter((one) => one.storageMb !== null).map(({ node }) => node.name);
-  const moves = pairRoles.filter((role) => order.some(({ node }) => node.role === role));
   const newMb = Math.max(0, ...order.map((one) => storageMb - (one.storageMb ?? storageMb)));
   return joinSentences(
     planned.length > 0 && `Changes the Linode plan of ${joinWithAnd(planned)}.`,
     grown.length > 0 && `Enlarges the storage disk of ${joinWithAnd(grown)} to ${formatStorage(storageMb)}.`,
     `${order.length === 1 ? "It is" : "One after the other, each is"} off for ${planned.length > 0 ? "20 minutes or more" : "some minutes"} while the others serve.`,
-    ...moves.map(
-      (role) => `When the active ${role} node is changed, the other one takes over: ${failoverImpact[role]}`,
-    ),
     newMb > 0 && describeSync(newMb),
     order.some(({ node }) => node.role === "admin") && "Nagios pauses while admin1 is off.",
   );
+}
+
+/** What visitors notice while machines are resized. */
+export function describeResizeImpact(resizes: readonly Resize[]): string {
+  const moves = pairRoles.filter((role) => resizes.some(({ node }) => node.role === role));
+  const failovers = moves.map((role) => `One ${role} failover. ${failoverImpact[role]}`);
+  return joinSentences(...failovers) || "No outage expected.";
 }
 
 /** DRBD synchronizes at most 50 MB/s (`resync-rate` in `desired/replicated-disk.ts`). */

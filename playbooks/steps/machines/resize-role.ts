@@ -22,9 +22,17 @@ import { changeNodes, type NodeTurn } from "../maintenance/change-nodes.ts";
 import { changeCluster } from "../maintenance/change-cluster.ts";
 import { loadBlueprint, loadCluster } from "../load-cluster.ts";
 import type { Measure } from "../maintenance/measure-outage.ts";
-import { adoptedPlans, adoptPlans, findResizes, planResizes, sortResizes } from "./plan-resize.ts";
+import {
+  adoptedPlans,
+  adoptPlans,
+  describeResizeImpact,
+  findResizes,
+  planResizes,
+  sortResizes,
+} from "./plan-resize.ts";
 import { resizeMachine } from "./resize-machine.ts";
 import { fillStorage, listMachines, requireGrowth } from "./storage-disk.ts";
+import { describeCostChange } from "../../../src/core/cards/run-question.ts";
 
 /** Another Linode plan for the nodes of a role, or more storage. */
 interface RoleResize {
@@ -68,7 +76,9 @@ export async function planResize(context: PlanContext, wanted: RoleResize): Prom
   const oldPrices = await checkAvailability(context, current.blueprint);
   const before = monthlyTotal(current.blueprint, oldPrices, cloud.extraIpv4MonthlyUsd);
   return {
-    summary: `${summary === "" ? `${describeSize(wanted)} already; this size is saved in the blueprint.` : summary}${describePrice(before, monthlyUsd)}`,
+    summary: summary || `${describeSize(wanted)} already; this size is saved in the blueprint.`,
+    impact: describeResizeImpact(order),
+    cost: describeCostChange(before, monthlyUsd),
     changes: [...changes, ...adopted],
     monthlyUsd,
     fingerprint: sha256(canonicalJson({ blueprint: target.blueprint, changes })),
@@ -81,13 +91,6 @@ function describeSize({ name, role, size }: RoleResize): string {
   return storageMb === null
     ? `The ${role} nodes of ${name} are ${size}`
     : `The storage of ${name} has ${formatStorage(storageMb)}`;
-}
-
-function describePrice(before: number | null, after: number | null): string {
-  if (before === null || after === null) return " The change in cost is unknown.";
-  if (before === after) return " The price stays the same.";
-  const difference = Math.abs(after - before).toFixed(2);
-  return ` The cluster costs $${difference} ${after > before ? "more" : "less"} a month.`;
 }
 
 /** Stores the wanted size of a role, and gives it to its machines one after the other. */

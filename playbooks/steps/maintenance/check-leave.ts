@@ -21,6 +21,7 @@ import { findMissing } from "../status-page.ts";
 import { roleMoves } from "../pairs/switch-over.ts";
 import { syncState } from "../../../src/ops/facts/sync-state.ts";
 import { isDataRole } from "../../../src/checks/sync/record.ts";
+import { failoverImpact } from "../pairs/failover.ts";
 
 /**
  * Checks for a plan that a node can be taken out of service; for an active node, also that its peer can take over.
@@ -42,6 +43,12 @@ export function plannedRoleChange(cluster: Cluster, node: Node, { active }: Leav
   if (active !== true || peer === undefined) return [];
   const change = { field: "runs on", have: node.name, want: peer.name };
   return [{ node: peer.name, operation: "placement", key: node.role, changes: [change] }];
+}
+
+/** What visitors notice while a node is out of service. */
+export function describeLeaveImpact({ name, role }: Node, { active }: LeaveAssessment): string {
+  if (active === true && isPairRole(role)) return `One failover. ${failoverImpact[role]}`;
+  return `No outage expected, but less redundancy while ${name} is down.`;
 }
 
 /** The same check as a step of a run. @throws OpsError the first check that fails */

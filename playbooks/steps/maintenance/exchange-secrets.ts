@@ -171,4 +171,4 @@ export const plannedSecrets = ({ nodes }: Cluster): PlannedChange[] =>
 
 /** Who can get in after an exchange of secrets, and what it leaves as it is. */
 export const describeRekey = ({ blueprint }: Cluster): string =>
-  `Only Nonet's new key${(blueprint.rootKeys ?? []).length === 0 ? "" : " and those in `rootKeys`"} can log in as root afterwards. Not rotated: tokens for Linode and chats, settings of sites, and people's one-time codes (see ${docsPath("security.md")}).`;
+  `Only Nonet's new key${(blueprint.rootKeys ?? []).length === 0 ? "" : " and those in “rootKeys”"} can log in as root afterwards. Not rotated: tokens for Linode and chats, settings of sites, and people's one-time codes (see ${docsPath("security.md")}).`;

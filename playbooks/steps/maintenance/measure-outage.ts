@@ -8,6 +8,7 @@ import { probeMeasurement, type ProbeMeasurement } from "../../../src/ops/outage
 import { joinOutages, combineOutage, type PhaseOutage } from "../../../src/checks/outage.ts";
 import { probeStoppedStages, probeRunningStages, type ProbeNode } from "../../../src/desired/outage-probe.ts";
 import { joinSentences } from "../join-text.ts";
+import { joinLines } from "../join-text.ts";
 
 /** Milliseconds for a node to start or stop its probes; at the end it counts its rows. */
 const deadlineMs = 60_000;
@@ -126,7 +127,7 @@ function withOutage(result: HelpfulResult, outage: Outage): HelpfulResult {
   const fields = typeof data === "object" && data !== null && !Array.isArray(data) ? data : {};
   return {
     ...result,
-    text: [...(text === undefined ? [] : [text]), formatOutage(outage)].join("\n"),
+    text: joinLines(text, formatOutage(outage)),
     data: { ...fields, outage: outageToJson(outage) },
     outage,
   };

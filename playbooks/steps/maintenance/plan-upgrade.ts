@@ -32,6 +32,7 @@ export async function planUpgrade(context: PlanContext, name: string): Promise<P
   const isSecurity = ({ operation }: PlannedChange) => operation === "security update";
   return {
     summary: formatSummary(cluster, found, due),
+    impact: "One node at a time is out of service; an active one fails over first.",
     changes: [...changes.filter(isSecurity), ...changes.filter((one) => !isSecurity(one))],
   };
 }

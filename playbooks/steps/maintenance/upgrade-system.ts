@@ -75,7 +75,11 @@ export async function planSystem(context: PlanContext, name: string, os: Operati
   });
   const active = activeNodes(observation);
   const moves = order.filter((node) => active.has(node.name)).map(({ role }) => role);
-  return { summary: describe(cluster, order, moves, os), changes };
+  return {
+    summary: describe(cluster, order, moves, os),
+    impact: "One node at a time is erased and reinstalled; each pair fails over.",
+    changes,
+  };
 }
 
 function describeNothing({ blueprint, nodes }: Cluster, os: OperatingSystem): string {

@@ -56,7 +56,7 @@ async function proveScaling(
   if (monthlyUsd === null) return "the price of a server is unknown";
   // Sums of cents are not exact.
   const usd = Math.round(monthlyUsd * 100) / 100;
-  if (usd > (nights?.monthlyUsd ?? 0)) return `the cluster would cost $${usd} a month, more than \`nights.monthlyUsd\``;
+  if (usd > (nights?.monthlyUsd ?? 0)) return `the cluster would cost $${usd} a month, more than “nights.monthlyUsd”`;
   return [
     ...well,
     "The web servers were full in eight of ten minutes, and no single client is why.",

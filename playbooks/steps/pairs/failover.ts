@@ -11,6 +11,7 @@ import { isActive } from "./active-nodes.ts";
 import { findMove, planMove, moveToNode } from "./check-move.ts";
 import { withOutageMeasurement } from "../maintenance/measure-outage.ts";
 import { roleMoves, switchRole } from "./switch-over.ts";
+import { joinLines } from "../join-text.ts";
 
 /** What users notice when the role of a pair moves. */
 export const failoverImpact: Readonly<Record<PairRole, string>> = {
@@ -55,7 +56,8 @@ async function planFailover(context: PlanContext, { name, role, to }: FailoverOp
   return {
     // A run of an earlier version has not settled it, and is approved as it was asked for.
     ...(context.isAgain !== true && { input: { cluster: name, to: move.to.name } }),
-    summary: `Makes ${move.to.name} the active ${activeRoleLabels[role]} of ${name}, instead of ${move.from.name}. All checks passed. ${failoverImpact[role]}${await describeLastMove(context, name, role)}`,
+    summary: `Makes ${move.to.name} the active ${activeRoleLabels[role]} of ${name}, instead of ${move.from.name}. All checks passed.${await describeLastMove(context, name, role)}`,
+    impact: failoverImpact[role],
     changes: [{ node: move.to.name, operation: "placement", key: movableResources[role].resource, changes: [change] }],
   };
 }
@@ -87,7 +89,7 @@ async function runFailover(run: Run, { name, role, to }: FailoverOptions): Promi
     return { ok: true, verdict, data: { role, to: target.name } };
   });
   const after = await inspectAfter(run, cluster, before);
-  return { ...moved, ...after, text: `${after.text}\n${moved.text ?? ""}` };
+  return { ...moved, ...after, text: joinLines(after.text, moved.text) };
 }
 
 /** `null` when the wanted node is active already. Chosen in a step of its own: after the move, the standby is the other node. */

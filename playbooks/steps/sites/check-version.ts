@@ -32,7 +32,7 @@ export async function checkVersion(
         node: web.name,
         message: `${site.check} of the new site ${describeAnswer(answer)}.`,
         state: "No visitor has seen it; the live site is unchanged.",
-        hint: `Fix the archive and import it again. To test another page instead, set it as \`check\` of ${site.name} in nonet.yaml.`,
+        hint: `Fix the archive and import it again. To test another page instead, set it as “check” of ${site.name} in nonet.yaml.`,
       });
     }),
   );

@@ -29,7 +29,7 @@ export function sourceOf({ name, source }: HostedSite): NonNullable<HostedSite["
     code: "no_repository",
     message: `${name} has no repository: its files are served directly from the storage.`,
     state: "Nothing was changed.",
-    hint: "Upload files by SFTP or with /site import, or set a repository as `source` in nonet.yaml.",
+    hint: "Upload files by SFTP or with /site import, or set a repository as “source” in nonet.yaml.",
   });
 }
 

@@ -8,4 +8,4 @@ export const sftpCommand = ({ floating }: Cluster, site: Pick<HostedSite, "name"
 
 /** What is missing where nobody may use SFTP. */
 export const describeMissingSftp = ({ blueprint }: Cluster): string =>
-  `For SFTP, name people under \`files\` of the cluster in nonet.yaml, then run /cluster build ${blueprint.name}.`;
+  `For SFTP, name people under “files” of the cluster in nonet.yaml, then run /cluster build ${blueprint.name}.`;

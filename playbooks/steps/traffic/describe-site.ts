@@ -45,7 +45,7 @@ async function describeUsage(context: PlanContext, cluster: Cluster, { key }: Se
 
 async function describeMail(context: PlanContext, cluster: Cluster, site: ServedSite): Promise<string> {
   if (cluster.blueprint.mail === undefined)
-    return "Mail: none can be sent, because the cluster has no `mail` in nonet.yaml.";
+    return "Mail: none can be sent, because the cluster has no “mail” in nonet.yaml.";
   const { values } = await askRole(context, cluster, "web", mailQueue);
   const counts = (["waiting", "held", "refused"] as const).flatMap((state) => {
     const count = sumOf(

@@ -69,8 +69,8 @@ export function discordMessage(card: Card, { now, hasPicture = false }: Options)
     room: maxText - labelLength - (hasPicture ? 0 : escapedLength(alt)),
     prose: escapedLength,
     code: utf16Length,
-    // Two pairs of asterisks and a line break, and one more for code fences and headings.
-    markup: 6,
+    // Two pairs of asterisks, the mark of a quote and a line break, and one more for code fences and headings.
+    markup: 8,
     // On a phone, more would wrap.
     columns: 30,
     now,
@@ -79,14 +79,15 @@ export function discordMessage(card: Card, { now, hasPicture = false }: Options)
   const components: APIComponentInContainer[] = [
     ...textComponents([
       `## ${escapeMarkdown(parts.title)}`,
-      ...[...parts.question.slice(0, 1), ...parts.verdict].map(prose),
+      ...parts.question.map((line, at) => (at === 0 ? prose(line) : `> ${prose(line)}`)),
+      ...parts.verdict.map(prose),
     ]),
     // On a phone, all that follows takes another screen.
     ...rows,
-    ...textComponents([...parts.question.slice(1), ...parts.steps, ...parts.facts].map(prose)),
-    ...textComponents([codeBlock(parts.diff, "diff")]),
+    ...textComponents([...parts.changes, ...parts.steps, ...parts.facts].map(prose)),
     ...textComponents([codeBlock(parts.table, "text")]),
     ...textComponents(parts.rows.map(prose)),
+    ...textComponents([codeBlock(parts.diff, "diff")]),
     ...textComponents([codeBlock(parts.text, "text")]),
     ...(hasPicture ? [gallery(alt)] : textComponents([escapeMarkdown(alt)])),
     ...textComponents(smallText(parts)),

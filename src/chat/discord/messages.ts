@@ -5,7 +5,7 @@ import { describeFailure, toFailure } from "../../core/errors.ts";
 import type { TextMessage } from "../../core/notifier.ts";
 import { type ChatFile, textFile } from "../../render/message/files.ts";
 import { notificationText } from "../../render/message/notification-text.ts";
-import { formatText } from "../../render/message/text-message.ts";
+import { formatText, isDetail } from "../../render/message/text-message.ts";
 import { utf16Length } from "../../render/message/text.ts";
 import { discordMessage } from "./card.ts";
 import { codeBlock, escapeMarkdown, escapedLength } from "./markdown.ts";
@@ -57,21 +57,25 @@ export const headlineMessage = (card: Card, now: number): OutgoingMessage => ({
 });
 
 /** A text, or output as a file. It mentions only the users in `mentionIds`. */
-export function textMessage(message: TextMessage, mentionIds: readonly string[]): OutgoingMessage {
+export function textMessage(
+  message: TextMessage,
+  mentionIds: readonly string[],
+  picture: ChatFile | null = null,
+): OutgoingMessage {
   const users = [...new Set(mentionIds)].filter((id) => /^\d{15,20}$/.test(id)).slice(0, maxMentions);
   const mentions = users.map((id) => `<@${id}> `).join("");
   const isFile = message.tone === "file";
   const { lines, file } = formatText(message, maxText - mentions.length, isFile ? utf16Length : escapedLength);
   const text = isFile ? `\n${codeBlock(lines, "text")}` : escapeMarkdown(lines.join("\n"));
   // Details cause no notification.
-  const silent = message.tone === "log" || isFile ? MessageFlags.SuppressNotifications : 0;
+  const silent = isDetail(message) || file !== null ? MessageFlags.SuppressNotifications : 0;
   return withAttachments(
     {
       content: `${mentions}${text}`.trim() || "…",
       flags: MessageFlags.SuppressEmbeds | silent,
       allowed_mentions: { parse: [], users },
     },
-    file === null ? [] : [file],
+    [file, picture].filter((attached) => attached !== null),
   );
 }
 

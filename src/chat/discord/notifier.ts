@@ -9,6 +9,7 @@ import {
   type PostedCard,
   type TextMessage,
 } from "../../core/notifier.ts";
+import { isDetail } from "../../render/message/text-message.ts";
 import { toDeliveryError, isRejectedWith } from "./errors.ts";
 import { headlineMessage, movedMessage, postMessage, textMessage, type OutgoingMessage } from "./messages.ts";
 import type { Pictures } from "./pictures.ts";
@@ -92,15 +93,16 @@ export class DiscordNotifier implements Notifier {
 
   reply(text: TextMessage, messageId: string, delivery: Delivery): Promise<void> {
     return deliver(async () => {
-      const { idOf, threads } = this.#options;
+      const { idOf, threads, pictures } = this.#options;
       const mentionIds = text.mentions.flatMap((name) => idOf(name) ?? []);
-      const { body, files } = textMessage(text, mentionIds);
+      const picture = text.drawing === undefined ? null : await pictures.render(text.drawing);
+      const { body, files } = textMessage(text, mentionIds, picture);
       const channel = channelOf(delivery);
       const send = (target: string, reference: object = {}) =>
-        this.#post(target, { body: { ...body, ...reference }, files }, delivery, text.tone === "log");
+        this.#post(target, { body: { ...body, ...reference }, files }, delivery, isDetail(text));
       const fate = text.tone === "result" ? "missing" : await threads.sendTo(channel, messageId, delivery, send);
       // Details would flood the channel, and who locks a thread wants no more of them.
-      if (fate === "sent" || text.tone === "log" || (fate === "locked" && text.tone !== "news")) return;
+      if (fate === "sent" || isDetail(text) || (fate === "locked" && text.tone !== "news")) return;
       await send(channel, { message_reference: { message_id: messageId, fail_if_not_exists: false } });
     });
   }

@@ -27,7 +27,7 @@ export class Pictures {
     if (picture === null) return cardMessage(card, now);
     const attached = messageId === null ? undefined : this.#attached.get(messageId);
     if (attached?.hash === drawingHash(picture)) return cardMessageWithPicture(card, now, attached.attachment);
-    return cardMessage(card, now, await this.#render(picture));
+    return cardMessage(card, now, await this.render(picture));
   }
 
   /** Remembers the attachment of a message; `sent` is the message as Discord returned it. */
@@ -37,7 +37,8 @@ export class Pictures {
     else this.#attached.set(messageId, { hash: drawingHash(picture), attachment });
   }
 
-  async #render(picture: Drawing): Promise<ChatFile | null> {
+  /** `null` where that fails: no message waits for its picture. */
+  async render(picture: Drawing): Promise<ChatFile | null> {
     try {
       return await pictureFile(picture, "dark");
     } catch (error) {

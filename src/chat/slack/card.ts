@@ -1,4 +1,4 @@
-import type { ImageBlock, KnownBlock, TableBlock } from "@slack/types";
+import type { DataTableBlock, ImageBlock, KnownBlock, TableBlock } from "@slack/types";
 import type { Card } from "../../core/cards/card.ts";
 import type { Table } from "../../core/cards/table.ts";
 import { maxAltLength, pictureText } from "../../render/pictures/draw.ts";
@@ -15,6 +15,7 @@ import {
   proseBlocks,
   slackSize,
 } from "./blocks.ts";
+import { createDataTable, createPlanBlock, pageSize } from "./new-blocks.ts";
 
 /** The content of a Slack message. Notifications and screen readers use `text`. */
 export interface SlackMessage {
@@ -33,6 +34,8 @@ interface Options {
   readonly maxBytes?: number;
   /** Shows a table as text, with so many rows: modals cannot contain tables. */
   readonly textRows?: number;
+  /** Whether it may have blocks that Slack might refuse; see `NewBlocks`. */
+  readonly usesNewBlocks?: boolean;
 }
 
 /**
@@ -51,13 +54,15 @@ const maxCell = 200;
 
 /** A card as a Slack message: within Slack's limits, and none of its data can mention people or act as markup. */
 export function slackMessage(card: Card, options: Options): SlackMessage {
-  const { now, revision, pictureFileId, textRows: rows, maxBytes = maxMessageBytes } = options;
+  const { now, revision, pictureFileId, textRows: rows, maxBytes = maxMessageBytes, usesNewBlocks = false } = options;
   const canHaveTable = card.table !== null && rows === undefined;
-  const table = canHaveTable ? slackTable(card.table, Math.min(maxBytes * 0.4, maxTableBytes)) : undefined;
+  const table = canHaveTable ? slackTable(card.table, card.title, { maxBytes, usesNewBlocks }) : undefined;
+  const plan = usesNewBlocks ? createPlanBlock(card) : undefined;
+  const planSize = plan === undefined ? 0 : slackSize(JSON.stringify(plan.tasks?.map((task) => task["title"])));
   const description = sanitizeLine(pictureText(card, pictureFileId !== undefined), maxAltLength);
   const alt = truncate(description, maxAltLength, slackSize);
   const parts = cardText(table === undefined ? card : { ...card, table: null }, {
-    room: maxBytes - (table?.size ?? 0) - slackSize(alt),
+    room: maxBytes - planSize - (table?.size ?? 0) - slackSize(alt),
     prose: slackSize,
     code: slackSize,
     markup: 2,
@@ -68,16 +73,18 @@ export function slackMessage(card: Card, options: Options): SlackMessage {
   const splitTimes = createTimeSplitter(now);
   const blocks: KnownBlock[] = [
     headerBlock(parts.title),
-    ...proseBlocks(parts.question.slice(0, 1), { type: "quote", splitTimes }),
+    ...proseBlocks(parts.question.slice(0, 1), { splitTimes }),
+    ...proseBlocks(parts.question.slice(1), { type: "quote", splitTimes }),
     ...proseBlocks(parts.verdict, { splitTimes }),
     // On a phone, all that follows takes another screen.
     ...actionsBlocks(card.actions),
-    ...proseBlocks(parts.question.slice(1), { type: "quote", splitTimes }),
+    ...proseBlocks(parts.changes, { splitTimes }),
     ...proseBlocks(parts.steps, { splitTimes }),
+    ...(plan === undefined ? [] : [plan]),
     ...proseBlocks(parts.facts, { splitTimes }),
-    ...codeBlocks(parts.diff),
     ...(table === undefined ? codeBlocks(parts.table) : [table.block]),
     ...proseBlocks(parts.rows, { splitTimes }),
+    ...codeBlocks(parts.diff),
     ...codeBlocks(parts.text),
     ...(pictureFileId === undefined || alt === "" ? contextBlocks([alt]) : [imageBlock(pictureFileId, alt)]),
     ...contextBlocks([parts.notice, parts.footer]),
@@ -90,17 +97,20 @@ export function slackMessage(card: Card, options: Options): SlackMessage {
 
 const imageBlock = (id: string, alt: string): ImageBlock => ({ type: "image", slack_file: { id }, alt_text: alt });
 
-/** A Slack table and its size; `undefined` when it exceeds Slack's limits or `maxBytes`. */
+/** A Slack table and its size; `undefined` when it exceeds Slack's limits or its share of the message. */
 function slackTable(
   { columns, rows }: Table,
-  maxBytes: number,
-): { readonly block: TableBlock; readonly size: number } | undefined {
+  title: string,
+  { maxBytes, usesNewBlocks }: Required<Pick<Options, "maxBytes" | "usesNewBlocks">>,
+): { readonly block: TableBlock | DataTableBlock; readonly size: number } | undefined {
   if (columns.length === 0 || columns.length > maxColumns || rows.length >= maxRows) return undefined;
   // Slack wants as many cells in each row as in the header.
   const cells = [columns, ...rows].map((row) => columns.map((_, index) => row[index] ?? ""));
   if (cells.flat().some((cell) => cell.length > maxCell)) return undefined;
   const texts = cells.map((row) => row.map((cell) => sanitizeLine(cell, maxCell).trim() || "–"));
   const size = texts.flat().reduce((sum, cell) => sum + slackSize(cell) + 1, 0);
-  if (size > maxBytes) return undefined;
-  return { block: { type: "table", rows: texts.map((row) => row.map((text) => ({ type: "raw_text", text }))) }, size };
+  if (size > Math.min(maxBytes * 0.4, maxTableBytes)) return undefined;
+  const raw = texts.map((row) => row.map((text) => ({ type: "raw_text" as const, text })));
+  const hasPages = usesNewBlocks && rows.length > pageSize;
+  return { block: hasPages ? createDataTable(raw, title) : { type: "table", rows: raw }, size };
 }

@@ -24,8 +24,10 @@ export interface MessageLocation {
 /** Metadata by which a message is found again. */
 export const metadataOf = (key: string) => ({ event_type: eventType, event_payload: { key } });
 
-/** Name by which an uploaded file is found again. */
-export const fileName = (key: string): string => `nonet-${key.replaceAll(/[^A-Za-z0-9-]/g, "-")}.txt`;
+const toStem = (key: string): string => `nonet-${key.replaceAll(/[^A-Za-z0-9-]/g, "-")}`;
+
+/** Name by which an uploaded file is found again. Slack shows a file by the ending, which is that of its title. */
+export const fileName = (key: string, title: string): string => toStem(key) + title.slice(title.lastIndexOf("."));
 
 const Message = z.object({
   ts: z.string(),
@@ -104,7 +106,7 @@ export class IdempotentPosts {
   }
 
   #hasKey({ app_id, bot_profile, metadata, files }: z.infer<typeof Message>, key: string): boolean {
-    if (files?.some(({ name }) => name === fileName(key)) === true) return true;
+    if (files?.some(({ name }) => name?.startsWith(`${toStem(key)}.`)) === true) return true;
     return (app_id ?? bot_profile?.app_id) === this.#app && metadata?.event_payload.key === key;
   }
 }

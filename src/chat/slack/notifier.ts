@@ -10,11 +10,14 @@ import {
   type TextMessage,
 } from "../../core/notifier.ts";
 import { withTimeout } from "../../core/with-timeout.ts";
+import { pictureFile } from "../../render/message/files.ts";
+import { isDetail } from "../../render/message/text-message.ts";
 import { slackMessage, type SlackMessage } from "./card.ts";
 import type { Slack } from "./client.ts";
 import { postDirectMessage } from "./direct-message.ts";
 import { slackErrorCode, toDeliveryError } from "./errors.ts";
 import { fileName, metadataOf, IdempotentPosts, type MessageLocation } from "./idempotent-posts.ts";
+import { NewBlocks } from "./new-blocks.ts";
 import { Pictures } from "./pictures.ts";
 import { RateBudget } from "./rate-budget.ts";
 import { toSlackTextMessage } from "./text-message.ts";
@@ -81,6 +84,7 @@ class Sender {
   readonly #options: SlackNotifierOptions;
   readonly #posts: IdempotentPosts;
   readonly #pictures: Pictures;
+  readonly #newBlocks = new NewBlocks();
   readonly #updateBudget: RateBudget;
   /** By channel. */
   readonly #postBudgets = new Map<string, RateBudget>();
@@ -124,23 +128,24 @@ class Sender {
     const channel = channelOf(delivery);
     await sendToThread(message.tone === "result" ? null : messageId, async (thread) => {
       // Details would flood a channel without threads.
-      if (thread !== null || message.tone !== "log") await this.#sendText(message, { channel, thread }, delivery);
+      if (thread !== null || !isDetail(message)) await this.#sendText(message, { channel, thread }, delivery);
     });
   }
 
   async #sendText(message: TextMessage, location: MessageLocation, delivery: Delivery): Promise<void> {
     const { key } = delivery;
     const { channel, thread } = location;
-    const urgent = message.tone !== "log";
+    const urgent = !isDetail(message);
     const ids = message.mentions.flatMap((name) => this.#options.idOf(name) ?? []);
     const { files, ...content } = toSlackTextMessage(message, ids);
     const post = { location, key, isUrgent: urgent, send: postMessage(location, key, content) };
     const id = await this.#post(post, delivery);
-    for (const { name: title, data } of files) {
+    const picture = message.drawing === undefined ? null : await pictureFile(message.drawing, "light");
+    for (const { name: title, data } of picture === null ? files : [picture]) {
       const fileKey = `${key}:file`;
       await sendToThread(thread ?? id, async (fileThread) => {
         const send = async (web: WebClient) => {
-          const upload = { channel_id: channel, filename: fileName(fileKey), title, file: data };
+          const upload = { channel_id: channel, filename: fileName(fileKey, title), title, file: data };
           await web.filesUploadV2(fileThread === null ? upload : { ...upload, thread_ts: fileThread });
           return fileKey;
         };
@@ -183,8 +188,9 @@ class Sender {
       const now = this.#options.now();
       // Slack wants new block ids at each update, also when one is sent again.
       const revision = createHash("sha256").update(`${key} ${pictureFileId} ${now}`).digest("hex").slice(0, 12);
-      const options = { now, revision };
-      return send(slackMessage(card, pictureFileId === null ? options : { ...options, pictureFileId }));
+      // A picture that Slack still processes is refused in the same words as a block that it does not know.
+      if (pictureFileId !== null) return send(slackMessage(card, { now, revision, pictureFileId }));
+      return this.#newBlocks.send((usesNewBlocks) => slackMessage(card, { now, revision, usesNewBlocks }), send);
     };
     if (upload === null || upload.retriesLeft === 0) return sendWith(null);
     if (upload.id !== null) {

@@ -136,7 +136,7 @@ function describeLoad(
   // Without the balancers' word, nobody knows that it is no flood.
   const server = reading.traffic === null ? [] : offerServer(reading);
   const isMost = blueprint.nodes.web.count >= (blueprint.nodes.web.max ?? 20);
-  const text = `${workers.length > 0 ? "Memory is free, so more workers cost nothing." : "A faster page costs nothing."}${isMost ? " There are as many web servers as `nodes.web.max` allows." : ""}`;
+  const text = `${workers.length > 0 ? "Memory is free, so more workers cost nothing." : "A faster page costs nothing."}${isMost ? " There are as many web servers as “nodes.web.max” allows." : ""}`;
   return { alert: toAlert(text, [...workers, ...slowPages, ...server]), needsServer: server.length > 0 };
 }
 

@@ -61,7 +61,7 @@ export function checkMail(blueprint: Blueprint, queues: readonly MailQueue[], no
         })),
       ...find("held").map(({ mails, base }) => ({
         ...{ ...base, title: `${mails} of ${name} held: it sends more than ${hourlyMails} an hour` },
-        text: "A form may be abused. If the mails are wanted, send them and raise `mail.hourly` of the site.",
+        text: "A form may be abused. If the mails are wanted, send them and raise “mail.hourly” of the site.",
         more: [command("send", "Send them"), command("delete", "Delete them")],
       })),
       ...find("refused").map(({ mails, base }) => ({

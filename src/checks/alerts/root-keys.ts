@@ -20,7 +20,7 @@ export function checkRootKeys(
       key: prefix,
       severity: "warning",
       title: `${pluralize(foreign.length, "unknown SSH key")} can log in to ${name} as root`,
-      text: "Remove it from /root/.ssh on the node, or add it to `rootKeys` of the cluster in nonet.yaml.",
+      text: "Remove it from /root/.ssh on the node, or add it to “rootKeys” of the cluster in nonet.yaml.",
       facts: foreign.map(({ key, comment }) => [comment || "no comment", `${key.split(" ")[0]} …${key.slice(-16)}`]),
     });
   });

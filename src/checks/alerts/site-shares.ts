@@ -19,7 +19,7 @@ function checkShare(node: string, { site, usedMb, limitMb }: SiteShare): Alert |
     title: isFull
       ? `${site} has reached its storage quota and cannot write any more files`
       : `${site} has nearly reached its storage quota`,
-    text: "Other sites are not affected. Delete files that it does not need, raise the site's `storageMb` in nonet.yaml, or enlarge the storage with /cluster scale.",
+    text: "Other sites are not affected. Delete files that it does not need, raise the site's “storageMb” in nonet.yaml, or enlarge the storage with /cluster scale.",
     facts: [["used", `${used} of ${limit}`]],
   };
 }

@@ -12,6 +12,7 @@ import type { QuorumState } from "../../ops/facts/quorum.ts";
 import type { ArpReplies } from "../../ops/facts/arp.ts";
 import { Finding } from "../finding.ts";
 import type { SyncState } from "../../ops/facts/sync-state.ts";
+import type { HostState } from "../../ops/facts/host.ts";
 
 /** State of one node. Members that do not apply to its role are absent. */
 export interface NodeObservation {
@@ -28,6 +29,8 @@ export interface NodeObservation {
   readonly wire?: Observed<ArpReplies>;
   /** Only for a status: monitoring reads them less often. */
   readonly disks?: Observed<readonly FileSystem[]>;
+  /** Only for a status: its load. */
+  readonly host?: Observed<HostState>;
   /** Only for a status: why load balancers do not use it. */
   readonly leftOut?: Observed<string | null>;
   /** Why the node is unreachable; `null` when it answered. */

@@ -8,6 +8,8 @@ export type CardState = "waiting" | "running" | "asking" | "done" | "failed";
 /** An entry of the checklist. Times are milliseconds since 1970. */
 export interface CardStep {
   readonly title: string;
+  /** The node that it works on, if it is exactly one. */
+  readonly node?: string;
   readonly state: CardState;
   /** Progress while it runs, then its outcome. */
   readonly sentence: string;
@@ -21,7 +23,16 @@ export interface CardStep {
 export interface CardQuestion {
   /** Identifies the approval; stays the same while its text changes. */
   readonly id: string;
+  /** Effect, fields and notes as one paragraph, for lists and notifications. */
   readonly text: string;
+  /** What is asked, in one sentence. */
+  readonly effect: string;
+  /** Impact, cost, who approves, and until when. */
+  readonly fields: readonly (readonly [label: string, value: string])[];
+  /** Further sentences; may be empty. */
+  readonly notes: string;
+  /** The changes of the plan by meaning, a line each. */
+  readonly changes: readonly string[];
   /** Differences from the plan that was approved before, line by line. */
   readonly details: readonly string[];
   /** The text that approves it: `yes`, or the cluster's name if data will be deleted. */
@@ -41,13 +52,15 @@ export interface Card {
   readonly question: CardQuestion | null;
   readonly table: Table | null;
   readonly text: string | null;
-  /** Planned or completed changes, one line each, beginning with `+ `, `- `, `~ ` or two spaces. */
+  /** Planned or completed changes, one line each, beginning with `+ `, `- `, `~ ` or two spaces; see `formatHunks`. */
   readonly diff: readonly string[];
   /** Rendered by the adapter; as text where pictures cannot be shown. */
   readonly picture: Drawing | null;
   readonly actions: readonly CardAction[];
   readonly startedAt: number | null;
   readonly endedAt: number | null;
+  /** When a run in progress ends if it takes as long as usual. */
+  readonly expectedEndAt: number | null;
 }
 
 /** The base of cards that show only a few things. */
@@ -66,4 +79,5 @@ export const emptyCard: Card = {
   actions: [],
   startedAt: null,
   endedAt: null,
+  expectedEndAt: null,
 };

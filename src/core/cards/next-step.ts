@@ -2,7 +2,7 @@ import { joinWithOr } from "../format.ts";
 import { announcementKey, findManualCommand } from "../night-records.ts";
 import { isTaken, type Notice } from "../notice.ts";
 import type { RunView } from "../run-events.ts";
-import { visiblePlan } from "./run-actions.ts";
+import { summarizePlan, type PlanSummary } from "./plan-summary.ts";
 import { describeNextSteps, shortId } from "./run-summary.ts";
 
 const nothing = "No action is needed.";
@@ -24,7 +24,7 @@ export function nextStepOfRun(view: RunView): string | null {
     case "rejected":
       return nothing;
     case "waiting":
-      return approval?.plan ? describeHiddenPlan(visiblePlan(approval.plan)) : null;
+      return approval?.plan ? describeHiddenPlan(summarizePlan(approval.plan)) : null;
     case "expired":
       return forActor("start it again if it is still needed.");
     case "done": {
@@ -42,10 +42,10 @@ export function nextStepOfRun(view: RunView): string | null {
 }
 
 /** Said before anybody presses a button: without the full plan an approval does not count. */
-const describeHiddenPlan = ({ lines, left }: ReturnType<typeof visiblePlan>): string | null =>
+const describeHiddenPlan = ({ lines, left }: PlanSummary): string | null =>
   left === 0
     ? null
-    : `Open the full plan before you approve: this card shows ${lines.length} of its ${lines.length + left} lines.`;
+    : `Open the full plan before you approve: this card shows ${lines.length} of its ${lines.length + left} changes.`;
 
 /** What a notice needs now, and from whom; `null` for a list of notices. */
 export function nextStepOfNotice(notice: Notice): string | null {

@@ -1,5 +1,6 @@
 import { canonicalJson } from "../json.ts";
 import type { Plan } from "../plan.ts";
+import { removeEffects } from "../plan-effects.ts";
 import { formatPrice } from "./plan-lines.ts";
 
 /** Differences between two lists, by the names of their entries. */
@@ -26,10 +27,13 @@ export function planDiff(before: Plan, after: Plan): PlanDiff {
       [type, region, ...(monthlyUsd === null ? [] : [formatPrice(monthlyUsd)])].join(", "),
     ),
     changes: compare(
-      before.changes,
-      after.changes,
+      removeEffects(before.changes),
+      removeEffects(after.changes),
       ({ node, operation, key }) => `${operation} ${key} on ${node}`,
-      ({ changes }) => changes.map(({ field, have, want }) => `${field} ${have ?? "nothing"} → ${want}`).join(", "),
+      ({ changes }) =>
+        changes
+          .map(({ field, have, want }) => (have === null ? `${field} ${want}` : `${field} ${have} → ${want}`))
+          .join(", "),
     ),
     deletes: compare(before.deletes, after.deletes, machine, ({ id }) => `machine ${id}`),
     monthlyUsd: before.monthlyUsd === after.monthlyUsd ? null : [before.monthlyUsd, after.monthlyUsd],

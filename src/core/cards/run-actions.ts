@@ -3,27 +3,26 @@ import { formatActionId, type ActionField, type CardAction, type ButtonAction } 
 import type { ApprovalView } from "../approval.ts";
 import { confirmationText } from "../approval-requirement.ts";
 import type { RunView } from "../run-events.ts";
-import { formatPlan } from "./plan-lines.ts";
+import { isHeading } from "./diff-hunks.ts";
+import { formatPlanDiff } from "./plan-lines.ts";
+import { summarizePlan } from "./plan-summary.ts";
 import type { Plan } from "../plan.ts";
 
-/** The lines of a plan in a card; more if they are deletions. */
-const maxLines = 15;
-const maxDeletions = 25;
-/** The characters of a plan in a card. Of the 3,600 that a Discord card has, other sections leave at least these. */
-const maxCharacters = 1200;
+/** The lines and characters of a plan's diff in a card. */
+const maxDiff = { lines: 24, characters: 1400 };
 
-/** The lines of a plan that its card shows. If lines are `left`, the full plan must be opened before approval in chat. */
-export function visiblePlan(plan: Plan): { readonly lines: readonly string[]; readonly left: number } {
-  const lines = formatPlan(plan);
-  const most = Math.max(maxLines, Math.min(plan.deletes.length, maxDeletions));
+/** The beginning of a plan's diff, as far as its card shows it, and the number of lines that are `left`. */
+export function visibleDiff(plan: Plan): { readonly lines: readonly string[]; readonly left: number } {
+  const lines = formatPlanDiff(plan);
   let characters = 0;
-  const shown = lines.slice(0, most).filter((line) => (characters += line.length + 1) <= maxCharacters);
+  const fitting = lines.slice(0, maxDiff.lines).filter((line) => (characters += line.length + 1) <= maxDiff.characters);
+  const shown = fitting.slice(0, fitting.findLastIndex((line) => !isHeading(line)) + 1);
   return { lines: shown, left: lines.length - shown.length };
 }
 
-/** Whether the card of an approval shows only a part of the plan. */
+/** Whether the card of an approval cannot say all that the plan does. Its diff may be cut without that. */
 export const isTruncated = ({ plan }: Pick<ApprovalView, "plan">): boolean =>
-  plan !== null && visiblePlan(plan).left > 0;
+  plan !== null && summarizePlan(plan).left > 0;
 
 /** The button that resumes a run. */
 export const resumeAction = (runId: string): CardAction => ({
@@ -34,7 +33,7 @@ export const resumeAction = (runId: string): CardAction => ({
 });
 
 /** Whether the card of a finished run leaves something out. */
-const hasDetails = ({ steps, result }: RunView): boolean => steps.length > 1 || result?.brief !== undefined;
+const hasDetails = ({ steps, result }: RunView): boolean => steps.length > 1 || result?.brief?.table !== undefined;
 
 /** The buttons of a run in its current state. */
 export function runActions(view: RunView): CardAction[] {
@@ -47,7 +46,7 @@ export function runActions(view: RunView): CardAction[] {
     ...rest,
   });
   if (state === "waiting" && approval !== null) return approvalActions(approval, button);
-  if (finishedAt === null) return view.stoppedBy === null ? [button("cancel", "Cancel", { style: "danger" })] : [];
+  if (finishedAt === null) return view.stoppedBy === null ? [button("cancel", "Cancel")] : [];
   const next = (view.result?.next ?? []).map(({ label }, index) =>
     button("next", label, { style: "primary" }, index.toString(16)),
   );
@@ -62,7 +61,9 @@ function approvalActions(
   approval: ApprovalView,
   button: (action: ButtonAction, label: string, rest?: Partial<CardAction>, hash?: string) => CardAction,
 ): CardAction[] {
-  const { hash, need: requirement, votes, risk } = approval;
+  const { hash, need: requirement, votes, risk, plan } = approval;
+  const deletes = risk === "dataloss" || (plan !== null && plan.deletes.length > 0);
+  const hasMore = plan !== null && (isTruncated(approval) || visibleDiff(plan).left > 0);
   const codes = risk === "dataloss" ? [codeField(requirement.code)] : [];
   const word = confirmationText(requirement, votes);
   const typed: ActionField[] =
@@ -86,12 +87,10 @@ function approvalActions(
     required: true,
   };
   return [
-    ...(isTruncated(approval) ? [button("plan", "Show full plan", { style: "primary" }, hash)] : []),
-    button("approve", "Approve", { style: "primary", fields: [...typed, ...codes] }, hash),
-    button("refuse", "Reject", { style: "danger" }, hash),
-    ...(requirement.breakGlass
-      ? [button("break", "Break-glass approval", { style: "danger", fields: [reason, ...codes] }, hash)]
-      : []),
+    button("approve", "Approve", { style: deletes ? "danger" : "primary", fields: [...typed, ...codes] }, hash),
+    button("refuse", "Reject", {}, hash),
+    ...(hasMore ? [button("plan", "Show full plan", {}, hash)] : []),
+    ...(requirement.breakGlass ? [button("break", "Break-glass approval", { fields: [reason, ...codes] }, hash)] : []),
   ];
 }
 

@@ -1,7 +1,6 @@
 import { shortHash } from "../audit.ts";
-import type { Card, CardQuestion, CardState, CardStep } from "./card.ts";
+import type { Card, CardState, CardStep } from "./card.ts";
 import { summarizeFailure } from "../errors.ts";
-import { describeRequirement, confirmationText } from "../approval-requirement.ts";
 import { describeAlone, type ApprovalView } from "../approval.ts";
 import type { RunView, StepView } from "../run-events.ts";
 import type { Drawing, TimelineDrawing, TimelineStep } from "./drawing.ts";
@@ -9,7 +8,8 @@ import { nextStepOfRun } from "./next-step.ts";
 import { formatPrice } from "./plan-lines.ts";
 import { describeRunState, shortId } from "./run-summary.ts";
 import { commandLineOf } from "./run-queue-position.ts";
-import { runActions, visiblePlan } from "./run-actions.ts";
+import { createQuestion, splitSentence } from "./run-question.ts";
+import { runActions, visibleDiff } from "./run-actions.ts";
 import { joinWithAnd, pluralize } from "../format.ts";
 import { toCardTable } from "./table.ts";
 
@@ -18,20 +18,21 @@ export function runCard(view: RunView): Card {
   const ended = view.finishedAt === null ? null : Date.parse(view.finishedAt);
   const evidence = view.state === "waiting" ? view.approval?.question?.evidence : undefined;
   return {
-    title: commandLineOf(view),
+    title: view.commandLine ?? commandLineOf(view),
     state: stateOf(view),
     verdict: verdictOf(view),
     nextStep: nextStepOfRun(view),
     facts: factsOf(view),
     checklist: view.steps.map((step) => stepOf(view, step)),
-    question: questionOf(view),
+    question: view.state === "waiting" && view.approval !== null ? createQuestion(view.approval) : null,
     table: toCardTable(view.result?.brief?.table ?? view.result?.table ?? evidence?.table),
-    text: view.result?.text ?? evidence?.text ?? view.failure?.output ?? null,
+    text: (view.result?.text ?? evidence?.text ?? view.failure?.output) || null,
     diff: diffOf(view),
-    picture: needsPicture(view) ? pictureOf(view) : null,
+    picture: view.result?.drawing ?? null,
     actions: runActions(view),
     startedAt: Date.parse(view.queuedAt),
     endedAt: ended,
+    expectedEndAt: findExpectedEnd(view),
   };
 }
 
@@ -73,7 +74,6 @@ function factsOf(view: RunView): Card["facts"] {
     const status = acknowledgedBy === null ? `needs review: /reviews ack ${review}` : `reviewed by ${acknowledgedBy}`;
     facts.push(["BREAK-GLASS", `approved by ${describeAlone(view.glass)} alone: ${reason} (${status})`]);
   }
-  if (view.finishedAt !== null && view.changed > 0) facts.push(["changed", String(view.changed)]);
   if (view.head !== null) facts.push(["audit", shortHash(view.head)]);
   return facts;
 }
@@ -104,6 +104,7 @@ function stepOf(view: RunView, step: StepView): CardStep {
   const usual = view.usual.steps[step.name];
   return {
     title: step.title,
+    ...(step.node !== null && { node: step.node }),
     state: step.state,
     sentence: sentenceOf(view, step),
     startedAt,
@@ -120,14 +121,7 @@ function sentenceOf({ failure: ended, approval }: RunView, { failure, sentence }
   return ended !== null && text === summarizeFailure(ended) ? "" : text;
 }
 
-/**
- * Whether a picture says more than it takes room. That of a healthy cluster does not, nor the timeline of a run that did not
- * come to its end: the details have its steps.
- */
-const needsPicture = ({ result }: RunView): boolean =>
-  result !== null && !(result.ok && result.drawing?.kind === "topology" && result.brief !== undefined);
-
-/** The picture of the result; for a finished change without one, its timeline. */
+/** For pages, which have no thread: the picture of the result, or else the timeline of a finished change. */
 export function pictureOf(view: RunView): Drawing | null {
   if (view.result?.drawing !== undefined) return view.result.drawing;
   return view.risk === "read" || view.finishedAt === null || view.steps.length < 2 ? null : timelineOf(view);
@@ -137,33 +131,17 @@ export function pictureOf(view: RunView): Drawing | null {
 function diffOf({ approval, state, result }: RunView): readonly string[] {
   if (result !== null) return result.diff ?? [];
   if (state !== "waiting" || approval === null || approval.plan === null) return [];
-  const { lines, left } = visiblePlan(approval.plan);
-  return left === 0 ? lines : [...lines, `  … and ${left} more`];
+  const { lines, left } = visibleDiff(approval.plan);
+  return left === 0 ? lines : [...lines, `  … ${pluralize(left, "line")} more`];
 }
 
-function questionOf({ approval, state }: RunView): CardQuestion | null {
-  if (state !== "waiting" || approval === null) return null;
-  const { id, plan, question, need: requirement, votes, requester, reason, drift } = approval;
-  const who = describeRequirement(requirement, votes, requester);
-  const otherwise = `Without an answer by ${approval.expiresAt.slice(11, 16)} UTC, ${question?.otherwise ?? "nothing is changed"}.`;
-  const monthlyUsd = plan?.monthlyUsd ?? null;
-  const price = monthlyUsd === null ? "" : `The whole cluster then costs ${formatPrice(monthlyUsd)}.`;
-  // Who must approve comes right after what the plan does, and before its explanations.
-  const [subject, rest] = question === null ? splitSentence(plan?.summary ?? "") : [question.question, ""];
-  return {
-    id,
-    text: [reason, subject, who, rest, price, otherwise]
-      .filter((part) => typeof part === "string" && part !== "")
-      .join(" "),
-    details: drift,
-    approveWith: confirmationText(requirement, votes),
-  };
-}
-
-/** The first sentence, and the others. */
-export function splitSentence(text: string): readonly [first: string, rest: string] {
-  const [first] = /^.*?[.?!](?= )/.exec(text) ?? [text];
-  return [first, text.slice(first.length).trim()];
+/** Counts from the first step after the last approval, because the usual duration leaves out the wait for people. */
+function findExpectedEnd({ state, steps, approval, usual }: RunView): number | null {
+  const seconds = approval?.plan?.usualSeconds ?? usual.run;
+  const first = steps[steps.findLastIndex(({ asks }) => asks) + 1];
+  // After a question in the middle of a run, nothing says how much of it is done.
+  if (state !== "running" || seconds === null || first === undefined || approval?.question) return null;
+  return Date.parse(first.startedAt) + seconds * 1000;
 }
 
 /** The timeline of a finished run. It begins with the first step: time in the queue is not part of it. */

@@ -14,7 +14,7 @@ export function runDetails(view: RunView): Result {
   return {
     ok: true,
     verdict: `${commandLineOf(view)}: ${describeRunState(view) || view.state}`,
-    table: result?.brief === undefined ? stepTable(view) : (result.table ?? stepTable(view)),
+    table: result?.brief?.table === undefined ? stepTable(view) : (result.table ?? stepTable(view)),
     ...(result?.text === undefined ? {} : { text: result.text }),
     diff: result?.diff ?? (plan === null ? [] : formatPlan(plan)),
   };

@@ -45,12 +45,14 @@ export function describeQueuePosition({ position, behind }: QueuePosition): stri
     : `${place}, after ${commandLineOf(behind)}, started by ${behind.actor} at ${formatUtcTime(Date.parse(behind.since))}`;
 }
 
-/**
- * The command line of a run: `/cluster build prod`, `/node replace prod web2`. A playbook named with one word belongs to `/cluster`; other names are
- * those of the command.
- */
-export function commandLineOf({ playbook, cluster, input }: RunSubject): string {
-  const command = playbook.includes(" ") || cluster === null ? playbook : `cluster ${playbook}`;
+/** A playbook named with one word belongs to `/cluster`; other names are those of the command. */
+export const nameCommand = ({ playbook, cluster }: RunSubject): string =>
+  playbook.includes(" ") || cluster === null ? playbook : `cluster ${playbook}`;
+
+/** The command of a run, and what it is about: `/cluster build prod`, `/node replace prod web2`. */
+export function commandLineOf(run: RunSubject): string {
+  const { cluster, input } = run;
+  const command = nameCommand(run);
   const named: Record<string, unknown> = typeof input === "object" && input !== null ? { ...input } : {};
   return ["/" + command, cluster, named["node"], named["site"]].filter((word) => typeof word === "string").join(" ");
 }

@@ -1,5 +1,5 @@
 import type { Approval } from "../../core/approval.ts";
-import { splitSentence } from "../../core/cards/run-card.ts";
+import { splitSentence } from "../../core/cards/run-question.ts";
 import { commandLineOf } from "../../core/cards/run-queue-position.ts";
 import { formatDuration, formatUtcTime } from "../../core/format.ts";
 import { textOrNull, type Row, type Store } from "../../store/sql/store.ts";
@@ -19,7 +19,7 @@ export function describeRequest(
   const approval = need.people === 1 ? "approval" : `approval by ${need.people} people`;
   const effect = question?.question ?? splitSentence(plan?.summary ?? "")[0];
   const minutes = Math.ceil((Date.parse(expiresAt) - now) / minuteMs);
-  const limit = `Answer within ${formatDuration(minutes * minuteMs)}, by ${formatUtcTime(Date.parse(expiresAt))}.`;
+  const limit = `Expires in ${formatDuration(minutes * minuteMs)}, at ${formatUtcTime(Date.parse(expiresAt))}.`;
   return [`${command} needs ${approval}, requested by ${requester}:`, effect, limit].join(" ");
 }
 

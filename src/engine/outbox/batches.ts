@@ -1,4 +1,4 @@
-import { UndeliverableError, type TextMessage } from "../../core/notifier.ts";
+import { messageTones, UndeliverableError, type TextMessage } from "../../core/notifier.ts";
 import type { Row } from "../../store/sql/store.ts";
 
 /** Characters of log lines that are sent as one message. */
@@ -23,7 +23,7 @@ export function undeliverableReason(error: unknown): string {
 
 function messageFromRow(row: Row): TextMessage {
   const mentions: unknown = JSON.parse(String(row["mentions"] ?? "[]"));
-  const tone = (["log", "news", "result", "file"] as const).find((name) => name === row["tone"]) ?? "result";
+  const tone = messageTones.find((name) => name === row["tone"]) ?? "result";
   return { text: String(row["text"]), tone, mentions: Array.isArray(mentions) ? mentions.map(String) : [] };
 }
 

@@ -1,8 +1,8 @@
 import type { Card } from "../../core/cards/card.ts";
 import { applyRunEvent, type RunEvent, type RunView } from "../../core/run-events.ts";
-import { UndeliverableError, type Delivery } from "../../core/notifier.ts";
+import { UndeliverableError, type Delivery, type TextMessage } from "../../core/notifier.ts";
 import { noticeCard } from "../../core/cards/notice-card.ts";
-import { runCard } from "../../core/cards/run-card.ts";
+import { runCard, timelineOf } from "../../core/cards/run-card.ts";
 import { formatUtcTime, pluralize } from "../../core/format.ts";
 import { readEvents } from "../journal/journal.ts";
 import { findNotice } from "../notices/notice-row.ts";
@@ -23,6 +23,14 @@ export async function cardForOutboxRow(
   const notice = await findNotice(sql, id);
   if (notice === undefined) throw new UndeliverableError("the notice was deleted before it could be delivered");
   return { card: noticeCard(notice), notice };
+}
+
+/** Adds its picture to the message with the timeline of a run. */
+export async function addTimeline(sql: Sql, row: Row, message: TextMessage): Promise<TextMessage> {
+  if (message.tone !== "timeline") return message;
+  const events = await readEvents(sql, String(row["run_id"]));
+  const view = events.reduce<RunView | undefined>(applyRunEvent, undefined);
+  return view === undefined ? message : { ...message, drawing: timelineOf(view) };
 }
 
 /** After an outage the card says how long it lasted and what happened meanwhile. */

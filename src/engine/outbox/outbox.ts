@@ -9,7 +9,7 @@ import {
   type Notifier,
 } from "../../core/notifier.ts";
 import { CardRenewal } from "./card-renewal.ts";
-import { cardForOutboxRow } from "./card-projection.ts";
+import { addTimeline, cardForOutboxRow } from "./card-projection.ts";
 import { batchMessages, undeliverableReason, wasPosted } from "./batches.ts";
 import { moveNotice, postCard } from "./direct-messages.ts";
 import type { OutboxOptions } from "./outbox-options.ts";
@@ -160,7 +160,8 @@ export class Outbox {
       const id = String(first["id"]);
       // A retry under the same key must have the same content.
       await this.#store.run("update outbox set posting = ? where id = ?", [last, id]);
-      const reply = this.#notifierFor(row).reply(message, messageId, this.#deliveryFor(row, id, wasPosted(first)));
+      const whole = await addTimeline(this.#store, row, message);
+      const reply = this.#notifierFor(row).reply(whole, messageId, this.#deliveryFor(row, id, wasPosted(first)));
       const failure = await reply.then(() => null, undeliverableReason);
       if (failure !== null) await this.#report(first, true, failure);
       await this.#store.run(

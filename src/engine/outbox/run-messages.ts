@@ -1,4 +1,6 @@
 import { describeAlone } from "../../core/approval.ts";
+import { formatPlan } from "../../core/cards/plan-lines.ts";
+import { visibleDiff } from "../../core/cards/run-actions.ts";
 import { describeFailure } from "../../core/errors.ts";
 import type { RunEventBody } from "../../core/run-events.ts";
 import type { TextMessage } from "../../core/notifier.ts";
@@ -9,6 +11,8 @@ type FinishedEvent = Extract<RunEventBody, { kind: "run.finished" }>;
 
 /** Characters of output above which it is sent as a file. */
 const maxInlineLength = 2500;
+/** The same for a diff, which shares the card with more. */
+const maxInlineDiff = 1400;
 
 const outcomes = {
   done: "Finished.",
@@ -19,7 +23,7 @@ const outcomes = {
 };
 
 export function describeOutcome({ failure, result, outcome }: FinishedEvent): string {
-  return failure === null ? result?.verdict || outcomes[outcome] : describeFailure(failure);
+  return failure === null ? (result?.brief ?? result)?.verdict || outcomes[outcome] : describeFailure(failure);
 }
 
 /**
@@ -30,10 +34,26 @@ export function messagesForEvent(
   { event, run }: { readonly event: RunEventBody; readonly run: Row },
   at: number,
 ): TextMessage[] {
-  const output = event.kind === "run.finished" ? (event.result?.text ?? "") : "";
-  const file: TextMessage = { text: output, tone: "file", mentions: [] };
-  const message = run["risk"] === "read" ? undefined : messageFor(event, run, at);
-  return [output.length > maxInlineLength ? file : [], message ?? []].flat();
+  const isChange = run["risk"] !== "read";
+  const message = isChange ? messageFor(event, run, at) : undefined;
+  return [...listAttachments(event, isChange), ...(message === undefined ? [] : [message])];
+}
+
+/** What the card has no room for. */
+function listAttachments(event: RunEventBody, isChange: boolean): TextMessage[] {
+  const attach = (tone: TextMessage["tone"], text: string): TextMessage[] => [{ text, tone, mentions: [] }];
+  if (event.kind === "approval.requested") {
+    const { plan } = event.approval;
+    return plan !== null && visibleDiff(plan).left > 0 ? attach("diff", formatPlan(plan).join("\n")) : [];
+  }
+  if (event.kind !== "run.finished" || event.result === null) return [];
+  const { text = "", diff = [], drawing } = event.result;
+  const changes = diff.join("\n");
+  return [
+    ...(text.length > maxInlineLength ? attach("file", text) : []),
+    ...(changes.length > maxInlineDiff ? attach("diff", changes) : []),
+    ...(isChange && drawing === undefined ? attach("timeline", "Timeline of this run") : []),
+  ];
 }
 
 function messageFor(event: RunEventBody, run: Row, at: number): TextMessage | undefined {

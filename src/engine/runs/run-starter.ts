@@ -1,3 +1,6 @@
+import { z } from "zod";
+import { nameCommand } from "../../core/cards/run-queue-position.ts";
+import { formatCommand } from "../../core/command-options.ts";
 import type { BotEngine } from "../../core/bot-engine.ts";
 import { OpsError } from "../../core/errors.ts";
 import type { Json } from "../../core/json.ts";
@@ -36,7 +39,30 @@ function toRequest(playbook: Playbook, input: unknown, actor: string, resumes: s
   }
   const { name, version, risk } = playbook;
   const json: Json = JSON.parse(JSON.stringify(parsed.data));
-  return { playbook: name, version, risk, cluster: playbook.cluster(parsed.data), input: json, actor, resumes };
+  const request = {
+    playbook: name,
+    version,
+    risk,
+    cluster: playbook.cluster(parsed.data),
+    input: json,
+    actor,
+    resumes,
+  };
+  if (!(playbook.input instanceof z.ZodObject)) return request;
+  const command = { name: nameCommand(request), input: playbook.input };
+  return { ...request, commandLine: formatCommand(command, listChosenOptions(playbook.input, parsed.data)) };
+}
+
+/** The options that people would type: words and numbers that differ from their defaults. */
+function listChosenOptions({ shape }: z.ZodObject, input: object): Record<string, string> {
+  const chosen = Object.entries(input).flatMap(([option, value]: [string, unknown]) => {
+    const schema = shape[option];
+    const isDefault = schema !== undefined && z.safeParse(schema, undefined).data === value;
+    return !isDefault && (typeof value === "string" || typeof value === "number")
+      ? [[option, String(value)] as const]
+      : [];
+  });
+  return Object.fromEntries(chosen);
 }
 
 function noSuchPlaybook(name: string): OpsError {

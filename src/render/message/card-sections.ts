@@ -1,6 +1,7 @@
 import { formatCommandLine } from "../../core/command-line.ts";
 import { parseActionId } from "../../core/action.ts";
 import type { Card } from "../../core/cards/card.ts";
+import { isHeading } from "../../core/cards/diff-hunks.ts";
 import { shortId } from "../../core/cards/run-summary.ts";
 import type { Table } from "../../core/cards/table.ts";
 import { pluralize } from "../../core/format.ts";
@@ -17,7 +18,7 @@ export interface Section {
   readonly size: (line: TextLine) => number;
 }
 
-type Name = "question" | "diff" | "verdict" | "steps" | "facts" | "table" | "rows" | "text";
+type Name = "question" | "changes" | "diff" | "verdict" | "steps" | "facts" | "table" | "rows" | "text";
 
 /** Facts that the footer of a message shows. */
 const footerFacts: ReadonlySet<string> = new Set(["run", "audit"]);
@@ -37,11 +38,12 @@ export function cardSections(card: Card, limits: MessageLimits): Readonly<Record
   const listed = (line: TextLine) => (line.strong === "" ? limits.prose(line.plain) + 1 : prose(line));
   const table = card.table === null ? null : limitTable(card.table, limits);
   return {
-    question: { share: 0.28, size: prose, fit: fitQuestion(card, limits, prose) },
-    diff: { share: 0.2, size: code, fit: fitLines(deletionsFirst(card.diff), limits.code, code) },
-    verdict: { share: 0.13, size: prose, fit: fitVerdict(card, limits, prose) },
-    steps: { share: 0.13, size: prose, fit: fitSteps(card, limits, prose) },
-    facts: { share: 0.1, size: prose, fit: fitFacts(card, limits, prose) },
+    question: { share: 0.24, size: prose, fit: fitQuestion(card, limits, prose) },
+    changes: { share: 0.2, size: listed, fit: fitChanges(card, limits, listed) },
+    diff: { share: 0.1, size: code, fit: fitLines(deletionsFirst(card.diff), limits.code, code) },
+    verdict: { share: 0.12, size: prose, fit: fitVerdict(card, limits, prose) },
+    steps: { share: 0.1, size: prose, fit: fitSteps(card, limits, prose) },
+    facts: { share: 0.08, size: prose, fit: fitFacts(card, limits, prose) },
     // A table is shown in columns or by rows, so one of these is empty.
     table: { share: 0.08, size: code, fit: fitColumns(table, code) },
     rows: { share: 0.08, size: listed, fit: fitRows(table, limits, listed) },
@@ -61,18 +63,39 @@ export function truncationHint({ actions, facts }: Card): string {
 type Fit = Section["fit"];
 type Sized = Section["size"];
 
+/** The effect, the fields, then the notes, which get what is left. */
 function fitQuestion({ question }: Card, limits: MessageLimits, size: Sized): Fit {
   if (question === null) return () => [];
-  const details = deletionsFirst(question.details);
   return (room) => {
-    const kept = details.length === 0 ? 0 : Math.min(room / 3, 200);
-    const { line, isCut } = truncateLine(question.text, Math.floor(room - kept - limits.markup), limits.prose);
-    // The first sentence says what is asked, the others say who must approve it.
-    const [strong] = /^.*?[.?!](?= )/.exec(line) ?? [line];
-    const text = { strong, plain: line.slice(strong.length), isCut };
-    return [text, ...fitLines(details, limits.prose, size)(room - size(text))];
+    const effect = truncateLine(question.effect, Math.floor(room / 3) - limits.markup, limits.prose);
+    const head = { strong: effect.line, plain: "", isCut: effect.isCut };
+    const fieldRoom = { most: Math.floor(room / 2), size };
+    const toLine = toLabelledLine(fieldRoom.most, limits);
+    const fields = fitLinesWithOverflow(
+      question.fields,
+      ([label, value]) => toLine([`${label}:`, value]),
+      fieldRoom,
+      (left) => `… ${left} more`,
+    );
+    const used = [head, ...fields].reduce((sum, line) => sum + size(line), 0);
+    const notes = truncateLine(question.notes, room - used - limits.markup, limits.prose);
+    return [head, ...fields, ...(notes.line === "" ? [] : [{ strong: "", plain: notes.line, isCut: notes.isCut }])];
   };
 }
+
+/** How the plan differs from the one that was approved before, then what it does. */
+function fitChanges({ question }: Card, limits: MessageLimits, size: Sized): Fit {
+  if (question === null) return () => [];
+  const lines = [...deletionsFirst(question.details), ...question.changes.map((change) => `• ${change}`)];
+  return fitLines(lines, limits.prose, size);
+}
+
+const toLabelledLine =
+  (room: number, limits: MessageLimits) =>
+  ([label, value]: readonly [string, string]): TextLine => {
+    const { line, isCut } = truncateLine(value, longestLine(room), limits.prose);
+    return { strong: sanitizeLine(label, 40), plain: `  ${line}`, isCut };
+  };
 
 /** The result, then the next step, which leaves the result at least two thirds. */
 function fitVerdict({ verdict, nextStep }: Card, limits: MessageLimits, size: Sized): Fit {
@@ -94,13 +117,8 @@ function fitSteps(card: Card, { now }: MessageLimits, size: Sized): Fit {
 
 function fitFacts({ facts }: Card, limits: MessageLimits, size: Sized): Fit {
   const others = facts.filter(([name]) => !footerFacts.has(name));
-  return (most) => {
-    const word = ([name, value]: readonly [string, string]): TextLine => {
-      const { line, isCut } = truncateLine(value, longestLine(most), limits.prose);
-      return { strong: sanitizeLine(name, 40), plain: `  ${line}`, isCut };
-    };
-    return fitLinesWithOverflow(others, word, { most, size }, (left) => `… ${pluralize(left, "fact")} more`);
-  };
+  const rest: OverflowText = (left) => `… ${pluralize(left, "fact")} more`;
+  return (most) => fitLinesWithOverflow(others, toLabelledLine(most, limits), { most, size }, rest);
 }
 
 /** Shows the end of the text while a run is in progress or if it failed, otherwise the beginning. */
@@ -190,17 +208,14 @@ const fitLines =
 /** Whether a line begins with a minus when it is shown. */
 const isDeletion = (line: string): boolean => (/^[-+~ ]/.test(line) ? line : sanitizeLine(line, 100)).startsWith("-");
 
-/** Moves deletions to the beginning, so that truncation cannot hide them. */
-const deletionsFirst = (lines: readonly string[]): readonly string[] => [
-  ...lines.filter(isDeletion),
-  ...lines.filter((line) => !isDeletion(line)),
-];
+/** Moves deletions to the beginning, so that truncation cannot hide them. Lines under headings keep their places. */
+const deletionsFirst = (lines: readonly string[]): readonly string[] =>
+  lines.some(isHeading) ? lines : [...lines.filter(isDeletion), ...lines.filter((line) => !isDeletion(line))];
 
 /** Creates the note about hidden lines, with the number of deletions among them. */
 function restOf(lines: readonly string[]): OverflowText {
-  const deletions = lines.filter(isDeletion).length;
   return (left, shown) => {
-    const hidden = Math.max(0, deletions - shown);
+    const hidden = lines.slice(shown).filter(isDeletion).length;
     return `… ${pluralize(left, "line")} more${hidden === 0 ? "" : `, ${hidden} of them deletions`}`;
   };
 }

@@ -10,8 +10,10 @@ export interface CardText {
   readonly verdict: readonly TextLine[];
   readonly facts: readonly TextLine[];
   readonly steps: readonly TextLine[];
-  /** The question, then its details. */
+  /** The effect, fields and notes of a question. */
   readonly question: readonly TextLine[];
+  /** What its plan changes, by meaning. */
+  readonly changes: readonly TextLine[];
   /** `diff`, `table` and `text` are for code blocks. */
   readonly diff: readonly string[];
   readonly table: readonly string[];
@@ -29,9 +31,9 @@ export function cardText(card: Card, limits: MessageLimits): CardText {
   const title = truncate(cardHeadline(card, 150), 280, limits.prose);
   const footer = truncate(footerOf(card, limits.now), 280, limits.prose);
   const notice = truncationHint(card);
-  const { verdict, facts, steps, question, diff, table, rows, text } = cardSections(card, limits);
+  const { verdict, facts, steps, question, changes, diff, table, rows, text } = cardSections(card, limits);
   const fixed = limits.prose(title) + limits.prose(footer) + limits.prose(notice) + 10 * limits.markup;
-  const byRank = [question, diff, verdict, steps, facts, table, rows, text];
+  const byRank = [question, changes, verdict, steps, facts, table, rows, diff, text];
   const shown = fitAll(byRank, limits.room - fixed);
   const lines = (section: Section) => shown.get(section) ?? [];
   const code = (section: Section) => lines(section).map(({ plain }) => plain);
@@ -41,6 +43,7 @@ export function cardText(card: Card, limits: MessageLimits): CardText {
     facts: lines(facts),
     steps: lines(steps),
     question: lines(question),
+    changes: lines(changes),
     diff: code(diff),
     table: code(table),
     text: code(text),
@@ -68,15 +71,14 @@ function fitAll(byRank: readonly Section[], room: number): Map<Section, readonly
 const takes = (section: Section, lines: readonly TextLine[]): number =>
   lines.reduce((sum, line) => sum + section.size(line), 0);
 
-/** `run 1f6f2f0c, started by alice · audit 9a3b · 59 steps done · 3:07`. */
-function footerOf({ facts, checklist, state, startedAt, endedAt }: Card, now: number): string {
+/** `run 1f6f2f0c, started by alice · audit 9a3b · 3:07`. */
+function footerOf({ facts, startedAt, endedAt }: Card, now: number): string {
   const values = ["run", "audit"].flatMap((wanted) => {
     const value = facts.find(([name]) => name === wanted)?.[1];
     return value === undefined ? [] : [`${wanted} ${sanitizeLine(value.replace(restOfId, ""), 200)}`];
   });
-  const steps = state === "done" && checklist.length > 1 ? `${checklist.length} steps done` : "";
   const time = startedAt === null ? "" : formatStepTime((endedAt ?? now) - startedAt);
-  return [...values, steps, time].filter((part) => part !== "").join(" · ");
+  return [...values, time].filter((part) => part !== "").join(" · ");
 }
 
 /** What commands do not need of the id of a run. */

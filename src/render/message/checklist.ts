@@ -1,6 +1,7 @@
 import type { Card, CardState, CardStep } from "../../core/cards/card.ts";
 import { pluralize, formatElapsed } from "../../core/format.ts";
 import { stateSymbols } from "../terminal.ts";
+import { countSteps, describeTimeLeft, groupStages, type Stage } from "./stages.ts";
 import { sanitizeLine } from "./text.ts";
 
 /** A line of text; its `strong` beginning is emphasized. */
@@ -13,8 +14,10 @@ export interface TextLine {
   readonly isCut?: boolean;
 }
 
-/** In longer checklists, completed and future steps are only counted. */
+/** Longer checklists are shown by stages. */
 const maxSteps = 15;
+/** Completed stages before these are only counted. */
+const maxStagesDone = 3;
 
 /** Formats an entry of the checklist. Called only for entries that are shown, because there may be thousands. */
 export type StepItem = (now: number) => TextLine;
@@ -29,22 +32,56 @@ export function cardHeadline({ state, question, title }: Card, most: number): st
  * The lines of a checklist. Failed and running steps are always included; while a question is open, and after a run whose steps
  * all succeeded, only failed ones are. After a failure, the others are only counted.
  */
-export function checklistItems({ checklist, state: cardState, question }: Card): readonly StepItem[] {
+export function checklistItems(card: Card): readonly StepItem[] {
+  const { checklist, state: cardState, question, expectedEndAt } = card;
+  if (cardState !== "running" || question !== null) return listSteps(card);
+  const timeLeft: StepItem = (now) => ({ strong: "", plain: describeTimeLeft(card, now) });
+  const progress = checklist.length <= maxSteps ? listSteps(card) : listStages(checklist);
+  return expectedEndAt === null ? progress : [timeLeft, ...progress];
+}
+
+/** The stages that are under way, after the last ones that are done. */
+function listStages(checklist: readonly CardStep[]): StepItem[] {
+  const stages = groupStages(checklist);
+  const done = stages.filter(({ state }) => state === "done");
+  const earlier = done.slice(0, -maxStagesDone).flatMap(({ steps }) => steps);
+  const current = stages.filter(({ state }) => state !== "done" && state !== "waiting");
+  const later = stages.filter(({ state }) => state === "waiting").flatMap(({ steps }) => steps);
+  return [
+    ...countItem("done", earlier.length),
+    ...[...done.slice(-maxStagesDone), ...current].map(toStageItem),
+    ...countItem("waiting", later.length),
+  ];
+}
+
+/** `✓ 13 steps done`; nothing for none. */
+function countItem(state: "done" | "waiting", count: number): StepItem[] {
+  const strong = `${stateSymbols[state][0]} ${pluralize(count, "step")} ${state === "done" ? "done" : "remaining"}`;
+  return count === 0 ? [] : [() => ({ strong, plain: "" })];
+}
+
+/** A stage under way speaks through the step that it waits for longest. */
+function toStageItem(stage: Stage): StepItem {
+  const { title, state, steps } = stage;
+  const oldest = steps.find((step) => step.state === state && state !== "done");
+  const isNamed = oldest?.node !== undefined && steps.length > 1 && oldest.sentence !== "";
+  const sentence = [countSteps(stage), isNamed ? `${oldest.node}: ${oldest.sentence}` : oldest?.sentence];
+  const times = oldest ?? { startedAt: null, endedAt: null, usualMs: null };
+  return itemOf({ ...times, title, state, sentence: sentence.filter(Boolean).join(" · ") }, "");
+}
+
+function listSteps({ checklist, state: cardState, question }: Card): readonly StepItem[] {
   const isBrief = cardState === "done" || question !== null || (cardState === "failed" && checklist.every(isDone));
   const items = checklist.flatMap((step, index) =>
     isBrief && step.state !== "failed" ? [] : [{ step, item: itemOf(step, numbered(checklist, index)) }],
   );
   if (items.length <= maxSteps && cardState !== "failed") return items.map(({ item }) => item);
-  const inState = (state: CardState) => items.filter(({ step }) => step.state === state).length;
-  const summary = (state: CardState, label: string): StepItem[] => {
-    const count = inState(state);
-    const strong = `${stateSymbols[state][0]} ${pluralize(count, "step")} ${label}`;
-    return count === 0 ? [] : [() => ({ strong, plain: "" })];
-  };
+  const summary = (state: "done" | "waiting") =>
+    countItem(state, items.filter(({ step }) => step.state === state).length);
   const open = items.filter(({ step: { state } }) => state !== "done" && state !== "waiting");
   // Failed steps come first, because the end is truncated.
   const failedFirst = open.toSorted((a, b) => Number(b.step.state === "failed") - Number(a.step.state === "failed"));
-  return [...summary("done", "done"), ...failedFirst.map(({ item }) => item), ...summary("waiting", "remaining")];
+  return [...summary("done"), ...failedFirst.map(({ item }) => item), ...summary("waiting")];
 }
 
 const isDone = ({ state }: CardStep): boolean => state === "done";

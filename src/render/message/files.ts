@@ -26,7 +26,7 @@ export async function pictureFile(drawing: Drawing, theme: ThemeName): Promise<C
 }
 
 /** Creates a text file; of a text that is too long it keeps the end. */
-export function textFile(text: string): ChatFile {
+export function textFile(text: string, name = "output.txt"): ChatFile {
   const data = Buffer.from(text);
-  return { name: "output.txt", data: data.subarray(Math.max(0, data.length - maxBytes)), contentType: "text/plain" };
+  return { name, data: data.subarray(Math.max(0, data.length - maxBytes)), contentType: "text/plain" };
 }

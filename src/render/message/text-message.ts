@@ -7,12 +7,13 @@ import { sanitizeText, sanitizeLine, type MeasureText } from "./text.ts";
 /** A text message as sanitized lines that fit the platform's limit. */
 export interface FormattedText {
   readonly lines: readonly string[];
-  /** The complete text, for messages with the tone `file`. */
+  /** The complete text, for messages with the tone `file` or `diff`. */
   readonly file: ChatFile | null;
 }
 
 /** Formats a message for a limited length; of a file it shows the last lines. */
 export function formatText({ text, tone }: TextMessage, most: number, size: MeasureText): FormattedText {
+  if (tone === "diff") return { lines: ["The full diff"], file: textFile(sanitizeText(text), "changes.diff") };
   const lines = text.trimEnd().split(/\r\n?|\n/);
   const isFile = tone === "file";
   const shown = fitLinesWithOverflow(
@@ -23,3 +24,6 @@ export function formatText({ text, tone }: TextMessage, most: number, size: Meas
   ).map(({ plain }) => plain);
   return { lines: isFile ? shown.toReversed() : shown, file: isFile ? textFile(sanitizeText(text)) : null };
 }
+
+/** Whether a message only adds details, which notify nobody and stay out of the channel where there is no thread. */
+export const isDetail = ({ tone }: TextMessage): boolean => tone === "log" || tone === "timeline";

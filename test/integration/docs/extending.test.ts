@@ -158,7 +158,7 @@ it("the run of the page that asks goes on with a yes, and not without", async ()
   expect(refused.result).toMatchObject({ ok: false, verdict: "db2 was not promoted." });
   expect(asked?.facts).toContainEqual(["db1", "has not answered for 40 s"]);
   expect(asked?.question?.text).toContain("Make db2 the active database?");
-  expect(asked?.question?.text).toMatch(/Without an answer by \d\d:\d\d UTC, the site stays read-only\./);
+  expect(asked?.question?.text).toMatch(/Expires at \d\d:\d\d UTC; then the site stays read-only\./);
   const approved = await ended(await start("/db promote demo"));
   expect(approved.result).toMatchObject({ ok: true, verdict: "db2 was promoted." });
 });

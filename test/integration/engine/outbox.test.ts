@@ -77,7 +77,7 @@ onBothStores(({ location: newLocation }) => {
     expect(notifier.messages.map(({ place }) => place).toSorted()).toEqual(["fake:C1", "fake:C2"]);
     for (const { lines } of notifier.messages)
       expect(lines).toEqual([
-        "/cluster test demo needs approval, requested by alice: One node is created. Answer within 15 min, by 00:15 UTC.",
+        "/cluster test demo needs approval, requested by alice: One node is created. Expires in 15 min, at 00:15 UTC.",
         "bob approved it.",
         "consistent",
       ]);

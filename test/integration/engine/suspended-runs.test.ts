@@ -153,7 +153,7 @@ onBothStores((store) => {
     const view = await engine.view(runId);
     const card = view && runCard(view);
     expect(card?.question?.text).toBe(
-      "Promote db2? Another person must approve: bob. Without an answer by 00:15 UTC, db1 stays the primary.",
+      "Promote db2? Needs approval from bob (not the requester). Expires at 00:15 UTC; then db1 stays the primary.",
     );
     expect(card?.facts).toContainEqual(["db1", "silent"]);
     expect(card?.table?.rows).toEqual([["db2", "0 s"]]);

@@ -85,7 +85,7 @@ onBothStores((store) => {
     clock.pass(9 * minute);
     await notifier.waitUntil(() => notifier.messages[0]?.lines.length === 2);
     expect(notifier.messages[0]?.lines[1]).toBe(
-      "Still open: /cluster test demo needs approval, requested by alice: One node is created. Answer within 4 min, by 00:15 UTC.",
+      "Still open: /cluster test demo needs approval, requested by alice: One node is created. Expires in 4 min, at 00:15 UTC.",
     );
     expect(notifier.messages[0]?.mentions).toEqual(["bob", "bob"]);
     expect(notifier.problems).toEqual([]);

@@ -7,6 +7,7 @@ import { receive, Request, send } from "../../../src/chat/console/protocol.ts";
 import type { Card } from "../../../src/core/cards/card.ts";
 import type { Failure } from "../../../src/core/errors.ts";
 import { noPty, openPty, type Pty } from "../../support/terminal.ts";
+import { sampleQuestion } from "../../support/cards.ts";
 
 const runId = "run";
 const card = (change: Partial<Card>): Card => ({
@@ -16,7 +17,7 @@ const card = (change: Partial<Card>): Card => ({
   nextStep: null,
   facts: [["plan", "9 machines to delete"]],
   checklist: [],
-  question: { id: "1", text: "Delete it? Nobody said yes.", details: [], approveWith: "demo" },
+  question: sampleQuestion("Delete it? Nobody said yes.", { approveWith: "demo" }),
   table: null,
   text: null,
   diff: [],
@@ -24,6 +25,7 @@ const card = (change: Partial<Card>): Card => ({
   actions: [],
   startedAt: Date.now(),
   endedAt: null,
+  expectedEndAt: null,
   ...change,
 });
 
@@ -119,7 +121,7 @@ describe.skipIf(noPty !== null).each([100, 40])(`a question on a terminal of %d 
     pty.type("deo");
     await pty.until(shows(asked(first, "deo")));
     await redrawn(asked(first, "deo"));
-    const question = { id: "1", text: second, details: [], approveWith: "demo" };
+    const question = sampleQuestion(second, { approveWith: "demo" });
     send(socket, { kind: "card", runId, card: card({ question }) });
     await pty.until(shows(asked(second, "deo")));
     pty.type("\u001B[D");

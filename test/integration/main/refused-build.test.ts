@@ -58,11 +58,11 @@ it.each<[Parameters<typeof faultApi>[1], string, string]>([
 it("stops after one machine where Linode wants a ticket, and resumes once it is answered", async () => {
   await faultApi(bench.apiDir, { addressTicket: true, image: "deprecated" });
   const refused = await type("/cluster build demo");
-  expect(refused.asked).toContain("Linode may require a support ticket before it gives lb1 a second IPv4 address");
+  expect(refused.asked).toContain("lb1 needs a second IPv4 address. If Linode refuses, Nonet drafts the ticket.");
   expect(refused.asked).toContain("Linode will remove the image linode/debian13: update Nonet soon.");
   expect(refused.asked).toContain("is unknown: Linode names none.");
   expect(refused.asked).not.toMatch(/\$\d/);
-  expect(refused.asked).toContain("Linode does not tell its limit");
+  expect(refused.asked).toContain("a ticket to raise its limit of machines");
   expect(refused.result.ok).toBe(false);
   const card = JSON.stringify(refused.card);
   expect(card).toContain("demo-lb1 exists and costs money; no further machine was created.");

@@ -36,9 +36,16 @@ it("adds two web servers: firewalls first, then one load balancer after the othe
     data: { proof: { truth: true, page: true, nagios: true, flows: true } },
   });
   expect(harness.script().failed).toEqual([]);
-  expect(end.asked[0]?.question?.text).toContain(`${machineOwner} can approve it`);
+  expect(end.asked[0]?.question?.text).toContain(`Needs approval from ${machineOwner}`);
   const plan = JSON.stringify(end.asked[0]);
   for (const part of ["creates web3 and web4", "more a month", "10.10.0.43/32"]) expect(plan).toContain(part);
+  expect(end.asked[0]?.title).toBe("/cluster scale demo web 4");
+  expect(end.asked[0]?.question?.changes).toContain("db1, db2: opens MariaDB (TCP 3306) to web3 and web4");
+  expect(end.asked[0]?.diff[0]).toBe("  # db1, db2: iptables, IPv4");
+  expect(end.asked[0]?.nextStep).toBeNull();
+  expect(plan).not.toContain("nothing →");
+  expect(end.card.diff).toContain("    ↳ opens MariaDB (TCP 3306) to web3");
+  expect(JSON.stringify(end.card)).not.toContain("unchanged");
   const endpoints = ["db1", "db2", "nfs1", "nfs2"].map((node) => at(`${node} firewall`));
   const mounted = ["web3", "web4"].map((node) => at(`${node} srv-www.mount`));
   const used = ["lb2", "lb1"].map((node) => at(`${node} /etc/nginx/nginx.conf`));

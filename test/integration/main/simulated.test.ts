@@ -185,7 +185,7 @@ it("shows what Pacemaker would do, and finds nothing to repair", async () => {
   expect(failover).toMatchObject({ ok: true, text: expect.stringContaining("if db1 died, db2 would take over db") });
   const repaired = await type(bot.api, "/repair firewall demo");
   expect(repaired).toMatchObject({ ok: true, verdict: "No changes: the firewall rules are as declared." });
-  expect(repaired.text).toBe("Firewall: consistent (unchanged).\nReplication: consistent (unchanged).");
+  expect(repaired.text).toBe("");
 });
 
 it("destroys a cluster only after its name was typed, and leaves only what others created", async () => {

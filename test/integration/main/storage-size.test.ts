@@ -58,7 +58,7 @@ it("names price, outage and new size before the approval", { timeout: timeoutMs 
     "One after the other, each is off for some minutes",
     "Web servers wait some seconds for files",
     "The new space is synchronized at the end, for at least 2 minutes; until then, no node can take over the storage.",
-    "The price stays the same.",
+    "Cost: no change",
   ])
     expect(asked).toContain(part);
   expect([await sizes(), harness.script().changes]).toEqual([[10_240, 10_240], []]);

@@ -43,9 +43,7 @@ export async function buildIt(
   const card = harness.discordCard("Approve");
   if (card === undefined) throw new Error("nothing is asked in Discord");
   discord.as(ids.bob).in(ids.ops).clicks(card, "Approve");
-  await waitForBoth(harness, screenshots, "running", "steps done");
-  // The picture of the finished run is uploaded after its text.
-  await waitFor(harness, "slack", () => hasPicture(harness.slackCard(verdict)));
+  if (screenshots !== noScreenshots) await waitForBoth(harness, screenshots, "running", "Cancel");
   await waitForBoth(harness, screenshots, "done", verdict);
 }
 
@@ -68,7 +66,7 @@ export async function useIt(harness: Team, screenshots: Screenshots = noScreensh
   const { slack, discord } = harness;
   const alice = slack.as("U0ALICE").in("C0OPS");
   await alice.types("/cluster status demo");
-  await waitFor(harness, "slack", () => harness.slackCard("all 9 nodes are up") !== undefined);
+  await waitFor(harness, "slack", () => hasPicture(harness.slackCard("all 9 nodes are up")));
   await screenshots.slack("status", harness.slackCard("/cluster status demo"), "all 9 nodes are up");
   const inDiscord = discord.as(ids.alice).in(ids.ops);
   inDiscord.types("cluster status");
@@ -128,20 +126,20 @@ export async function breakIt(harness: Harness, screenshots: Screenshots = noScr
   // A run that only reads is shown where it was started.
   await alice.types("/cluster status demo");
   harness.discord.as(ids.alice).in(ids.ops).types("cluster status");
-  await waitForBoth(harness, screenshots, "degraded", "✗ degraded");
+  await waitForBoth(harness, screenshots, "degraded", "! db2");
   faults.unreachable.clear();
   faults.facts.clear();
   faults.changes.set("web2", {
     code: "action_failed",
     message: "systemd unit nginx.service (systemctl enable --now nginx.service) failed (exit status 1).",
     state: "3 of 7 actions were done; the rest was not.",
-    hint: "See the output for the reason; once it is gone, run the command again: it carries on from here.",
+    hint: "Fix the error below, then resume the run.",
     output:
       "nginx: [emerg] bind() to 0.0.0.0:80 failed (98: Address already in use)\nnginx: configuration file /etc/nginx/nginx.conf test failed",
   });
   await alice.types("/node replace demo web2");
-  await waitForBoth(harness, screenshots, "replace", "Another person must approve");
-  const card = harness.slackCard("Another person must approve");
+  await waitForBoth(harness, screenshots, "replace", "(not the requester)");
+  const card = harness.slackCard("(not the requester)");
   if (card === undefined) throw new Error("nothing is asked in Slack");
   await slack.as("U0BOB").in("C0OPS").clicks(card, "Approve");
   await waitForBoth(harness, screenshots, "failed", "Address already in use");

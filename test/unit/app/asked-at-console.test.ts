@@ -12,7 +12,7 @@ it("brings an approval that needs others from the console to where they can give
   const [message] = inSlack.messages;
   expect(message?.mentions).toEqual(["alice", "bob"]);
   expect(message?.lines[0]).toBe(
-    "/cluster restart prod needs approval by 2 people, requested by root: One node is created. Answer within 15 min, by 00:15 UTC.",
+    "/cluster restart prod needs approval by 2 people, requested by root: One node is created. Expires in 15 min, at 00:15 UTC.",
   );
   expect(await world.engine.view(submitted.runId)).toMatchObject({ state: "waiting" });
 });

@@ -89,16 +89,34 @@ it("needs a reason for a break-glass approval", async () => {
   expect(await world.engine.finished(runId, never)).toMatchObject({ state: "done", glass: { actor: "alice" } });
 });
 
-it("shows the rest of a truncated plan before it can be approved; deletions come first", async () => {
+it("takes one click for a plan with a long diff, which is also a file; what deletes has a red button", async () => {
   const { runId, at: messageRef, id } = await asked("/cluster restart long");
-  expect(cardOf(runId)?.diff[0]).toBe("- delete web9 (long-web9, machine 9, $5.00 a month)");
-  expect(cardOf(runId)?.diff.at(-1)).toBe("  … and 27 more");
-  expect(cardOf(runId)?.nextStep).toBe("Open the full plan before you approve: this card shows 15 of its 42 lines.");
-  expect(cardOf(runId)?.actions[0]).toMatchObject({ label: "Show full plan", style: "primary" });
+  const card = cardOf(runId);
+  expect(card?.question?.changes[0]).toBe("Delete web9, with all disks");
+  expect(card?.question?.changes.at(-1)).toBe("web1: update 40 files");
+  expect([...(card?.diff.slice(0, 2) ?? []), card?.diff.at(-1)]).toEqual([
+    "  # web1: /etc/file0",
+    "+ x",
+    "  … 56 lines more",
+  ]);
+  expect(card?.actions.slice(0, 3).map(({ label, style }) => `${label}: ${style}`)).toEqual([
+    "Approve: danger",
+    "Reject: plain",
+    "Show full plan: plain",
+  ]);
+  await inSlack.waitUntil(() => inSlack.messages[0]?.lines.some((line) => line.includes("/etc/file39")) === true);
+  await api.press(id("Approve"), messageRef, {}, slack("U2"));
+  expect(await world.engine.finished(runId, never)).toMatchObject({ state: "done" });
+});
+
+it("shows the rest of a plan that does more than a card can say, before it can be approved", async () => {
+  const { runId, at: messageRef, id } = await asked("/cluster restart varied");
+  expect(cardOf(runId)?.question?.changes.at(-1)).toBe("… and 26 more");
+  expect(cardOf(runId)?.nextStep).toBe("Open the full plan before you approve: this card shows 15 of its 41 changes.");
   await expect(api.press(id("Show full plan"), messageRef, {}, slack("U3"))).rejects.toMatchObject({
     code: "forbidden",
   });
-  const plan = { kind: "answer", shared: false, card: { diff: { length: 42 } } };
+  const plan = { kind: "answer", shared: false, card: { diff: { length: 41 } } };
   expect(await api.press(id("Show full plan"), messageRef, {}, slack("U1"))).toMatchObject(plan);
   // Whoever presses Approve first gets the plan, too, and approves nothing unread.
   expect(await api.press(id("Approve"), messageRef, {}, slack("U2"))).toMatchObject(plan);

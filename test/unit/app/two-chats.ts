@@ -44,6 +44,14 @@ const restart = playbook({
           deletes: [{ node: "web9", label: "long-web9", id: 9, monthlyUsd: 5 }],
         }
       : {}),
+    ...(name === "varied" && {
+      changes: long.map((key) => ({
+        node: "web1",
+        operation: "site",
+        key,
+        changes: [{ field: "served", have: "yes", want: "no" }],
+      })),
+    }),
   }),
   run: async (_run, { name }) => {
     if (name === "broken") throw new OpsError({ code: "broken", message: "The disk is full." });
@@ -111,7 +119,7 @@ export function withTwoChats(): void {
     world = await openTestEngine([restart, wipe, inspect] as unknown as Parameters<typeof openTestEngine>[0], {
       location: { stateDir: freshDir(), databaseUrl: null },
       notifiers: [inSlack, inDiscord],
-      clusters: ["prod", "staging", "long", "broken"],
+      clusters: ["prod", "staging", "long", "varied", "broken"],
       rules: createApprovalPolicy(authorizer, () => accessConfig),
       routesFor: routeTopics({ failed: ["slack:C2"], glass: ["slack:C2"] }),
     });

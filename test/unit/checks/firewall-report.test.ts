@@ -6,6 +6,8 @@ import { firewallRules } from "../../../src/desired/firewall.ts";
 import { mutation } from "../../fixtures/mutations.ts";
 import { recordedCluster, recordings } from "../../fixtures/recorded.ts";
 import { nodeNamed } from "../desired/sample.ts";
+import { diffFirewall } from "../../../src/checks/firewall-diff.ts";
+import { formatHunks } from "../../../src/core/cards/diff-hunks.ts";
 
 const cluster = recordedCluster();
 
@@ -34,7 +36,8 @@ function report(
   const declared = firewallRules(cluster, node);
   const edited = ({ v4 = same, v6 = same }: { v4?: Edit; v6?: Edit }) => ({ v4: v4(declared.v4), v6: v6(declared.v6) });
   const state: FirewallState = { declared, running: edited(running), saved: edited(saved), others };
-  const { findings, diff } = firewallReport(cluster, node, state);
+  const { findings } = firewallReport(cluster, node, state);
+  const diff = formatHunks(diffFirewall(cluster, node, state));
   return { message: findings.map(({ message }) => message), levels: findings.map(({ level }) => level), diff };
 }
 
@@ -49,7 +52,11 @@ describe("what differs, and what it means", () => {
         "db2: MariaDB (TCP 3306) is newly open to the whole internet and everybody on the VLAN, until the next restart",
       ],
       levels: ["degraded"],
-      diff: [`+ db2 IPv4, running: ${mysql}`],
+      diff: [
+        "  # db2: iptables, IPv4, running",
+        `+ ${mysql}`,
+        "    ↳ opens MariaDB (TCP 3306) to the whole internet and everybody on the VLAN",
+      ],
     });
   });
 
@@ -62,10 +69,32 @@ describe("what differs, and what it means", () => {
   it("a rule that is gone", () => {
     const { message, diff } = report("web1", { v4: without(/monitoring checks/) });
     expect(message).toEqual(["web1: admin1 can no longer reach Nagios checks (TCP 5666), until the next restart"]);
-    expect(diff).toHaveLength(1);
-    expect(diff[0]).toMatch(
-      /^- web1 IPv4, running: .*\(admin1 can reach TCP 5666 over the public network: monitoring checks\.\)$/,
-    );
+    expect(diff.slice(1)).toEqual([
+      expect.stringMatching(/^- -A INPUT .*monitoring checks/),
+      "    ↳ closes Nagios checks (TCP 5666) to admin1",
+    ]);
+  });
+
+  it("each line has its own effect, and one that repeats another has none", () => {
+    const rules = [
+      mysql,
+      "-A INPUT -i eth0 -p tcp -m tcp --dport 3306 -j ACCEPT",
+      "-A INPUT -i eth0 -p tcp -m tcp --dport 5666 -j DROP",
+    ];
+    const { diff } = report("db2", { v4: insert(rules.join("\n")) });
+    expect(diff.filter((line) => line.includes("↳"))).toEqual([
+      expect.stringContaining("↳ opens MariaDB"),
+      "    ↳ has no effect",
+      "    ↳ closes Nagios checks (TCP 5666) to admin1",
+    ]);
+  });
+
+  it("a port opened to one stranger", () => {
+    const { message, diff } = report("db2", {
+      v4: insert("-A INPUT -s 192.0.2.9/32 -p tcp -m tcp --dport 3306 -j ACCEPT"),
+    });
+    expect(message).toEqual(["db2: MariaDB (TCP 3306) is newly open to 192.0.2.9, until the next restart"]);
+    expect(diff.at(-1)).toBe("    ↳ opens MariaDB (TCP 3306) to 192.0.2.9");
   });
 
   it("IPv6 flushed", () => {
@@ -126,7 +155,7 @@ describe("order and other tools", () => {
     };
     const { message, diff } = report("web1", { v4: swap });
     expect(message).toEqual(["web1: rules differ without opening or closing anything, until the next restart"]);
-    expect(diff.map((line) => line.slice(0, 12))).toEqual(["~ web1 IPv4,"]);
+    expect(diff.slice(1).map((line) => line.slice(0, 11))).toEqual(["~ -A INPUT ", "    ↳ moved"]);
   });
 
   it("a rule that is not understood is uncertain, not fine", () => {
@@ -151,7 +180,7 @@ describe("order and other tools", () => {
 describe("recorded rules", () => {
   const all = recordings(cluster).filter(({ kind }) => kind === "filter");
   it.each(all.map((one) => [one.node.name, one] as const))("of %s are as declared", (_, { fact, output, node }) => {
-    expect(firewallReport(cluster, node, fact.parse(output) as FirewallState)).toEqual({ findings: [], diff: [] });
+    expect(firewallReport(cluster, node, fact.parse(output) as FirewallState)).toEqual({ findings: [] });
   });
 
   it("that differ are never taken for the declared ones, whatever comes back", { timeout: 120_000 }, () => {

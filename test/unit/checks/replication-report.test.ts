@@ -138,9 +138,21 @@ it("tells what is new since the last look", () => {
   const before = toReplicationSnapshot(looks("healthy"), "db1", undefined);
   const now = toReplicationSnapshot(looks("broken-replication"), "db1", before);
   const news = replicationChanges(before, now, 180_000);
-  expect(news[0]).toBe("  since the last inspection, 3 min ago:");
-  expect(news).toContain("~ db1 source receives: Yes → No");
-  expect(news).toContain("~ db2 readOnly: true → false");
+  expect(news.join("\n")).toMatchInlineSnapshot(`
+    "  # replication: - 3 min ago, + now
+                db1    db2
+      role      active standby
+    - writable  yes    no
+    + writable  yes    yes
+    - receives  yes    yes
+    + receives  no     yes
+    - applies   yes    yes
+    + applies   no     yes
+    - lag       0 s    0 s
+    + lag       –      0 s
+      error     none   none
+      semi-sync off    off"
+  `);
   expect(replicationChanges(before, before, 0)).toEqual([]);
   expect(replicationChanges(undefined, now, 0)).toEqual([]);
 });

@@ -37,28 +37,27 @@ describe("who must approve", () => {
 it("says who can approve, how, and who still has to", () => {
   const words = (risk: "reversible" | "outage" | "dataloss", who: readonly string[], ...votes: Vote[]) =>
     describeRequirement(requirementFor(risk, { ...parts, who, breakGlass: risk === "outage" }), votes, "alice");
-  expect(words("reversible", ["alice"])).toBe("alice can approve it.");
+  expect(words("reversible", ["alice"])).toBe("Needs approval from alice.");
   expect(words("outage", team)).toBe(
-    "Another person must approve: bob or carol. In an emergency alice can approve alone: break-glass REASON.",
+    "Needs approval from bob or carol (not the requester). In an emergency alice can approve alone: break-glass REASON.",
   );
-  expect(words("dataloss", team)).toBe(
-    "Two people must approve: alice, bob, or carol, and one of them must type demo.",
-  );
+  expect(words("dataloss", team)).toBe("Needs approval from two of alice, bob, and carol. Type “demo” to confirm.");
+  expect(words("dataloss", ["alice", "bob"])).toBe("Needs approval from both alice and bob. Type “demo” to confirm.");
   expect(words("dataloss", team, vote("alice", true))).toBe(
-    "1 of 2: alice has approved, bob or carol must also approve.",
+    "Needs approval from bob or carol; alice has approved (1 of 2).",
   );
   expect(words("dataloss", team, vote("alice"))).toBe(
-    "1 of 2: alice has approved, bob or carol must also approve and type demo.",
+    "Needs approval from bob or carol; alice has approved (1 of 2). Type “demo” to confirm.",
   );
   expect(words("dataloss", ["alice"])).toBe(
-    "alice can approve it alone, because nobody else has permission, and must type demo.",
+    "Needs approval from alice alone, as nobody else has permission. Type “demo” to confirm.",
   );
 });
 
 it("names those from whom no answer can come", () => {
   const need = { ...requirementFor("outage", { ...parts, who: team }), gone: ["bob"] };
   expect(describeRequirement(need, [], "alice")).toBe(
-    "Another person must approve: bob or carol. No longer in the chat: bob. Update people in nonet.yaml.",
+    "Needs approval from bob or carol (not the requester). No longer in the chat: bob. Update people in nonet.yaml.",
   );
 });
 

@@ -4,7 +4,6 @@ import { nodesWith } from "../../../src/core/cluster.ts";
 import { normalizeRules } from "../../../src/ops/facts/firewall.ts";
 import { firewallRules } from "../../../src/desired/firewall.ts";
 import { flowMatrix } from "../../../src/desired/flows.ts";
-import { describeFirewallRule } from "../../../src/checks/firewall-report.ts";
 import { evaluatePacket, parsePacketFilter } from "../../../src/checks/packet-filter.ts";
 import { aCluster, aSite } from "../../fixtures/cluster.ts";
 import { nodeNamed, sampleCluster } from "./sample.ts";
@@ -42,10 +41,10 @@ describe.each(names)("%s", (name) => {
     },
   );
 
-  test("every rule has a meaning", () => {
-    const lines = [...rules.v4.split("\n"), ...rules.v6.split("\n")].filter((line) => /^[-:]/.test(line));
-    for (const line of lines)
-      expect(describeFirewallRule(cluster, line)).not.toMatch(/Not a rule of Nonet|undefined|anything/);
+  test("every rule for a service has a comment", () => {
+    const lines = [...rules.v4.split("\n"), ...rules.v6.split("\n")].filter((line) => /^-A INPUT .*--dport/.test(line));
+    expect(lines.length).toBeGreaterThan(0);
+    for (const line of lines) expect(line).toContain("--comment");
   });
 });
 
@@ -129,26 +128,24 @@ test("only root reads the metadata, over every address they have", () => {
 test("a database answers each web server and its peer, and refuses the rest of the VLAN at once", () => {
   const { v4 } = firewallRules(cluster, nodeNamed(cluster, "db1"));
   const lines = v4.split("\n").filter((line) => line.includes("--dport 3306"));
-  expect(lines.map((line) => describeFirewallRule(cluster, line))).toEqual([
-    "web1 can reach TCP 3306 over the VLAN: queries of the site.",
-    "web2 can reach TCP 3306 over the VLAN: queries of the site.",
-    "db2 can reach TCP 3306 over the VLAN: database replication.",
-    "Any other node cannot reach TCP 3306 over the VLAN: refused at once.",
+  expect(lines.map(summarizeRule)).toEqual([
+    "10.10.0.41/32 eth1 3306 queries of the site ACCEPT",
+    "10.10.0.42/32 eth1 3306 queries of the site ACCEPT",
+    "10.10.0.22/32 eth1 3306 database replication ACCEPT",
+    "10.10.0.0/24 eth1 3306 refused at once REJECT",
   ]);
 });
 
-test("meanings name who, what, where and why", () => {
-  const { v4 } = firewallRules(cluster, nodeNamed(cluster, "lb1"));
-  const said = v4
-    .split("\n")
-    .filter(Boolean)
-    .map((line) => describeFirewallRule(cluster, line));
-  expect(said).toContain("Anybody can reach TCP 80, 443 over the public network: public website.");
-  expect(said).toContain("admin1 can reach ping over the public network: monitoring ping.");
-  expect(said).toContain("lb2 can reach UDP 5405-5412 over the VLAN: Corosync.");
-  expect(describeFirewallRule(cluster, "-A INPUT -p tcp -j ACCEPT")).toBe(
-    "Not a rule of Nonet: -A INPUT -p tcp -j ACCEPT",
-  );
+/** Source, interface, ports, comment and target. */
+const summarizeRule = (rule: string): string =>
+  [/-s (\S+)/, /-i (\S+)/, /--dports? (\S+)/, /--comment "?(.*?)"? -j/, /-j (\S+)/]
+    .flatMap((part) => part.exec(rule)?.[1] ?? [])
+    .join(" ");
+
+test("each rule says in a comment what it is for", () => {
+  const said = firewallRules(cluster, nodeNamed(cluster, "lb1")).v4.split("\n").map(summarizeRule);
+  expect(said).toContain("eth0 80,443 public website ACCEPT");
+  expect(said).toContain("10.10.0.12/32 eth1 5405:5412 Corosync ACCEPT");
 });
 
 test("operators may write networks as they like; rules are spelled as the kernel does", () => {

@@ -113,7 +113,7 @@ test("a token without the right to make keys is refused before anything is made"
   const error = await failure(findBackupPlace(context, blueprintWith(true)));
   expect(error).toMatchObject({ code: "cloud_scope", state: "Nothing was changed." });
   expect(error.message).toContain("object_storage:read_write");
-  expect(error.hint).toContain("remove `backup` from nonet.yaml");
+  expect(error.hint).toContain("remove “backup” from nonet.yaml");
 });
 
 test("a region without object storage is refused, with those that have one", async () => {

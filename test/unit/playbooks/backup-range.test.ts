@@ -19,5 +19,5 @@ test("any second of the last days can be had, and of those before the moments th
 test("another moment is refused with the nearest that are kept", () => {
   expect(check(58)).toThrow(/one backup per week or month is kept/);
   expect(check(58)).toThrow(expect.objectContaining({ hint: expect.stringMatching(/2026-10-23.* and 2026-11-12/) }));
-  expect(check(58, [])).toThrow(/begin later/);
+  expect(check(58, [])).toThrow(/no backup as old/);
 });

@@ -8,6 +8,7 @@ import { liveCard } from "../../../src/chat/console/live-card.ts";
 import { terminalSvg } from "../../../src/render/terminal-svg.ts";
 import { cardLines, tableLines } from "../../../src/render/terminal.ts";
 import { displayWidth, truncateToWidth } from "../../../src/render/text-width.ts";
+import { sampleQuestion } from "../../support/cards.ts";
 
 const card = (change: Partial<Card>): Card => ({
   title: "/cluster status demo",
@@ -24,6 +25,7 @@ const card = (change: Partial<Card>): Card => ({
   actions: [],
   startedAt: 0,
   endedAt: 1500,
+  expectedEndAt: null,
   ...change,
 });
 const style = { width: 100, color: false, now: 2000 };
@@ -66,7 +68,7 @@ it("shows control characters and direction marks of no field", () => {
   fc.assert(
     fc.property(hostile, (text) => {
       const step = { title: text, state: "failed", sentence: text, startedAt: 0, endedAt: 1, usualMs: null } as const;
-      const question = { id: "1", text, details: [text], approveWith: "yes" };
+      const question = sampleQuestion(text, { details: [text], notes: text, changes: [text], fields: [[text, text]] });
       const texts = { title: text, verdict: text, nextStep: text, text, diff: [text], facts: [[text, text]] as const };
       const lines = cardLines(
         card({ ...texts, question, checklist: [step], table: { columns: [text], rows: [[text]] } }),
@@ -88,17 +90,20 @@ it("prints neither of them where there is no terminal", () => {
 });
 
 it("shows the whole question in a narrow terminal", () => {
-  const question = {
-    id: "1",
-    text: "Delete nine machines? Two different people must approve.",
+  const question = sampleQuestion("Delete nine machines? Two different people must approve.", {
     details: ["+ delete db2"],
-    approveWith: "prod",
-  };
+    changes: ["db1, db2: opens MariaDB (TCP 3306) to web3"],
+    fields: [["Impact", "All sites go offline for good"]],
+  });
   const lines = cardLines(card({ verdict: "", question }), { ...style, width: 40 });
   expect(lines.slice(1)).toEqual([
     "    + delete db2",
     "  Delete nine machines? Two different",
     "  people must approve.",
+    "  • db1, db2: opens MariaDB (TCP 3306)",
+    "    to web3",
+    "  Impact    All sites go offline for",
+    "            good",
   ]);
 });
 

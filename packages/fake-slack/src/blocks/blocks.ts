@@ -18,9 +18,19 @@ const column = z
   .partial()
   .nullable();
 
+const taskCard = z.strictObject({
+  type: z.literal("task_card"),
+  ...blockId,
+  task_id: id,
+  title: z.string().min(1),
+  status: z.enum(["pending", "in_progress", "complete", "error"]),
+  details: richText.optional(),
+  output: richText.optional(),
+});
+
 /**
  * The blocks of messages and views that the stand-in knows. Slack has more (`video`, `file`, `card`, `carousel`,
- * `container`, `data_table`, `plan`, `task_card`, `context_actions`); they are refused as an unsupported type.
+ * `container`, `context_actions`); they are refused as an unsupported type.
  */
 export const block = z.discriminatedUnion("type", [
   z.strictObject({
@@ -57,6 +67,22 @@ export const block = z.discriminatedUnion("type", [
     ...blockId,
     rows: z.array(z.array(cell).min(1).max(20)).min(1).max(100),
     column_settings: z.array(column).max(20).optional(),
+  }),
+  // Sources name 100 and 200 rows below the header; this is the stricter limit.
+  z.strictObject({
+    type: z.literal("data_table"),
+    ...blockId,
+    caption: z.string().min(1),
+    rows: z.array(z.array(cell).min(1).max(20)).min(2).max(101),
+    page_size: z.int().min(1).max(100).optional(),
+    row_header_column_index: z.int().min(0).optional(),
+  }),
+  taskCard,
+  z.strictObject({
+    type: z.literal("plan"),
+    ...blockId,
+    title: z.string().min(1),
+    tasks: z.array(taskCard).max(50).optional(),
   }),
   z.strictObject({ type: z.literal("markdown"), ...blockId, text: filled(12_000) }),
   z.strictObject({

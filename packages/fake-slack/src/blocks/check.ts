@@ -87,15 +87,21 @@ function crossChecks(blocks: readonly Shape[], surface: Surface, root: string): 
   return found;
 }
 
+/** The blocks of 2026, which a workspace may lack. */
+export const newBlockTypes = ["data_table", "plan", "task_card"];
+const onlyInMessages = ["table", "markdown", ...newBlockTypes];
+
 function misplaced(block: Shape, surface: Surface, at: string): string[] {
   const { type } = block;
   const unsupported = `unsupported type: ${inWords(type)} [json-pointer:${at}/type]`;
   if (type === "input" && surface === "message") return [unsupported];
   if (type === "alert" && surface !== "modal") return [unsupported];
-  if ((type === "table" || type === "markdown") && surface !== "message") return [unsupported];
+  if (onlyInMessages.includes(String(type)) && surface !== "message") return [unsupported];
   if (type === "section" && block.text === undefined && block.fields === undefined)
     return [`must define either \`text\` or \`fields\` [json-pointer:${at}/type]`];
-  const wrong = type === "table" ? oversizedTable(block, at) : [];
+  const wrong = type === "table" || type === "data_table" ? oversizedTable(block, at) : [];
+  if (type === "data_table" && new Set(shapeOfRows(block)).size > 1)
+    wrong.push(`all rows must have the same number of cells [json-pointer:${at}/rows]`);
   for (const [shape, pointer] of walk(block, at)) {
     const oneOf = (first: string, second: string): void => {
       if ((shape[first] === undefined) === (shape[second] === undefined))
@@ -106,6 +112,8 @@ function misplaced(block: Shape, surface: Surface, at: string): string[] {
   }
   return wrong;
 }
+
+const shapeOfRows = ({ rows }: Shape): number[] => (Array.isArray(rows) ? rows.map((row) => shapesIn(row).length) : []);
 
 /** `action_id` and `block_id` once each. */
 function repeated(blocks: readonly Shape[], root: string): string[] {

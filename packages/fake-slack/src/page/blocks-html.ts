@@ -105,6 +105,22 @@ function table(block: Shape, markup: Markup): string {
   return `<table>${html.join("")}</table>`;
 }
 
+/** Its first page; the other rows unfold below it. */
+function dataTable(block: Shape, markup: Markup): string {
+  const [head, ...rows] = Array.isArray(block.rows) ? (block.rows as unknown[]) : [];
+  const size = typeof block.page_size === "number" ? block.page_size : 5;
+  const toTable = (part: readonly unknown[]) => table({ rows: [head, ...part] }, markup);
+  const rest = rows.slice(size);
+  const more =
+    rest.length === 0 ? "" : `<details><summary>${rest.length} more rows</summary>${toTable(rest)}</details>`;
+  return toTable(rows.slice(0, size)) + more;
+}
+
+const taskMarks: Readonly<Record<string, string>> = { pending: "○", in_progress: "◐", complete: "✓", error: "✗" };
+
+const task = (block: Shape): string =>
+  `<div class="task">${taskMarks[String(block.status)] ?? ""} ${escape(textOf(block, "title") ?? "")}</div>`;
+
 function section(block: Shape, markup: Markup): string {
   const text = block.text === undefined ? "" : `<div class="text">${markup.text(block.text)}</div>`;
   const fields = shapesIn(block.fields).map((each) => `<div>${markup.text(each)}</div>`);
@@ -151,6 +167,13 @@ function one(block: Shape, markup: Markup): string {
       return markup.rich(block);
     case "table":
       return table(block, markup);
+    case "data_table":
+      return dataTable(block, markup);
+    case "task_card":
+      return task(block);
+    case "plan":
+      // Slack folds it at every update.
+      return `<details class="plan"><summary>${escape(textOf(block, "title") ?? "")}</summary>${shapesIn(block.tasks).map(task).join("")}</details>`;
     case "alert":
       return `<div class="alert ${escape(textOf(block, "level") ?? "default")}">${markup.text(block.text)}</div>`;
     default:

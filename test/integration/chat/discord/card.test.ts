@@ -15,9 +15,11 @@ it("shows the question first, and a plan with its deletions first", () => {
   expect(texts(cards.asked)).toEqual([
     [
       "## ? /cluster build prod",
-      "**Build prod?** Two different people must approve, of bob or carol, and one of them must type prod\\.",
+      "**Build prod?**",
+      "> **Approver\\:**  both bob and carol",
+      "> Type “prod” to confirm\\.",
     ].join("\n"),
-    "\\- delete db3\n\\+ create db1\n**plan**  2 machines to create, 1 to delete\n**price**  $216\\.00 a month",
+    "\\- delete db3\n\\+ create db1\n• Delete db3, with all disks\n**plan**  2 machines to create, 1 to delete\n**price**  $216\\.00 a month",
     "```diff\n- delete db3 (prod-db3)\n+ create db1 (prod-db1)\n~ db2: nginx conf: workers 2 → 4\n```",
     "-# run 1f6f2f0c, started by alice · 3\\:20",
   ]);
@@ -34,13 +36,14 @@ it("shows state, next step and buttons before all the rest, on the first screen 
   expect(parts).toEqual([
     [
       "## ? /cluster scale prod",
-      "**Creates web3\\.** Another person must approve\\: bob\\.",
+      "**Creates web3\\.**",
+      "> **Approver\\:**  bob",
       "Open the full plan before you approve\\.",
     ],
     ComponentType.ActionRow,
-    ["**✗ Plan** · was another one · 1\\.4 s", "**evidence**  as seen at noon"],
-    ["```diff", "+ create web3", "```"],
+    ["• db1, db2\\: opens MariaDB to web3", "**✗ Plan** · was another one · 1\\.4 s", "**evidence**  as seen at noon"],
     ["```text", "node  state", "web3  new", "```"],
+    ["```diff", "+ create web3", "```"],
     ["```text", "output", "```"],
     [expect.stringContaining("Replication lag")],
     ["-# run 1f6f2f0c, started by alice · 3\\:20"],
@@ -50,8 +53,9 @@ it("shows state, next step and buttons before all the rest, on the first screen 
 it("shows the current step of a long run and its usual duration", () => {
   expect(texts(cards.running)[1]).toBe(
     [
-      "**✓ 13 steps done**",
-      "**▸ step 14 of 31 · Boot db2** · waiting for it to answer · 43 s, usually 48 s",
+      "**✓ 10 steps done**",
+      ...[11, 12, 13].map((number) => `**✓ Step ${number}**`),
+      "**▸ Boot db2** · waiting for it to answer · 43 s, usually 48 s",
       "**· 17 steps remaining**",
     ].join("\n"),
   );

@@ -4,7 +4,14 @@ import { discordMessage, type DiscordMessage } from "../../../../src/chat/discor
 import { textMessage } from "../../../../src/chat/discord/messages.ts";
 import { sanitizeLine } from "../../../../src/render/message/text.ts";
 import type { Card } from "../../../../src/core/cards/card.ts";
-import { hostileCard, hugeCards, isTruncated, text, invisible } from "../../../support/hostile-cards.ts";
+import {
+  hostileCard,
+  hugeCards,
+  isTruncated,
+  listQuestionParts,
+  text,
+  invisible,
+} from "../../../support/hostile-cards.ts";
 import { faultsOf, isCode, markupIn, read, textOf } from "./assertions.ts";
 
 const now = 50_000;
@@ -65,7 +72,7 @@ function expectComplete(card: Card, { components }: DiscordMessage): void {
       .replaceAll(/`{3,}/g, (run) => "ˋ".repeat(run.length));
   // Its first sentence is bold.
   const plain = (text: string) => text.replaceAll(/`{3,}/g, (run) => "ˋ".repeat(run.length)).replaceAll("**", "");
-  expect(plain(shown)).toContain(plain(whole(card.question?.text ?? "")));
+  for (const part of listQuestionParts(card)) expect(plain(shown)).toContain(plain(whole(part)));
   const deletions = card.diff.filter((line) => line.startsWith("-")).map((line) => sanitizeLine(line, 1_000_000));
   for (const line of deletions) expect(diff.join("\n")).toContain(whole(line));
 }

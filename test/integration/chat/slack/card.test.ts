@@ -20,17 +20,18 @@ function typeOf(block: KnownBlock): string {
 it("shows the question first, and a plan with its deletions first", () => {
   expect(blockLines(cards.asked)).toEqual([
     "header: ? /cluster build prod",
-    "quote: Build prod? Two different people must approve, of bob or carol, and one of them must type prod.",
+    "section: Build prod?",
+    "quote: Approver:  both bob and carol\nType “prod” to confirm.",
     "actions: ApproveRejectShow full plan",
-    "quote: - delete db3\n+ create db1",
+    "section: - delete db3\n+ create db1\n• Delete db3, with all disks",
     "section: plan  2 machines to create, 1 to delete\nprice  $216.00 a month",
     "preformatted: - delete db3 (prod-db3)\n+ create db1 (prod-db1)\n~ db2: nginx conf: workers 2 → 4",
     "context: run 1f6f2f0c, started by alice · 3:20",
   ]);
   expect(message(cards.asked).text).toBe(
-    "? /cluster build prod · Build prod? Two different people must approve, of bob or carol, and one of them must type prod.",
+    "? /cluster build prod · Build prod? Needs approval from both bob and carol. Type “prod” to confirm.",
   );
-  expect(message(cards.asked).blocks[2]).toMatchObject({
+  expect(message(cards.asked).blocks[3]).toMatchObject({
     elements: [
       { action_id: "approve:1f6f2f0c:00", style: "primary" },
       { action_id: "refuse:1f6f2f0c:00", style: "danger" },
@@ -43,20 +44,43 @@ it("shows the current step and its usual duration, also in the notification", ()
   const progress = "step 14 of 31 · Boot db2 · waiting for it to answer · 43 s, usually 48 s";
   expect(blockLines(cards.running)[1]).toBe("section: No action is needed.");
   expect(blockLines(cards.running)[2]).toBe("actions: Cancel");
-  expect(blockLines(cards.running)[3]).toBe(`section: ✓ 13 steps done\n▸ ${progress}\n· 17 steps remaining`);
+  expect(blockLines(cards.running)[3]).toMatch(
+    /^section: ✓ 10 steps done\n✓ Step 11\n.*\n▸ Boot db2 · .* 48 s\n· 17 steps remaining$/s,
+  );
   expect(message(cards.running).text).toBe(`▸ /cluster build prod · ${progress}`);
+});
+
+it("shows the same step on several nodes as one stage, and the time left", () => {
+  const times = { startedAt: now - 43_000, endedAt: null, usualMs: null };
+  const checklist = ["Create", "Install packages on"].flatMap((title, stage) =>
+    Array.from({ length: 9 }, (_, at) => {
+      const state = stage === 1 && at >= 6 ? ("running" as const) : ("done" as const);
+      return { ...times, title: `${title} web${at}`, node: `web${at}`, state, sentence: "nginx" };
+    }),
+  );
+  const card = { ...cards.running, checklist, expectedEndAt: now + 170_000 };
+  expect(blockLines(card)[3]).toBe(
+    "section: About 3 min left\n✓ Create nodes · 9 done\n▸ Install packages · 6 of 9 done · web6: nginx · 43 s",
+  );
+  expect(blockLines({ ...card, expectedEndAt: now - 60_000 })[3]).toContain("Taking longer than usual");
+  expect(slackMessage(card, { now, revision: 3, usesNewBlocks: true }).blocks[4]).toMatchObject({
+    type: "plan",
+    tasks: [{ status: "complete" }, { title: "Install packages · 6 of 9 done", status: "in_progress" }],
+  });
 });
 
 it("shows state, next step and buttons before all the rest, on the first screen of a phone", () => {
   expect(blockLines(cards.full).map((line) => line.split("\n")[0])).toEqual([
     "header: ? /cluster scale prod",
-    "quote: Creates web3. Another person must approve: bob.",
+    "section: Creates web3.",
+    "quote: Approver:  bob",
     "section: Open the full plan before you approve.",
     "actions: Show full planApprove",
+    "section: • db1, db2: opens MariaDB to web3",
     "section: ✗ Plan · was another one · 1.4 s",
     "section: evidence  as seen at noon",
-    "preformatted: + create web3",
     "table: nodestateweb3new",
+    "preformatted: + create web3",
     "preformatted: output",
     expect.stringContaining("context: Replication lag"),
     "context: run 1f6f2f0c, started by alice · 3:20",

@@ -6,7 +6,7 @@ import { toSlackTextMessage } from "../../../../src/chat/slack/text-message.ts";
 import { sanitizeLine } from "../../../../src/render/message/text.ts";
 import type { Card } from "../../../../src/core/cards/card.ts";
 import { wrongInView } from "../../../../packages/fake-slack/src/blocks/check.ts";
-import { hostileCard, hugeCards, isTruncated, text } from "../../../support/hostile-cards.ts";
+import { hostileCard, hugeCards, isTruncated, listQuestionParts, text } from "../../../support/hostile-cards.ts";
 import { faultsOf, faultsOfFallback, textsIn } from "./assertions.ts";
 
 const now = 50_000;
@@ -61,7 +61,7 @@ function expectComplete(card: Card, { blocks }: SlackMessage): void {
   const shown = textsIn(blocks).join("");
   if (isTruncated(shown)) return;
   const whole = (line: string): string => sanitizeLine(line, 1_000_000).trim();
-  expect(shown).toContain(whole(card.question?.text ?? ""));
+  for (const part of listQuestionParts(card)) expect(shown).toContain(whole(part));
   // Together and before anything else of the difference.
   const deletions = card.diff.map((line) => sanitizeLine(line, 1_000_000)).filter((line) => line.startsWith("-"));
   expect(textsIn(blocks).join("\n")).toContain(deletions.join("\n"));

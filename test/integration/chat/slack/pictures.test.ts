@@ -6,16 +6,17 @@ import { Secret } from "../../../../src/core/secret.ts";
 import { TestClock } from "../../../../packages/fake-slack/src/clock.ts";
 import { openFakeSlack } from "../../../../packages/fake-slack/src/open.ts";
 import type { FakeSlack } from "../../../../packages/fake-slack/src/slack.ts";
-import { clusters } from "../../../support/sample-pictures.ts";
+import { clusters, timeline } from "../../../support/sample-pictures.ts";
 import { shows } from "./fixture.ts";
 import { card, delivery, ended } from "./sample-cards.ts";
 
+let clock: TestClock;
 let slack: FakeSlack;
 let notifier: Notifier;
 let warned: PromiseWithResolvers<string>;
 
 beforeEach(async () => {
-  const clock = new TestClock();
+  clock = new TestClock();
   // Of this test's own notifier: that of an earlier test may still log a failed upload.
   const own = Promise.withResolvers<string>();
   warned = own;
@@ -89,4 +90,26 @@ it("shows the description of a picture that cannot be uploaded, and logs why", a
   expect(await warned.promise).toBe("a picture could not be uploaded to Slack; its description is shown instead");
   const id = slack.messages("C0OPS")[0]?.ts ?? "";
   expect(await notifier.update(id, card({ picture }), delivery("card:1:2"))).toBe(id);
+});
+
+it("puts the timeline of a run and a long diff into its thread, as files", async () => {
+  const id = await notifier.post(card(), delivery("card:1"));
+  await notifier.reply({ text: "Timeline", tone: "timeline", mentions: [], drawing: timeline }, id, delivery("line:1"));
+  clock.advance(5000);
+  await notifier.reply({ text: "+ a\n- b", tone: "diff", mentions: [] }, id, delivery("line:2"));
+  const files = [...slack.workspace.files.values()];
+  expect(files.map(({ name }) => name)).toEqual(["nonet-line-1-file.png", "nonet-line-2-file.diff"]);
+  expect(slack.messages("C0OPS")).toHaveLength(1);
+});
+
+it("gives a long table pages, and does without them once Slack has refused that", async () => {
+  const table = { columns: ["node"], rows: Array.from({ length: 30 }, (_, at) => [`web${at}`]) };
+  const id = await notifier.post(card({ table }), delivery("card:1"));
+  const listTypes = () => slack.messages("C0OPS")[0]?.blocks?.map(({ type }) => type);
+  expect(listTypes()).toContain("data_table");
+  slack.workspace.hasNewBlocks = false;
+  await notifier.update(id, card({ table }), delivery("card:2"));
+  await notifier.update(id, card({ table }), delivery("card:3"));
+  expect(listTypes()).toContain("table");
+  expect(methods().filter((method) => method === "chat.update")).toHaveLength(3);
 });

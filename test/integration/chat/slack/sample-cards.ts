@@ -17,6 +17,7 @@ export const card = (parts: Partial<Card> = {}): Card => ({
   actions: [],
   startedAt: null,
   endedAt: null,
+  expectedEndAt: null,
   ...parts,
 });
 /** The card of a finished run. */

@@ -155,7 +155,7 @@ describe.each(rounds)("scaling after $time", ({ time }) => {
     expect(await awaitOwnRun(stage)).toMatchObject({ playbook: "nights grow", result: { ok: true } });
     await stage.step(55 * minute);
     await stage.pass(16, 20);
-    expect(await stage.explain()).toContain("the cluster would cost $57 a month, more than `nights.monthlyUsd`");
+    expect(await stage.explain()).toContain("the cluster would cost $57 a month, more than “nights.monthlyUsd”");
     expect(stage.world.orders).toEqual(["create demo-web3"]);
   });
 });

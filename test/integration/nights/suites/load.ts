@@ -58,7 +58,7 @@ describe("a full site", () => {
   test("gets no server beyond `nodes.web.max`, and no workers without memory", async () => {
     const stage = await openStage(allowScaling(3), "12:00");
     await order(stage, "/cluster grow demo");
-    expect((await stage.type("/cluster grow demo")).verdict).toContain("`nodes.web.max` is 3");
+    expect((await stage.type("/cluster grow demo")).verdict).toContain("“nodes.web.max” is 3");
     await stage.jumpTo("23:00");
     await stage.pass(2, 10);
     const notice = await fill(stage, { busy: 30, freeMb: 110 });

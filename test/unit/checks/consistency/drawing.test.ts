@@ -5,6 +5,7 @@ import { nodeTable } from "../../../../src/checks/consistency/node-table.ts";
 import { clusterConsistency } from "../../../../src/checks/consistency/rows.ts";
 import type { NodeObservation, ClusterObservation } from "../../../../src/checks/consistency/observation.ts";
 import { edit, off, seen, split, unreachable } from "../../../fixtures/observations.ts";
+import type { HostState } from "../../../../src/ops/facts/host.ts";
 
 const healthy = seen(["healthy"]);
 const draw = (of: ClusterObservation) => topologyDrawing(of, clusterConsistency(of), 0);
@@ -24,14 +25,23 @@ it("draws a healthy cluster as fine, with who has what", () => {
   expect(drawing.nodes.find(({ name }) => name === "admin1")?.place).toBe("us-east");
 });
 
-it("has a line per node, and none is longer than a phone", () => {
-  const lines = (of: ClusterObservation) => nodeTable(draw(of)).rows.map((row) => row.join(" "));
+it("has each pair in a row, the active node first, with load and lag", () => {
+  const host = { known: true, value: { load: 0.42 } as HostState } as const;
+  const lines = (of: ClusterObservation) =>
+    nodeTable(
+      draw(of),
+      of.observations.map((one) => (one.failure === null ? { ...one, host } : one)),
+    ).rows.map((row) => row.join(" "));
   expect(lines(healthy)).toEqual([
-    ...["lb1 active", "lb2 standby", "web1 up", "web2 up", "db1 active", "db2 standby"],
-    ...["nfs1 active", "nfs2 standby", "admin1 up"],
+    "✓ lb1 0.4 ✓ lb2 0.4 –",
+    "✓ web1 0.4 – – –",
+    "✓ web2 0.4 – – –",
+    "✓ db1 0.4 ✓ db2 0.4 0 s",
+    "✓ nfs1 0.4 ✓ nfs2 0.4 –",
+    "✓ admin1 0.4 – – –",
   ]);
-  expect(lines(off(healthy, "db2"))).toContain("db2 ✗ down");
-  expect(lines(unreachable(healthy, "web1"))).toContain("web1 ✗ unknown");
+  expect(lines(off(healthy, "db2"))).toContainEqual(expect.stringMatching(/ db1 0.4 ✗ db2 \? \?$/));
+  expect(lines(unreachable(healthy, "web1"))).toContain("? web1 ? – – –");
 });
 
 it("takes the flows from the matrix", () => {

@@ -39,7 +39,7 @@ it("lists added, removed and modified changes", () => {
   ).toEqual([
     "+ create db2 (demo-db2)",
     "~ create db1 (demo-db1): was g6-nanode-1, us-ord, $5.00 a month; is now g6-standard-2, us-ord, $24.00 a month",
-    "~ change file /etc/motd on web1: was content nothing → hello; is now content hi → hello",
+    "~ change file /etc/motd on web1: was content hello; is now content hi → hello",
     "- delete old1 (demo-old1)",
     "~ price: was $5.00 a month; is now $29.00 a month",
   ]);

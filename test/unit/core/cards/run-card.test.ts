@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { applyRunEvent, type RunEvent, type RunEventBody, type RunView } from "../../../../src/core/run-events.ts";
-import { runCard, timelineOf } from "../../../../src/core/cards/run-card.ts";
+import { pictureOf, runCard, timelineOf } from "../../../../src/core/cards/run-card.ts";
 import { runDetails } from "../../../../src/core/cards/run-details.ts";
 
 /** The run after these facts, one second apart. */
@@ -48,9 +48,10 @@ const finished = (outcome: "done" | "cancelled"): RunEventBody => ({
 const work = [queued, started, begin("approval 1", { asks: true }), end("approval 1", 1), begin("a", { node: "db1" })];
 const at = (second: number) => Date.parse("2026-11-25T12:00:00Z") + second * 1000;
 
-it("a finished change has a timeline of its steps", () => {
-  const { picture } = runCard(after(...work, end("a", 1), finished("done")));
-  expect(picture).toEqual({
+it("a finished change has a timeline of its steps, which is not on its card", () => {
+  const view = after(...work, end("a", 1), finished("done"));
+  expect(runCard(view).picture).toBeNull();
+  expect(pictureOf(view)).toEqual({
     kind: "timeline",
     title: "/cluster build demo",
     from: at(2),
@@ -65,14 +66,12 @@ it("a finished change has a timeline of its steps", () => {
 it("a step that had not finished lasts until the end of the run", () => {
   const cancelled = after(...work, finished("cancelled"));
   expect(timelineOf(cancelled)).toMatchObject({ to: at(5), steps: [{}, { state: "open", from: at(4), to: at(5) }] });
-  // It would only make the card of a failure longer.
-  expect(runCard(cancelled).picture).toBeNull();
 });
 
 it("unfinished runs, reading runs and single steps have no timeline", () => {
-  expect(runCard(after(...work, end("a", 1))).picture).toBeNull();
-  expect(runCard(after({ ...queued, risk: "read" }, started, ...work.slice(2), finished("done"))).picture).toBeNull();
-  expect(runCard(after(queued, started, begin("a"), end("a", 1), finished("done"))).picture).toBeNull();
+  expect(pictureOf(after(...work, end("a", 1)))).toBeNull();
+  expect(pictureOf(after({ ...queued, risk: "read" }, started, ...work.slice(2), finished("done")))).toBeNull();
+  expect(pictureOf(after(queued, started, begin("a"), end("a", 1), finished("done")))).toBeNull();
 });
 
 it("shows the picture of the result instead of the timeline", () => {
@@ -173,8 +172,19 @@ it("says who must approve before it explains the plan", () => {
   const requested = { kind: "approval.requested", approval: { ...approval, expiresAt: "2026-11-25T12:15:00Z" } };
   const { question } = runCard(after(queued, started, requested as unknown as RunEventBody));
   expect(question?.text).toBe(
-    "Rebuilds web2 of demo. Another person must approve: bob. Its name stays. Without an answer by 12:15 UTC, nothing is changed.",
+    "Rebuilds web2 of demo. Needs approval from bob (not the requester). Its name stays. Expires at 12:15 UTC.",
   );
+  expect(question?.fields).toEqual([
+    ["Impact", "May disrupt the service."],
+    ["Approver", "bob (not the requester)"],
+    ["Expires", "12:15 UTC"],
+  ]);
+});
+
+it("expects the end of a run from its usual duration, without the wait for an approval", () => {
+  const usual = { ...queued, usual: { run: 60, steps: {} } };
+  expect(runCard(after(usual, ...work.slice(1))).expectedEndAt).toBe(at(4 + 60));
+  expect(runCard(after(...work)).expectedEndAt).toBeNull();
 });
 
 it("shows a short result, whose details are a click away", () => {

@@ -1,0 +1,66 @@
+import type { DataTableBlock, PlanBlock, RawTextElement, TaskCardBlock } from "@slack/types";
+import type { Card, CardState } from "../../core/cards/card.ts";
+import { countSteps, groupStages } from "../../render/message/stages.ts";
+import { sanitizeLine } from "../../render/message/text.ts";
+import type { SlackMessage } from "./card.ts";
+import { slackErrorCode } from "./errors.ts";
+
+/** Slack documents no limit for a plan; apps have found it to be 50. */
+const maxTasks = 20;
+const maxTaskTitle = 60;
+/** Rows of a page of a table. Shorter tables need no pages. */
+export const pageSize = 12;
+
+const taskStatuses: Readonly<Record<CardState, TaskCardBlock["status"]>> = {
+  waiting: "pending",
+  running: "in_progress",
+  asking: "in_progress",
+  done: "complete",
+  failed: "error",
+};
+
+/** The latest stages of a run in progress, as a list that people can unfold; `undefined` where there is nothing to list. */
+export function createPlanBlock({ state, checklist }: Card): PlanBlock | undefined {
+  const stages = state === "running" ? groupStages(checklist) : [];
+  if (stages.length < 2) return undefined;
+  const tasks = stages.slice(-maxTasks).map((stage, index): TaskCardBlock => {
+    const title = [sanitizeLine(stage.title, maxTaskTitle).trim() || "…", countSteps(stage)]
+      .filter(Boolean)
+      .join(" · ");
+    return { type: "task_card", task_id: String(index), title, status: taskStatuses[stage.state] };
+  });
+  const done = stages.filter((stage) => stage.state === "done").length;
+  return { type: "plan", title: `Stages: ${done} done, ${stages.length - done} in progress`, tasks };
+}
+
+/** A table that people can sort and leaf through. */
+export const createDataTable = (rows: RawTextElement[][], title: string): DataTableBlock => ({
+  type: "data_table",
+  caption: sanitizeLine(title, 100).trim() || "…",
+  page_size: pageSize,
+  rows,
+});
+
+const hasNewBlocks = ({ blocks }: SlackMessage): boolean =>
+  blocks.some(({ type }) => type === "plan" || type === "data_table");
+
+/** Uses the blocks that Slack added in 2026 until it refuses one, which not every workspace may have yet. */
+export class NewBlocks {
+  #areRefused = false;
+
+  /** Sends what `render` returns, and once more with the older blocks if Slack refuses the new ones. */
+  async send<T>(
+    render: (usesNewBlocks: boolean) => SlackMessage,
+    send: (message: SlackMessage) => Promise<T>,
+  ): Promise<T> {
+    const message = render(!this.#areRefused);
+    try {
+      return await send(message);
+    } catch (error) {
+      if (!hasNewBlocks(message) || slackErrorCode(error) !== "invalid_blocks") throw error;
+      const sent = await send(render(false));
+      this.#areRefused = true;
+      return sent;
+    }
+  }
+}

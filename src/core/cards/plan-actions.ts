@@ -1,0 +1,98 @@
+import type { Change } from "../operation.ts";
+import type { PlannedChange } from "../plan.ts";
+
+/** Something that a plan does, in the words of an operator. */
+export interface PlannedAction {
+  /** `null` where the text says it all, so that it is the same for every node that takes part. */
+  readonly node: string | null;
+  readonly text: string;
+}
+
+type Describe = (change: Change, where: Pick<PlannedChange, "node" | "key">) => string | undefined;
+
+const activeRoles: Readonly<Record<string, string>> = { lb: "load balancer", db: "database", nfs: "storage node" };
+
+const formatChange = ({ have, want }: Change): string => (have === null ? want : `${have} → ${want}`);
+
+function describeSiteChange(change: Change, site: string): string {
+  const { field, have, want } = change;
+  switch (field) {
+    case "domain":
+      return `Add the site ${site} at ${want}`;
+    case "beside it":
+      return have === null ? `Create a staging copy of ${site}` : `Prepare a preview of ${site} from ${want}`;
+    case "content":
+      return `Replace the content of ${site} with ${want}`;
+    case "release":
+      return have === null ? `Deploy ${want} of ${site}` : `Switch ${site} from release ${have} to ${want}`;
+    case "served":
+      return `Delete the site ${site} with its files and database`;
+    case "export":
+      return `Create an archive of ${site}`;
+    case "run":
+      return `Run in ${site}: ${want}`;
+    case "workers":
+      return `PHP workers of ${site}: ${formatChange(change)}`;
+    default:
+      return `Set ${field} of ${site}: ${formatChange(change)}`;
+  }
+}
+
+function describeGate({ field, want }: Change, site: string): string {
+  if (field === "throttle") return want === "off" ? "Stop throttling" : `Throttle one client of ${site} for ${want}`;
+  return want === "no" ? `Turn off the maintenance page of ${site}` : `Show a maintenance page on ${site} for ${want}`;
+}
+
+/** By operation: what concerns the cluster, or names its node by itself. */
+const forCluster: Readonly<Record<string, Describe>> = {
+  placement: ({ have, want }) =>
+    `Fail over the ${activeRoles[want.replace(/\d+$/, "")] ?? "role"} from ${have} to ${want}`,
+  machine: ({ field }, { node }) =>
+    ({
+      boot: `Reboot ${node}`,
+      runs: `Reboot ${node} to use its updates`,
+      disks: `Erase the disks of ${node} and reinstall it`,
+      power: `Power-cycle ${node}, which does not answer`,
+    })[field],
+  blueprint: (change, { key }) => `Save the new ${change.field} of the ${key} nodes: ${formatChange(change)}`,
+  site: (change, { key }) => describeSiteChange(change, key),
+  gate: (change, { key }) => describeGate(change, key),
+  data: (_change, { key }) => `Restore the ${key} from the backups`,
+  backups: (change, { key }) =>
+    change.field === "state"
+      ? `Bring back the backups of ${key} ${change.want}`
+      : `Backups of ${key}: ${formatChange(change)}`,
+  "backup alarms": ({ have }) => `Accept the buckets as they are, and close their alarms (${have})`,
+  "accepted loss": (_change, { node, key }) => `Let ${node} take over without the writes that only ${key} has`,
+  "node death": (_change, { node, key }) => `Stop ${node} from waiting for ${key}`,
+  nights: (change) => `Nonet ${change.field}: ${change.want} (now: ${change.have})`,
+  DNS: ({ field, want }) => `Add the TXT record ${field}: ${want}`,
+};
+
+/** By operation: what is done on each node. */
+const forNode: Readonly<Record<string, Describe>> = {
+  machine: (change) => {
+    const name = { plan: "Linode plan", storage: "storage disk", system: "reinstall," }[change.field] ?? change.field;
+    return `${name} ${formatChange(change)}`;
+  },
+  node: ({ have, want }) => (want === "as in the blueprint" ? `configure all of it (${have})` : `${have} → ${want}`),
+  exchange: ({ field }) => `rotate ${field}`,
+  mails: ({ field, have, want }, { key }) => `${field} ${have} mails of ${key} → ${want}`,
+  "database copy": ({ field }, { key }) => (field === "kept" ? `delete the database copy ${key}` : undefined),
+  "pacemaker obstacles": ({ have }) => `clear in Pacemaker: ${have}`,
+};
+
+/**
+ * The actions that a planned change stands for. `undefined` for those that a diff shows better, as of files and packages,
+ * and for operations of extensions.
+ */
+export function describeAction(planned: PlannedChange): PlannedAction[] | undefined {
+  const { node, operation, changes } = planned;
+  const actions = changes.flatMap((change): PlannedAction[] => {
+    const whole = forCluster[operation]?.(change, planned);
+    if (whole !== undefined) return [{ node: null, text: whole }];
+    const local = forNode[operation]?.(change, planned);
+    return local === undefined ? [] : [{ node, text: local }];
+  });
+  return actions.length === changes.length && actions.length > 0 ? actions : undefined;
+}

@@ -1,0 +1,80 @@
+import { confirmationText, describeApprovers, describeConditions } from "../approval-requirement.ts";
+import type { ApprovalView } from "../approval.ts";
+import { formatUtcTime } from "../format.ts";
+import type { Plan } from "../plan.ts";
+import type { CardQuestion } from "./card.ts";
+import { formatPrice } from "./plan-lines.ts";
+import { summarizePlan } from "./plan-summary.ts";
+
+/** For plans that do not say more. */
+const impacts: Readonly<Record<ApprovalView["risk"], string>> = {
+  reversible: "No outage expected.",
+  outage: "May disrupt the service.",
+  dataloss: "Deletes data for good.",
+};
+
+/** What people are asked while an approval is open. */
+export function createQuestion(approval: ApprovalView): CardQuestion {
+  const { id, plan, question, risk, need: requirement, votes, requester, reason, drift } = approval;
+  const [effect, explanation] = question === null ? splitSentence(plan?.summary ?? "") : [question.question, ""];
+  const approvers = describeApprovers(requirement, votes);
+  const cost = plan === null ? undefined : describeCost(plan);
+  const expiry = formatUtcTime(Date.parse(approval.expiresAt));
+  const otherwise = question === null ? "" : `; then ${question.otherwise}`;
+  const notes = joinFilled([reason, explanation, ...describeConditions(requirement, votes, requester)]);
+  const { lines, left } = plan === null ? { lines: [], left: 0 } : summarizePlan(plan);
+  return {
+    id,
+    text: joinFilled([
+      effect,
+      `Needs approval from ${approvers}.`,
+      plan?.impact,
+      notes,
+      cost && `Cost: ${cost}.`,
+      `Expires at ${expiry}${otherwise}.`,
+    ]),
+    effect,
+    fields: [
+      ["Impact", plan?.impact ?? impacts[risk]],
+      ...(cost === undefined ? [] : [["Cost", cost] as const]),
+      ["Approver", approvers],
+      ["Expires", expiry + otherwise],
+    ],
+    notes,
+    changes: left === 0 ? lines : [...lines, `… and ${left} more`],
+    details: drift,
+    approveWith: confirmationText(requirement, votes),
+  };
+}
+
+const joinFilled = (parts: readonly (string | null | undefined)[]): string => parts.filter(Boolean).join(" ");
+
+/** How the monthly bill changes, and what the cluster costs then; `undefined` if the plan knows of no costs. */
+function describeCost({ cost, creates, deletes, monthlyUsd }: Plan): string | undefined {
+  const change = cost ?? describeMachineCosts(creates, deletes);
+  if (monthlyUsd === null) return change;
+  // A new cluster has nothing to compare with.
+  if (change === undefined || change === formatPrice(monthlyUsd)) return `${formatPrice(monthlyUsd)} in all`;
+  return `${change}; $${monthlyUsd.toFixed(2)} in all`;
+}
+
+function describeMachineCosts(creates: Plan["creates"], deletes: Plan["deletes"]): string | undefined {
+  if (creates.length + deletes.length === 0) return undefined;
+  if ([...creates, ...deletes].some(({ monthlyUsd }) => monthlyUsd === null)) return "unknown";
+  const addUp = (machines: readonly { readonly monthlyUsd: number | null }[]) =>
+    machines.reduce((sum, { monthlyUsd }) => sum + (monthlyUsd ?? 0), 0);
+  return describeCostChange(addUp(deletes), addUp(creates));
+}
+
+/** `$10.00 more a month`, for the field of a plan. Amounts are monthly, and `null` where they are unknown. */
+export function describeCostChange(before: number | null, after: number | null): string {
+  if (before === null || after === null) return "unknown";
+  if (before === after) return "no change";
+  return `$${Math.abs(after - before).toFixed(2)} ${after > before ? "more" : "less"} a month`;
+}
+
+/** The first sentence, and the others. */
+export function splitSentence(text: string): readonly [first: string, rest: string] {
+  const [first] = /^.*?[.?!](?= )/.exec(text) ?? [text];
+  return [first, text.slice(first.length).trim()];
+}
