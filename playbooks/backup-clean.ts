@@ -28,7 +28,7 @@ async function findStandby(context: PlanContext, cluster: Cluster, role: "db" | 
     code: "no_standby",
     message: `No ${role === "db" ? "database" : "storage node"} of ${name} is in standby to prune the backups; the active one serves visitors.`,
     state: "No backup was deleted.",
-    hint: `/cluster status ${name} says what is wrong with the pair. Nonet tries again by itself.`,
+    hint: `/cluster status ${name} shows what is wrong with the pair. Nonet retries automatically.`,
   });
 }
 

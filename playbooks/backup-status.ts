@@ -137,7 +137,7 @@ function describeDetails({ cluster, state, care, sheet }: WatchedBackups, access
   const site = sites.find(({ name }) => name !== singleSiteName);
   return [
     sheet === null
-      ? `Nobody has kept the recovery sheet. ${adviseSheet(cluster)}`
+      ? `Nobody has confirmed saving the recovery sheet. ${adviseSheet(cluster)}`
       : `${sheet.by} has kept the recovery sheet since ${formatDateTime(sheet.at * 1000)}.`,
     ...ranges.flatMap(([what, since, step]) =>
       since === null ? [] : [`${what}: ${step} since ${formatDateTime(since)}.`],

@@ -12,7 +12,7 @@ import { playbook } from "../src/core/playbook.ts";
 export const clusterGrow = playbook({
   name: "grow",
   command: "cluster grow",
-  summary: "Add a web server that leaves by itself when it is quiet again",
+  summary: "Add a temporary web server, which is deleted when the load has dropped",
   access: "operator",
   input: z.object({
     cluster: ClusterName,

@@ -20,7 +20,7 @@ export const mailDelete = playbook({
     planMailMove(context, move, "deleted", (mails) => `Deletes ${mails}. They can still be sent for seven days.`),
   async run(run, move) {
     await moveMails(run, move, "deleted");
-    const text = `For seven days, /mail send ${move.cluster} ${move.site} deleted sends them after all.`;
+    const text = `For seven days, /mail send ${move.cluster} ${move.site} deleted can still send them.`;
     return { ok: true, verdict: `Deleted the ${move.state} mails of ${move.site}`, text };
   },
 });

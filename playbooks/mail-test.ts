@@ -131,7 +131,7 @@ export const mailTest = playbook({
       },
     );
     const after = ok
-      ? "Look into the inbox, and into spam."
+      ? "Check the inbox and the spam folder."
       : `After a change of “mail” or its password, run /cluster build ${wanted.cluster}.`;
     return {
       ...{

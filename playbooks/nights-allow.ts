@@ -41,7 +41,7 @@ export const nightsAllow = playbook({
     await Promise.all([cloud.maintenance(context), cloud.listJobsSinceBoot(adminOf(cluster).linodeId, context)]);
     const changes = Object.entries(limits).map(([field, [have, want]]) => ({ field, have, want }));
     return {
-      summary: `Lets Nonet look after ${name} at night. At night it never moves a role, cuts power, deletes or answers a question. After its first failure it stops on all clusters, and calls.`,
+      summary: `Allows unattended recovery of ${name} at night. Nonet then never fails over, cuts power, deletes or approves anything. After its first failure it stops on all clusters and pages the on-call person.`,
       impact: "None now. At night, Nonet acts without asking, within the limits below.",
       changes: [{ node: "Nonet", operation: "nights", key: name, changes }],
       fingerprint: hashLimits(cluster.blueprint),

@@ -65,7 +65,7 @@ export const siteChange = playbook({
     const changes = fields.map((field) => ({ field, have: before[field] || null, want: after[field] || noEntries }));
     return {
       summary: joinSentences(
-        `Changes ${joinWithAnd(fields)} of ${site.name}.`,
+        `Changes these options of ${site.name}: ${joinWithAnd(fields)}.`,
         lost.length > 0 && `${joinWithAnd(lost)} will no longer be served.`,
         fields.includes("shared") && "Shared folders change with the next deploy.",
         fields.includes("cron") && "Jobs run with all rights of the site, and no copy is made before them.",
@@ -86,7 +86,7 @@ export const siteChange = playbook({
     const text = wanted.domains === undefined ? "" : await checkDomains(run, cluster, site, true);
     const isDeployed = wanted.shared !== undefined && site.source !== undefined;
     return {
-      ...{ ok: true, verdict: `${site.name} has its new options`, ...(text !== "" && { text }) },
+      ...{ ok: true, verdict: `${site.name} has been updated`, ...(text !== "" && { text }) },
       next: isDeployed ? [deployAgain(cluster, site)] : [],
     };
   },

@@ -18,11 +18,12 @@ const keptDays = 30;
 function findStart(since: string | undefined, now: number): number {
   if (since === undefined) return now - hourMs;
   const said = readSaidMoment(since);
-  if (said.kind === "release") throw badTime("Logs are asked for by a time; /site status names those of releases.");
+  if (said.kind === "release")
+    throw badTime("Logs need a time, not a release; /site status shows when each release was deployed.");
   const { at } = findMoment(said, now);
   if (at > now) throw badTime(`“${since}” is in the future.`);
   if (at < now - keptDays * 24 * hourMs)
-    throw badTime(`Logs are kept for ${keptDays} days, and “${since}” is longer ago.`);
+    throw badTime(`Logs are kept for ${keptDays} days, and “${since}” is older than that.`);
   return at;
 }
 

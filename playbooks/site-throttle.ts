@@ -59,7 +59,7 @@ export const siteThrottle = playbook({
   async plan(context, { cluster: name, site, duration }) {
     const cluster = await loadCluster(context.services, name);
     const changes = gateChanges(cluster, site, { field: "throttle", have: null, want: duration });
-    if (duration === "off") return { summary: `Nobody is slowed down on ${name} any more.`, changes };
+    if (duration === "off") return { summary: `Ends all throttling on ${name}.`, changes };
     const heavy = await findClient(context, cluster, site);
     const summary = `For ${site}, ${describeHeavyClient(heavy)}. It gets ten requests a minute for ${duration}, and the status 429 for the rest.`;
     // Another client needs another approval.
@@ -69,7 +69,7 @@ export const siteThrottle = playbook({
     const cluster = await loadCluster(run.services, name);
     if (duration === "off") {
       const text = await setGates(run, cluster, "End the throttles", (context) => listEnds(context, cluster));
-      return { ok: true, verdict: `Nobody is slowed down on ${name}`, ...(text !== "" && { text }) };
+      return { ok: true, verdict: `No client is throttled on ${name}`, ...(text !== "" && { text }) };
     }
     const until = await findGateEnd(run, duration);
     const text = await setGates(run, cluster, "Slow it down", async (context) => {

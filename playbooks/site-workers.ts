@@ -29,7 +29,7 @@ export const siteWorkers = playbook({
     const { cluster, site } = await loadSite(services, wanted);
     const have = String(countWorkers(site, cluster.blueprint.nodes.web.type));
     return {
-      summary: `Each web server computes up to ${wanted.count} pages of ${site.name} at once, within the site's share of the memory. Requests wait while PHP restarts.`,
+      summary: `Each web server renders up to ${wanted.count} pages of ${site.name} at once, within the site's share of the memory. Requests wait while PHP restarts.`,
       changes: siteChanges(cluster, site.name, { field: "workers", have, want: String(wanted.count) }),
     };
   },

@@ -117,7 +117,7 @@ export async function proveOff(context: PlanContext, cluster: Cluster, node: Nod
   return (
     obstacle ?? [
       `Linode says that ${node.name} is offline.`,
-      "Linode's events hold no shutdown but one of fencing.",
+      "Linode's events show no shutdown other than fencing.",
       node.privateIp === null
         ? "All pairs miss its vote."
         : `${peerOf(cluster, node)?.name ?? "Neither load balancer"} ${node.role === "web" ? "hears it" : "hears it neither by Corosync nor by ARP"}.`,

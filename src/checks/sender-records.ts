@@ -18,7 +18,7 @@ export function listRecordNames(domain: string, { dkim }: MailSettings): string[
 function checkSpf(name: string, { spf }: MailSettings, texts: readonly string[]): MissingRecord[] {
   const [record, second] = texts.filter((text) => /^v=spf1(?:\s|$)/i.test(text));
   const byHand = (text: string) => [{ name, value: null, text: `SPF: ${text}` }];
-  if (second !== undefined) return byHand(`${name} has two records, so neither counts; merge them.`);
+  if (second !== undefined) return byHand(`${name} has two records, which makes both invalid; merge them.`);
   if (record !== undefined) {
     const isIncluded =
       spf === undefined ||

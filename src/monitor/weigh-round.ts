@@ -9,7 +9,7 @@ import type { MonitorState } from "./monitor-state.ts";
 import { type ClusterObservation, providerMachine } from "../checks/consistency/observation.ts";
 
 const weekMs = 7 * 86_400_000;
-const hint = "With “nights” in nonet.yaml, Nonet could have booted it now, and let you sleep.";
+const hint = "With “nights” in nonet.yaml, Nonet could have booted it without waking you.";
 
 interface Round {
   readonly observation: ClusterObservation;

@@ -28,7 +28,7 @@ export async function checkPermit({ services, engine, rules }: NightParts, bluep
   const run = { playbook, cluster, input: { cluster }, risk: "outage", actor: by } as const;
   const former = rules.mayRequest(run) ? check.agreed.find((person) => !rules.mayApprove(person, run)) : by;
   const state = await readPermit(snapshots, blueprint, clock.now());
-  const ended = state.isValid ? former && `${former}, who allowed it, has lost that right` : state.why;
+  const ended = state.isValid ? former && `${former}, who allowed it, no longer has permission` : state.why;
   if (ended === undefined) return;
   await permitCheck.write(snapshots, cluster, { ...check, ended });
   await engine.notices.raise({

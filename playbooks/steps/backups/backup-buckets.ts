@@ -110,7 +110,7 @@ async function explainRefusal({ services }: PlanContext, cluster: string, error:
   const isTaken = code === "storage_name_taken";
   if (isTaken) await services.vault.backups.save(cluster, null);
   const state = (await services.vault.backups.readIdle(cluster))?.wereUsed
-    ? "Backups are still off. Those of before are unchanged."
+    ? "Backups are still off. Earlier backups are unchanged."
     : "The cluster is unchanged and has no backups. Any buckets that were created are empty.";
   const again = `run /backup enable ${cluster} again`;
   const next = isTaken

@@ -59,7 +59,7 @@ async function proveScaling(
   if (usd > (nights?.monthlyUsd ?? 0)) return `the cluster would cost $${usd} a month, more than “nights.monthlyUsd”`;
   return [
     ...well,
-    "The web servers were full in eight of ten minutes, and no single client is why.",
+    "The web servers were full in eight of ten minutes, and no single client caused it.",
     `The cluster will cost $${usd} a month.`,
   ];
 }

@@ -32,7 +32,7 @@ async function describeUsage(context: PlanContext, cluster: Cluster, { key }: Se
   if (site === undefined) return [];
   const { values } = await askRole(context, cluster, "nfs", siteUsage(key, filesOnStorage(site)));
   const usage = values.find((one) => one !== null);
-  if (usage === undefined) return ["Storage: unknown, because no storage node has counted it in time."];
+  if (usage === undefined) return ["Storage: unknown, because no storage node reported it in time."];
   const total = sumOf(Object.values(usage), (bytes) => bytes);
   const parts = Object.entries(usage).flatMap(([what, bytes]) =>
     bytes < 100_000 ? [] : [`${what} ${formatSize(bytes)}`],

@@ -124,12 +124,12 @@ function describeLoad(
   if (heavy !== null) {
     const offers = [...about("throttle", "Slow it down"), ...slowPages];
     return {
-      alert: toAlert(`The cause: ${describeHeavyClient(heavy)}; no server should be bought for that.`, offers),
+      alert: toAlert(`The cause: ${describeHeavyClient(heavy)}. Another server would not help.`, offers),
       needsServer: false,
     };
   }
   if (isDatabase) {
-    const text = `Another web server would wait as well. Mend the slowest queries, or take a larger plan with /cluster scale ${blueprint.name} db.`;
+    const text = `Another web server would wait as well. Fix the slowest queries, or choose a larger plan with /cluster scale ${blueprint.name} db.`;
     return { alert: toAlert(text, about("logs", "Show the slow queries", " database")), needsServer: false };
   }
   const workers = crowded === undefined || isProcessors ? [] : offerWorkers(reading, crowded.key);

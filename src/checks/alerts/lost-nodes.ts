@@ -144,7 +144,7 @@ function weighOwnAlert(
     return {
       ...alert,
       severity: "critical",
-      text: `No other node does its work, so the site ${isServed === false && providerMachine(observation, node) !== "running" ? "is" : "may be"} down.`,
+      text: `No other node can replace it, so the site ${isServed === false && providerMachine(observation, node) !== "running" ? "is" : "may be"} down.`,
     };
   return { ...alert, severity: "critical", text: `${alert.text} Nobody has brought it back.` };
 }

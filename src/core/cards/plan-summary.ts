@@ -7,6 +7,8 @@ import { formatPrice } from "./plan-lines.ts";
 const maxLines = 15;
 /** The characters of a summary in a card. Of the 3,600 that a Discord card has, other sections leave at least these. */
 const maxCharacters = 1200;
+/** Chats cut longer lines. */
+const maxLineLength = 380;
 /** More things of one kind on a node are counted, not named. */
 const maxNamed = 2;
 
@@ -35,7 +37,8 @@ export function summarizePlan(plan: Plan): PlanSummary {
 
 function fitSummary(lines: readonly string[]): PlanSummary {
   let characters = 0;
-  const shown = lines.slice(0, maxLines).filter((line) => (characters += line.length + 1) <= maxCharacters);
+  const whole = lines.slice(0, maxLines).filter((line) => line.length <= maxLineLength);
+  const shown = whole.filter((line) => (characters += line.length + 1) <= maxCharacters);
   return { lines: shown, left: lines.length - shown.length };
 }
 

@@ -16,12 +16,13 @@ const impacts: Readonly<Record<ApprovalView["risk"], string>> = {
 /** What people are asked while an approval is open. */
 export function createQuestion(approval: ApprovalView): CardQuestion {
   const { id, plan, question, risk, need: requirement, votes, requester, reason, drift } = approval;
-  const [effect, explanation] = question === null ? splitSentence(plan?.summary ?? "") : [question.question, ""];
+  const [subject, explanation] = question === null ? splitSentence(plan?.summary ?? "") : [question.question, ""];
+  const effect = joinFilled([reason, subject]);
   const approvers = describeApprovers(requirement, votes);
   const cost = plan === null ? undefined : describeCost(plan);
   const expiry = formatUtcTime(Date.parse(approval.expiresAt));
   const otherwise = question === null ? "" : `; then ${question.otherwise}`;
-  const notes = joinFilled([reason, explanation, ...describeConditions(requirement, votes, requester)]);
+  const notes = joinFilled([explanation, ...describeConditions(requirement, votes, requester)]);
   const { lines, left } = plan === null ? { lines: [], left: 0 } : summarizePlan(plan);
   return {
     id,

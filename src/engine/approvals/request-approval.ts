@@ -106,7 +106,7 @@ export async function finalizeApproval(context: ApprovalContext, id: string, cur
     ? "The plan has changed since it was approved."
     : await findLostRight(context, stored.approval);
   const use = await approvals.recordUse(id, isStale ? "stale" : reason === "" ? "used" : "no_rights", reason, lease);
-  return { use, reason: reason === "" ? "The approval could not be used when it was given." : reason };
+  return { use, reason: reason === "" ? "The earlier approval was no longer valid." : reason };
 }
 
 /** Why the votes no longer suffice; empty when they do. */

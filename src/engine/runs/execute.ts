@@ -162,9 +162,9 @@ function makePlan(
     if (!rules.mayRequest(record)) {
       throw new OpsError({
         code: "no_rights",
-        message: `${record.actor}, who asked for this, may no longer do it.`,
+        message: `${record.actor}, who requested this, no longer has permission.`,
         state: nothingChanged,
-        hint: "If it is still wanted, somebody with the right must run the command again.",
+        hint: "If it is still needed, somebody with permission must run the command again.",
       });
     }
     const plan = await playbook.plan({ ...context, isAgain: round > 1 }, input).catch(rethrowAsUnchanged);

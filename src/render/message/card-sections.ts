@@ -86,8 +86,9 @@ function fitQuestion({ question }: Card, limits: MessageLimits, size: Sized): Fi
 /** How the plan differs from the one that was approved before, then what it does. */
 function fitChanges({ question }: Card, limits: MessageLimits, size: Sized): Fit {
   if (question === null) return () => [];
-  const lines = [...deletionsFirst(question.details), ...question.changes.map((change) => `• ${change}`)];
-  return fitLines(lines, limits.prose, size);
+  // More than any line shows, so that huge texts are not copied.
+  const bullets = question.changes.map((change) => `• ${change.slice(0, 2000)}`);
+  return fitLines([...deletionsFirst(question.details), ...bullets], limits.prose, size);
 }
 
 const toLabelledLine =

@@ -98,7 +98,7 @@ onBothStores((store) => {
     again();
     expect(await engine.finished(runId, never)).toMatchObject({
       state: "failed",
-      failure: { code: "no_rights", message: "alice, who asked for this, may no longer do it." },
+      failure: { code: "no_rights", message: "alice, who requested this, no longer has permission." },
     });
   });
 

@@ -90,7 +90,7 @@ test("says up to when sites can be restored, and what is wrong once a pair falls
         ["Nonet itself", "–", ""],
       ],
     },
-    text: expect.stringContaining("Nobody has kept the recovery sheet."),
+    text: expect.stringContaining("Nobody has confirmed saving the recovery sheet."),
     data: { enabled: true, recoverySheet: null, sites: [{ name: "shop", problem: null }], problems: [] },
   });
   expect(await shop.result("/site status demo")).toMatchObject({

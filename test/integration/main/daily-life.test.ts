@@ -136,7 +136,7 @@ describe("mail", () => {
     expect(first.asked).toHaveLength(1);
     expect(first.result.text).toContain('Added at Linode: _dmarc.shop.example.org TXT "v=DMARC1; p=none"');
     const second = await type("/mail test ops@example.org shop");
-    expect([second.asked, second.result.text]).toEqual([[], "Look into the inbox, and into spam."]);
+    expect([second.asked, second.result.text]).toEqual([[], "Check the inbox and the spam folder."]);
   });
 
   test("held mails are counted before they are sent, on the web servers that have some", async () => {
@@ -169,7 +169,7 @@ describe("changes", () => {
     const { result } = await type(
       `/site change blog domains=blog.example.org,www.blog.example.org cron="*/5 * * * * php send.php"`,
     );
-    expect(result.verdict).toBe("blog has its new options");
+    expect(result.verdict).toBe("blog has been updated");
     expect(script().changes).toEqual(
       expect.arrayContaining(["web2 /etc/cron.d/nonet-sites", "lb1 /etc/nginx/traffic/http.conf"]),
     );
@@ -191,7 +191,7 @@ describe("changes", () => {
       await harness.reopen((blueprint) =>
         Blueprint.parse({ ...blueprint, mail, sites: [{ ...sites[0], phpWorkers }] }),
       );
-      return (await type("/site workers shop 30")).asked[0]?.diff.join("\n");
+      return (await type("/site workers shop 30")).asked[0]?.question?.changes.join("\n");
     };
     expect(await planOf()).not.toContain("10");
     expect(await planOf(12)).toContain("12");

@@ -27,7 +27,7 @@ it("posts a card again that somebody has deleted, when anybody asks for it, as o
       .in(ids.ops)
       .types("runs show", { id: runId.slice(0, 8) });
     await discord.until(() => typed.original?.loading === false);
-    const posted = team.find("Expires");
+    const posted = team.find("Approver");
     expect(seen).not.toContain(posted.id);
     seen.add(posted.id);
     expect(read(typed.original)).toContain(`/${posted.id}`);

@@ -73,7 +73,7 @@ export const isCode = (content: string): boolean => content.startsWith("```");
 export function markupIn(content: string): string[] {
   if (isCode(content)) return /^```(?:diff|text)\n(?:(?!```)[^])+\n```$/.test(content) ? [] : [content];
   return content.split("\n").flatMap((line) => {
-    const data = line.replace(/^(?:## |-# )/, "").replace(/^\*\*((?:\\.|[^\\*])+)\*\*/, "$1");
+    const data = line.replace(/^(?:## |-# |> )/, "").replace(/^\*\*((?:\\.|[^\\*])+)\*\*/, "$1");
     return /^(?:\\.|[^\\`*_~|<>#@:[\]])*$/u.test(data) && !/^\s*(?:[-+>]|\d+\.)\s/.test(data) ? [] : [line];
   });
 }

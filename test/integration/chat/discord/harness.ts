@@ -80,7 +80,7 @@ export async function asking(
   discord.as(ids.alice).in(ids.ops).types(command, { name });
   const title = `${command.slice("cluster ".length)} ${name}`;
   await discord.until(() =>
-    discord.messages(ids.ops).some((each) => read(each).includes(title) && read(each).includes("Expires")),
+    discord.messages(ids.ops).some((each) => read(each).includes(title) && read(each).includes("Approver")),
   );
   const card = team.find(title);
   const run = (await world.engine.latest(null)).runs.find(({ id }) => !before.has(id));

@@ -45,7 +45,7 @@ it("reserves requests for urgent updates", async () => {
   expect(taken).toBeLessThanOrEqual(3);
   await notifier.update(card.id, urgent, delivery("urgent 1"));
   await notifier.update(card.id, urgent, delivery("urgent 2"));
-  expect(read(card)).toContain("Expires");
+  expect(read(card)).toContain("Approver");
   expect(team.rateLimits).toBe(0);
 });
 

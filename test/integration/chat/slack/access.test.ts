@@ -10,7 +10,7 @@ import { openHarness, privately, shows, type Harness } from "./fixture.ts";
 async function pressed(harness: Harness, user = "U0ALICE") {
   const { slack, card } = harness;
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
-  const asking = await card("Expires");
+  const asking = await card("Approver");
   const { delivery } = await slack.as(user).in("C0OPS").clicks(asking, "Approve");
   if (delivery === null) throw new Error("nothing was sent");
   // The response URL belongs to the person who clicked; forged payloads come without.
@@ -86,7 +86,7 @@ it("explains that it cannot see a private channel, and works there once it is in
   );
   members?.add("U0NONET");
   await alice.types("/cluster restart prod");
-  await card("Expires", "C0PRIVATE");
+  await card("Approver", "C0PRIVATE");
 });
 
 it("explains that it does not work in group messages", async () => {
@@ -178,7 +178,7 @@ it("handles a request once that Slack sends twice", async () => {
   if (delivery === null || slack.sockets.deliveries[0] === undefined) throw new Error("nothing was sent");
   slack.sockets.resend(slack.sockets.deliveries[0]);
   await slack.deliver("slash_commands", delivery.payload);
-  await card("Expires");
+  await card("Approver");
   expect(submitted).toEqual(["/cluster restart prod"]);
 });
 

@@ -8,7 +8,7 @@ it("updates the home tab of people who have opened it", async () => {
   await slack.until(() => alice.home !== null);
   const before = JSON.stringify(alice.home?.view);
   await alice.in("C0OPS").types("/cluster restart prod");
-  await card("Expires");
+  await card("Approver");
   await alice.in("C0OPS").types("/runs list");
   await slack.until(() => JSON.stringify(alice.home?.view) !== before);
   expect(slack.as("U0BOB").home).toBeNull();
@@ -38,7 +38,7 @@ it("starts a change from the home tab, and links to its card there and for those
     return person.home;
   };
   await alice.clicks(await homeOf(alice), "home:/cluster build prod");
-  const asking = await card("Expires");
+  const asking = await card("Approver");
   const url = `https://acme.slack.com/archives/C0OPS/p${asking.ts.replace(".", "")}`;
   await slack.until(() => JSON.stringify(alice.modal).includes(url));
   expect(linksIn(alice.modal?.view)).toEqual([[expect.stringMatching(/^The card of run \w{8}$/), url]]);

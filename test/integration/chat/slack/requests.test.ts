@@ -26,7 +26,7 @@ it("handles commands, clicks, forms and the home tab over HTTP", async () => {
   expect(() => adapter.check()).not.toThrow();
   const typed = await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
   expect(typed.trouble).toBeNull();
-  const asking = await card("Expires");
+  const asking = await card("Approver");
   await slack.as("U0BOB").in("C0OPS").clicks(asking, "Approve");
   await card("restarted");
   const alice = slack.as("U0ALICE");

@@ -7,7 +7,7 @@ it("runs a command after a second person has approved it", async () => {
   const { slack, card } = await openHarness();
   const outcome = await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
   expect(outcome.trouble).toBeNull();
-  const asking = await card("Expires");
+  const asking = await card("Approver");
   await slack.as("U0ALICE").in("C0OPS").clicks(asking, "Approve");
   expect(await privately(slack, "U0ALICE")).toContain("needs the approval of another person");
   await slack.as("U0BOB").in("C0OPS").clicks(asking, "Approve");
@@ -17,7 +17,7 @@ it("runs a command after a second person has approved it", async () => {
 it("changes the ids of blocks with every update", async () => {
   const { slack, card } = await openHarness();
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
-  const asking = await card("Expires");
+  const asking = await card("Approver");
   await slack.as("U0BOB").in("C0OPS").clicks(asking, "Approve");
   await card("restarted");
   const blockIds = asking.versions.flatMap(({ blocks }) => blocks.map(({ block_id: id }) => id));
@@ -28,7 +28,7 @@ it("changes the ids of blocks with every update", async () => {
 it("posts details to the thread and mentions possible approvers", async () => {
   const { slack, card } = await openHarness();
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
-  const asking = await card("Expires");
+  const asking = await card("Approver");
   await slack.until(() => slack.workspace.pings.length > 0);
   expect(slack.workspace.pings.map(({ channel }) => channel)).toContain("C0OPS");
   expect(slack.thread(asking.ts).length).toBeGreaterThan(0);
@@ -40,7 +40,7 @@ it("accepts every command as /nonet, also with typographic quotes and dashes", a
     .as("U0ALICE")
     .in("C0OPS")
     .types("/nonet cluster restart\u00a0prod \u2014reason \u201cthe disk\u201d is full");
-  await card("Expires");
+  await card("Approver");
   await slack.as("U0CAROL").in("C0OPS").types("/nonet");
   expect(await privately(slack, "U0CAROL")).toContain("commands");
 });
@@ -77,7 +77,7 @@ it("opens a form for missing options and shows errors in it", async () => {
   await alice.closes(runs);
   const right = await alice.submits(await form("/cluster scale"), { name: "prod", web: "4" });
   expect([right.trouble, alice.modal]).toEqual([null, null]);
-  await card("Expires");
+  await card("Approver");
 });
 
 it("asks which cluster is meant with buttons that run the command", async () => {
@@ -130,7 +130,7 @@ it("runs a command from a thread through the message menu", async () => {
   await alice.in("C0OPS").usesShortcut(shortcutId, reply);
   await slack.until(() => alice.modal !== null);
   await alice.submits(alice.modal, { line: "/cluster restart prod" });
-  const { ts } = await card("Expires");
+  const { ts } = await card("Approver");
   expect(await privately(slack, "U0ALICE", 2)).toMatch(/The card of run \w+ is in the channel, outside of this thread/);
   const link = { type: "link", url: `https://acme.slack.com/archives/C0OPS/p${ts.replace(".", "")}` };
   expect(slack.ephemeral("U0ALICE")[1]?.blocks).toMatchObject([{ elements: [{ elements: [link, { type: "text" }] }] }]);
@@ -149,7 +149,7 @@ it("runs a command from a thread through the message menu", async () => {
 it("opens a modal for a plan that does not fit into a message", async () => {
   const { slack, card } = await openHarness();
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restart long");
-  const asking = await card("Expires");
+  const asking = await card("Approver");
   const bob = slack.as("U0BOB");
   await bob.in("C0OPS").clicks(asking, "Show full plan");
   await slack.until(() => bob.modal !== null);
@@ -164,7 +164,7 @@ it.each([
 ])("shows the result of a run to the caller in %s, where the bot cannot post its card", async (channel, words) => {
   const { slack, world, card } = await openHarness();
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
-  const asking = await card("Expires");
+  const asking = await card("Approver");
   const [run] = (await world.engine.latest(null)).runs;
   await slack.as("U0ALICE").in(channel).types(`/runs show ${run?.id}`);
   const notice = await privately(slack, "U0ALICE");

@@ -99,7 +99,7 @@ it("handles a command once when its acknowledgement was lost", async () => {
   await both(slack);
   slack.sockets.cutAcks = 1;
   const typing = slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
-  await card("Expires");
+  await card("Approver");
   clock.advance(3000);
   const { trouble, delivery } = await typing;
   expect(trouble).toContain("operation_timeout");
@@ -171,7 +171,7 @@ it("acknowledges five hundred simultaneous commands", async () => {
 it("updates a card after an outage of an hour", async () => {
   const { slack, card, world, api } = await openHarness();
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
-  const asking = await card("Expires");
+  const asking = await card("Approver");
   slack.down();
   const [run] = (await world.engine.latest(null)).runs;
   await api.answer(run?.id ?? "", { via: "slack", id: "U0BOB", channel: "C0OPS" }, "yes");

@@ -84,7 +84,7 @@ describe.skipIf(browserPath === undefined)(`in a browser${why}`, () => {
     await check(page, "options");
     await page.getByRole("button", { name: "Show the plan" }).click();
     await page.getByRole("button", { name: "Approve" }).click();
-    await page.getByText("blog has its new options").first().waitFor({ timeout: 120_000 });
+    await page.getByText("blog has been updated").first().waitFor({ timeout: 120_000 });
     await page.goto(`${own.url}/sites/demo/blog`);
     expect(await page.getByLabel("Commands for /site run").inputValue()).toBe('greet: echo "good day"\nlist: ls');
     await page.context().close();

@@ -9,7 +9,7 @@ const findCard = (stage: Stage, title: string) => findMessage(stage, title)?.car
 test("the plan of a permit lists as changes only what Nonet may then do", async () => {
   const stage = await openStage();
   const { approval } = await stage.view(findMessage(stage, "/nights allow")?.runId ?? "");
-  expect(approval?.plan?.summary).toContain("never moves a role, cuts power, deletes");
+  expect(approval?.plan?.summary).toContain("never fails over, cuts power, deletes");
   expect(approval?.plan?.changes[0]?.changes.map(({ field, have }) => `${field} ${have}`)).toEqual([
     "acts alone never",
     "calls after 15 minutes",

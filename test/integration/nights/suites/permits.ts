@@ -52,7 +52,7 @@ describe("the permit", () => {
   ])("ends when %s loses the right", async (name, people) => {
     const stage = await openStage();
     stage.access = people;
-    await expectNoPermit(stage, `${name}, who allowed it, has lost that right`);
+    await expectNoPermit(stage, `${name}, who allowed it, no longer has permission`);
   });
 
   test("is named in the audit log and on the card of an own run", async () => {
