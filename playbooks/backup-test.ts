@@ -139,7 +139,9 @@ export const backupTest = playbook({
     const size = await findTrialSize(context, cluster, await readAccess(context.services, name));
     const sites = pluralize(listTriedSites(cluster).length, "site");
     return {
-      summary: `Restores all backups of ${name} on a temporary machine, compares ${sites} with the live ones, and deletes the machine, which costs ${describeHourlyPrice(size)} until then. Visitors notice nothing.`,
+      summary: `Restores all backups of ${name} on a temporary machine, compares ${sites} with the live ones, and deletes the machine.`,
+      impact: "None; visitors notice nothing.",
+      cost: `${describeHourlyPrice(size)} while the test runs`,
       creates: [
         { node: trialName, label: nodeLabel(name, trialName), region: size.region, type: size.type, monthlyUsd: null },
       ],

@@ -45,12 +45,13 @@ function fitSummary(lines: readonly string[]): PlanSummary {
 function describeMachines({ creates, deletes }: Plan): string[] {
   const nameAll = (machines: readonly { readonly node: string }[]) => machines.map(({ node }) => node).join(", ");
   const offers = Map.groupBy(creates, ({ type, region, monthlyUsd }) => {
-    const price = monthlyUsd === null ? "price unknown" : formatPrice(monthlyUsd);
-    return `${type} in ${region}, ${price}`;
+    return `${type} in ${region}${monthlyUsd === null ? "" : `, ${formatPrice(monthlyUsd)} each`}`;
   });
   return [
     ...(deletes.length === 0 ? [] : [`Delete ${nameAll(deletes)}, with all disks`]),
-    ...[...offers].map(([offer, group]) => `Create ${nameAll(group)}: ${offer}${group.length > 1 ? " each" : ""}`),
+    ...[...offers].map(
+      ([offer, group]) => `Create ${nameAll(group)}: ${group.length > 1 ? offer : offer.replace(/ each$/, "")}`,
+    ),
   ];
 }
 

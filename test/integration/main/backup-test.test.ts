@@ -23,8 +23,8 @@ test("everything comes back on a machine that nothing but the trial knows, and t
     if (changed.includes("storage")) during.push(...(await listOthers()));
   };
   const { asked, result, ...run } = await harness.type("/backup test demo");
-  expect(asked[0]?.question?.text).toMatch(/deletes the machine, which costs \$0\.018 an hour until then/);
-  expect(JSON.stringify(asked[0])).toContain("create trial (demo-trial, g6-standard-1 in ");
+  expect(asked[0]?.question?.text).toMatch(/Cost: \$0\.018 an hour while the test runs/);
+  expect(JSON.stringify(asked[0])).toContain("Create trial: g6-standard-1 in ");
   expect(result).toMatchObject({ ok: true, table: { rows: [["blog", "200", "as in the cluster"]] } });
   expect(titles({ asked, result, ...run })).toContain("Open the backups with the recovery sheet password");
   expect(during).toEqual(left);

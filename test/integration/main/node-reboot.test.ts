@@ -75,8 +75,8 @@ it.each(["admin1", "lb2", "lb1", "nfs2", "nfs1"])("restarts %s", async (node) =>
 
 it("restarts a machine again for a second command, by its boot id", async () => {
   const boots = [];
-  for (let times = 0; times < 2; times += 1) boots.push((await harness.type("/node reboot demo admin1")).asked[0]);
-  const [first, second] = boots.map((card) => /0{8}-[\d-]{27}/.exec(JSON.stringify(card))?.[0]);
+  for (let times = 0; times < 2; times += 1) boots.push((await harness.type("/node reboot demo admin1")).card);
+  const [first, second] = boots.map((card) => /boot ID is now (0{8}-[\d-]{27})/.exec(JSON.stringify(card))?.[1]);
   expect(first).toMatch(/^0{8}-/);
   expect(second).not.toBe(first);
 });

@@ -10,10 +10,10 @@ describe("with one cluster, no command needs its name", () => {
     ["/cluster status", "/cluster status demo", null],
     ["/cluster status name=demo", "/cluster status demo", null],
     ["/inspect logs db1", "/inspect logs demo db1", null],
-    ["/failover db db2", "/failover db demo", "Makes db2 the active database of demo"],
-    ["/failover db to db2", "/failover db demo", "Makes db2 the active database of demo"],
-    ["/failover lb lb2", "/failover lb demo", "Makes lb2 the active load balancer of demo"],
-    ["/cluster scale web 3", "/cluster scale demo", "web3"],
+    ["/failover db db2", "/failover db demo db2", "Makes db2 the active database of demo"],
+    ["/failover db to db2", "/failover db demo db2", "Makes db2 the active database of demo"],
+    ["/failover lb lb2", "/failover lb demo lb2", "Makes lb2 the active load balancer of demo"],
+    ["/cluster scale web 3", "/cluster scale demo web 3", "web3"],
     ["/node reboot web1", "/node reboot demo web1", "Restarts web1 of demo"],
   ])("%s", async (text, title, plan) => {
     const end = await harness.type(text, ["no"]);

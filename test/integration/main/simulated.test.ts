@@ -122,10 +122,10 @@ it("shows the status, and exports a blueprint without secrets", async () => {
     shown = cardLines(card, { width: 40, color: false, now: 0 });
   });
   expect(status).toMatchObject({ ok: true, verdict: "consistent" });
-  // The result, then a line per node: a phone shows about 30 lines of 40 columns.
+  // The result, then a line per pair: a phone shows about 30 lines of 40 columns.
   expect(shown[0]).toMatch(/^✓ \/cluster status demo {2}\d/);
   expect(shown.slice(1, 3)).toEqual(["  demo is healthy: all 9 nodes are up.", "  No action is needed."]);
-  expect(shown).toContain("  db1     active");
+  expect(shown).toContainEqual(expect.stringMatching(/^ {2}✓ db1 +0\.0 +✓ db2 +0\.0 +0 s$/));
   expect(shown.length).toBeLessThan(20);
   const { run } = status.data as { run: string };
   expect((await type(bot.api, `/runs details ${run}`)).table?.rows).toHaveLength(10 + 9);

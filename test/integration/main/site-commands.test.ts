@@ -61,7 +61,7 @@ test("commands that the configuration names run once, and show what they said", 
   expect([cleared.result.next, titles(cleared)]).toEqual([[], expect.not.arrayContaining(["Name the copy"])]);
   expect(await ended("/site run demo shop fails")).toMatchObject({ ok: false, verdict: "fails of shop failed" });
   expect(JSON.stringify((await harness.type("/site run demo shop restart")).asked[0])).toContain(
-    "because nobody else has permission",
+    "as nobody else has permission",
   );
 });
 

@@ -50,7 +50,7 @@ test("a site comes back beside the one of today, and its plan repeats the moment
 
 test("it takes the place of the one of today after one more backup, with the approval of an import", async () => {
   const replaced = await harness.type("/site restore demo blog 2 hours ago replace");
-  expect(question(replaced)).toContain("because nobody else has permission");
+  expect(question(replaced)).toContain("as nobody else has permission");
   expect(question(replaced)).toContain("The current state is backed up first.");
   expect(replaced.result).toMatchObject({ ok: true, next: [{ label: "Restore the previous version" }] });
   expect(replaced.result.verdict).toMatch(/^Restored blog from the backup of \d{4}-.*$/);
@@ -95,7 +95,7 @@ const notes = { logs: note("2026-12-01T00:00:00Z", "2026-12-02T00:00:00Z") };
 
 test.each([
   ["blog 2099-01-01 18:00 UTC", {}, "is in the future"],
-  ["blog 2026-11-30 18:00 UTC", {}, "The earliest restore point is 2026-12-01 00:00:00 +00:00"],
+  ["blog 2026-11-30 18:00 UTC", {}, "The earliest is from 2026-12-01 00:00:00 +00:00"],
   ["blog 2026-12-01 18:00 UTC", { files: undefined }, "There is no complete backup of the files yet"],
   ["shop before the last release", {}, "shop has no release"],
   ["gone 10:32", {}, "demo has no site gone"],

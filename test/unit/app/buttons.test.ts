@@ -174,8 +174,8 @@ it("asks which cluster is meant, with a button for each that the caller can use 
   if (submitted.kind !== "answer") throw new Error("it started without a cluster");
   expect(submitted).toMatchObject({
     shared: false,
-    result: { ok: false, verdict: "Which cluster: broken, long, prod, or staging?" },
-    card: { state: "asking", nextStep: expect.stringContaining(", /cluster restart prod 3, or ") },
+    result: { ok: false, verdict: "Which cluster: broken, long, prod, staging, or varied?" },
+    card: { state: "asking", nextStep: expect.stringContaining(", /cluster restart prod 3, ") },
   });
   const prod = button(submitted.card, "prod");
   const anywhere = { channelRef: "slack:C1", messageId: "an answer" };
