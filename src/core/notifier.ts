@@ -39,6 +39,10 @@ export interface TextMessage {
   readonly mentions: readonly string[];
 }
 
+/** Whether it is a reply in a thread that calls nobody and answers no command. Cards go before those. */
+export const canWait = ({ tone, mentions }: TextMessage): boolean =>
+  (tone === "log" || tone === "news") && mentions.length === 0;
+
 /** Where a card was posted. */
 export interface PostedCard {
   /** For a direct message, the channel that the platform has opened for it. */

@@ -3,6 +3,7 @@ import { WebAPIRateLimitedError, type WebClient } from "@slack/web-api";
 import type { Card } from "../../core/cards/card.ts";
 import type { Log } from "../../core/log.ts";
 import {
+  canWait,
   RateLimitedError,
   PartialDeliveryError,
   type Delivery,
@@ -131,7 +132,7 @@ class Sender {
   async #sendText(message: TextMessage, location: MessageLocation, delivery: Delivery): Promise<void> {
     const { key } = delivery;
     const { channel, thread } = location;
-    const urgent = message.tone !== "log";
+    const urgent = !canWait(message);
     const ids = message.mentions.flatMap((name) => this.#options.idOf(name) ?? []);
     const { files, ...content } = toSlackTextMessage(message, ids);
     const post = { location, key, isUrgent: urgent, send: postMessage(location, key, content) };
@@ -145,7 +146,8 @@ class Sender {
           return fileKey;
         };
         const fileLocation = { channel, thread: fileThread };
-        await this.#post({ location: fileLocation, key: fileKey, isUrgent: urgent, send }, delivery);
+        // Put off, it would never get its turn: each retry spends that on the text again.
+        await this.#post({ location: fileLocation, key: fileKey, isUrgent: true, send }, delivery);
       });
     }
   }

@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { platformOf } from "../../core/channel-ref.ts";
 import {
+  canWait,
   ChannelClosedError,
   RateLimitedError,
   UndeliverableError,
@@ -25,6 +26,10 @@ const callTimeoutMs = 20_000;
 const backoffMs = { first: 1000, longest: 60_000 };
 /** More than a day at the longest backoff. */
 const maxAttempts = 1500;
+/** Milliseconds after which replies that gave way to a card are tried again. */
+const giveWayMs = 100;
+/** Replies give way to a card that is due within so many milliseconds: a rate limit puts it off by one or two seconds. */
+const dueSoonMs = 5000;
 
 /** Delivers outbox rows to chat, in order for each card, with retries. Several processes may deliver from one store. */
 export class Outbox {
@@ -158,6 +163,7 @@ export class Outbox {
     );
     for (const { first, last, message, ids } of batchMessages(pending)) {
       const id = String(first["id"]);
+      if (canWait(message) && (await this.#isCardWaiting(row))) throw new RateLimitedError(giveWayMs);
       // A retry under the same key must have the same content.
       await this.#store.run("update outbox set posting = ? where id = ?", [last, id]);
       const reply = this.#notifierFor(row).reply(message, messageId, this.#deliveryFor(row, id, wasPosted(first)));
@@ -168,6 +174,20 @@ export class Outbox {
         [this.#options.now(), failure, ...ids],
       );
     }
+  }
+
+  /**
+   * Whether a new card, an alert or an approval waits for the channel of a row, whose rate limit they share with its replies.
+   * One whose delivery fails holds nothing up.
+   */
+  async #isCardWaiting(row: Row): Promise<boolean> {
+    const waiting = await this.#store.get(
+      `select id from outbox where place = ? and id <> ? and delivered_at is null and failed is null and kind <> 'line'
+         and (message_id is null or urgent_seq > told_seq) and attempts = 0 and next_at <= ${this.#store.now} + ${dueSoonMs}
+       limit 1`,
+      [String(row["place"]), String(row["id"])],
+    );
+    return waiting !== undefined;
   }
 
   /** Newer states stay due: urgent ones now, others after the platform's minimum interval. */

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
+import { RateLimitedError } from "../../../src/core/notifier.ts";
 import type { ChatFailure } from "../../../src/engine/outbox/outbox-options.ts";
 import { openSecondConnection } from "../../support/second-connection.ts";
 import { FakeNotifier } from "../../support/fake-notifier.ts";
@@ -83,6 +84,33 @@ onBothStores(({ location: newLocation }) => {
       ]);
     expect(notifier.problems).toEqual([]);
     expect(new Set(notifier.keys).size).toBe(notifier.keys.length);
+  });
+
+  test("replies in a thread wait until a new card of their channel is posted", async () => {
+    const notifier = new FakeNotifier();
+    const { playbook, pass } = stepwise();
+    const routesFor = routeTopics({ watch: ["fake:C1"] });
+    const { engine } = await open([playbook], { location: await newLocation(), notifiers: [notifier], routesFor });
+    await engine.start(playbook, demo, "alice", ["fake:C1"]);
+    await notifier.waitUntil(() => notifier.messages.length === 1);
+    const post = notifier.post.bind(notifier);
+    let logBeforeAlert: readonly string[] | undefined;
+    let isLimited = true;
+    notifier.post = (card, delivery) => {
+      const [run] = notifier.messages;
+      if (!isLimited) logBeforeAlert = [...(run?.log ?? [])];
+      const posting = isLimited ? Promise.reject(new RateLimitedError(1)) : post(card, delivery);
+      // The limit lasts for one more attempt once the step has a reply to send.
+      isLimited &&= run?.cards.at(-1)?.checklist[0]?.state !== "done";
+      return posting;
+    };
+    const alert = { topic: "watch", key: "lag", severity: "critical", cluster: "demo" } as const;
+    await engine.notices.raise({ ...alert, title: "db2 lags", text: "It is 40 s behind." });
+    pass(0);
+    await notifier.waitUntil(() => notifier.messages[0]?.log.length === 1);
+    expect(logBeforeAlert).toEqual([]);
+    pass(1, 2);
+    await notifier.waitUntil(ended(notifier));
   });
 
   test("after an outage the card shows the newest state and how long there were no updates", async () => {
