@@ -21,7 +21,7 @@ export interface YamlFile {
   place(path: readonly PropertyKey[]): string;
 }
 
-/** Reads a YAML file as people save it. Keys may be in another letter case than those of the schema. */
+/** Reads a YAML file as people save it. Keys may be in another letter case than those of the schema, numbers in quotes. */
 export function parseYaml(bytes: Uint8Array, schema: z.ZodType): YamlFile {
   const text = expandTabs(replaceLookalikes(readText(bytes)));
   const lines = new LineCounter();
@@ -30,6 +30,7 @@ export function parseYaml(bytes: Uint8Array, schema: z.ZodType): YamlFile {
   // A schema in JSON takes time to make, so only for a file that is not right as it is.
   if (broken.length === 0 && !schema.safeParse(contentOf(document).content).success) {
     correctKeys(document.contents, schemaOf(schema));
+    correctNumbers(document.contents, schemaOf(schema));
   }
   const { content, errors } = broken.length === 0 ? contentOf(document) : { content: {}, errors: broken };
   const lineOf = (path: readonly PropertyKey[]) => {
@@ -144,6 +145,15 @@ function correctKeys(node: unknown, schema: Schema): void {
     if (meant !== undefined && !node.has(meant)) key.value = meant;
     correctKeys(value, settingAt(schema, String(key.value)));
   }
+}
+
+/** Reads `"20480"` as a number where the schema takes nothing else. With a zero in front, it may not be meant as one. */
+function correctNumbers(node: unknown, schema: Schema): void {
+  if (isSeq(node)) node.items.forEach((item, at) => correctNumbers(item, settingAt(schema, at)));
+  if (isMap(node)) for (const { key, value } of node.items) correctNumbers(value, settingAt(schema, String(key)));
+  if (!isScalar(node) || typeof node.value !== "string" || (schema.type !== "integer" && schema.type !== "number"))
+    return;
+  if (/^(?:0|[1-9]\d*)(?:\.\d+)?$/.test(node.value)) node.value = Number(node.value);
 }
 
 const foldKey = (key: string): string => key.toLowerCase().replaceAll(/[-_ ]/g, "");
