@@ -148,7 +148,7 @@ function explain(failure: CallFailure): Words {
     return {
       code: "cloud_limited",
       why: "the Linode API's rate limit was still exceeded after several retries",
-      hint: "Wait a few minutes, then run the same command again; it resumes where it stopped.",
+      hint: "Wait a few minutes, then run the same command again.",
     };
   if (status === 503 && failure.header("x-maintenance-mode") !== null)
     return { code: "cloud_maintenance", why: "the Linode API is in maintenance", hint: "See status.linode.com." };
@@ -156,7 +156,7 @@ function explain(failure: CallFailure): Words {
     return {
       code: "cloud_down",
       why: `the Linode API is not responding (${failure.text})`,
-      hint: "See status.linode.com, then run the same command again; it resumes where it stopped.",
+      hint: "See status.linode.com, then run the same command again.",
     };
   return refusedRequest(failure);
 }

@@ -124,6 +124,7 @@ it("says what it waits for", { timeout }, async () => {
   const { port } = service.address() as AddressInfo;
   const report = await examine({}, { LINODE_API_URL: `http://127.0.0.1:${port}`, LINODE_TOKEN: "abc" });
   expect(report).toMatch(/^· Linode API: the Linode API is not responding, waiting 1 s\n✗ Linode API: /m);
+  expect(report).not.toContain("resumes");
 });
 
 it(
