@@ -1,17 +1,17 @@
 import { z } from "zod";
-import type { SuggestedCommand } from "../src/core/action.ts";
+import { maxLabelLength, type SuggestedCommand } from "../src/core/action.ts";
 import { ClusterName } from "../src/core/cluster.ts";
 import { respond, command } from "../src/core/command.ts";
 import { shortId } from "../src/core/cards/run-summary.ts";
 import { noticeToJson, type Notice } from "../src/core/notice.ts";
-import { formatAgo, formatDuration, pluralize } from "../src/core/format.ts";
+import { formatAgo, formatDuration, pluralize, toSingleLine } from "../src/core/format.ts";
 import { uniqueCommands } from "../playbooks/steps/inspection.ts";
 import { describeMute } from "./shared/mutes.ts";
 import { selectColumns, type Table } from "../src/core/cards/table.ts";
 
 export default command({
   name: "notices list",
-  summary: "List unacknowledged notices, who works on what, and what is muted",
+  summary: "List open alerts and notices, who is working on what, and what is muted",
   access: "viewer",
   input: z.object({ cluster: ClusterName.optional() }),
   async run({ notices, services }, { cluster }) {
@@ -38,7 +38,7 @@ export default command({
 });
 
 const describeTaken = ({ title, severity, firstAt, acknowledgedBy }: Notice, now: number): string =>
-  `${acknowledgedBy} works on: ${title} (${severity}, for ${formatDuration(now - firstAt)})`;
+  `${acknowledgedBy} is working on: ${title} (${severity}, for ${formatDuration(now - firstAt)})`;
 
 function toTable(rows: Table["rows"]): Table {
   const table = { columns: ["id", "severity", "notice", "times", "since", "details", "no."], rows };
@@ -53,7 +53,12 @@ function row({ id, severity, title, count, firstAt, text }: Notice, now: number,
 
 /** What helps with the first few notices, and to acknowledge what is listed. */
 function suggestCommands(open: readonly Notice[], cluster: string | undefined): SuggestedCommand[] {
-  const help = open.flatMap(({ next }) => next.find(({ command }) => !command.startsWith("/notices ")) ?? []);
+  const help = open.flatMap(({ title, next }) => {
+    const first = next.find(({ command }) => !command.startsWith("/notices "));
+    if (first === undefined) return [];
+    // Beside others, “Show run” does not say which.
+    return open.length === 1 ? first : { ...first, label: toSingleLine(`${first.label}: ${title}`, maxLabelLength) };
+  });
   const label = open.length === 1 ? "Acknowledge" : "Acknowledge all";
   return [...uniqueCommands(help).slice(0, 3), { command: `/notices ack ${cluster ?? "all"}`, label }];
 }

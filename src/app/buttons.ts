@@ -85,7 +85,7 @@ async function resolveButton(engine: BotEngine, id: string, messageRef: MessageR
     if (notice?.id === target) {
       const action = find(noticeCard(notice));
       if (action !== undefined) return { action, actionRef, notice };
-      throw staleButtonError(`This notice is already closed: ${notice.title}.`);
+      throw staleButtonError(describeClosed(notice));
     }
     if (kind === "acknowledge") throw wrongMessageError();
   }
@@ -144,6 +144,11 @@ async function showPlan(context: BotApiContext, run: RunView, { caller }: ApiReq
   const card = { ...resultCard(title, result), nextStep, diff: formatPlan(approval.plan) };
   return { kind: "answer", card, result, shared: false };
 }
+
+const describeClosed = ({ title, acknowledgedBy, resolvedAt }: Notice): string =>
+  acknowledgedBy === null || resolvedAt !== null
+    ? `This notice is already closed: ${title}.`
+    : `${acknowledgedBy} has already taken this: ${title}.`;
 
 const wrongMessageError = (): OpsError => staleButtonError("This button does not belong to the message it is under.");
 

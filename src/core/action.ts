@@ -39,6 +39,9 @@ export interface CardAction {
   readonly fields: readonly ActionField[];
 }
 
+/** Slack's limit for the label of a button. */
+export const maxLabelLength = 75;
+
 /** A command that a result or notice suggests. It runs under the name and rights of the person who clicks. */
 export const SuggestedCommand = z.object({
   /** `/repair firewall prod`. */

@@ -44,6 +44,7 @@ it("is acknowledged once by button, by a person who can see the cluster, and rec
   await inSlack.waitUntil(() => last()?.nextStep === "carol is handling it.");
   expect(last()).toMatchObject({ state: "asking", actions: [] });
   expect(last()?.facts).toContainEqual(["acknowledged", "by carol at 00:00 UTC"]);
+  await expect(api.findButton(acknowledge, at)).rejects.toThrow("carol has already taken this: db2 lags behind.");
   await world.engine.notices.resolve(lag.key);
   await inSlack.waitUntil(() => last()?.state === "done");
   await expect(api.press(acknowledge, at, {}, noticed("U2"))).rejects.toMatchObject({ code: "stale_button" });
@@ -95,7 +96,7 @@ it("keeps its state and its help while somebody takes care of an alert, who is n
   });
   expect(await answer("/notices list", console("root"))).toMatchObject({
     verdict: "No unacknowledged notices, 1 being worked on.",
-    text: "bob works on: db2 lags behind (critical, for 0 s)",
+    text: "bob is working on: db2 lags behind (critical, for 0 s)",
   });
   await world.engine.notices.resolve(lag.key);
   expect((await answer("/notices list", console("root"))).verdict).toBe("No unacknowledged notices.");
@@ -188,4 +189,14 @@ it("of a failed run resumes it, under the rights of the person who clicks", asyn
   const again = await api.press(carryOn, notice.at, {}, noticed("U2"));
   const next = again?.kind === "run" ? again.runId : "";
   expect(await world.engine.view(next)).toMatchObject({ resumes: runId, actor: "bob" });
+});
+
+it("says on each button of the list which notice it is about", async () => {
+  for (const node of ["db1", "db2"]) {
+    const next = [{ command: `/runs show ${node}`, label: "Show run" }];
+    await world.engine.notices.raise({ ...lag, key: node, title: `${node} lags behind`, next });
+  }
+  const { next = [] } = await answer("/notices list", slack("U1"));
+  const labels = ["Acknowledge all", "Show run: db1 lags behind", "Show run: db2 lags behind"];
+  expect(next.map(({ label }) => label).toSorted()).toEqual(labels);
 });
