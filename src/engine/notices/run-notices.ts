@@ -53,7 +53,8 @@ function finishedNotice(entry: JournalEntry, event: FinishedEvent): NoticeInput 
   const severity = severityOf(event, String(entry.run["risk"]));
   // A rejected run must not count as a repetition of an earlier failure that is still open.
   const group = topic === "failed" && severity === "info" ? "undone" : topic;
-  const canResume = topic === "failed" && entry.run["risk"] !== "read" && !isRejected(event) && !isOwn;
+  const canResume =
+    topic === "failed" && entry.run["risk"] !== "read" && !isRejected(event) && !isMistake(event) && !isOwn;
   return {
     ...{ topic, key: `${group}:${command}`, severity, cluster, runId: entry.runId, actor: starter },
     title: `${commandLine}, started by ${starter}, ${describeEnd(event)}`,
@@ -84,16 +85,20 @@ function describeEnd(event: FinishedEvent): string {
 
 /**
  * A changing run that does not succeed is a warning; critical if it stopped half-way and its risk was an outage or data
- * loss. Rejected runs, runs that only read, and runs cancelled before any change are for information.
+ * loss. Rejected runs, mistakes, runs that only read, and runs cancelled before any change are for information.
  */
 function severityOf(event: FinishedEvent, risk: string): Severity {
-  if (isSuccess(event) || risk === "read" || isRejected(event)) return "info";
+  if (isSuccess(event) || risk === "read" || isRejected(event) || isMistake(event)) return "info";
   if (event.outcome === "cancelled") return event.changed === 0 ? "info" : "warning";
   return event.changed > 0 && (risk === "outage" || risk === "dataloss") ? "critical" : "warning";
 }
 
 const isSuccess = ({ outcome, result }: FinishedEvent): boolean => outcome === "done" && result?.ok !== false;
 const isRejected = ({ outcome }: FinishedEvent): boolean => outcome === "rejected" || outcome === "expired";
+
+/** Errors about a typed value that only a node or the backups can check. They concern nobody but who typed it. */
+const mistakes: ReadonlySet<string> = new Set(["bad_time", "no_such_release", "same_size", "unknown_version"]);
+const isMistake = ({ failure, changed }: FinishedEvent): boolean => changed === 0 && mistakes.has(failure?.code ?? "");
 
 function describeRun({ run }: JournalEntry) {
   const cluster = textOrNull(run["cluster"]);
