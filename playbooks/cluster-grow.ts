@@ -2,7 +2,8 @@ import { addServerForLoad } from "./steps/nights/add-server.ts";
 import { quietMs } from "./steps/nights/prove-task.ts";
 import { formatDuration } from "../src/core/format.ts";
 import { planScale } from "./steps/build/plan-scale.ts";
-import { OpsError } from "../src/core/errors.ts";
+import { MistakeError } from "../src/core/mistake-error.ts";
+import type { Services } from "../src/core/services.ts";
 import { loadBlueprint } from "./steps/load-cluster.ts";
 import { ClusterName } from "../src/core/blueprint.ts";
 import { z } from "zod";
@@ -26,17 +27,11 @@ export const clusterGrow = playbook({
       .meta({ examples: [3] }),
   }),
   risk: "reversible",
+  async checkInput(services, { cluster, count }) {
+    await findCount(services, cluster, count);
+  },
   async plan(context, { cluster, count: wanted }) {
-    const { count: now, max } = (await loadBlueprint(context, cluster)).nodes.web;
-    const count = wanted ?? now + 1;
-    if (count !== now + 1 || count > (max ?? 0)) {
-      const limit = max === undefined ? "nonet.yaml has no `nodes.web.max`" : `\`nodes.web.max\` is ${max}`;
-      throw new OpsError({
-        code: "no_growth",
-        message: `${cluster} has ${now} web servers and grows by one at a time, and ${limit}.`,
-        hint: `To have ${count} for good, run /cluster scale ${cluster} web ${count}.`,
-      });
-    }
+    const count = await findCount(context.services, cluster, wanted);
     const plan = await planScale(context, cluster, count);
     const summary = `${plan.summary} Nonet deletes it by itself after ${formatDuration(quietMs)} in which it is not needed, by day.`;
     return { ...plan, summary, input: { cluster, count } };
@@ -46,3 +41,18 @@ export const clusterGrow = playbook({
     return addServerForLoad(run, cluster, count);
   },
 });
+
+/** How many web servers there will be. @throws OpsError `no_growth` */
+async function findCount(services: Services, cluster: string, wanted: number | undefined): Promise<number> {
+  const { count: now, max } = (await loadBlueprint({ services }, cluster)).nodes.web;
+  const count = wanted ?? now + 1;
+  if (count === now + 1 && count <= (max ?? 0)) return count;
+  const limit = max === undefined ? "nonet.yaml has no `nodes.web.max`" : `\`nodes.web.max\` is ${max}`;
+  const command = `/cluster scale ${cluster} web ${count}`;
+  throw new MistakeError({
+    code: "no_growth",
+    message: `${cluster} has ${now} web servers and grows by one at a time, and ${limit}.`,
+    hint: `To have ${count} for good, run ${command}.`,
+    next: [{ command, label: command }],
+  });
+}

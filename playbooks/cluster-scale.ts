@@ -2,7 +2,8 @@ import { addedServers } from "../src/core/night-records.ts";
 import { z } from "zod";
 import { ClusterName, roles } from "../src/core/cluster.ts";
 import { playbook } from "../src/core/playbook.ts";
-import { findSizeProblem, WantedSize } from "../src/core/wanted-size.ts";
+import { findSizeProblem, storageMbOf, WantedSize } from "../src/core/wanted-size.ts";
+import { checkPlanName } from "./steps/machines/check-plan-name.ts";
 import { planResize, resizeRole } from "./steps/machines/resize-role.ts";
 import { planScale } from "./steps/build/plan-scale.ts";
 import { scaleWebs } from "./steps/build/scale-webs.ts";
@@ -28,6 +29,9 @@ export const scale = playbook({
       if (message !== null) context.addIssue({ code: "custom", path: ["count"], message });
     }),
   risk: "outage",
+  async checkInput(services, { cluster, role, count }) {
+    if (typeof count === "string" && storageMbOf(count) === null) await checkPlanName(services, cluster, role, count);
+  },
   plan: (context, { cluster, role, count }) =>
     typeof count === "number"
       ? planScale(context, cluster, count)

@@ -75,6 +75,13 @@ export const siteAdd = playbook({
   input,
   risk: "reversible",
 
+  async checkInput(services, wanted) {
+    const blueprint = await loadBlueprint({ services }, wanted.cluster);
+    const known = blueprint.sites.find(({ name }) => name === wanted.site);
+    if (known === undefined) refuseReservedNames(withSite(blueprint, describeSite(wanted)), blueprint);
+    else if (!known.domains.includes(wanted.domain.toLowerCase())) throw nameTakenError(known);
+  },
+
   async plan(context, wanted) {
     const cluster = await loadCluster(context.services, wanted.cluster);
     const { sites } = cluster.blueprint;

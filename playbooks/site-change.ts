@@ -1,12 +1,13 @@
 import { updateSites, checkDomains } from "./steps/sites/set-up-site.ts";
-import { firstOf } from "./steps/load-cluster.ts";
+import { firstOf, loadBlueprint } from "./steps/load-cluster.ts";
 import { joinWithAnd } from "../src/core/format.ts";
 import { joinSentences } from "./steps/join-text.ts";
 import { completeSite } from "../src/core/site-app.ts";
 import { findPhpProblem } from "../src/desired/php-value.ts";
 import { withChangedSite } from "../src/core/cluster.ts";
 import { withSiteOptions, formatSiteOptions, siteOptionNames, noEntries } from "../src/core/site-options.ts";
-import { loadSite, deployAgain } from "./steps/sites/site-releases.ts";
+import type { Services } from "../src/core/services.ts";
+import { findSite, loadSite, deployAgain } from "./steps/sites/site-releases.ts";
 import { playbook } from "../src/core/playbook.ts";
 import { severalEntries } from "../src/core/option.ts";
 import { OpsError } from "../src/core/errors.ts";
@@ -37,6 +38,24 @@ const input = z.object({
 const refuse = (message: string, hint: string): OpsError =>
   new OpsError({ code: "bad_site", message, hint, state: "Nothing was changed." });
 
+/** The site with the wanted options. @throws OpsError `bad_site` */
+async function applyOptions(services: Services, wanted: z.infer<typeof input>) {
+  const blueprint = await loadBlueprint({ services }, wanted.cluster);
+  const site = findSite({ blueprint }, wanted.site);
+  if ((await services.clusters.configured(wanted.cluster))?.sites.some(({ name }) => name === site.name) === true)
+    throw refuse(
+      `${site.name} is described in nonet.yaml.`,
+      `Change it there, reload Nonet and run /cluster build ${wanted.cluster}.`,
+    );
+  const changed = withSiteOptions(site, wanted);
+  withChangedSite(blueprint, changed);
+  for (const [name, value] of Object.entries(changed.php)) {
+    const problem = findPhpProblem(name, value);
+    if (problem !== null) throw refuse(`${name}: ${problem}.`, "Correct it, and try again.");
+  }
+  return changed;
+}
+
 /** Changes what `nonet.yaml` says of other sites for one that was added in chat. Its page at the web console has a form for it. */
 export const siteChange = playbook({
   name: "site change",
@@ -44,19 +63,12 @@ export const siteChange = playbook({
   access: "operator",
   input,
   risk: "reversible",
+  async checkInput(services, wanted) {
+    await applyOptions(services, wanted);
+  },
   async plan({ services }, wanted) {
     const { cluster, site } = await loadSite(services, wanted);
-    if ((await services.clusters.configured(wanted.cluster))?.sites.some(({ name }) => name === site.name) === true)
-      throw refuse(
-        `${site.name} is described in nonet.yaml.`,
-        `Change it there, reload Nonet and run /cluster build ${wanted.cluster}.`,
-      );
-    const changed = withSiteOptions(site, wanted);
-    withChangedSite(cluster.blueprint, changed);
-    for (const [name, value] of Object.entries(changed.php)) {
-      const problem = findPhpProblem(name, value);
-      if (problem !== null) throw refuse(`${name}: ${problem}.`, "Correct it, and try again.");
-    }
+    const changed = await applyOptions(services, wanted);
     const [before, after] = [formatSiteOptions(site), formatSiteOptions(changed)];
     const fields = siteOptionNames.filter((name) => before[name] !== after[name]);
     if (fields.length === 0) return { summary: `${site.name} has these options already; its nodes are checked.` };

@@ -9,7 +9,7 @@ import { completeSite } from "../src/core/site-app.ts";
 import { joinSentences } from "./steps/join-text.ts";
 import { describeWayBack } from "./steps/sites/copy-before-commands.ts";
 import { deployRelease, sourceOf } from "./steps/sites/deploy-release.ts";
-import { loadSite, readReleases, siteChanges } from "./steps/sites/site-releases.ts";
+import { loadSite, loadSiteDescription, readReleases, siteChanges } from "./steps/sites/site-releases.ts";
 
 /** Serves new code of a site. */
 export const siteDeploy = playbook({
@@ -25,6 +25,10 @@ export const siteDeploy = playbook({
       .meta({ examples: ["v1.2"] }),
   }),
   risk: riskOfLoss("may delete", copyDays.beforeCommands),
+
+  async checkInput(services, { cluster, site }) {
+    sourceOf(await loadSiteDescription(services, cluster, site));
+  },
 
   async plan(context, input) {
     const { cluster, site } = await loadSite(context.services, input);

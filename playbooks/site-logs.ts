@@ -37,6 +37,7 @@ export const siteLogs = inspection({
     kind: z.enum(["slow", "errors", "database"]).default("errors").describe("what to look for"),
     since: MomentText.optional().describe("a time, such as 10:00 or 2 hours ago; the last hour if left out"),
   }),
+  checkInput: async ({ clock }, { since }) => void findStart(since, clock.now()),
   otherwise: ({ cluster }) => `/cluster status ${cluster}`,
   async inspect(context, cluster, { site: name, kind, since }) {
     const site = findServedSite(cluster.blueprint, name);

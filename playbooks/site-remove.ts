@@ -22,6 +22,8 @@ export const siteRemove = playbook({
   // Its copy has files and database, but neither typed settings and keys nor earlier versions.
   risk: riskOfLoss("replaces", 0),
 
+  checkInput: (services, { cluster, site }) => refuseDescribed({ services }, cluster, site),
+
   async plan(context, { cluster: name, site: wanted }) {
     const { cluster, site } = await loadSite(context.services, { cluster: name, site: wanted });
     await refuseDescribed(context, name, wanted);
@@ -57,7 +59,7 @@ export const siteRemove = playbook({
 });
 
 /** What the configuration describes would be back after the next start. @throws OpsError `site_described` */
-async function refuseDescribed({ services }: PlanContext, name: string, site: string): Promise<void> {
+async function refuseDescribed({ services }: Pick<PlanContext, "services">, name: string, site: string): Promise<void> {
   const configured = await services.clusters.configured(name);
   if (configured?.sites.every((one) => one.name !== site) !== false) return;
   throw new OpsError({

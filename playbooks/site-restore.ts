@@ -11,7 +11,13 @@ import { FormerAddress } from "./site-import.ts";
 import { readBackups } from "./steps/backups/plan-restore.ts";
 import { chooseWebServer } from "./steps/sites/ask-web-server.ts";
 import { backUpNow } from "./steps/backups/back-up-now.ts";
-import { checkRange, findBackupRange, type BackupRange, type BackupSource } from "./steps/backups/backup-range.ts";
+import {
+  checkRange,
+  refuseFuture,
+  findBackupRange,
+  type BackupRange,
+  type BackupSource,
+} from "./steps/backups/backup-range.ts";
 import { checkRestoreRoom } from "./steps/backups/check-restore-room.ts";
 import { nameTime } from "./steps/sites/copy-before-commands.ts";
 import { describeWrites } from "./steps/sites/describe-writes.ts";
@@ -19,6 +25,7 @@ import { findNode } from "./steps/load-cluster.ts";
 import { replaceSite } from "./steps/sites/replace-site.ts";
 import { removeCopy, restoreDatabase, restoreFiles } from "./steps/backups/restore-copy.ts";
 import { copyStaysUntil } from "./steps/sites/site-copies.ts";
+import type { Services } from "../src/core/services.ts";
 import { loadSite, readReleases, siteChanges } from "./steps/sites/site-releases.ts";
 
 const input = z.object({
@@ -55,6 +62,12 @@ const sourcesOf = (wanted: Input): readonly BackupSource[] => [
   "files",
 ];
 
+/** @throws OpsError `no_backups` */
+async function requireBackups(services: Services, cluster: string): Promise<void> {
+  const hint = `/backup enable ${cluster} switches them on. The state before a deploy or an import is among the copies and versions of the site: see /site status ${cluster}.`;
+  await readBackups(services, cluster, hint);
+}
+
 /** Brings a site back as it was, beside the one of today or in its place. */
 export const siteRestore = playbook({
   name: "site restore",
@@ -63,10 +76,15 @@ export const siteRestore = playbook({
   input,
   risk: "reversible",
 
+  async checkInput(services, wanted) {
+    await requireBackups(services, wanted.cluster);
+    const [said, now] = [readSaidMoment(wanted.time), services.clock.now()];
+    if (said.kind !== "release") refuseFuture(findMoment(said, now), now);
+  },
+
   async plan(context, wanted) {
     const { cluster, site } = await loadSite(context.services, wanted);
-    const hint = `/backup enable ${wanted.cluster} switches them on. The state before a deploy or an import is among the copies and versions of the site: see /site status ${wanted.cluster}.`;
-    await readBackups(context.services, wanted.cluster, hint);
+    await requireBackups(context.services, wanted.cluster);
     const moment = await settleMoment(context, cluster, site, wanted.time);
     const now = context.services.clock.now();
     const ranges = await Promise.all(sourcesOf(wanted).map((source) => findBackupRange(context, cluster, source)));

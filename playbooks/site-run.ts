@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { ClusterName } from "../src/core/cluster.ts";
-import { OpsError } from "../src/core/errors.ts";
+import { findNearest } from "../src/core/command-words.ts";
+import { MistakeError } from "../src/core/mistake-error.ts";
 import { CommandName, readCommand, SiteName, type HostedSite } from "../src/core/hosted-site.ts";
 import { playbook } from "../src/core/playbook.ts";
 import { copyDays, riskOfLoss, type Consequence } from "../src/core/risk-of-loss.ts";
@@ -10,7 +11,7 @@ import { copyBeforeCommands, describeWayBack, importCopy, nameTime } from "./ste
 import { loadCluster } from "./steps/load-cluster.ts";
 import { runInSite } from "./steps/sites/run-in-site.ts";
 import { nameCopyStep } from "./steps/sites/site-copies.ts";
-import { findSite, loadSite } from "./steps/sites/site-releases.ts";
+import { findSite, loadSite, loadSiteDescription } from "./steps/sites/site-releases.ts";
 
 /** Runs a command that `nonet.yaml` names, as the site's own user, on one web server. */
 export const siteRun = playbook({
@@ -20,9 +21,13 @@ export const siteRun = playbook({
   input: z.object({ cluster: ClusterName, site: SiteName, command: CommandName }),
   risk: "reversible",
 
+  async checkInput(services, { cluster, site, command }) {
+    findCommand(cluster, await loadSiteDescription(services, cluster, site), command);
+  },
+
   async plan(context, { cluster: name, site: wanted, command }) {
     const site = findSite(await loadCluster(context.services, name), wanted);
-    const { words, effect } = findCommand(site, command);
+    const { words, effect } = findCommand(name, site, command);
     const text = words.join(" ");
     const wayBack = effect === "may delete" ? ` ${describeWayBack(context.services, site)}` : "";
     const change = { field: "run", have: null, want: text };
@@ -36,7 +41,7 @@ export const siteRun = playbook({
   async run(run, input) {
     const { cluster: name, command } = input;
     const { cluster, site } = await loadSite(run.services, input);
-    const { words, effect } = findCommand(site, command);
+    const { words, effect } = findCommand(name, site, command);
     const web = await chooseWebServer(run, cluster, site.name);
     const makeCopy = async () => {
       const time = await nameCopyStep(run, () => nameTime(run.services.clock.now()));
@@ -63,17 +68,18 @@ const effects = { reversible: "keeps", outage: "interrupts", dataloss: "may dele
 >;
 
 /** @throws OpsError `no_such_site_command` */
-function findCommand({ name, commands }: HostedSite, wanted: string) {
+function findCommand(cluster: string, { name, commands }: HostedSite, wanted: string) {
   const command = commands[wanted];
   if (command !== undefined) {
     const { run: words, risk } = readCommand(command);
     return { words, effect: effects[risk] };
   }
   const known = Object.keys(commands);
-  throw new OpsError({
+  throw new MistakeError({
     code: "no_such_site_command",
     message: `${name} has no command ${wanted}.`,
     state: "Nothing was changed.",
     hint: `Its commands: ${known.join(", ") || "none"}. They are defined under \`commands\` of the site in nonet.yaml.`,
+    next: findNearest(wanted, known).map((label) => ({ command: `/site run ${cluster} ${name} ${label}`, label })),
   });
 }

@@ -4,6 +4,7 @@ import type { Drawing } from "../../src/core/cards/drawing.ts";
 import type { Json } from "../../src/core/json.ts";
 import { SuggestedCommand } from "../../src/core/action.ts";
 import { playbook, type Access, type HelpfulResult, type PlanContext } from "../../src/core/playbook.ts";
+import type { Services } from "../../src/core/services.ts";
 import { Table } from "../../src/core/cards/table.ts";
 import { pluralize } from "../../src/core/format.ts";
 import { isFine, summarizeFindings, remainingFindings, Finding } from "../../src/checks/finding.ts";
@@ -41,6 +42,7 @@ export function inspection<S extends z.ZodObject<{ cluster: typeof ClusterName }
   readonly access: Access;
   readonly title: string;
   readonly input: S;
+  readonly checkInput?: (services: Services, input: z.infer<S>) => Promise<void>;
   readonly inspect: (context: PlanContext, cluster: Cluster, input: z.infer<S>) => Promise<InspectionReport>;
   /** Offered for problems that neither the state of the cluster nor the report has a command for: `/inspect logs CLUSTER db1`. */
   readonly otherwise: (input: z.infer<S>) => string;

@@ -31,6 +31,12 @@ export interface Playbook<I extends object = object> {
   /** Whether it leaves the nodes of the cluster as they are: it waits for no run that changes them, and none waits for it. */
   readonly isApart?: boolean;
   /**
+   * Refuses input that cannot work, before there is a run: only who typed it gets the error. It answers at once, and asks no
+   * node. `plan` or `run` must refuse the same, because runs also start without a command.
+   * @throws OpsError
+   */
+  checkInput?(services: Services, input: object): Promise<void>;
+  /**
    * Computes the changes without making any. A plan with changes needs approval before `run` begins. It is then computed
    * once more, and needs a new approval if it differs. Where the first one returns an `input` of its own, that counts from then on.
    */
@@ -52,9 +58,13 @@ export type Defaulted = "version" | "cluster";
  * Argument of `playbook`: its `plan` returns only what differs from the defaults, and its results name commands for what may be wrong. Those of
  * extensions need not.
  */
-type PlaybookDefinition<S extends z.ZodObject> = Omit<Playbook<z.infer<S>>, Defaulted | "input" | "plan" | "run"> &
+type PlaybookDefinition<S extends z.ZodObject> = Omit<
+  Playbook<z.infer<S>>,
+  Defaulted | "input" | "checkInput" | "plan" | "run"
+> &
   Partial<Pick<Playbook<z.infer<S>>, Defaulted>> & {
     readonly input: S;
+    checkInput?(services: Services, input: z.infer<S>): Promise<void>;
     readonly plan?: (context: PlanContext, input: z.infer<S>) => Promise<PlanDetails>;
     run(run: Run, input: z.infer<S>): Promise<HelpfulResult>;
   };

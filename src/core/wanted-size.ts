@@ -5,7 +5,9 @@ import { StorageMb, WebCount, type Role } from "./blueprint.ts";
 const planId = /^g\d+-[a-z0-9-]{1,40}$/;
 
 /** Plans with shared processors, the smallest first. */
-const sharedPlans = "g6-nanode-1 g6-standard-1 g6-standard-2 g6-standard-4 g6-standard-6 g6-standard-8".split(" ");
+export const sharedPlans = "g6-nanode-1 g6-standard-1 g6-standard-2 g6-standard-4 g6-standard-6 g6-standard-8".split(
+  " ",
+);
 
 /** The next larger plan; `undefined` for the largest, and for plans of other kinds. */
 export const findLargerPlan = (type: string): string | undefined =>

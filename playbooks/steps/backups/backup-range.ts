@@ -68,12 +68,7 @@ export function checkRange(
 ): void {
   const write = (at: number) => formatMoment({ ...moment, at });
   const refuse = (message: string, hint: string) => new OpsError({ code: "no_backup", message, hint });
-  if (moment.at > now) {
-    throw refuse(
-      `${describeMoment(moment, now).replace(/, [^,]*$/, "")} is in the future.`,
-      `The latest restore point is now, ${write(now)}.`,
-    );
-  }
+  refuseFuture(moment, now);
   const without = ranges.find(({ since, until }) => since === null || until === null);
   if (without !== undefined) {
     throw refuse(
@@ -92,4 +87,14 @@ export function checkRange(
     );
   }
   throw refuse(`The backups begin later than ${write(moment.at)}.`, `The earliest restore point is ${write(first)}.`);
+}
+
+/** @throws OpsError `no_backup` */
+export function refuseFuture(moment: Moment, now: number): void {
+  if (moment.at <= now) return;
+  throw new OpsError({
+    code: "no_backup",
+    message: `${describeMoment(moment, now).replace(/, [^,]*$/, "")} is in the future.`,
+    hint: `The latest restore point is now, ${formatMoment({ ...moment, at: now })}.`,
+  });
 }

@@ -14,7 +14,7 @@ import { siteAnswer } from "../../../src/ops/facts/site-answer.ts";
 import { siteReleases, type SiteReleases } from "../../../src/ops/facts/site-releases.ts";
 import { currentReleaseFile, followedRelease, unpackedRelease } from "../../../src/ops/site-release.ts";
 import { toStepOutcome } from "../converge-step.ts";
-import { loadCluster } from "../load-cluster.ts";
+import { loadBlueprint, loadCluster } from "../load-cluster.ts";
 import { askWebServer, unlessUnreachable } from "./ask-web-server.ts";
 import { describeAnswer, isWell, visitSite } from "./visit-site.ts";
 
@@ -32,6 +32,10 @@ export function findSite({ blueprint: { name, sites } }: Pick<Cluster, "blueprin
     hint: `Its sites: ${sites.map((one) => one.name).join(", ") || "none"}. Add new ones with /site add, or describe them under “sites” of the cluster in nonet.yaml and run /cluster build ${name}.`,
   });
 }
+
+/** A site, also of a cluster that is not built. @throws OpsError `unknown_cluster` or `unknown_site` */
+export const loadSiteDescription = async (services: Services, cluster: string, site: string): Promise<HostedSite> =>
+  findSite({ blueprint: await loadBlueprint({ services }, cluster) }, site);
 
 /** The cluster and the site that a command names. @throws OpsError `unknown_cluster`, `not_built` or `unknown_site` */
 export async function loadSite(services: Services, input: { readonly cluster: string; readonly site: string }) {
