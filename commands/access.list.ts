@@ -4,7 +4,7 @@ import { formatAgo, joinWithAnd } from "../src/core/format.ts";
 
 export default command({
   name: "access list",
-  summary: "List who has rights, with accounts and last use, and whose chat account is closed",
+  summary: "List people with their roles, accounts and last use; flags closed chat accounts",
   access: "admin",
   input: z.object({}),
   async run({ people, services }) {

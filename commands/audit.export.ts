@@ -8,7 +8,7 @@ const maxRecords = 10_000;
 
 export default command({
   name: "audit export",
-  summary: "Print the audit log as JSON lines, from a day or record on",
+  summary: "Export the audit log as JSON lines, optionally from a date or record number",
   access: "admin",
   input: z.object({
     since: z
@@ -22,6 +22,7 @@ export default command({
         ],
         "since is the number of a record, or a time like 2026-01-31 or 2026-01-31T14:00:00Z",
       )
+      .describe("a date, a time in UTC or the number of a record")
       .meta({ examples: ["2026-01-31"] })
       .optional(),
   }),

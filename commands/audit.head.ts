@@ -4,7 +4,7 @@ import { pluralize } from "../src/core/format.ts";
 
 export default command({
   name: "audit head",
-  summary: "Show the newest hash of the audit log, which covers all records before it",
+  summary: "Show the latest hash of the audit log; note it to verify the log later",
   access: "viewer",
   input: z.object({}),
   async run({ audit }) {

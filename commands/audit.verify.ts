@@ -18,7 +18,7 @@ export default command({
     const verification = await audit.verify(hash);
     if (!verification.ok) {
       const { seq, why } = verification;
-      const next = [{ command: `/audit export ${seq}`, label: "Print the log from there on" }];
+      const next = [{ command: `/audit export ${seq}`, label: "Export from that record" }];
       return respond({ ok: false, verdict: `tampered: record ${seq} ${why}`, next, data: { seq, why } });
     }
     const { seq, hash: head } = verification.head;

@@ -10,7 +10,7 @@ import { describeSheet, wordOf } from "../src/core/recovery-sheet.ts";
 
 export default command({
   name: "backup sheet",
-  summary: "Confirm with its word that the recovery sheet is kept; nonet recovery-sheet prints it",
+  summary: "Confirm that you have stored the recovery sheet, which nonet recovery-sheet prints",
   access: "admin",
   input: z.object({
     cluster: ClusterName,
@@ -18,9 +18,9 @@ export default command({
       .string()
       .trim()
       .toLowerCase()
-      .regex(/^[a-z0-9]{6}$/, "the word of a recovery sheet has six letters")
+      .regex(/^[a-z0-9]{6}$/, "the word of a recovery sheet has six letters or digits")
       .optional()
-      .describe("word printed on the sheet")
+      .describe("confirmation word printed on the sheet")
       .meta({ examples: ["k7qp9w"] }),
   }),
   async run({ services, actor, via }, { cluster, word }) {
@@ -31,7 +31,7 @@ export default command({
     if (word === undefined) {
       if (via === "console") {
         const text = describeSheet(access, cluster, new Date(now).toISOString().slice(0, 10));
-        return respond({ ok: true, verdict: "Print this, and keep it elsewhere.", text });
+        return respond({ ok: true, verdict: "Print this, and store it away from this machine.", text });
       }
       throw new OpsError({
         code: "console_only",

@@ -6,7 +6,7 @@ import { loadBlueprint } from "../playbooks/steps/load-cluster.ts";
 
 export default command({
   name: "cluster export",
-  summary: "Print a cluster's blueprint as YAML, without secrets",
+  summary: "Print a cluster's configuration as YAML, without secrets",
   access: "viewer",
   input: z.object({ cluster: ClusterName }),
   async run(context, { cluster }) {

@@ -4,7 +4,7 @@ import { pluralize } from "../src/core/format.ts";
 
 export default command({
   name: "console leave",
-  summary: "End all your sessions at the web console",
+  summary: "Sign out of the web console on all devices",
   access: "anyone",
   input: z.object({}),
   async run({ signIns }) {

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { explainCommands } from "../src/core/command-help.ts";
+import { explainCommands, helpCommandIn } from "../src/core/command-help.ts";
 import { respond, command } from "../src/core/command.ts";
 import { freeText } from "../src/core/option.ts";
 
@@ -10,9 +10,9 @@ export default command({
   input: z.object({
     topic: freeText
       .optional()
-      .describe("a command, or its first word")
+      .describe("a command or a topic")
       .meta({ examples: ["cluster scale"] }),
   }),
   run: ({ commands, via }, { topic = "" }) =>
-    Promise.resolve(respond(explainCommands(commands, topic, via === "slack" ? "/nonet help" : "/help"))),
+    Promise.resolve(respond(explainCommands(commands, topic, helpCommandIn(via)))),
 });

@@ -8,7 +8,7 @@ import { command, respond } from "../src/core/command.ts";
 
 export default command({
   name: "nights skip",
-  summary: "Keep Nonet from starting anything by itself on a cluster tonight",
+  summary: "Turn off unattended actions on one cluster for tonight",
   access: "viewer",
   input: z.object({ cluster: ClusterName }),
   async run(context, { cluster }) {
@@ -21,7 +21,7 @@ export default command({
     await nightSkip.write(snapshots, cluster, { until, by: context.actor });
     return respond({
       ok: true,
-      verdict: `Nonet starts nothing by itself on ${cluster} until ${formatDateTime(until)}; people still can`,
+      verdict: `Nonet starts nothing by itself on ${cluster} until ${formatDateTime(until)}; your commands still work`,
     });
   },
 });

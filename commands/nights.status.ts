@@ -7,7 +7,7 @@ import { command, respond } from "../src/core/command.ts";
 
 export default command({
   name: "nights status",
-  summary: "Show what Nonet may do alone on a cluster, and what it has done",
+  summary: "Show which unattended actions are allowed on a cluster, and which were taken",
   access: "viewer",
   input: z.object({ cluster: ClusterName }),
   async run(context, { cluster }) {

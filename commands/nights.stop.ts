@@ -6,7 +6,7 @@ import { command, respond } from "../src/core/command.ts";
 
 export default command({
   name: "nights stop",
-  summary: "Stop Nonet from starting anything by itself, on all clusters",
+  summary: "Turn off unattended actions on all clusters, whichever you name; for one, use /nights skip",
   access: "viewer",
   input: z.object({ cluster: ClusterName }),
   async run(context, { cluster }) {
@@ -14,10 +14,10 @@ export default command({
     const { snapshots, clock } = context.services;
     await nightStop.write(snapshots, allClusters, {
       at: clock.now(),
-      why: `${context.actor} has stopped all own runs`,
+      why: `${context.actor} has turned off unattended actions`,
     });
     const text =
-      "A run that is under way goes on; its card can cancel it. /nights allow lets Nonet act again, cluster by cluster.";
+      "A run in progress continues unless you cancel it on its card. /nights allow turns unattended actions back on, one cluster at a time.";
     return respond({ ok: true, verdict: "Nonet starts nothing by itself any more, on any cluster", text });
   },
 });

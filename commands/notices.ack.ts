@@ -6,7 +6,7 @@ import { acknowledgeEach } from "./shared/acknowledge.ts";
 
 export default command({
   name: "notices ack",
-  summary: "Acknowledge a notice; for a break-glass approval this is the review",
+  summary: "Acknowledge an alert or notice; for a break-glass approval, this counts as its review",
   // The right depends on the cluster of the notice.
   access: "anyone",
   input: z.object({ id: NoticeId }),

@@ -5,7 +5,7 @@ import { runDetails } from "../src/core/cards/run-details.ts";
 
 export default command({
   name: "runs details",
-  summary: "Show all that a run planned, found and did",
+  summary: "Show everything that a run planned, found and did",
   // The right depends on the cluster of the run.
   access: "anyone",
   input: z.object({ id: RunId }),

@@ -10,7 +10,7 @@ import { selectColumns, type Table } from "../src/core/cards/table.ts";
 
 export default command({
   name: "runs list",
-  summary: "List unfinished runs (the first 30) and the last 20 finished ones",
+  summary: "List unfinished runs (up to 30) and the last 20 finished ones",
   access: "viewer",
   input: z.object({ cluster: ClusterName.optional() }),
   async run(context, { cluster }) {

@@ -4,7 +4,7 @@ import { RunId } from "../src/core/option.ts";
 
 export default command({
   name: "runs retry",
-  summary: "Repeat the command of a run, however it ended",
+  summary: "Run the same command again, even if it succeeded",
   // Takes the right to the command that started the run.
   access: "anyone",
   input: z.object({ id: RunId }),

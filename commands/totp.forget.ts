@@ -3,7 +3,7 @@ import { respond, command } from "../src/core/command.ts";
 
 export default command({
   name: "totp forget",
-  summary: "Delete a person's one-time codes, so that new ones can be set up",
+  summary: "Reset a person's one-time codes, for instance after a lost phone",
   access: "admin",
   input: z.object({
     person: z

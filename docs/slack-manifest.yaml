@@ -20,7 +20,7 @@ features:
       description: Give a command from a thread, where slash commands do not work
   slash_commands:
     - command: /access
-      description: List who has rights, with accounts and last use, and whose chat account is closed
+      description: List people with their roles, accounts and last use; flags closed chat accounts
       usage_hint: list
       should_escape: false
     - command: /audit

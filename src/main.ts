@@ -2,6 +2,7 @@ import { enableCompileCache } from "node:module";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { badUsage } from "./core/command-line.ts";
+import { aliases } from "./core/command-aliases.ts";
 import { describeFailure, toFailure } from "./core/errors.ts";
 import { removeControls } from "./core/format.ts";
 import { isBuiltIn } from "./main/built-in.ts";
@@ -67,7 +68,7 @@ async function explain([first, ...more]: readonly string[]): Promise<string> {
  */
 async function isCommand(name: string, next = ""): Promise<boolean> {
   if (!Object.hasOwn(programs, name)) return (await import("./main/typed-command.ts")).isCommand(name);
-  return isBuiltIn(name, next);
+  return isBuiltIn(name, next) || aliases.has(`${name} ${next}`);
 }
 
 function print(text: string): number {

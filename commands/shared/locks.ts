@@ -1,10 +1,23 @@
 import { respond, type CommandContext, type CommandResult } from "../../src/core/command.ts";
 import { OpsError } from "../../src/core/errors.ts";
+import { MistakeError } from "../../src/core/mistake-error.ts";
 import { isFinished, type RunView } from "../../src/core/run-events.ts";
 import { shortId } from "../../src/core/cards/run-summary.ts";
 import { describeLock, commandLineOf } from "../../src/core/cards/run-queue-position.ts";
 
 const unlockCommand = (cluster: string | null): string => (cluster === null ? "/unfreeze" : `/unlock ${cluster}`);
+
+/** `/freeze status` asks whether there is a freeze, and must not make one. @throws OpsError `bad_input` */
+function refuseQuestion(reason: string | undefined): void {
+  if (!/^(?:status|list|show|info|\?)\??$/i.test(reason ?? "")) return;
+  throw new MistakeError({
+    code: "bad_input",
+    message: `“${reason}” is a question, not a reason.`,
+    state: "No lock was changed.",
+    hint: "/cluster list shows all locks.",
+    next: [{ command: "/cluster list", label: "Show locks" }],
+  });
+}
 
 /** Locks a cluster or, `null`, all. @throws OpsError `already_locked`. */
 export async function lockChanges(
@@ -12,6 +25,7 @@ export async function lockChanges(
   cluster: string | null,
   reason: string,
 ): Promise<CommandResult> {
+  refuseQuestion(reason);
   const existing = await context.runs.lock(cluster, reason);
   if (existing !== undefined) {
     throw new OpsError({
@@ -41,6 +55,7 @@ export async function unlockChanges(
   cluster: string | null,
   reason: string | undefined,
 ): Promise<CommandResult> {
+  refuseQuestion(reason);
   const existing = (await context.services.clusters.locks()).find((lock) => lock.cluster === cluster);
   if (existing !== undefined && existing.actor !== context.actor && reason === undefined) {
     throw new OpsError({

@@ -1,5 +1,6 @@
 import { z } from "zod";
-import type { Access } from "../../src/core/command.ts";
+import type { Access, Command } from "../../src/core/command.ts";
+import { aliasesOf, variantsOf, withoutVariants } from "../../src/core/command-aliases.ts";
 import { examplesOf } from "../../src/core/command-examples.ts";
 import { usage } from "../../src/core/command-options.ts";
 import type { Risk } from "../../src/core/plan.ts";
@@ -24,18 +25,35 @@ const asks: Record<Risk, string> = {
 
 /** The page of the documentation about all commands, as Markdown; written from their own declarations. */
 export function commandsPage({ commands, playbooks }: Declarations): string {
-  const sections = commands.map((command) => {
-    const risk = playbooks.find(({ name }) => name === command.starts)?.risk;
+  const code = (line: string) => `\`${line}\``;
+  const describeRights = ({ access, starts }: Command) => {
+    const risk = playbooks.find(({ name }) => name === starts)?.risk;
+    return `${who[access]}${risk === undefined ? "" : ` ${asks[risk]}`}`;
+  };
+  const sections = withoutVariants(commands).map((command) => {
     const options = optionsOf(command).map((option) => optionRow(option, command.input.shape[option.name] ?? z.any()));
-    const table = options.length === 0 ? "" : `\n${markdownTable([["option", "what", "left out"], ...options])}\n`;
-    return `## ${usage(command)}\n\n${command.summary}.\n\nFor example: ${examplesOf(command)
-      .map((example) => `\`${example}\``)
-      .join(", ")}\n\n${who[command.access]}${risk === undefined ? "" : ` ${asks[risk]}`}\n${table}`;
+    const aliases = aliasesOf(command.name).map((alias) => code(`/${alias}`));
+    const paragraphs = [
+      `## ${usage(command)}`,
+      `${command.summary}.${aliases.length === 0 ? "" : ` Also typed as ${joinWithOr(aliases)}.`}`,
+      `For example: ${examplesOf(command).map(code).join(", ")}`,
+      describeRights(command),
+      ...(options.length === 0 ? [] : [markdownTable([["option", "what", "left out"], ...options])]),
+      ...variantsOf(commands, command).map(
+        (variant) => `Variant ${code(usage(variant))}: ${variant.summary}. ${describeRights(variant)}`,
+      ),
+    ];
+    return `${paragraphs.join("\n\n")}\n`;
   });
   return `# Commands
 
 Words fill the options in their order; \`key=value\` and \`--key value\` name them. Quotes keep a text with blanks
-together. In the usage, an option in brackets may be left out.
+together. In the usage, an option in brackets may be left out. \`web=4\`, \`web to 4\`, \`on prod\` and a closing “please” are
+understood, too.
+
+A mistyped command, name or value starts nothing. Only you see the answer, which offers the nearest command as a button. A
+question such as \`/backup check\` is never answered with a button that changes something, and no button deletes data. Roles
+name a command as its heading does, whichever alias people type; a variant is granted by its own name.
 
 In a shell, \`nonet cluster status prod\` runs one command, in the bot that is running or, if there is none, by itself
 (in a clone: \`bin/nonet\`). \`--yes\` also approves the plan, \`--as USER\` tries the rights of

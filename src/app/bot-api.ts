@@ -10,6 +10,7 @@ import { answerApproval, cancelRun } from "./approvals.ts";
 import { findButton, pressButton } from "./buttons.ts";
 import { completeOption, getCommandForm } from "./completion.ts";
 import { findRun, type BotApiContext, type BotApiOptions } from "./context.ts";
+import { answerMistake } from "./mistakes.ts";
 import { getLastStatus, getOverview, getRun } from "./overview.ts";
 import { createRequestAudit, type ApiRequest } from "./request-audit.ts";
 import { resultOf } from "./results.ts";
@@ -29,15 +30,18 @@ export function createBotApi(options: BotApiOptions): BotApi {
       (next, wrap) => () => wrap(request, next),
       () => requestAudit.recordFailure(request, () => handler(request)),
     )();
+  // Log, metrics and audit log have seen a mistake as an error by then.
+  const handleCommand = <T>(request: ApiRequest, handler: (request: ApiRequest) => Promise<T>) =>
+    handle(request, handler).catch((error: unknown) => answerMistake(error, request.caller));
   return {
     nameOf: authorizer.nameOf,
     isMember: async (identity) => (await options.isMember?.(identity)) ?? true,
     recordDenial: requestAudit.recordDenial,
     commandsFor: context.commandsFor,
     submit: (text, caller) =>
-      handle(createRequest(caller, "call", "Command"), (request) => submitText(context, text, request)),
+      handleCommand(createRequest(caller, "call", "Command"), (request) => submitText(context, text, request)),
     submitForm: (name, values, caller) =>
-      handle(createRequest(caller, "call", "Command"), (request) => submitForm(context, name, values, request)),
+      handleCommand(createRequest(caller, "call", "Command"), (request) => submitForm(context, name, values, request)),
     formFor: (text, caller) => getCommandForm(context, text, caller),
     complete: (question, caller) => completeOption(context, question, caller),
     findButton: (id, messageRef) => findButton(context, id, messageRef),
@@ -45,7 +49,7 @@ export function createBotApi(options: BotApiOptions): BotApi {
       const button = parseActionId(id);
       const kind = button?.action === "acknowledge" ? "acknowledge" : null;
       const request = createRequest(caller, kind, `Button “${button?.action ?? "unknown"}”`, button?.target);
-      return handle(request, () => pressButton(context, id, messageRef, values, request));
+      return handleCommand(request, () => pressButton(context, id, messageRef, values, request));
     },
     getOverview: (caller) => getOverview(context, caller),
     getLastStatus: (cluster, caller) => getLastStatus(context, cluster, caller),

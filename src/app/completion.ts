@@ -10,7 +10,7 @@ import { currentOptionName, optionsOf, type Option } from "../core/option.ts";
 import { isFinished } from "../core/run-events.ts";
 import type { Services } from "../core/services.ts";
 import type { BotApiContext } from "./context.ts";
-import { listNodes } from "./known-names.ts";
+import { listNodes, listSites } from "./known-names.ts";
 import { noticeReadAccess } from "./notice-actions.ts";
 import { findNamed } from "../core/built-in-names.ts";
 
@@ -20,7 +20,7 @@ export function getCommandForm(
   text: string,
   caller: Caller,
 ): CommandForm | undefined {
-  const { command, rest = "" } = attempt(() => findCommand(text, commands, () => [])) ?? {};
+  const { command, rest = "" } = attempt(() => findCommand(text, commands)) ?? {};
   if (command === undefined || rest.trim() !== "") return undefined;
   if (!may(caller, { kind: "use", command, input: null })) return undefined;
   const { name, summary } = command;
@@ -74,7 +74,9 @@ async function valuesOf(
   // Values may depend on other options; the cluster is often left out.
   const others = { ...Object.fromEntries(clusterOptions(command).map((option) => [option, "any"])), ...given };
   const fits = (value: string) => !(name in findOptionProblems(command, { ...others, [name]: value }));
-  const values = choices ?? suggestions?.filter(fits) ?? (await findNames(services, command, about, given));
+  const mayUseOn = (cluster: string) =>
+    may(caller, { kind: "use", command, input: { [clusterOptions(command)[0] ?? ""]: cluster }, partial: true });
+  const values = choices ?? suggestions?.filter(fits) ?? (await findNames(services, command, about, given, mayUseOn));
   return values.filter(isAllowed).map((value) => ({ value, label: value }));
 }
 
@@ -93,12 +95,20 @@ async function listOpen(
   return open.length < 2 ? open : [{ value: "all", label: `all ${open.length}` }, ...open];
 }
 
-/** Clusters, or the nodes of the given one; of all if none is given. */
-async function findNames(services: Services, command: Command, about: Option["about"], given: FormValues) {
-  if (about !== "cluster" && about !== "node") return [];
+/** Clusters, or the sites or nodes of the given one; of all that the caller can use if none is given. */
+async function findNames(
+  services: Services,
+  command: Command,
+  about: Option["about"],
+  given: FormValues,
+  mayUseOn: (cluster: string) => boolean,
+) {
+  if (about !== "cluster" && about !== "site" && about !== "node") return [];
   const clusters = (await services.clusters.list()).toSorted();
   if (about === "cluster") return clusters;
   const [option = ""] = clusterOptions(command);
-  const nodes = clusters.filter((name) => name === (given[option] ?? name)).map((name) => listNodes(services, name));
-  return [...new Set((await Promise.all(nodes)).flat())];
+  const names = clusters
+    .filter((name) => name === (given[option] ?? name) && mayUseOn(name))
+    .map((name) => (about === "site" ? listSites : listNodes)(services, name));
+  return [...new Set((await Promise.all(names)).flat())];
 }

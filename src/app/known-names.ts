@@ -1,82 +1,183 @@
+import { attempt } from "../core/attempt.ts";
 import type { Caller } from "../core/caller.ts";
 import { plannedNodes } from "../core/cluster.ts";
+import { asksAbout, guessCommands, isReadOnly, maxChoices } from "../core/command-guess.ts";
+import { formatCommandLine } from "../core/command-line.ts";
+import { describeGuesses, suggestGuesses } from "../core/command-mistake.ts";
 import { findOptionProblems, formatCommand, type OptionValues } from "../core/command-options.ts";
 import { findNearest } from "../core/command-words.ts";
 import { clusterOptions, type Command } from "../core/command.ts";
 import { OpsError } from "../core/errors.ts";
 import { joinWithOr, toSingleLine } from "../core/format.ts";
+import { SiteName } from "../core/hosted-site.ts";
 import { optionsOf } from "../core/option.ts";
 import type { Result } from "../core/playbook.ts";
+import { listSiteNames } from "../core/served-site.ts";
 import type { Services } from "../core/services.ts";
 import type { BotApiContext } from "./context.ts";
-import { formatCommandLine } from "../core/command-line.ts";
+import { listChangesUnderway } from "./input-check.ts";
+import { getMistakeContext } from "./mistakes.ts";
 
-/** Options whose clusters and nodes exist, or the question what was meant. */
+/** A command as somebody typed it or filled it in. */
+export interface TypedCommand {
+  readonly command: Command;
+  readonly caller: Caller;
+  readonly line: string;
+  /** Its options, if these are the clusters. @throws OpsError `bad_input` */
+  readonly read: (clusters: readonly string[]) => OptionValues;
+}
+
+/** Options whose clusters, sites and nodes exist, or the question what was meant. */
 type Choice =
   | { readonly options: OptionValues; readonly question?: undefined }
   | { readonly options?: undefined; readonly question: Result };
 
-/** With more, a list to read is faster than buttons. */
-const maxChoices = 5;
+/** An option whose value is missing, or none of `names`. */
+interface UnknownName {
+  readonly kind: "cluster" | "site" | "node";
+  readonly option: string;
+  readonly options: OptionValues;
+  readonly names: readonly string[];
+}
 
 /**
  * Completes the cluster of a command: the only one that the caller can use it on needs no name. Names are checked before
  * anything starts, so that a mistyped one concerns nobody else.
  */
-export async function chooseNames(
-  context: BotApiContext,
-  command: Command,
-  caller: Caller,
-  read: (clusters: readonly string[]) => OptionValues,
-): Promise<Choice> {
+export async function chooseNames(context: BotApiContext, typed: TypedCommand): Promise<Choice> {
+  const { command, caller } = typed;
   const [option] = clusterOptions(command);
-  if (option === undefined) return { options: read([]) };
+  if (option === undefined) return { options: typed.read([]) };
   const clusters = await context.services.clusters.list();
-  const choice = chooseCluster(context, command, caller, { option, clusters, options: read(clusters) });
-  const node = optionsOf(command).find(({ about }) => about === "node")?.name ?? "";
-  const { [option]: cluster, [node]: typed } = choice.options ?? {};
-  if (choice.options === undefined || cluster === undefined || typed === undefined) return choice;
-  const names = await listNodes(context.services, cluster);
-  if (names.includes(typed)) return choice;
-  return { question: askWhich("node", command, { option: node, options: choice.options, names }) };
+  const usable = clusters.filter((each) =>
+    context.may(caller, { kind: "use", command, input: { [option]: each }, partial: true }),
+  );
+  const given = await readClusterOrSite(context.services, typed, { option, clusters, usable });
+  const options = completeCluster(command, given, { option, clusters, usable });
+  const cluster = options?.[option];
+  // Who may not use the cluster learns nothing about its names.
+  const unknown =
+    options === undefined
+      ? ({ kind: "cluster", option, options: given, names: usable } as const)
+      : cluster !== undefined && usable.includes(cluster)
+        ? await findUnknownName(context, command, cluster, options)
+        : undefined;
+  return unknown === undefined ? { options: options ?? given } : { question: await ask(context, typed, unknown) };
 }
 
-function chooseCluster(
-  { may }: BotApiContext,
-  command: Command,
-  caller: Caller,
-  typed: { readonly option: string; readonly clusters: readonly string[]; readonly options: OptionValues },
-): Choice {
-  const { option, clusters, options } = typed;
+interface ClusterNames {
+  readonly option: string;
+  readonly clusters: readonly string[];
+  /** Those that the caller can use the command on. */
+  readonly usable: readonly string[];
+}
+
+/**
+ * The options. Where the cluster may be left out, a first word that names no cluster is read as the site. In
+ * `/site deploy prod shop` it is a cluster all the same, unless it is near a site, or what follows cannot be one.
+ */
+async function readClusterOrSite(services: Services, { command, read }: TypedCommand, known: ClusterNames) {
+  const options = read(known.clusters);
+  const all = known.option in options ? [] : optionsOf(command);
+  const site = all.find(({ about }) => about === "site")?.name ?? "";
+  const word = options[site];
+  if (word === undefined) return options;
+  const sites = (await Promise.all(known.usable.map((cluster) => listSites(services, cluster)))).flat();
+  const shifted = sites.includes(word) ? undefined : attempt(() => read([...known.clusters, word]));
+  if (shifted?.[known.option] !== word) return options;
+  const next = shifted[site];
+  if (next === undefined) return findNearest(word, known.usable).length > 0 ? shifted : options;
+  if (findNearest(next, sites).length > 0) return shifted;
+  const isNoSite = !SiteName.safeParse(next).success || all.some(({ choices }) => choices?.includes(next) === true);
+  return isNoSite || findNearest(word, sites).length > 0 ? options : shifted;
+}
+
+/** The options with a cluster that exists, or that needs no name; `undefined` if people have to be asked. */
+function completeCluster(command: Command, options: OptionValues, known: ClusterNames): OptionValues | undefined {
+  const { option, clusters, usable } = known;
   const name = options[option];
   const isOptional = command.input.shape[option]?.safeParse(undefined).success === true;
   const isRequired = optionsOf(command).some((each) => each.name === option && each.required);
-  if (name === undefined ? isOptional || isRequired : clusters.includes(name)) return { options };
-  const names = clusters.filter((each) =>
-    may(caller, { kind: "use", command, input: { [option]: each }, partial: true }),
-  );
-  const [first, ...others] = names;
+  if (name === undefined ? isOptional || isRequired : clusters.includes(name)) return options;
+  const [first, ...others] = usable;
   if (first === undefined) throw noClusterError(clusters.length);
   const withFirst = { ...options, [option]: first };
   // What else is missing is said first.
   const isIncomplete = Object.keys(findOptionProblems(command, withFirst)).length > 0;
-  if (name === undefined && (others.length === 0 || isIncomplete)) return { options: withFirst };
-  return { question: askWhich("cluster", command, { option, options, names }) };
+  if (name !== undefined) return undefined;
+  return others.length === 0 || isIncomplete ? withFirst : undefined;
+}
+
+/** The site or node that the cluster does not have. A site that a run is about to add counts as there. */
+async function findUnknownName(context: BotApiContext, command: Command, cluster: string, options: OptionValues) {
+  for (const { name: option, about: kind } of optionsOf(command)) {
+    const name = options[option];
+    if (name === undefined || (kind !== "site" && kind !== "node")) continue;
+    const names = await (kind === "site" ? listSites : listNodes)(context.services, cluster);
+    if (names.includes(name)) continue;
+    const underway = kind === "site" ? await listChangesUnderway(context, cluster) : [];
+    if (underway.some(({ input }) => Reflect.get(Object(input), "site") === name)) continue;
+    return { kind, option, options, names } satisfies UnknownName;
+  }
+  return undefined;
+}
+
+/** Asks what was meant: another name or, as in `/cluster status db1` and `/cluster upgrade status`, another command. */
+async function ask(context: BotApiContext, { command, caller, line }: TypedCommand, unknown: UnknownName) {
+  const name = unknown.options[unknown.option];
+  const known = await getMistakeContext(context, caller);
+  const isQuestion = name !== undefined && !isReadOnly(command) && asksAbout(line, known, command);
+  const isNear = name === undefined || findNearest(name, unknown.names).length > 0;
+  const guesses = isQuestion || !isNear ? guessCommands(line, known, command) : [];
+  const explainsName = guesses.some((guess) => guess.command !== command && !guess.unused.includes(name ?? ""));
+  if (!isQuestion && !explainsName) {
+    const answer = await askWhichNames(context, command, unknown);
+    // In `/cluster scale database 4`, no other cluster makes a command of the rest.
+    const needsMore = unknown.kind === "cluster" && answer.next?.length === 0 && command.playbook?.risk !== "dataloss";
+    if (!needsMore || guesses.length === 0) return answer;
+  }
+  const verdict = `${describeUnknown(command, unknown)}${describeGuesses(guesses, known.helpCommand)}`.trim();
+  return { ok: false, verdict, next: suggestGuesses(guesses, known) };
+}
+
+/** Where only one cluster can be meant, a site or node that it lacks is corrected in the same answer. */
+async function askWhichNames(context: BotApiContext, command: Command, unknown: UnknownName): Promise<Result> {
+  const { kind, option, options } = unknown;
+  const [cluster, ...others] = kind === "cluster" ? findMeant(unknown) : [];
+  const second =
+    cluster === undefined || others.length > 0
+      ? undefined
+      : await findUnknownName(context, command, cluster, { ...options, [option]: cluster });
+  if (second === undefined) return askWhich(command, unknown);
+  const { verdict, ...result } = askWhich(command, second);
+  return { ...result, verdict: describeUnknown(command, unknown) + verdict };
+}
+
+/** The names near the typed one, or the only one there is. */
+function findMeant({ option, options, names }: UnknownName): readonly string[] {
+  const name = options[option];
+  const near = name === undefined ? [] : findNearest(name, names);
+  return near.length === 0 && name !== undefined && names.length === 1 ? names : near;
+}
+
+function describeUnknown(command: Command, { kind, option, options }: UnknownName): string {
+  const name = options[option];
+  if (name === undefined) return "";
+  const cluster = options[clusterOptions(command)[0] ?? ""];
+  return `${kind === "site" ? `${cluster} has` : "There is"} no ${kind} ${toSingleLine(name, 40)}. `;
 }
 
 /** Asks which name was meant. Buttons give the command with it, unless more is missing or it deletes data. */
-function askWhich(
-  kind: "cluster" | "node",
-  command: Command,
-  typed: { readonly option: string; readonly options: OptionValues; readonly names: readonly string[] },
-): Result {
-  const { option, options, names } = typed;
+function askWhich(command: Command, unknown: UnknownName): Result {
+  const { kind, option, options, names } = unknown;
   const name = options[option];
-  const near = name === undefined ? [] : findNearest(name, names);
-  const meant = near.length === 0 && name !== undefined && names.length === 1 ? names : near;
+  const problem = describeUnknown(command, unknown);
+  if (names.length === 0) return { ok: false, verdict: `${problem}It has no sites yet; /site add adds one.`, next: [] };
+  const meant = findMeant(unknown);
   // In `/lock new disk`, the first word belongs to the text.
-  const text = optionsOf(command).find(({ about }) => about === "prose")?.name;
-  const isText = text !== undefined && meant.length > near.length;
+  const [, following] = optionsOf(command);
+  const text = kind === "cluster" && following?.about === "prose" ? following.name : undefined;
+  const isText = text !== undefined && meant.length > findNearest(name ?? "", names).length;
   const complete = (label: string): OptionValues => ({
     ...options,
     [option]: label,
@@ -88,11 +189,14 @@ function askWhich(
   const next = choices
     .filter((label) => choices.length <= maxChoices && canRun(label))
     .map((label) => ({ command: formatCommand(command, complete(label)), label }));
-  const problem = name === undefined ? "" : `There is no ${kind} ${toSingleLine(name, 40)}. `;
   const guess = isText && next[0] !== undefined ? next[0].command : joinWithOr(meant);
   const question = meant.length === 0 ? `Which ${kind}: ${joinWithOr(names)}?` : `Did you mean ${guess}?`;
   return { ok: false, verdict: problem + question, next };
 }
+
+/** The names of a cluster's sites. */
+export const listSites = async ({ clusters }: Services, cluster: string): Promise<readonly string[]> =>
+  listSiteNames(await clusters.blueprint(cluster));
 
 /** The nodes of a cluster, also those that exist only in its blueprint or only at the provider. */
 export async function listNodes({ clusters }: Services, cluster: string): Promise<readonly string[]> {

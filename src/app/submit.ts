@@ -1,17 +1,22 @@
 import { clustersOf } from "../auth/evaluate.ts";
 import type { FormValues, SubmitResult } from "../core/bot-api.ts";
 import type { AuditedRequest } from "../core/request.ts";
-import { formatCommand, normalizeOptions, validateOptions, type OptionValues } from "../core/command-options.ts";
-import { findCommand, readOptions } from "../core/command-parser.ts";
-import type { Command } from "../core/command.ts";
-import type { Card } from "../core/cards/card.ts";
+import { formatCommand, normalizeOptions, validateOptions } from "../core/command-options.ts";
+import { attempt } from "../core/attempt.ts";
+import { helpCommandIn } from "../core/command-help.ts";
+import { unknownCommandError } from "../core/command-mistake.ts";
+import { findAliased, findCommand, readOptions } from "../core/command-parser.ts";
+import type { Command, CommandResult } from "../core/command.ts";
 import { commandLineOf } from "../core/cards/run-queue-position.ts";
 import { describeStanding } from "../core/cards/run-standing.ts";
-import { OpsError } from "../core/errors.ts";
+import { OpsError, toFailure } from "../core/errors.ts";
+import { MistakeError } from "../core/mistake-error.ts";
 import type { Result } from "../core/playbook.ts";
 import { createCommandContext, getOwnChannels, startRun } from "./command-context.ts";
 import type { BotApiContext } from "./context.ts";
-import { chooseNames } from "./known-names.ts";
+import { checkInput } from "./input-check.ts";
+import { chooseNames, type TypedCommand } from "./known-names.ts";
+import { askPrivately, correctOptions, getMistakeContext } from "./mistakes.ts";
 import type { ApiRequest } from "./request-audit.ts";
 import { resultCard } from "./results.ts";
 import { findNamed, toBuiltInLine } from "../core/built-in-names.ts";
@@ -21,10 +26,12 @@ const readAccess: ReadonlySet<Command["access"]> = new Set(["anyone", "viewer"])
 
 /** See `BotApi.submit`. */
 export async function submitText(context: BotApiContext, text: string, request: ApiRequest): Promise<SubmitResult> {
-  const parsed = findCommand(text, context.commands, () => context.commandsFor(request.caller));
+  const { caller } = request;
+  const parsed = attempt(() => findCommand(text, context.commands));
+  if (parsed === undefined) throw unknownCommandError(text, await getMistakeContext(context, caller));
   const { command } = parsed;
   const read = (clusters: readonly string[]) => normalizeOptions(command, readOptions(parsed, clusters));
-  return useCommand(context, command, text, read, request);
+  return useCommand(context, { command, caller, line: text, read }, request);
 }
 
 /** See `BotApi.submitForm`. */
@@ -34,43 +41,31 @@ export async function submitForm(
   values: FormValues,
   request: ApiRequest,
 ): Promise<SubmitResult> {
-  const command = findNamed(context.commands, name);
+  const command = findNamed(context.commands, name) ?? findAliased(context.commands, name);
   if (command === undefined) throw new OpsError({ code: "unknown_command", message: `There is no command /${name}.` });
-  return useCommand(context, command, formatCommand(command, values), () => normalizeOptions(command, values), request);
+  const read = () => normalizeOptions(command, values);
+  return useCommand(context, { command, caller: request.caller, line: formatCommand(command, values), read }, request);
 }
 
-async function useCommand(
-  context: BotApiContext,
-  command: Command,
-  title: string,
-  read: (clusters: readonly string[]) => OptionValues,
-  request: ApiRequest,
-): Promise<SubmitResult> {
-  const { allow, engine, requestAudit } = context;
-  const { caller } = request;
-  const isRead = readAccess.has(command.access);
+async function useCommand(context: BotApiContext, typed: TypedCommand, request: ApiRequest): Promise<SubmitResult> {
+  const { allow, engine } = context;
+  const { command, caller } = typed;
+  const title = typed.line.replace(/^\/help(?= |$)/, helpCommandIn(caller.via));
   // Checked twice, because errors about options are only for people who may use the command.
   request.audited = { kind: "call", cluster: null, data: { command: command.name }, understood: false };
   allow(caller, { kind: "use", command, input: null });
-  const { options, question } = await chooseNames(context, command, caller, read);
-  if (question !== undefined) {
-    const card: Card = { ...resultCard(title, question), state: "asking" };
-    return { kind: "answer", card, result: question, shared: false };
-  }
-  const input = await hideAddress(context, validateOptions(command, options));
+  const { given, question } = await readInput(context, typed);
+  if (question !== undefined) return askPrivately(title, question);
+  const input = await hideAddress(context, given);
   request.audited = toAuditedCommand(command, input);
   const actor = allow(caller, { kind: "use", command, input });
-  // With a full disk people can still read; a change that cannot be recorded is not made.
-  await requestAudit.record(request).catch((error: unknown) => {
-    if (!isRead) throw error;
+  const result = await carryOut(context, command, { input, actor }, request).catch((error: unknown) => {
+    if (!(error instanceof MistakeError)) throw error;
+    throw new MistakeError(qualifySuggestions(context, command, { ...toFailure(error), next: error.next }));
   });
-  const result =
-    command.playbook === undefined
-      ? await command.run(createCommandContext(context, command, caller, actor), input)
-      : await startRun(context, command.playbook, input, caller, actor);
   if (result.kind === "result") {
     const answer = qualifySuggestions(context, command, result.result);
-    return { kind: "answer", card: resultCard(title, answer), result: answer, shared: !isRead };
+    return { kind: "answer", card: resultCard(title, answer), result: answer, shared: !readAccess.has(command.access) };
   }
   const { runId, joined = false } = result;
   for (const channelRef of getOwnChannels(caller)) await engine.placements.show(runId, channelRef);
@@ -80,8 +75,42 @@ async function useCommand(
   return { kind: "run", runId, known: { title: commandLineOf(run), standing } };
 }
 
+/** Records a command that is allowed, and runs its code or starts its playbook. */
+async function carryOut(
+  context: BotApiContext,
+  command: Command,
+  { input, actor }: { readonly input: object; readonly actor: string },
+  request: ApiRequest,
+): Promise<CommandResult> {
+  const { caller } = request;
+  if (command.playbook !== undefined) await checkInput(context, command.playbook, input);
+  // With a full disk people can still read; a change that cannot be recorded is not made.
+  await context.requestAudit.record(request).catch((error: unknown) => {
+    if (!readAccess.has(command.access)) throw error;
+  });
+  return command.playbook === undefined
+    ? command.run(createCommandContext(context, command, caller, actor), input)
+    : startRun(context, command.playbook, input, caller, actor);
+}
+
+/** The input of a command, or the question which name was meant. @throws MistakeError `bad_input` */
+async function readInput(context: BotApiContext, typed: TypedCommand) {
+  const { command, caller, line } = typed;
+  try {
+    const { options, question } = await chooseNames(context, typed);
+    return question === undefined ? { given: validateOptions(command, options) } : { question };
+  } catch (error) {
+    if (toFailure(error).code !== "bad_input") throw error;
+    throw correctOptions(error, line, command, await getMistakeContext(context, caller));
+  }
+}
+
 /** What a command of Nonet suggests is a command of Nonet, also where an extension has its name. */
-function qualifySuggestions({ commands, extension }: BotApiContext, command: Command, result: Result): Result {
+function qualifySuggestions<T extends Pick<Result, "next">>(
+  { commands, extension }: BotApiContext,
+  command: Command,
+  result: T,
+): T {
   if (result.next === undefined || extension?.commands.includes(command) === true) return result;
   return { ...result, next: result.next.map((next) => ({ ...next, command: toBuiltInLine(commands, next.command) })) };
 }

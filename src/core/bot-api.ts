@@ -95,7 +95,7 @@ export interface BotApi {
   recordDenial(caller: Caller, reason: string): Promise<void>;
   /** The commands that the caller can use, for help and completion. */
   commandsFor(caller: Caller): readonly Command[];
-  /** Runs a command as it was typed. @throws OpsError */
+  /** Runs a command as it was typed. Where there are buttons, a mistake that they can mend is an answer. @throws OpsError */
   submit(text: string, caller: Caller): Promise<SubmitResult>;
   /** Runs a command whose options were filled in one by one. @throws OpsError */
   submitForm(name: string, values: FormValues, caller: Caller): Promise<SubmitResult>;

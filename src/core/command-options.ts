@@ -1,9 +1,10 @@
-import { cleanWord, removeInvisible } from "./command-words.ts";
+import { cleanWord, maxWordLength, removeInvisible } from "./command-words.ts";
 import type { Command } from "./command.ts";
 import { OpsError } from "./errors.ts";
-import { joinWithOr, toSingleLine } from "./format.ts";
+import { joinWithAnd, joinWithOr, toSingleLine } from "./format.ts";
 import {
   currentOptionName,
+  exampleValueOf,
   freeText,
   optionsOf,
   takesSeveralEntries,
@@ -38,8 +39,12 @@ export const inputError = (command: Command, message: string): OpsError =>
 export const acceptsWord = (command: Command, option: string, word: string): boolean =>
   acceptedWord(command, option, word) !== undefined;
 
+/** Prose and long texts are taken as they are or not at all: cleaning would shorten them and lower their case. */
 function acceptedWord({ input }: Command, option: string, word: string): string | undefined {
-  return [word, cleanWord(word)].find((each) => input.shape[option]?.safeParse(each).success);
+  const schema = input.shape[option];
+  if (schema === undefined) return undefined;
+  const isWord = unwrapOptional(schema) !== freeText && word.length <= maxWordLength;
+  return (isWord ? [word, cleanWord(word)] : [word]).find((each) => schema.safeParse(each).success);
 }
 
 /** Leaves out the lines that are empty or comments, as in a crontab or php.ini. */
@@ -105,11 +110,57 @@ function describeValue({ kind, choices, min, max, description }: Option): string
 export function validateOptions(command: Command, values: OptionValues): object {
   const parsed = command.input.safeParse(values);
   if (parsed.success) return parsed.data;
-  throw inputError(command, Object.values(findOptionProblems(command, values)).join(" "));
+  const problems = findOptionProblems(command, values);
+  const missing = optionsOf(command).filter(({ name }) => name in problems && values[name] === undefined);
+  const wrong = Object.entries(problems).filter(([name]) => missing.every((option) => option.name !== name));
+  // An example with a wrong value in it would be none.
+  const example = formatExample(
+    command,
+    Object.fromEntries(Object.entries(values).filter(([name]) => !(name in problems))),
+  );
+  const sentences = wrong.map(([, problem]) => problem);
+  if (missing.length === 0) throw inputError(command, sentences.join(" "));
+  const hint = `Add ${joinWithAnd(missing.map(nameOption))}: ${example}`;
+  throw new OpsError({ code: "bad_input", message: sentences.join(" ") || `/${command.name} is incomplete.`, hint });
+}
+
+/** For options whose names are no nouns. */
+const optionNouns = new Map([
+  ["about", "the alerts"],
+  ["for", "a duration"],
+  ["from", "a source"],
+  ["to", "a destination"],
+]);
+
+/** `a reason`, `an id`. */
+const nameOption = ({ name }: Option): string =>
+  optionNouns.get(name) ?? `${/^[aeio]/.test(name) ? "an" : "a"} ${name}`;
+
+/**
+ * The command with these options, and examples for the required others. Names are never made up, because people copy the
+ * line: `/node reboot NODE`.
+ */
+export function formatExample(command: Command, values: OptionValues): string {
+  const options = optionsOf(command);
+  const examples = options
+    .filter(({ required }) => required)
+    .map((option) => {
+      const { name, about } = option;
+      const example = about === null || about === "prose" ? exampleValueOf(option) : name;
+      return [name, example === name ? name.toUpperCase() : example] as const;
+    });
+  const all: OptionValues = { ...Object.fromEntries(examples), ...values };
+  // A cluster that is left out changes the place of no other option.
+  const leftOut = options.find(({ name, about }) => about === "cluster" && !(name in all))?.name;
+  const shape = Object.fromEntries(Object.entries(command.input.shape).filter(([name]) => name !== leftOut));
+  return formatCommand({ name: command.name, input: { shape } }, all);
 }
 
 /** The command as one would type it: `/failover db prod to=db2`. */
-export function formatCommand({ name, input }: Command, values: OptionValues): string {
+export function formatCommand(
+  { name, input }: { readonly name: string; readonly input: Pick<Command["input"], "shape"> },
+  values: OptionValues,
+): string {
   let isInOrder = true;
   const words = Object.entries(input.shape).flatMap(([option, schema]) => {
     const value = values[option];

@@ -1,11 +1,11 @@
 import { ClusterName } from "./cluster.ts";
 import { acceptsWord, inputError, isKeyword, normalizeOptions, type OptionValues } from "./command-options.ts";
-import { cleanWord, findNearest } from "./command-words.ts";
+import { cleanWord } from "./command-words.ts";
 import type { Command } from "./command.ts";
 import { OpsError } from "./errors.ts";
 import { currentOptionName, freeText, optionsOf, takesSeveralWords, unwrapOptional } from "./option.ts";
-import { joinWithOr } from "./format.ts";
-import { qualifyName } from "./built-in-names.ts";
+import { aliases } from "./command-aliases.ts";
+import { findBuiltIn, qualifyName } from "./built-in-names.ts";
 
 /**
  * Splits what a person typed into words: blanks separate, quotes group.
@@ -37,52 +37,95 @@ export interface ParsedCommand {
 }
 
 /**
- * Finds the command in `/cluster build demo`. `/cluster help`, `/cluster build --help` and the like are `/help`.
- * @throws OpsError `unknown_command`, with the nearest name among the `usable` ones.
+ * Finds the command in `/cluster build demo`, by its name or else by an alias. `/cluster help`, `/cluster build --help` and
+ * the like are `/help`.
+ * @throws OpsError `unknown_command`
  */
-export function findCommand(
-  text: string,
-  commands: readonly Command[],
-  usable: () => readonly Command[],
-): ParsedCommand {
+export function findCommand(text: string, commands: readonly Command[]): ParsedCommand {
   const words = [...text.matchAll(/\S+/g)].filter(([word]) => cleanWord(word) !== "");
   // In Slack, all commands can follow /nonet; people type that elsewhere, too.
   const [first, second] = words;
-  if (cleanWord(first?.[0] ?? "") === "nonet")
-    return findCommand(second ? text.slice(second.index) : "help", commands, usable);
+  if (cleanWord(first?.[0] ?? "") === "nonet") return findCommand(second ? text.slice(second.index) : "help", commands);
   const typed = words.map(([word]) => cleanWord(word));
   const help = commands.find(({ name }) => name === "help");
   if (help !== undefined && asksForHelp(typed, commands)) return { command: help, rest: typed.slice(0, -1).join(" ") };
-  const byName = commands.map((command) => ({ command, parts: command.name.split(" ") }));
-  const byQualifiedName = commands.map((command) => ({ command, parts: qualifyName(command.name).split(" ") }));
-  const [found] = [...byName, ...byQualifiedName]
-    .filter(({ parts }) => parts.every((part, at) => part === typed[at]))
-    .toSorted((a, b) => b.parts.length - a.parts.length);
-  if (found === undefined) throw unknownCommand(typed, usable());
+  const byName = commands.flatMap((command) =>
+    [command.name, qualifyName(command.name)].map((name) => ({ command, name })),
+  );
+  const findLongest = (named: readonly NamedCommand[]) =>
+    named
+      .map(({ command, name }) => ({ command, parts: name.split(" ") }))
+      .filter(({ parts }) => parts.every((part, at) => part === typed[at]))
+      .toSorted((a, b) => b.parts.length - a.parts.length)[0];
+  const found = findLongest(byName) ?? findLongest(listAliased(commands));
+  if (found === undefined)
+    throw new OpsError({ code: "unknown_command", message: `There is no command /${typed.slice(0, 2).join(" ")}.` });
   const last = words[found.parts.length - 1];
   return { command: found.command, rest: last === undefined ? "" : text.slice(last.index + last[0].length) };
 }
+
+/** A command, and a name that it can be typed by. */
+interface NamedCommand {
+  readonly command: Command;
+  readonly name: string;
+}
+
+/** The aliases of these commands, but for those that an extension has as a name, or as a part of one. */
+export function listAliased(commands: readonly Command[]): NamedCommand[] {
+  const overlaps = (one: string, other: string) => `${one} `.startsWith(`${other} `);
+  return [...aliases].flatMap(([name, own]) => {
+    const command = findBuiltIn(commands, own);
+    const isTaken = commands.some((each) => overlaps(each.name, name) || overlaps(name, each.name));
+    return command === undefined || isTaken ? [] : [{ command, name }];
+  });
+}
+
+/** The command that has this alias. */
+export const findAliased = (commands: readonly Command[], alias: string): Command | undefined =>
+  listAliased(commands).find(({ name }) => name === alias)?.command;
 
 /** Whether the last word asks for help; after options, only `--help` does. */
 function asksForHelp(typed: readonly string[], commands: readonly Command[]): boolean {
   const last = typed.at(-1) ?? "";
   const before = typed.slice(0, -1).join(" ");
   if (last === "--help") return true;
-  return ["help", "-h"].includes(last) && commands.some(({ name }) => name === before || name.startsWith(`${before} `));
+  if (!["help", "-h"].includes(last)) return false;
+  return aliases.has(before) || commands.some(({ name }) => name === before || name.startsWith(`${before} `));
 }
 
 /** A word that changes nothing: `please`, `:fire:`, `!`. */
-const politeness = /^(please|pls|thanks|:[\w+-]+:|[^\p{L}\p{N}]+)$/iu;
+const politeness = /^((please|pls|thanks)[.,!?]*|:[\w+-]+:|[^\p{L}\p{N}]+)$/iu;
+
+/** Words that change nothing at the end of a line, but may be a value elsewhere. */
+const politeEnding =
+  /(?:(?:^|\s)(?:please|pls|plz|thanks(?: a lot)?|thank you|thx|ty|cheers|(?:right )?now|asap|for me)[.,!?]*)+$/i;
+
+/** Characters that are searched for it. */
+const maxEndingLength = 60;
+
+/** Words that lead up to a value: `web to 4`, `for 30m`, `on prod`. */
+const linkingWords: ReadonlySet<string> = new Set(["at", "for", "from", "in", "of", "on", "to", "with"]);
 
 /**
  * Reads the options that follow the name of a command. Of `clusters`, the existing ones, none needs to be named: then the
  * first word belongs to the next option, unless all words only fit with it as a cluster, which is a mistyped one then.
  * @throws OpsError `bad_input`
  */
-export function readOptions(parsed: ParsedCommand, clusters: readonly string[]): OptionValues {
+export function readOptions(typed: ParsedCommand, clusters: readonly string[]): OptionValues {
+  const parsed = removePoliteEnding(typed, clusters);
   const [word = ""] = parsed.rest.trimStart().split(/\s/, 1);
   const withWord = [...clusters, cleanWord(word)];
   return readInOrder(parsed, !fitsWith(parsed, clusters) && fitsWith(parsed, withWord) ? withWord : clusters);
+}
+
+/** Prose keeps it, and so does a command that needs the word. */
+function removePoliteEnding(parsed: ParsedCommand, clusters: readonly string[]): ParsedCommand {
+  const { command, rest } = parsed;
+  const ending = politeEnding.exec(rest.trimEnd().slice(-maxEndingLength))?.[0];
+  if (ending === undefined || clusters.includes(ending.trim())) return parsed;
+  if (Object.values(command.input.shape).some((schema) => unwrapOptional(schema) === freeText)) return parsed;
+  const shorter = { command, rest: rest.trimEnd().slice(0, -ending.length) };
+  return fitsWith(shorter, clusters) || !fitsWith(parsed, clusters) ? shorter : parsed;
 }
 
 /** Whether a command can be used as it was typed, if these are the clusters. */
@@ -119,8 +162,13 @@ function readInOrder({ command, rest: typed }: ParsedCommand, clusters: readonly
     const { word, rest } = firstWord(left) ?? { word: "", rest: "" };
     const named = /^(?:--)?([a-z][a-zA-Z]*)=(.*)$/s.exec(word) ?? /^--([a-z][a-zA-Z]*)$/.exec(word);
     const key = named?.[1] === undefined ? next : currentOptionName(named[1], shape);
-    if (named === null && ((isKeyword(cleanWord(word), next) && rest.trim() !== "") || politeness.test(word))) {
+    if (named === null && (politeness.test(word) || leadsToValue(command, { word, rest }, next, clusters))) {
       left = rest.trimStart();
+      continue;
+    }
+    // In `web=4`, the key is a value itself.
+    if (named !== null && key !== undefined && !Object.hasOwn(shape, key) && isChoice(command, key)) {
+      left = `${key} ${named[2] ?? ""} ${rest}`.trim();
       continue;
     }
     if (key === undefined) throw problem(`“${word}” is one word too many.`);
@@ -134,6 +182,23 @@ function readInOrder({ command, rest: typed }: ParsedCommand, clusters: readonly
     left = whole.rest.trimStart();
   }
   return options;
+}
+
+const isChoice = (command: Command, word: string): boolean =>
+  optionsOf(command).some(({ choices }) => choices?.includes(word) === true);
+
+/** Whether a word only announces the value that follows; `next` is the option that would get it otherwise. */
+function leadsToValue(
+  command: Command,
+  { word, rest }: NonNullable<ReturnType<typeof firstWord>>,
+  next: string | undefined,
+  clusters: readonly string[],
+): boolean {
+  const [link, following] = [cleanWord(word), cleanWord(rest.trimStart().split(/\s/, 1)[0] ?? "")];
+  if (rest.trim() === "") return false;
+  if (isKeyword(link, next)) return true;
+  if (!linkingWords.has(link) || clusters.includes(link)) return false;
+  return clusters.includes(following) || (next !== undefined && !acceptsWord(command, next, word));
 }
 
 /** The words of one value, up to what belongs to another option. */
@@ -170,27 +235,4 @@ function findNextOption(
   // An option that takes any word would take a mistyped cluster.
   const isPicky = !acceptsWord(command, second, "any word?");
   return isKeyword(cleanWord(word), second) || (isPicky && acceptsWord(command, second, word)) ? second : first;
-}
-
-/** Says that there is no such command, and which one was probably meant. */
-export function unknownCommand(typed: readonly string[], commands: readonly Command[]): OpsError {
-  const text = typed.slice(0, 2).join(" ");
-  const further = commands.flatMap(({ name }) => (name.startsWith(`${text} `) ? [name.slice(text.length + 1)] : []));
-  if (further.length > 0) {
-    const message = `/${text} needs one more word: ${joinWithOr(further)}.`;
-    return new OpsError({ code: "unknown_command", message, hint: `For example: /${text} ${further[0]}` });
-  }
-  const names = commands.map(({ name }) => name);
-  const [first = ""] = typed;
-  const guesses = [
-    ...names.filter((name) => name.split(" ").every((part) => typed.includes(part))),
-    ...findNearest(text, names),
-    ...findNearest(first, names),
-    ...names.filter((name) => name.endsWith(` ${first}`)),
-  ];
-  return new OpsError({
-    code: "unknown_command",
-    message: `There is no command /${text}.${guesses[0] === undefined ? "" : ` Did you mean /${guesses[0]}?`}`,
-    hint: "/help lists all commands.",
-  });
 }

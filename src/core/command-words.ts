@@ -7,15 +7,21 @@ const invisible = /[\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}]/gu;
 /** The text that a person sees. */
 export const removeInvisible = (text: string): string => text.replaceAll(invisible, "");
 
+/** Characters of the longest word that can be a name. */
+export const maxWordLength = 200;
+
 /** A typed word as it is meant: `Demo?`, `` `demo` `` and `ｄｅｍｏ` are `demo`. */
 export const cleanWord = (word: string): string =>
-  removeInvisible(word.slice(0, 200).normalize("NFKC")).replaceAll(wrapping, "").toLowerCase();
+  removeInvisible(word.slice(0, maxWordLength).normalize("NFKC")).replaceAll(wrapping, "").toLowerCase();
 
 /** The names that were probably meant: one letter in four may be wrong, and two swapped ones count as one. */
 export function findNearest(word: string, names: readonly string[]): string[] {
+  const typed = word.slice(0, 50);
+  const toleranceOf = (name: string) => Math.max(1, Math.floor(name.length / 4));
   const near = names
-    .map((name) => ({ name, distance: editDistance(word.slice(0, 50), name) }))
-    .filter(({ name, distance }) => distance <= Math.max(1, Math.floor(name.length / 4)));
+    .filter((name) => Math.abs(name.length - typed.length) <= toleranceOf(name))
+    .map((name) => ({ name, distance: editDistance(typed, name) }))
+    .filter(({ name, distance }) => distance <= toleranceOf(name));
   const least = Math.min(...near.map(({ distance }) => distance));
   return near.filter(({ distance }) => distance === least).map(({ name }) => name);
 }

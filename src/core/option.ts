@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { ClusterName } from "./cluster.ts";
 import { describeHiddenCharacter } from "./hidden-character.ts";
+import { SiteName } from "./hosted-site.ts";
 import { namesListed } from "./listed.ts";
 import type { Risk } from "./plan.ts";
 
@@ -9,12 +10,12 @@ export const freeText = z
   .string()
   .trim()
   .min(1, "the text is missing")
-  .max(500, "the text can have at most 500 characters")
+  .max(500, "the text can have at most 500 characters; shorten it")
   .superRefine((text, context) => {
     const message = describeHiddenCharacter(text);
     if (message !== null) context.addIssue({ code: "custom", message });
   })
-  .describe("text up to the end of the line");
+  .describe("free text, to the end of the line");
 
 /** Metadata of an option whose value may have several words: it takes them up to the next option, also without quotes. */
 export const severalWords = { words: "several" } as const;
@@ -67,7 +68,7 @@ export interface Option {
   /** Usual values, for completion. */
   readonly suggestions?: readonly string[];
   /** What it names, for completion; `prose` is free text. */
-  readonly about: "cluster" | "node" | "run" | "notice" | "review" | "prose" | null;
+  readonly about: "cluster" | "site" | "node" | "run" | "notice" | "review" | "prose" | null;
 }
 
 /** The parts of a JSON Schema that are used here. */
@@ -88,13 +89,33 @@ interface Declaration {
   readonly playbook?: { readonly risk: Risk } | undefined;
 }
 
+/** Reading a schema takes longer than the rest of a command. */
+const declaredOptions = new WeakMap<Declaration["input"], readonly Option[]>();
+
 /** The options of a command in the order of their declaration. */
 export function optionsOf({ input, playbook }: Declaration): Option[] {
-  return Object.entries(input.shape).map(([name, schema]) => {
-    const option = optionOf(name, schema);
-    return option.about === "cluster" && playbook?.risk !== "dataloss" ? { ...option, required: false } : option;
-  });
+  const options =
+    declaredOptions.get(input) ?? Object.entries(input.shape).map(([name, schema]) => optionOf(name, schema));
+  declaredOptions.set(input, options);
+  return options.map((option) =>
+    option.about === "cluster" && playbook?.risk !== "dataloss" ? { ...option, required: false } : option,
+  );
 }
+
+/** What stands in examples for values that differ everywhere. */
+const exampleNames: Readonly<Record<NonNullable<Option["about"]>, string>> = {
+  cluster: "prod",
+  site: "shop",
+  node: "db1",
+  run: "1f6f2f0c",
+  notice: "all",
+  review: "all",
+  prose: "database upgrade",
+};
+
+/** A value of an option, for examples; its name where nothing tells one. */
+export const exampleValueOf = ({ example, choices, about, name }: Option): string =>
+  example ?? choices?.at(-1) ?? (about === null ? name : exampleNames[about]);
 
 /** Options that were renamed: the old name is accepted where a command has no other option of that name. */
 const deprecatedNames: Readonly<Record<string, string>> = { name: "cluster" };
@@ -142,6 +163,7 @@ const declaredBound = (bound: number | undefined): number | null =>
 
 function aboutOf(declared: z.ZodType): Option["about"] {
   if (declared === ClusterName) return "cluster";
+  if (declared === SiteName) return "site";
   if (declared === RunId) return "run";
   if (declared === NoticeId) return "notice";
   if (declared === ReviewId) return "review";

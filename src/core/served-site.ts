@@ -42,6 +42,10 @@ export function listServedSites({ site, sites }: Pick<Blueprint, "site" | "sites
   return [...hosted, { ...single, sender: senderAt("noreply", domains), hourlyMails: usualHourly, isCached: false }];
 }
 
+/** What people call the sites of a cluster; none if there is no such cluster. */
+export const listSiteNames = (blueprint: Blueprint | undefined): string[] =>
+  blueprint === undefined ? [] : listServedSites(blueprint).map(({ name }) => name);
+
 /** @throws OpsError `unknown_site` */
 export function findServedSite(blueprint: Blueprint, wanted: string): ServedSite {
   const sites = listServedSites(blueprint);

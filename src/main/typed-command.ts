@@ -1,5 +1,6 @@
 import { resultCard } from "../app/results.ts";
 import { terminal } from "../chat/console/prompt.ts";
+import { aliases } from "../core/command-aliases.ts";
 import { explainCommands } from "../core/command-help.ts";
 import { cardLines } from "../render/terminal.ts";
 import { loadCommands } from "./load-commands.ts";
@@ -13,7 +14,7 @@ import { isBuiltIn } from "./built-in.ts";
  */
 export async function isCommand(text: string): Promise<boolean> {
   const [word = ""] = text.trim().split(" ", 1);
-  if (word.startsWith("/") || isBuiltIn(word)) return true;
+  if (word.startsWith("/") || isBuiltIn(word) || aliases.has(word)) return true;
   const words = (await loadCommands()).map(({ name }) => name.split(" ", 1)[0] ?? "");
   if (words.includes(word)) return true;
   throw unknownProgram(word, words);

@@ -1,5 +1,7 @@
 import { ApplicationCommandOptionType, InteractionContextType } from "discord.js";
 import { z } from "zod";
+import { menuAliases } from "../../core/command-aliases.ts";
+import { listAliased } from "../../core/command-parser.ts";
 import type { Command } from "../../core/command.ts";
 import type { FormValues } from "../../core/bot-api.ts";
 import { OpsError } from "../../core/errors.ts";
@@ -51,11 +53,21 @@ export interface DiscordCommand {
  * @throws OpsError `bad_command` that names what Discord would reject.
  */
 export function discordCommands(commands: readonly Command[]): DiscordCommand[] {
-  const byFirst = Map.groupBy(commands, ({ name }) => name.split(" ")[0] ?? name);
+  const byFirst = Map.groupBy(withAliases(commands), ({ name }) => name.split(" ")[0] ?? name);
   const registered = [...byFirst].map(([first, group]) => discordCommand(first, group));
   for (const command of registered) checkLimits(command);
   if (registered.length > 100) throw badCommand("There are more than 100 commands", "Discord allows 100.");
   return registered;
+}
+
+/** The commands, and those with an alias for menus once more under that: Discord sends only what is registered. */
+function withAliases(commands: readonly Command[]): Command[] {
+  const inMenu = Object.values(menuAliases).flat();
+  const aliased = listAliased(commands).filter(({ name }) => inMenu.includes(name));
+  return [
+    ...commands,
+    ...aliased.map(({ command, name }) => ({ ...command, name, summary: `Same as /${command.name}` })),
+  ];
 }
 
 function discordCommand(name: string, group: readonly Command[]): DiscordCommand {

@@ -7,6 +7,8 @@ import {
 } from "discord.js";
 import type { SubmitResult } from "../../core/bot-api.ts";
 import { shortId } from "../../core/cards/run-summary.ts";
+import { findAliased } from "../../core/command-parser.ts";
+import type { Command } from "../../core/command.ts";
 import { withTimeout } from "../../core/with-timeout.ts";
 import { declaredName, readCommandOptions } from "./commands.ts";
 import type { Incoming, DiscordContext } from "./context.ts";
@@ -34,7 +36,7 @@ export async function handleSlashCommand(
   const invoked = commandOf(interaction);
   const run = () => {
     const { api, commands } = context;
-    const command = commands.find(({ name }) => name === invoked.name);
+    const command = findInvoked(commands, invoked.name);
     const values = replaceMentions(readCommandOptions(invoked, command), interaction, api);
     return api.submitForm(invoked.name, values, incoming.caller);
   };
@@ -46,13 +48,16 @@ export async function handleSlashCommand(
   });
 }
 
+const findInvoked = (commands: readonly Command[], invoked: string): Command | undefined =>
+  commands.find(({ name }) => name === invoked) ?? findAliased(commands, invoked);
+
 /** Suggests values for an option; none to people without access to the command, or when it takes too long. */
 export async function suggestValues(
   { commands, api }: DiscordContext,
   { interaction, caller }: Incoming<AutocompleteInteraction>,
 ): Promise<void> {
   const invoked = commandOf(interaction);
-  const command = commands.find(({ name }) => name === invoked.name);
+  const command = findInvoked(commands, invoked.name);
   const focused = invoked.options.find((option) => option.focused === true);
   if (command === undefined || focused === undefined)
     return void (await sendFirstAnswer(interaction, () => interaction.respond([])));

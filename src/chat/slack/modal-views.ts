@@ -53,7 +53,7 @@ export function commandModal(
 /** A form for a whole command line, for threads, where Slack allows no slash commands. */
 export function commandLineModal(metadata: string): ModalView {
   const block: InputBlock = {
-    ...inputBlock(lineField, { label: "Command", hint: "/help lists all commands.", required: true }),
+    ...inputBlock(lineField, { label: "Command", hint: "/nonet help lists all commands.", required: true }),
     element: {
       type: "plain_text_input",
       action_id: lineField,

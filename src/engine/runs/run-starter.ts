@@ -44,6 +44,6 @@ function noSuchPlaybook(name: string): OpsError {
     code: "no_such_playbook",
     message: `This version of Nonet has no playbook ${name}.`,
     state: "Nothing was started.",
-    hint: "/help lists all commands.",
+    hint: "Type the command that does this today; the help lists all.",
   });
 }

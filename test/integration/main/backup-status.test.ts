@@ -23,7 +23,7 @@ const access: BackupAccess = {
 const { commands } = await openRegistry(null);
 /** Whether people could give a command as it is offered. */
 function isComplete(text: string): boolean {
-  const parsed = findCommand(text, commands, () => commands);
+  const parsed = findCommand(text, commands);
   return parsed.command.input.safeParse(readOptions(parsed, ["demo"])).success;
 }
 

@@ -7,7 +7,7 @@ import { readConfig } from "../../../src/main/config.ts";
 import type { Card } from "../../../src/core/cards/card.ts";
 import { consoleCaller } from "../../../src/core/caller.ts";
 import type { Blueprint } from "../../../src/core/cluster.ts";
-import { OpsError } from "../../../src/core/errors.ts";
+import { describeFailure, OpsError, toFailure } from "../../../src/core/errors.ts";
 import type { Observed } from "../../../src/core/fact.ts";
 import type { Result } from "../../../src/core/playbook.ts";
 import type { Clock, Services } from "../../../src/core/services.ts";
@@ -180,6 +180,13 @@ export async function openHarness(extensions: string | null = null, usual = (blu
       const submitted = await bot.api.submit(text, consoleCaller(machineOwner));
       if (submitted.kind === "run") throw new Error(`${text} started a run`);
       return submitted;
+    },
+    /** What a mistake is answered with. Fails if it becomes a run. */
+    async refuse(text: string): Promise<string> {
+      const submitted = await bot.api.submit(text, consoleCaller(machineOwner)).catch(toFailure);
+      if ("code" in submitted) return describeFailure(submitted);
+      if (submitted.kind === "run") throw new Error(`${text} started a run`);
+      return submitted.result.verdict;
     },
     /** What a machine is to the provider. */
     async machine(name: string) {

@@ -70,7 +70,7 @@ describe("logs", () => {
     ["/site logs shop slow since 2099-01-01 10:00", "is in the future"],
     ["/site logs shop slow since 40 days ago", "Logs are kept for 30 days"],
   ])("%s is refused", async ([text = "", why]) => {
-    expect((await type(text)).result.verdict).toContain(why);
+    expect(await harness.refuse(text)).toContain(why);
   });
 
   test("the status of one site has its last ten minutes, a picture, its storage and its mail", async () => {
@@ -177,11 +177,9 @@ describe("changes", () => {
     expect(JSON.stringify((await type(`/site change blog cron="${pasted}"`)).asked)).toMatch(
       /0 3 \* \* \* php night\.php\W.*0 4 \* \* \* php morning\.php/,
     );
-    expect((await type("/site change blog domains=shop.example.org")).result.verdict).toContain(
-      "already a domain of shop",
-    );
-    expect((await type(`/site change blog php="memory_limit = 256MB"`)).result.verdict).toContain("write 256M");
-    expect((await type("/site change shop check=/up")).result.verdict).toContain("shop is described in nonet.yaml");
+    expect(await harness.refuse("/site change blog domains=shop.example.org")).toContain("already a domain of shop");
+    expect(await harness.refuse(`/site change blog php="memory_limit = 256MB"`)).toContain("write 256M");
+    expect(await harness.refuse("/site change shop check=/up")).toContain("shop is described in nonet.yaml");
   });
 
   test("workers that were set in chat outlive a restart, until the file names others", async () => {

@@ -102,8 +102,8 @@ test("Discord takes a command of the extension that is the first word of Nonet's
   const { commands, extension } = await openRegistry(folder);
   const names = discordCommands(separateFirstWords(commands, extension.commands)).map(({ name }) => name);
   expect(names).toEqual(expect.arrayContaining(["mail", "nonet-mail", "backup", "nonet-backup"]));
-  const runId = getRunId(await bot.api.submitForm("nonet-mail list", { cluster: "demo", site: "shop" }, caller));
-  expect((await bot.api.getRun(runId, caller)).playbook).toBe("mail list");
+  const runId = getRunId(await bot.api.submitForm("nonet-mail test", { to: "ops@example.org" }, caller));
+  expect((await bot.api.getRun(runId, caller)).playbook).toBe("mail test");
 });
 
 test("a bot that starts has a notice for each name", async () => {

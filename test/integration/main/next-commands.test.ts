@@ -14,7 +14,7 @@ const looks = ["all", "drbd", "iptables", "nagios", "pacemaker", "replication", 
 
 /** Whether people could give a command as it is offered. */
 function isComplete(text: string): boolean {
-  const parsed = findCommand(text, commands, () => commands);
+  const parsed = findCommand(text, commands);
   return parsed.command.input.safeParse(readOptions(parsed, ["demo"])).success;
 }
 

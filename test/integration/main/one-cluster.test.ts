@@ -29,8 +29,10 @@ describe("with one cluster, no command needs its name", () => {
   });
 
   it("but to delete it does", async () => {
-    await expect(harness.start("/cluster destroy")).rejects.toThrow("cluster is missing");
-    await expect(harness.start("/node confirm-dead db1")).rejects.toThrow("cluster is missing");
+    await expect(harness.start("/cluster destroy")).rejects.toMatchObject({
+      hint: "Add a cluster: /cluster destroy CLUSTER",
+    });
+    await expect(harness.start("/node confirm-dead db1")).rejects.toThrow("is incomplete");
   });
 });
 
@@ -56,18 +58,16 @@ describe("what cannot be done is answered to the one who typed it", () => {
   it.each([
     [
       "/cluster scale demo web three",
-      "count is 2 to 20 web servers, a Linode plan such as g6-standard-4, or a storage size such as 100GB, not “three”.",
+      "count is 2 to 20 web servers, a Linode plan such as g6-standard-4, or a storage size such as 100GB, not “three”. Usage: /cluster scale [cluster] ROLE COUNT",
     ],
-    ["/cluster scale", /^role is missing: lb, web, db, nfs, or admin\. count is missing: 2 to 20 web servers, /],
-    ["/node reboot", "node is missing: name of a node, such as db1."],
-    ["/notices mute demo", /^for is missing: duration, such as 30m.* about is missing: .* reason is missing: /],
-    ["/cluster status demo twice", "“twice” is one word too many."],
-  ])("%s", async (text, message) => {
-    await expect(harness.ask(text)).rejects.toMatchObject({
-      message: typeof message === "string" ? message : expect.stringMatching(message),
-      hint: expect.stringMatching(/^Usage: \//),
-    });
-  });
+    ["/cluster scale", "/cluster scale is incomplete. Add a role and a count: /cluster scale demo web 4"],
+    ["/node reboot", "/node reboot is incomplete. Add a node: /node reboot demo NODE"],
+    ["/cluster status demo twice", "“twice” is one word too many. Did you mean /cluster status demo?"],
+    ["/cluster scale db g6-standrad-4", "there is no plan g6-standrad-4; did you mean g6-standard-4?"],
+    ["/cluster grow", "To have 3 for good, run /cluster scale demo web 3."],
+    ["/site deploy blgo", "demo has no site blgo. It has no sites yet; /site add adds one."],
+    ["/freeze status", "“status” is a question, not a reason. No lock was changed."],
+  ])("%s", async (text, answer) => expect(await harness.refuse(text)).toContain(answer));
 
   it("leaves no run and no notice behind", async () => {
     const { result } = await harness.ask("/notices list");
@@ -79,19 +79,11 @@ describe("what cannot be done is answered to the one who typed it", () => {
 describe("help is whole", () => {
   const usages = async (text: string) => (await harness.ask(text)).result.table?.rows.map(([usage]) => usage);
 
-  it("begins with the ten usual commands, and names all others", async () => {
+  it("begins with the eight main commands, and names the topics", async () => {
     const { result, shared } = await harness.ask("/help");
     expect(shared).toBe(false);
-    expect(result.table?.rows).toHaveLength(10);
-    expect(result.table?.rows[0]).toEqual(["/cluster build", expect.any(String)]);
-    expect(result.text?.split("\n")).toEqual(
-      expect.arrayContaining([
-        expect.stringMatching(/^\/runs cancel, .*, show$/),
-        "/totp enroll, forget",
-        "/unfreeze",
-        "/unlock",
-      ]),
-    );
+    expect(result.table?.rows).toHaveLength(8);
+    expect(result.text).toMatch(/^site +add, deploy, restore/m);
   });
 
   it.each(["/help runs", "/runs help", "/runs --help", "/HELP Runs"])("%s explains a group", async (text) => {
@@ -110,12 +102,12 @@ describe("help is whole", () => {
   );
 
   it("can be asked for with a capital, as phones type it", async () => {
-    expect((await harness.ask("Help")).result.table?.rows).toHaveLength(10);
+    expect((await harness.ask("Help")).result.table?.rows).toHaveLength(8);
     expect((await harness.type("Cluster status Demo.")).card.title).toBe("/cluster status demo");
   });
 
   it.each([
-    ["build the cluster", "There is no command /build the. Did you mean /cluster build?"],
+    ["upgrade the cluster", "There is no command /upgrade the. Did you mean /cluster upgrade demo?"],
     ["no", "There is no command /no."],
     ["ok", "There is no command /ok."],
   ])("guesses what “%s” means, or does not", async (text, message) => {
@@ -123,6 +115,6 @@ describe("help is whole", () => {
   });
 
   it("guesses what a topic means", async () => {
-    await expect(harness.ask("/help cluser")).rejects.toThrow("There is no command /cluser.");
+    expect(await usages("/help cluser")).toContain("/cluster build [cluster]");
   });
 });

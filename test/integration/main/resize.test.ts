@@ -18,7 +18,7 @@ const refusal = async (text: string) => {
 it("refuses what cannot work before anybody approves it", async () => {
   await expect(harness.start("/cluster scale demo web huge")).rejects.toThrow("a Linode plan such as g6-standard-4");
   expect(await refusal("/cluster scale demo db g6-standard-1")).toContain("The db nodes of demo are g6-standard-1");
-  expect(await refusal("/cluster scale demo db g6-standard-3")).toContain("there is no plan g6-standard-3");
+  expect(await harness.refuse("/cluster scale demo db g6-standard-3")).toContain("there is no plan g6-standard-3");
   const full = [{ path: "/", device: "/dev/sda", bytes: { total: 50e9, free: 10e9 }, inodes: null, writable: "yes" }];
   Object.assign(harness.script(), { facts: { "file systems": full } });
   expect(await refusal("/cluster scale demo db g6-nanode-1")).toContain("Its files take 40.0 GB, too much");

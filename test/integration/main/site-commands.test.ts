@@ -48,11 +48,8 @@ test.each([
   ["/site run demo shop gone", "Its commands: clear-cache, fails, restart"],
   ["/site deploy demo blog", "blog has no repository"],
   ["/site import demo shop ../../etc/passwd", "an archive is an address"],
-])("%s is refused before anything changes", async (text, reason) => {
-  harness.resetScript();
-  const said = await harness.type(text).then(({ card, result }) => JSON.stringify([card, result]), String);
-  expect(said).toContain(reason);
-  expect(harness.script().changes).toEqual([]);
+])("%s makes no run", async (text, reason) => {
+  expect(await harness.refuse(text)).toContain(reason);
 });
 
 test("commands that the configuration names run once, and show what they said", async () => {

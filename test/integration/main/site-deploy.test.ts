@@ -151,13 +151,17 @@ test("an earlier release comes back", async () => {
   expect(await current()).toContain("main");
 });
 
-test.each([
-  ["/site deploy demo blog", "demo has no site blog"],
-  ["/site rollback demo shop 2020-01-01-000000", "shop has no release 2020-01-01-000000"],
-])("%s is refused before anything changes", async (text, reason) => {
-  const refused = await harness.type(text);
+test("a site that does not exist makes no run", async () => {
+  expect(await harness.refuse("/site deploy demo blog")).toContain("demo has no site blog");
+});
+
+test("a release that does not exist is refused before anything changes, and is no incident", async () => {
+  const listNotices = async () => (await harness.ask("/notices list")).result.data;
+  const before = await listNotices();
+  const refused = await harness.type("/site rollback demo shop 2020-01-01-000000");
   expect(refused.result.ok).toBe(false);
-  expect(JSON.stringify(refused.card)).toContain(reason);
+  expect(JSON.stringify(refused.card)).toContain("shop has no release 2020-01-01-000000");
+  expect(await listNotices()).toEqual(before);
 });
 
 test("a web server that is new serves the current release before balancers use it", async () => {

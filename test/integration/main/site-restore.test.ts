@@ -94,11 +94,16 @@ const note = (since: string, until: string) => ({
 const notes = { logs: note("2026-12-01T00:00:00Z", "2026-12-02T00:00:00Z") };
 
 test.each([
-  ["blog 2099-01-01 18:00 UTC", {}, "is in the future"],
+  ["blog 2099-01-01 18:00 UTC", "is in the future"],
+  ["gone 10:32", "demo has no site gone"],
+])("/site restore %s makes no run", async (text, reason) => {
+  expect(await harness.refuse(`/site restore ${text}`)).toContain(reason);
+});
+
+test.each([
   ["blog 2026-11-30 18:00 UTC", {}, "The earliest restore point is 2026-12-01 00:00:00 +00:00"],
   ["blog 2026-12-01 18:00 UTC", { files: undefined }, "There is no complete backup of the files yet"],
   ["shop before the last release", {}, "shop has no release"],
-  ["gone 10:32", {}, "demo has no site gone"],
 ])("/site restore %s is refused before anything changes", async (text, more, reason) => {
   harness.script().facts = { "backup notes": { ...notes, files: notes.logs, ...more } };
   const { card, asked } = await harness.type(`/site restore ${text}`);
@@ -129,8 +134,7 @@ test("a moment that the backups have only after one more is worth the wait", asy
 
 test("a cluster without backups says how it gets them", async () => {
   await harness.vault().backups.save("demo", null);
-  const { card } = await harness.type("/site restore blog 10:32");
-  expect(JSON.stringify(card)).toContain("/backup enable demo");
+  expect(await harness.refuse("/site restore blog 10:32")).toContain("/backup enable demo");
 });
 
 test("the moment before the last release is the second in which that began", async () => {

@@ -211,20 +211,21 @@ it("shows the secret of one-time codes at the console only, once", async () => {
 
 it("explains the options of a command only to people who can use it", async () => {
   await expect(api.submit("/cluster restart prod twice", slack("U4"))).rejects.toMatchObject({ code: "forbidden" });
-  await expect(api.submit("/cluster restart prod twice", slack("U1"))).rejects.toMatchObject({ code: "bad_input" });
+  await expect(api.submit("/cluster restart prod twice", console("al"))).rejects.toMatchObject({ code: "bad_input" });
 });
 
 it("lists, completes and suggests only commands that the caller can use", async () => {
   const helped = async (caller: Parameters<BotApi["submit"]>[1]) => {
     const submitted = await api.submit("/help", caller);
-    return submitted.kind === "answer" ? submitted.result.text?.split("\n") : [];
+    return submitted.kind === "answer" ? submitted.result.text?.match(/^\w+(?= )/gm) : [];
   };
-  expect(await helped(slack("U4"))).toEqual(["/help", "/totp enroll", "/cluster scale"]);
-  expect(await helped(slack("U4", null))).toEqual(["/help", "/totp enroll"]);
-  const all = ["/help", "/reviews list, ack", "/totp enroll", "/cluster scale, restart"];
-  expect(await helped(slack("U1"))).toEqual(all);
+  expect(await helped(slack("U4"))).toEqual(["cluster", "access"]);
+  expect(await helped(slack("U4", null))).toEqual(["access"]);
   await expect(api.submit("/help", slack("U9"))).rejects.toMatchObject({ code: "forbidden" });
-  await expect(api.submit("/cluster restrat prod", slack("U1"))).rejects.toThrow("Did you mean /cluster restart?");
+  expect(await api.submit("/cluster restrat prod", slack("U1"))).toMatchObject({
+    shared: false,
+    card: { actions: [{ id: "command:/cluster restart prod" }] },
+  });
   await expect(api.submit("/cluster restrat prod", slack("U4"))).rejects.toThrow(/no command \/cluster restrat\.$/);
 });
 

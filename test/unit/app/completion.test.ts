@@ -26,9 +26,9 @@ it("completes options and offers forms only for commands that the caller can use
   expect(api.formFor("/cluster restart", slack("U1"))).toBeUndefined();
   expect(api.formFor("/runs list", slack("U1"))).toBeUndefined();
   await expect(api.submit("/cluster", slack("U1"))).rejects.toThrow("/cluster needs one more word: restart or wipe.");
-  await expect(api.submitForm("cluster restart", { name: "prod", speed: "9" }, slack("U1"))).rejects.toThrow(
-    "no option “speed”",
-  );
+  expect(await api.submitForm("cluster restart", { name: "prod", speed: "9" }, slack("U1"))).toMatchObject({
+    result: { verdict: "There is no option “speed”. Did you mean /cluster restart prod?" },
+  });
 });
 
 it("shows only runs and clusters that the caller can see", async () => {

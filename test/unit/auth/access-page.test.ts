@@ -35,7 +35,7 @@ function callerOf(name: string, where: string): Caller {
 function whatOf(text: string): RequestedAction {
   const approval = /^approve (\w+) on (\w+)(?: asked by (\w+))?$/.exec(text);
   if (approval === null) {
-    const parsed = findCommand(text.replaceAll("`", ""), commands, () => []);
+    const parsed = findCommand(text.replaceAll("`", ""), commands);
     const { command } = parsed;
     return {
       kind: "use",

@@ -11,8 +11,8 @@ import { commands } from "../../../src/main/registry.ts";
 /** A phone shows about 30 lines of 40 columns. */
 const phone = { lines: 30, columns: 40 };
 
-async function helpCard(via: Caller["via"], allowed: readonly Command[] = commands) {
-  const answer = await help.run?.({ via, commands: allowed } as CommandContext, {});
+async function helpCard(via: Caller["via"], allowed: readonly Command[] = commands, topic = "") {
+  const answer = await help.run?.({ via, commands: allowed } as CommandContext, { topic });
   if (answer?.kind !== "result") throw new Error("help has no result");
   return resultCard("/help", answer.result);
 }
@@ -37,16 +37,16 @@ it("fits on two screens of a phone, in Discord, Slack and the console", async ()
   const inConsole = cardLines(await helpCard("console"), { width: 80, color: false, now: 0 }).join("\n");
   for (const text of [inDiscord, inSlack, inConsole]) {
     expect(text).toContain("/cluster build");
-    expect(text).toContain("/totp enroll, forget");
+    expect(text).toContain("people, sign-in, audit");
     expect(linesOnPhone(text)).toBeLessThan(2 * phone.lines);
   }
   // Lines of prose, because columns would wrap.
-  expect(inDiscord.match(/^\*\*\/(cluster|failover|inspect|node|runs) \w+\*\* {2}\w.*$/gm)).toHaveLength(10);
+  expect(inDiscord.match(/^\*\*\/(cluster|failover|inspect) [\w ]+\*\* {2}\w.*$/gm)).toHaveLength(8);
 });
 
 it("says how to ask for more, which is /nonet help in Slack", async () => {
-  expect((await helpCard("discord")).verdict).toMatch(/^\/help WORD /);
-  expect((await helpCard("slack")).verdict).toMatch(/^\/nonet help WORD /);
+  expect((await helpCard("discord")).verdict).toMatch(/^\/help TOPIC /);
+  expect((await helpCard("slack")).verdict).toMatch(/^\/nonet help TOPIC /);
 });
 
 it("names no command that the person may not use", async () => {
@@ -60,4 +60,36 @@ it("names no command that the person may not use", async () => {
 it("breaks no word at 80 columns", async () => {
   const lines = cardLines(await helpCard("console"), { width: 80, color: false, now: 0 });
   expect(lines.filter((line) => line.length > 80)).toEqual([]);
+});
+
+it("begins with the eight main commands, as they can be typed", async () => {
+  expect((await helpCard("discord")).table?.rows.map(([example]) => example)).toEqual([
+    ...["/cluster build", "/cluster status", "/cluster scale web 4", "/failover db", "/failover lb"],
+    ...["/inspect all", "/inspect iptables", "/inspect replication"],
+  ]);
+});
+
+it("leads through its topics to every command, and to a variant through the command that it varies", async () => {
+  const topics = (await helpCard("slack")).text?.split("\n").slice(1) ?? [];
+  const cards = await Promise.all(topics.map((line) => helpCard("slack", commands, line.split(" ", 1)[0])));
+  const listed = cards.flatMap(({ table }) => table?.rows.map(([usage]) => `${usage} `) ?? []);
+  const unlisted = commands.filter(({ name }) => !listed.some((usage) => usage.startsWith(`/${name} `)));
+  const names = ["cluster grow", "freeze", "help", "runs details", "runs retry", "unfreeze"];
+  expect(unlisted.map(({ name }) => name)).toEqual(names);
+  expect((await helpCard("slack", commands, "lock")).text).toContain("/freeze REASON…: Lock all clusters");
+});
+
+it("lists a variant for somebody who may use only that", async () => {
+  const allowed = commands.filter(({ name }) => name === "freeze");
+  expect((await helpCard("slack", allowed, "locks")).table?.rows).toEqual([["/freeze REASON…", expect.any(String)]]);
+});
+
+it.each([
+  ["inspect firewall", /^\/inspect iptables /],
+  ["rollback", /^\/site rollback /],
+  ["backups", /^7 commands; \/nonet help COMMAND/],
+  ["me please", /^\/nonet help TOPIC/],
+  ["help", /^\/nonet help \[topic…\]/],
+])("understands the topic “%s”", async (topic, verdict) => {
+  expect((await helpCard("slack", commands, topic)).verdict).toMatch(verdict);
 });

@@ -8,7 +8,7 @@ it.each(commands)("the examples of /$name are right", (command) => {
   const examples = examplesOf(command);
   expect(examples.length).toBeGreaterThan(0);
   for (const example of examples) {
-    const parsed = findCommand(example, commands, () => commands);
+    const parsed = findCommand(example, commands);
     expect(parsed.command).toBe(command);
     expect(() => validateOptions(command, readOptions(parsed, ["prod"]))).not.toThrow();
   }

@@ -4,6 +4,7 @@ import { ClusterName } from "../../../src/core/cluster.ts";
 import { respond, clusterOptions, command, type Command } from "../../../src/core/command.ts";
 import { currentOptionName, freeText } from "../../../src/core/option.ts";
 import { normalizeOptions, usage, validateOptions } from "../../../src/core/command-options.ts";
+import { unknownCommandError } from "../../../src/core/command-mistake.ts";
 import { findCommand, readOptions, splitWords } from "../../../src/core/command-parser.ts";
 
 const scale = command({
@@ -34,7 +35,7 @@ const failover = command({
 });
 const all = [scale, list, lock, failover];
 const parse = (text: string, clusters: readonly string[] = [], commands: readonly Command[] = all) => {
-  const found = findCommand(text, commands, () => commands);
+  const found = findCommand(text, commands);
   return validateOptions(found.command, normalizeOptions(found.command, readOptions(found, clusters)));
 };
 
@@ -62,7 +63,7 @@ describe("reading a command", () => {
   );
   it.each([
     ["/cluster scale prod 1", "count"],
-    ["/cluster scale prod", "count"],
+    ["/cluster scale prod", "incomplete"],
     ["/cluster scale prod 4 because 5", "one word too many"],
     ["/cluster scale prod size=4", "no option “size”"],
     ["/cluster scale prod name=prod", "given twice"],
@@ -80,7 +81,7 @@ describe("reading a command", () => {
     ["/lock cluster=prod --reason new disk", "new disk"],
     ["/lock prod", undefined],
   ])("lets free text take the rest of the line: %s", (text, reason) => {
-    if (reason === undefined) expect(() => parse(text)).toThrow(/cluster|reason/);
+    if (reason === undefined) expect(() => parse(text)).toThrow("/lock is incomplete.");
     else expect(parse(text)).toEqual({ cluster: "prod", reason });
   });
   it.each([
@@ -96,18 +97,19 @@ describe("reading a command", () => {
     "does not take it for more: %s",
     (text) => expect(() => parse(text)).toThrow(/to: it is lb1 or lb2|one word too many/),
   );
+  const answer = (text: string, commands: readonly Command[] = all) =>
+    unknownCommandError(text, { commands, names: new Map(), helpCommand: "/help" }).message;
   it.each([
     ["/cluster lsit", "/cluster list"],
     ["/clsuter list", "/cluster list"],
-    ["/lokc prod new disk", "/lock"],
+    ["/lokc prod new disk", "/lock prod new disk"],
     ["list the cluster", "/cluster list"],
-    ["list", "/cluster list"],
-  ])("guesses what was meant by %s", (text, meant) => expect(() => parse(text)).toThrow(`Did you mean ${meant}?`));
+  ])("guesses what was meant by %s", (text, meant) => expect(answer(text)).toContain(`Did you mean ${meant}?`));
   it.each(["no", "ok", "yes", "n", "/frobnicate"])("does not guess wildly: %s", (text) =>
-    expect(() => parse(text)).toThrow(/no command \/\w+\.$/),
+    expect(answer(text)).toMatch(/no command \/\w+\.$/),
   );
   it("suggests only what may be suggested", () =>
-    expect(() => findCommand("/cluster lsit", [scale, list], () => [scale])).toThrow(/no command \/cluster lsit\.$/));
+    expect(answer("/cluster lsit", [scale])).toBe("There is no command /cluster lsit."));
 });
 
 it("shows optional options in brackets", () => {
@@ -144,12 +146,18 @@ describe("what is wrong is said in words for people", () => {
   it.each([
     ["/drain demo three db1", "count is a number from 2 to 9, not “three”."],
     ["/drain demo 12 db1", "count is a number from 2 to 9, not “12”."],
-    ["/drain demo 3", "node is missing: name of a node, such as db1."],
-    ["/drain demo", "count is missing: a number from 2 to 9. node is missing: name of a node, such as db1."],
     ["/drain demo 3 db1 fast", "how is slowly or at once, not “fast”."],
   ])("%s", (text, problem) =>
     expect(() => parse(text, ["demo"], [drain])).toThrow(
       expect.objectContaining({ message: problem, hint: "Usage: /drain [cluster] COUNT NODE [how]" }),
+    ),
+  );
+  it.each([
+    ["/drain demo 3", "Add a node: /drain demo 3 NODE"],
+    ["/drain demo", "Add a count and a node: /drain demo COUNT NODE"],
+  ])("%s", (text, hint) =>
+    expect(() => parse(text, ["demo"], [drain])).toThrow(
+      expect.objectContaining({ message: "/drain is incomplete.", hint }),
     ),
   );
 });
@@ -176,10 +184,10 @@ describe("help can be asked for in any form", () => {
     ["/lock help", "lock"],
     ["/cluster scale demo 3 --help", "cluster scale demo 3"],
   ])("%s", (text, topic) => {
-    const found = findCommand(text, known, () => known);
+    const found = findCommand(text, known);
     expect(found.command.name).toBe("help");
     expect(readOptions(found, [])).toEqual(topic === undefined ? {} : { topic });
   });
   it("but not in the middle of a text", () =>
-    expect(findCommand("/lock demo bob needs help", known, () => known).command.name).toBe("lock"));
+    expect(findCommand("/lock demo bob needs help", known).command.name).toBe("lock"));
 });

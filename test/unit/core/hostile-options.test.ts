@@ -13,7 +13,7 @@ const options = commands.flatMap((command) => optionsOf(command).map((option) =>
 /** What a command gets for an option; the reason when it refuses. */
 function read(command: Command, line: string, option: string): unknown {
   try {
-    const parsed = findCommand(line, commands, () => commands);
+    const parsed = findCommand(line, commands);
     const values = normalizeOptions(parsed.command, readOptions(parsed, ["demo"]));
     return Reflect.get(validateOptions(command, values), option);
   } catch (error) {

@@ -37,7 +37,7 @@ const goBack = command({
   }),
 });
 const read = (text: string) => {
-  const found = findCommand(text, [move, note, bring, add, goBack], () => []);
+  const found = findCommand(text, [move, note, bring, add, goBack]);
   return normalizeOptions(found.command, readOptions(found, ["demo", "db"]));
 };
 
@@ -95,6 +95,9 @@ describe("a command as people type it", () => {
     "/failover db demo\u200B",
     "/failover\u2060 db \u2060demo",
     "/failover db demo please",
+    "/failover db demo, please!",
+    "/failover db demo now, thank you",
+    "/failover db on demo",
     "/failover db demo 🔥",
     "/failover db demo :fire:",
     "/failover db name=demo",
@@ -114,7 +117,7 @@ describe("a command as people type it", () => {
     ["/note demo Neue Platte: ½ TB.", { cluster: "demo", text: "Neue Platte: ½ TB." }],
   ])("gives the first word of %s to the option that takes it", (text, options) => expect(read(text)).toEqual(options));
 
-  it.each(["/failover db demo db1 3 why @alice", "/failover db demo db1 3 why now"])(
+  it.each(["/failover db demo db1 3 why @alice", "/failover db demo db1 3 why tomorrow"])(
     "does not ignore what may matter: %s",
     (text) => expect(() => read(text)).toThrow("one word too many"),
   );

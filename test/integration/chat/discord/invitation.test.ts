@@ -49,7 +49,7 @@ it.each(["of the same session", "after a restart that resumed the session", "tha
     await expect.poll(() => team.bot.check()).toBeUndefined();
     const asked = discord.as(ids.alice).in(ids.ops).types("help");
     await discord.until(() => asked.original?.loading === false);
-    expect(read(asked.original)).toContain("/help WORD");
+    expect(read(asked.original)).toContain("/help TOPIC");
     expect(discord.problems).toEqual([]);
   },
 );

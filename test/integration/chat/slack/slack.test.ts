@@ -48,7 +48,7 @@ it("accepts every command as /nonet, also with typographic quotes and dashes", a
 it("suggests a command for a misspelled one", async () => {
   const { slack } = await openHarness();
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restrat prod");
-  expect(await privately(slack, "U0ALICE")).toContain("Did you mean /cluster restart?");
+  expect(await privately(slack, "U0ALICE")).toContain("Did you mean /cluster restart prod?");
   await slack.as("U0ALICE").in("C0OPS").types("/cluster");
   expect(await privately(slack, "U0ALICE", 2)).toContain("needs one more word");
   expect(slack.messages("C0OPS")).toEqual([]);

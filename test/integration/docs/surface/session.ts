@@ -82,7 +82,7 @@ export async function openSession(): Promise<Session> {
     async type(line, user = "alice") {
       const submitted = await bot.api.submit(line, consoleCaller(user));
       const result = submitted.kind === "answer" ? submitted.result : await finishRun(bot, submitted.runId);
-      const { name } = findCommand(line, commands, () => commands).command;
+      const { name } = findCommand(line, commands).command;
       answers.set(name, [...(answers.get(name) ?? []), result]);
       return result;
     },

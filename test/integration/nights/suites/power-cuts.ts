@@ -205,7 +205,7 @@ describe("people stop Nonet", () => {
     await stage.jumpTo("01:00");
     await stage.pass(16, 120);
     expect(stage.ownRuns).toEqual([]);
-    expect(await stage.explain()).toContain("carol has stopped all own runs");
+    expect(await stage.explain()).toContain("carol has turned off unattended actions");
     await order(stage, "/nights allow demo");
     expect(await awaitOwnRun(stage, 120)).toMatchObject({ result: { ok: true } });
   });

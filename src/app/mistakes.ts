@@ -1,0 +1,57 @@
+import type { SubmitResult } from "../core/bot-api.ts";
+import type { Caller } from "../core/caller.ts";
+import { guessCommands } from "../core/command-guess.ts";
+import { helpCommandIn } from "../core/command-help.ts";
+import { describeGuesses, suggestGuesses, type MistakeContext } from "../core/command-mistake.ts";
+import { clusterOptions, type Command } from "../core/command.ts";
+import { describeFailure, toFailure } from "../core/errors.ts";
+import { MistakeError } from "../core/mistake-error.ts";
+import type { Result } from "../core/playbook.ts";
+import { listSiteNames } from "../core/served-site.ts";
+import type { BotApiContext } from "./context.ts";
+import { resultCard } from "./results.ts";
+
+/** The commands that the caller can use, and the clusters and sites that they can be used on. */
+export async function getMistakeContext(context: BotApiContext, caller: Caller): Promise<MistakeContext> {
+  const { clusters } = context.services;
+  const commands = context.commandsFor(caller);
+  const mayUse = (cluster: string) => (command: Command) =>
+    clusterOptions(command).some((option) =>
+      context.may(caller, { kind: "use", command, input: { [option]: cluster }, partial: true }),
+    );
+  const usable = (await clusters.list()).filter((cluster) => commands.some(mayUse(cluster)));
+  const names = usable.map(async (name) => [name, listSiteNames(await clusters.blueprint(name))] as const);
+  return { commands, names: new Map(await Promise.all(names)), helpCommand: helpCommandIn(caller.via) };
+}
+
+/** Adds to an error about the options of a command what was probably meant. */
+export function correctOptions(error: unknown, line: string, command: Command, context: MistakeContext): MistakeError {
+  const failure = toFailure(error);
+  const guesses = guessCommands(line, context, command);
+  // That it is incomplete, the error has said.
+  const news = guesses.filter((guess) => guess.command !== command || guess.step === "run");
+  const question = describeGuesses(news, context.helpCommand);
+  return new MistakeError({
+    ...failure,
+    ...(question !== "" && { hint: question }),
+    next: suggestGuesses(guesses, context),
+  });
+}
+
+/**
+ * Turns a mistake that has suggestions into a private answer with buttons. A terminal has none, and its scripts read the
+ * code of the error. @throws every other error
+ */
+export function answerMistake(error: unknown, caller: Caller): SubmitResult {
+  if (!(error instanceof MistakeError) || error.next.length === 0 || caller.via === "console") throw error;
+  const verdict = describeFailure(toFailure(error));
+  return askPrivately("Nothing was started", { ok: false, verdict, next: error.next });
+}
+
+/** Asks only the caller what was meant. A next step would only repeat the commands that the question has, or offer help. */
+export function askPrivately(title: string, result: Result): SubmitResult {
+  const card = resultCard(title, result);
+  const isSaid = result.next?.every(({ command }) => result.verdict.includes(command) || command.startsWith("/help "));
+  const nextStep = isSaid === true ? null : card.nextStep;
+  return { kind: "answer", card: { ...card, state: "asking", nextStep }, result, shared: false };
+}

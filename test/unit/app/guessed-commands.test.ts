@@ -1,0 +1,92 @@
+import { expect, it } from "vitest";
+import { typeLine } from "../../support/typed-commands.ts";
+
+/**
+ * What people guess on the cluster prod with the sites shop and blog, and the right command. It must run, or be a button of
+ * the answer. `/help NAME` is right where options are missing, and for what deletes data.
+ */
+const guesses: readonly (readonly [typed: string, right: string])[] = [
+  ["/cluster scale prod 4", "/cluster scale prod web 4"],
+  ["/cluster scale prod 4 web", "/cluster scale prod web 4"],
+  ["/cluster scale database g6-standard-4", "/cluster scale prod db g6-standard-4"],
+  ["/cluster scale prod storage 100 GB", "/cluster scale prod nfs 100GB"],
+  ["/cluster add-node prod", "/help cluster scale"],
+  ["/add 2 web servers", "/help cluster scale"],
+  ["/cluster status prod db1", "/inspect node prod db1"],
+  ["/cluster build prod --dry-run", "/cluster plan prod"],
+  ["/cluster delete prod", "/help cluster destroy"],
+  ["/cluster info prod", "/cluster status prod"],
+  ["/cluster cost prod", "/cluster plan prod"],
+  ["/cluster config prod", "/cluster export prod"],
+  ["/cluster failover db prod", "/failover db prod"],
+  ["/clustr stauts", "/cluster status prod"],
+  ["/cluster-status", "/cluster status prod"],
+  ["/is prod healthy?", "/cluster status prod"],
+  ["/update prod", "/cluster upgrade prod"],
+  ["/rotate keys prod", "/cluster rekey prod"],
+  ["/failover prod db", "/failover db prod"],
+  ["/failover load balancer", "/failover lb prod"],
+  ["/failover db prod --dry-run", "/inspect failover prod db"],
+  ["/failover db from db1 to db2", "/failover db prod db2"],
+  ["/promote db2", "/failover db prod"],
+  ["/db status", "/inspect replication prod"],
+  ["/node list prod", "/cluster status prod"],
+  ["/node rebuild db1", "/node replace prod db1"],
+  ["/restart web1", "/node reboot prod web1"],
+  ["/logs web1", "/inspect logs prod web1"],
+  ["/logs shop", "/site logs prod shop"],
+  ["/inspect prod", "/inspect all prod"],
+  ["/inspect db1", "/inspect node prod db1"],
+  ["/inspect machines prod", "/inspect all prod"],
+  ["/firewall diff prod", "/inspect iptables prod"],
+  ["/fix firewall", "/repair firewall prod"],
+  ["/status shop", "/site status prod shop"],
+  ["/site create prod news news.example.org", "/site add prod news news.example.org"],
+  ["/site delete prod blog", "/help site remove"],
+  ["/site clone prod shop", "/site copy prod shop"],
+  ["/site maintenance prod shop off", "/site resume prod shop"],
+  ["/site pause shop for 30 minutes new disks", "/site pause prod shop 30m new disks"],
+  ["/site logs prod shop error", "/site logs prod shop errors"],
+  ["/site releases prod shop", "/site status prod shop"],
+  ["/deploy prod shop v1.2", "/site deploy prod shop v1.2"],
+  ["/site deploy shop --branch main", "/site deploy prod shop main"],
+  ["/site add prod wiki https://wiki.example.org wp", "/site add prod wiki wiki.example.org wordpress"],
+  ["/site domain add prod shop www.example.org", "/help site change"],
+  ["/cancel build prod", "/runs cancel prod"],
+  ["/roll back shop", "/site rollback prod shop"],
+  ["/restore prod blog yesterday 18:00", "/site restore prod blog yesterday 18:00"],
+  ["/how do i restore a site?", "/help site restore"],
+  ["/backup now prod", "/backup status prod"],
+  ["/backup off prod", "/backup disable prod"],
+  ["/email test me@example.org", "/mail test prod me@example.org"],
+  ["/mail send prod me@example.org", "/mail test prod me@example.org"],
+  ["/backup delete prod", "/backup status prod"],
+  ["/node reboot web", "/help node reboot"],
+  ["/nights deny prod", "/nights stop prod"],
+  ["/alerts", "/notices list"],
+  ["/history", "/runs list"],
+  ["/lock all new disks", "/freeze new disks"],
+  ["/lock status", "/cluster list"],
+];
+
+it.each(guesses)("%s leads to %s", async (typed, right) => {
+  const { runs, buttons } = await typeLine(typed);
+  expect(runs === null ? buttons : [runs]).toContain(right);
+});
+
+it.each([
+  ["/inspect firewall", "/inspect iptables prod"],
+  ["/repair iptables", "/repair firewall prod"],
+  ["/site list", "/site status prod"],
+  ["/backup list", "/backup status prod"],
+  ["/backup restore blog yesterday 18:00", "/site restore prod blog yesterday 18:00"],
+  ["/cluster health", "/cluster status prod"],
+  ["/console logout", "/console leave"],
+  ["/cluster scale web=4", "/cluster scale prod web 4"],
+  ["/cluster scale prod --web 4", "/cluster scale prod web 4"],
+  ["/cluster scale prod web to 4", "/cluster scale prod web 4"],
+  ["/scale web to 4 on prod, thank you!", "/cluster scale prod web 4"],
+  ["/site deploy shop to prod now please", "/site deploy prod shop"],
+  ["/site deploy shop main", "/site deploy prod shop main"],
+  ["/site pause shop for 30m Back soon, thank you", "/site pause prod shop 30m Back soon, thank you"],
+])("%s runs at once", async (typed, command) => expect((await typeLine(typed)).runs).toBe(command));
