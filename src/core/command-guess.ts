@@ -159,6 +159,8 @@ function matchPhrase(parts: Phrase["parts"], words: readonly SaidWord[], names: 
 
 function rateWord(word: SaidWord, part: string): number {
   if (part === "#") return /^\+?\d+$/.test(word.value) ? points.word : 0;
+  // `domain=` names an option of the command, where `web=4` says what it is about.
+  if (word.isKey && part.endsWith("!")) return 0;
   const isSame = word.meanings.includes(part.replace("!", ""));
   if (!isSame && !means(word, part)) return 0;
   // `on` and `up` are mostly no verbs.

@@ -110,7 +110,10 @@ export const phrases: Readonly<Record<string, readonly string[]>> = {
   "failover lb": ["failover", "failover lb1|lb2"],
   "failover nfs": ["failover", "failover nfs1|nfs2"],
   freeze: ["lock all"],
-  "inspect all": ["inspect!", "inspect! cluster", "inspect! machine|nodes|servers", "doctor|diagnose|check"],
+  "inspect all": [
+    ...["inspect!", "inspect! cluster", "inspect! machine|nodes|servers", "doctor|diagnose|check"],
+    ...["disk space|usage|full", "inspect disk space|usage|full"],
+  ],
   "inspect drbd": ["drbd"],
   "inspect failover": ["failover test|simulate|plan|drill", "simulate"],
   "inspect iptables": ["iptables", "iptables plan"],
@@ -128,7 +131,7 @@ export const phrases: Readonly<Record<string, readonly string[]>> = {
   "reviews list": ["reviews"],
   "runs cancel": ["cancel build|deploy|failover|scale|restore", "reject"],
   // Plans are approved on their cards, which the list leads to.
-  "runs list": ["runs", "approve|approval|pending", "runs|history cluster", "build status"],
+  "runs list": ["runs", "approve|approval|pending", "runs|history cluster", "build status", "run|runs logs|output"],
   "site change": ["site add|remove|change domain!|cron"],
   "site logs": ["logs"],
   "site logs kind=slow": ["site slow"],

@@ -59,7 +59,8 @@ const simplify = (text: string): string =>
 export function readSaidMoment(typed: string): SaidMoment {
   const text = simplify(typed);
   if (/^before (?:last |latest |newest )?(?:release|deploy(?:ment)?)$/.test(text)) return { kind: "release" };
-  const [, amounts, then] = /^(.*\S) ?\bago(?: (.+))?$/.exec(text) ?? [];
+  // The “last 30 minutes” of a log begin 30 minutes ago.
+  const [, amounts, then] = /^(.*\S) ?\bago(?: (.+))?$/.exec(text) ?? /^(?:last|past) (\d.*)$/.exec(text) ?? [];
   if (amounts === undefined || !new RegExp(`^(?:${amount} ?(?:and )?)+$`).test(amounts)) return readClock(typed, text);
   const seconds = [...amounts.matchAll(new RegExp(amount, "g"))].reduce(
     (sum, [, count = "", name = ""]) => sum + countOf(count) * (units[name.charAt(0)] ?? 0),

@@ -31,10 +31,13 @@ export function readSaidWords(line: string, vocabulary: ReadonlySet<string>, nam
     .slice(cleanWord(limited[0] ?? "") === "nonet" ? 1 : 0)
     .flatMap((text, at) => (at < nameWords ? splitCompound(text, vocabulary) : [text]));
   const texts = joinPairs(parts, vocabulary).flatMap(splitKey);
-  return texts.map(({ text, value, isKey }, at) => {
+  // `/cluster prod upgrade` has a name between the words of its command.
+  const commandWords = texts.filter(({ value }) => !names.includes(cleanWord(value))).slice(0, nameWords);
+  return texts.map((said) => {
+    const { text, value, isKey } = said;
     const word = cleanWord(value).replace(/^--?/, "");
     const known = names.includes(word) ? [] : [word, word.replace(/s$/, "")].filter((each) => vocabulary.has(each));
-    const mayBeTypo = at < nameWords && known.length === 0 && !names.includes(word) && !fillerWords.has(word);
+    const mayBeTypo = commandWords.includes(said) && known.length === 0 && !fillerWords.has(word);
     const near = mayBeTypo ? findMeant(word, [...vocabulary]) : [];
     const meanings = [known, near].find((words) => words.length > 0) ?? [word];
     return { text, value, meanings, isTypo: near.length > 0, isKey };
