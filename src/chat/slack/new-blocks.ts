@@ -1,8 +1,7 @@
-import type { DataTableBlock, PlanBlock, RawTextElement, TaskCardBlock } from "@slack/types";
+import type { DataTableBlock, KnownBlock, PlanBlock, RawTextElement, TaskCardBlock } from "@slack/types";
 import type { Card, CardState } from "../../core/cards/card.ts";
 import { countSteps, groupStages } from "../../render/message/stages.ts";
 import { sanitizeLine } from "../../render/message/text.ts";
-import type { SlackMessage } from "./card.ts";
 import { slackErrorCode } from "./errors.ts";
 
 /** Slack documents no limit for a plan; apps have found it to be 50. */
@@ -41,7 +40,7 @@ export const createDataTable = (rows: RawTextElement[][], title: string): DataTa
   rows,
 });
 
-const hasNewBlocks = ({ blocks }: SlackMessage): boolean =>
+const hasNewBlocks = (blocks: readonly KnownBlock[]): boolean =>
   blocks.some(({ type }) => type === "plan" || type === "data_table");
 
 /** Uses the blocks that Slack added in 2026 until it refuses one, which not every workspace may have yet. */
@@ -49,15 +48,15 @@ export class NewBlocks {
   #areRefused = false;
 
   /** Sends what `render` returns, and once more with the older blocks if Slack refuses the new ones. */
-  async send<T>(
-    render: (usesNewBlocks: boolean) => SlackMessage,
-    send: (message: SlackMessage) => Promise<T>,
+  async send<Message extends { readonly blocks: readonly KnownBlock[] }, T>(
+    render: (usesNewBlocks: boolean) => Message,
+    send: (message: Message) => Promise<T>,
   ): Promise<T> {
     const message = render(!this.#areRefused);
     try {
       return await send(message);
     } catch (error) {
-      if (!hasNewBlocks(message) || slackErrorCode(error) !== "invalid_blocks") throw error;
+      if (!hasNewBlocks(message.blocks) || slackErrorCode(error) !== "invalid_blocks") throw error;
       const sent = await send(render(false));
       this.#areRefused = true;
       return sent;

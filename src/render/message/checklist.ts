@@ -1,4 +1,4 @@
-import type { Card, CardState, CardStep } from "../../core/cards/card.ts";
+import type { Card, CardStep } from "../../core/cards/card.ts";
 import { pluralize, formatElapsed } from "../../core/format.ts";
 import { stateSymbols } from "../terminal.ts";
 import { countSteps, describeTimeLeft, groupStages, type Stage } from "./stages.ts";
