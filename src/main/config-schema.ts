@@ -34,6 +34,13 @@ export const ConfigFile = z.strictObject({
   watch: z
     .strictObject({
       interval: z.int().min(2).max(3600).default(10).describe("Seconds between two checks of a cluster."),
+      every: z
+        .strictObject({
+          firewall: z.int().min(2).max(3600).default(300).describe("Seconds between two checks of the firewall rules."),
+          disks: z.int().min(2).max(3600).default(120).describe("Seconds between two checks of the disks."),
+        })
+        .optional()
+        .describe("How often the checks run that a round does not always include."),
       off: z
         .array(ClusterName)
         .default([])

@@ -24,6 +24,8 @@ const busyFactor = 3;
 interface MonitorSettings {
   /** Seconds between two check rounds of a cluster. */
   readonly interval: number;
+  /** Seconds between two runs of a periodic check, by its name, where they are not the usual ones. */
+  readonly every?: Readonly<Record<string, number>> | undefined;
   /** Names of clusters that are not monitored. */
   readonly off: readonly string[];
 }
@@ -70,6 +72,12 @@ export function startMonitorLoop(options: MonitorOptions): MonitorHandle {
     },
   };
 }
+
+const scheduleChecks = ({ every = {} }: MonitorSettings): CheckRoundContext["schedules"] =>
+  periodicChecks.map((check) => {
+    const seconds = every[check.name];
+    return seconds === undefined ? check : { ...check, everyMs: seconds * 1000 };
+  });
 
 export class Monitor {
   readonly #options: MonitorOptions;
@@ -139,7 +147,7 @@ export class Monitor {
     const memory = await monitorStore.claim(name);
     if (memory === undefined) return;
     const context: CheckRoundContext = {
-      ...{ services, schedules: periodicChecks, provider: this.#provider, slots: this.#slots, signal },
+      ...{ services, schedules: scheduleChecks(settings()), provider: this.#provider, slots: this.#slots, signal },
       stopped: this.#heartbeats.stopped(name),
       changes: () => monitorStore.changes(name),
       mutes: () => mutes.list(name),

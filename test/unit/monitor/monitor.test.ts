@@ -107,6 +107,23 @@ it("a cluster that hangs delays no other, and no look overlaps the one before", 
   expect(rounds.get("quiet")).toBeUndefined();
 });
 
+it("a periodic check runs as often as the settings say", async () => {
+  const { parts, until } = world(["swift"], "");
+  const checked = new Set<number>();
+  const monitoring = startMonitorLoop({
+    ...parts,
+    settings: () => ({ interval: 5, every: { firewall: 5 }, off: [] }),
+    onRound(round) {
+      checked.add(round.schedules.find(({ name }) => name === "firewall")?.at ?? 0);
+      parts.onRound(round);
+    },
+  });
+  // Far less than the usual five minutes.
+  await until("swift", 20);
+  await monitoring.stop(new AbortController().signal);
+  expect(checked.size).toBeGreaterThan(2);
+});
+
 it("stopping waits for the look under way, and for no longer than it is patient", async () => {
   const patient = world(["slow", "swift"], "slow");
   const first = startMonitorLoop(patient.parts);
