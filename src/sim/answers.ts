@@ -7,6 +7,7 @@ import type { NagiosState } from "../ops/facts/nagios.ts";
 import type { SiteQuestion } from "../ops/facts/site-answer.ts";
 import type { BatchQuery } from "../ops/facts/batch.ts";
 import type { ArchiveQuestion } from "../ops/facts/site-look.ts";
+import type { TrafficQuestion } from "../ops/facts/site-logs.ts";
 import { activeUpstreams } from "../ops/facts/nginx-upstreams.ts";
 import type { NewestBackups } from "../ops/facts/newest-backups.ts";
 import type { RestoredPoint } from "../ops/restored-databases.ts";
@@ -27,6 +28,7 @@ import {
   type SimulatedCluster,
 } from "./cluster-state.ts";
 import { copiesOf, readArchive, releaseAnswer, releasesOf, taskResult, versionsOf } from "./sites.ts";
+import { trafficAt } from "./traffic.ts";
 
 const secondsNow = (): number => Math.floor(Date.now() / 1000);
 
@@ -101,6 +103,14 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
   "database answer": () => true,
   "skipped jobs": () => [],
   "site releases": (simulated, _node, query) => releasesOf(simulated, String(query)),
+  "served releases": (simulated) =>
+    Object.fromEntries(
+      simulated.cluster.blueprint.sites.flatMap(({ name }) => {
+        const { current } = releasesOf(simulated, name);
+        return current === null ? [] : [[name, current]];
+      }),
+    ),
+  "site traffic": (simulated, node, query) => trafficAt(simulated, node, query as TrafficQuestion),
   "site answer": (simulated, node, query) => {
     const { at, ...asked } = query as SiteQuestion;
     // What was restored is what people have.

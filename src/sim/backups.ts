@@ -2,6 +2,7 @@ import { backupSettings } from "../ops/backup-files.ts";
 import type { BackupNote, BackupNotes } from "../ops/facts/backup-notes.ts";
 import type { SimulatedFact } from "./cluster-facts.ts";
 import { activeNodeOf, isRunning, statesOf, textOf, type NodeState, type SimulatedCluster } from "./cluster-state.ts";
+import { historyOf } from "./history.ts";
 
 /** When each simulated node was first asked for its backups; seconds since 1970. */
 const beginnings = new WeakMap<NodeState, number>();
@@ -18,7 +19,8 @@ function notesOf(simulated: SimulatedCluster, name: string, role: string): Backu
   const kind = role === "db" ? "databases" : "files";
   if (states === undefined || textOf(simulated, name, backupSettings(kind)) === "") return {};
   const now = Math.floor(Date.now() / 1000);
-  const since = beginnings.get(states) ?? now;
+  const history = historyOf(simulated);
+  const since = history === undefined ? (beginnings.get(states) ?? now) : Math.floor(history.since / 1000);
   beginnings.set(states, since);
   const asked = Math.max(0, ...statesOf(simulated, name, "started backup").map(({ until }) => Number(until)));
   const isDue = (job: string) => isRunning(simulated, name, `nonet-backup-${job}.timer`);

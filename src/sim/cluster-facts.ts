@@ -16,6 +16,8 @@ import { fenceDevice, isFencingEnabled, ownToken } from "../desired/fencing.ts";
 import { isBgpRouted, vip } from "../desired/floating.ts";
 import { activeNodeOf, isRunning, statesOf, textOf, type SimulatedCluster } from "./cluster-state.ts";
 import { syncGuardUnit, syncGuardUnitPath, syncState } from "../ops/facts/sync-state.ts";
+import { replicationStopOf } from "./faults.ts";
+import { formatPosition, transactionsOf } from "./transactions.ts";
 
 /** Computes the value of a fact from the states of a simulated cluster. */
 export type SimulatedFact = (simulated: SimulatedCluster, node: Node, query: unknown) => unknown;
@@ -54,23 +56,26 @@ export const clusterFacts = [
   answer(databaseState, (simulated, node) => {
     if (!isRunning(simulated, node.name, "mariadb")) return null;
     const peer = peerOf(simulated.cluster, node);
+    const stop = replicationStopOf(simulated, node.name);
+    const all = formatPosition(transactionsOf(simulated));
+    const position = stop === undefined ? all : formatPosition(stop.applied);
     return {
       readOnly: activeNodeOf(simulated, "db") !== node.name,
       serverId: node.index,
       domain: node.index,
-      written: "",
-      applied: "",
+      written: position,
+      applied: position,
       autoIncrement: { step: 2, offset: node.index },
       semiSync: { source: activeNodeOf(simulated, "db") === node.name ? "ON" : "OFF", replica: "ON" },
       source: {
         host: peer?.privateIp ?? "",
         receives: replicates(simulated, node) ? "Yes" : "Connecting",
-        applies: "Yes",
-        lag: replicates(simulated, node) ? 0 : null,
+        applies: stop === undefined ? "Yes" : "No",
+        lag: replicates(simulated, node) && stop === undefined ? 0 : null,
         byGtid: true,
         receiveError: null,
-        applyError: null,
-        received: "",
+        applyError: stop?.error ?? null,
+        received: all,
         at: "binlog.000001:4",
       },
     };
@@ -132,9 +137,9 @@ export const clusterFacts = [
   }),
   answer(firewallState({ v4: "", v6: "" }), (simulated, node, declared: FirewallTables) => {
     const [held = {}] = statesOf(simulated, node.name, "firewall");
-    const { v4 = "", v6 = "" } = held as Partial<FirewallTables>;
+    const { v4 = "", v6 = "", savedV4 = v4 } = held as Partial<FirewallTables & { savedV4: string }>;
     const tables = { v4: normalizeRules(v4), v6: normalizeRules(v6) };
-    return { declared, running: tables, saved: tables, others: [] };
+    return { declared, running: tables, saved: { ...tables, v4: normalizeRules(savedV4) }, others: [] };
   }),
 ];
 

@@ -1,6 +1,7 @@
 import { pairRoles, type Role } from "../core/blueprint.ts";
 import { nodesWith, type Cluster, type Node, type PairRole } from "../core/cluster.ts";
 import { reveal, type MaybeSecret } from "../core/secret.ts";
+import { sitesStorage } from "../ops/site-folders.ts";
 
 /** The states of a simulated node, by `stateName`. Applying a change sets the desired state. */
 export type NodeState = Map<string, object>;
@@ -25,6 +26,17 @@ export function statesOf(simulated: SimulatedCluster, node: string, operation: s
   return found;
 }
 
+/** Sets a state of a node without a change by Nonet. */
+export function setState(
+  simulated: SimulatedCluster,
+  node: string,
+  operation: string,
+  key: string,
+  state: object,
+): void {
+  simulated.states.get(node)?.set(stateName(operation, key), state);
+}
+
 /** The states of one operation on all nodes of a role. */
 export const statesOfRole = (simulated: SimulatedCluster, role: Role, operation: string): Record<string, unknown>[] =>
   nodesWith(simulated.cluster, role).flatMap(({ name }) => statesOf(simulated, name, operation));
@@ -36,11 +48,18 @@ export function textOf(simulated: SimulatedCluster, node: string, path: string):
 }
 
 /** Operations whose state survives the loss of a node, because Pacemaker, the database or DRBD replicates it. */
-const shared = ["pacemaker configuration", "placement", "resource ban", "database row", "file system"];
+const shared = [
+  ...["pacemaker configuration", "placement", "resource ban", "database row", "file system"],
+  ...["built release", "deleted release", "transactions", "history"],
+];
+
+const isShared = (name: string): boolean =>
+  shared.some((operation) => name.startsWith(`${operation}/`)) ||
+  (name.startsWith(stateName("file", sitesStorage)) && name.endsWith("/release"));
 
 /** The states that remain when a node is off or was rebuilt. */
 export const stateKeptByPeers = (states: NodeState): NodeState =>
-  new Map([...states].filter(([name]) => shared.some((operation) => name.startsWith(`${operation}/`))));
+  new Map([...states].filter(([name]) => isShared(name)));
 
 /**
  * The active node of a pair: the first, once Pacemaker is configured, until its resources are moved. The configuration is

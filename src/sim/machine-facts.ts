@@ -15,6 +15,7 @@ import { updates, heldPackages } from "../ops/facts/updates.ts";
 import { bootId } from "../ops/reboot.ts";
 import { answer } from "./cluster-facts.ts";
 import { grownStorage, activeNodeOf, statesOf } from "./cluster-state.ts";
+import { fullDiskOf } from "./faults.ts";
 
 /** Facts about a single machine. */
 export const machineFacts = [
@@ -33,14 +34,14 @@ export const machineFacts = [
     follows: { source: "simulated", seconds: 0, heardAt: Date.now() },
   })),
   answer(fileSystems, (simulated, node) => {
-    const on = (path: string, device: string, total = 20e9): FileSystem => ({
+    const on = (path: string, device: string, total: number, free = 0.9): FileSystem => ({
       ...{ path, device, writable: "yes" },
-      bytes: { total, free: total * 0.9 },
+      bytes: { total, free: total * free },
       inodes: { total: 1e6, free: 9e5 },
     });
     const storageMb = Number(grownStorage(simulated)?.["storageMb"] ?? simulated.cluster.blueprint.storageMb);
     return [
-      on("/", "/dev/sda"),
+      on("/", "/dev/sda", 20e9, fullDiskOf(simulated, node.name)),
       ...(activeNodeOf(simulated, "nfs") === node.name ? [on("/srv/nfs", "/dev/drbd0", storageMb * 1024 * 1024)] : []),
     ];
   }),

@@ -50,16 +50,22 @@ export const noTraffic: Traffic = {
   ...{ clients: {}, pages: [], errors: [] },
 };
 
+/** What a simulated balancer is asked. */
+export interface TrafficQuestion extends TimeRange {
+  readonly sites: readonly string[];
+  readonly depth: "sums" | "details";
+}
+
 /** The traffic of sites, by their keys. Pages and errors are only named with `details`. */
 export const siteTraffic = (
   sites: readonly string[],
   { from, to }: TimeRange,
-  depth: "sums" | "details",
+  depth: TrafficQuestion["depth"],
 ): Fact<Readonly<Record<string, Traffic>>> => ({
   name: "site traffic",
   script: sh`python3 -ISc ${sumTraffic} ${trafficLogs} ${toSeconds(from)} ${toSeconds(to) + 1} ${depth} ${sites}`,
   parse: (output) => parseJsonOutput(z.record(z.string(), Traffic), output, "the sum of requests"),
-  simulate: () => JSON.stringify(Object.fromEntries(sites.map((site) => [site, noTraffic]))),
+  query: { sites, from, to, depth } satisfies TrafficQuestion,
 });
 
 const PhpLog = z.object({

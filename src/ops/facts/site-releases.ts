@@ -43,5 +43,4 @@ export const servedReleases: Fact<Readonly<Record<string, string>>> = {
         release,
       ]),
     ),
-  simulate: () => "",
 };

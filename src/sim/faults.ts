@@ -1,0 +1,54 @@
+import { movableResources } from "../checks/movable-resources.ts";
+import { nodesWith, type PairRole } from "../core/cluster.ts";
+import type { SqlError } from "../ops/facts/database.ts";
+import type { Placement } from "../ops/placement.ts";
+import { activeNodeOf, setState, statesOf, type SimulatedCluster } from "./cluster-state.ts";
+import { transactionsOf, type Transactions } from "./transactions.ts";
+
+// What happens to simulated nodes without Nonet. Each changes only their state; checks find it as on real nodes.
+
+/** Makes the other node of a pair active, as Pacemaker does when the active one is lost. */
+export function takeOver(simulated: SimulatedCluster, role: PairRole): void {
+  const [pair, from] = [nodesWith(simulated.cluster, role), activeNodeOf(simulated, role)];
+  const [[first], peer] = [pair, pair.find(({ name }) => name !== from)];
+  if (from === undefined || first === undefined || peer === undefined) throw new TypeError(`no ${role} is active`);
+  const moved: Placement = { ...movableResources[role], from, node: peer.name, pinned: false };
+  setState(simulated, first.name, "placement", moved.resource, moved);
+}
+
+/** Puts an IPv4 rule before all others, as `iptables -I` does. @param rule as iptables-save prints it */
+export function insertFirewallRule(simulated: SimulatedCluster, node: string, rule: string): void {
+  const [held = {}] = statesOf(simulated, node, "firewall");
+  const v4 = String(held["v4"]);
+  const changed = v4.replace(/^(?=-A )/m, () => `${rule}\n`);
+  setState(simulated, node, "firewall", "iptables", { ...held, v4: changed, savedV4: held["savedV4"] ?? v4 });
+}
+
+/** Where replication has stopped, and why. Starting it again forgets both. */
+export interface ReplicationStop {
+  readonly applied: Transactions;
+  readonly error: SqlError;
+}
+
+/** Stops a database from applying what it receives. With an error, because nodes restart replication that has none. */
+export function stopReplication(simulated: SimulatedCluster, node: string, error: SqlError): void {
+  const [held = {}] = statesOf(simulated, node, "replication");
+  const stop: ReplicationStop = { applied: transactionsOf(simulated), error };
+  setState(simulated, node, "replication", String(held["masterHost"]), { ...held, running: false, stop });
+}
+
+export const replicationStopOf = (simulated: SimulatedCluster, node: string): ReplicationStop | undefined =>
+  statesOf(simulated, node, "replication")[0]?.["stop"] as ReplicationStop | undefined;
+
+/** Fills the system disk of a node, until its machine is rebuilt. @param free the share that is left */
+export function fillDisk(simulated: SimulatedCluster, node: string, free: number): void {
+  setState(simulated, node, "full disk", "/", { free });
+}
+
+/** The share of a node's system disk that is left; `undefined` unless it was filled. */
+export const fullDiskOf = (simulated: SimulatedCluster, node: string): number | undefined =>
+  statesOf(simulated, node, "full disk")[0]?.["free"] as number | undefined;
+
+/** Whether a node runs rules that it would not have after a restart. */
+export const hasInsertedRule = (simulated: SimulatedCluster, node: string): boolean =>
+  statesOf(simulated, node, "firewall").some((held) => "savedV4" in held);
