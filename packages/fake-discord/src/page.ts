@@ -7,6 +7,7 @@ import type { Gateway } from "./gateway.ts";
 import type { Hub } from "./hub.ts";
 import type { Interaction } from "./interactions.ts";
 import type { Person } from "./people.ts";
+import { refuseLine, typeLine, type LineReader } from "./typed-line.ts";
 import { channelPermissions } from "./permissions.ts";
 import { ClientRefusal } from "./refusal.ts";
 import type { RouteContext } from "./settings.ts";
@@ -31,6 +32,7 @@ const files: Readonly<Record<string, string>> = {
   "composer.js": "text/javascript; charset=utf-8",
   "components.js": "text/javascript; charset=utf-8",
   "markdown.js": "text/javascript; charset=utf-8",
+  "messages.js": "text/javascript; charset=utf-8",
   "modal.js": "text/javascript; charset=utf-8",
   "dom.js": "text/javascript; charset=utf-8",
 };
@@ -41,6 +43,7 @@ const who = { as: z.string(), in: z.string() };
 /** What the page lets a person do. */
 const deed = z.discriminatedUnion("kind", [
   z.object({ ...who, kind: z.literal("command"), command: z.string(), values: z.record(z.string(), value) }),
+  z.object({ ...who, kind: z.literal("line"), text: z.string() }),
   z.object({
     ...who,
     kind: z.literal("complete"),
@@ -61,7 +64,7 @@ const deed = z.discriminatedUnion("kind", [
 ]);
 
 /** A Discord in the browser: what a person sees, live, and what a person does. */
-export function pageRoutes(discord: PageSource): Hono {
+export function pageRoutes(discord: PageSource, readLine: LineReader = refuseLine): Hono {
   const app = new Hono();
   const file = (name: string) => readFileSync(new URL(`page/${name}`, import.meta.url));
   app.get("/", (c) => c.body(file("index.html"), 200, { "content-type": files["index.html"] ?? "" }));
@@ -85,7 +88,7 @@ export function pageRoutes(discord: PageSource): Hono {
     const wanted = deed.safeParse(await c.req.json());
     if (!wanted.success) return c.json({ message: z.prettifyError(wanted.error) }, 400);
     try {
-      return c.json(await act(discord, wanted.data));
+      return c.json(await act(discord, wanted.data, readLine));
     } catch (error) {
       if (error instanceof ClientRefusal) return c.json({ message: error.message }, 400);
       throw error;
@@ -111,7 +114,7 @@ function messageOf(discord: PageSource, id: string) {
   return message;
 }
 
-async function act(discord: PageSource, wanted: z.infer<typeof deed>): Promise<unknown> {
+async function act(discord: PageSource, wanted: z.infer<typeof deed>, readLine: LineReader): Promise<unknown> {
   const person = discord.as(wanted.as).in(wanted.in);
   const openerOf = (id: string) => {
     const opener = discord.interactions.find(({ wire, userId }) => wire.id === id && userId === wanted.as);
@@ -121,6 +124,8 @@ async function act(discord: PageSource, wanted: z.infer<typeof deed>): Promise<u
   switch (wanted.kind) {
     case "command":
       return { id: person.types(wanted.command, wanted.values).wire.id };
+    case "line":
+      return { id: typeLine(person, readLine(wanted.text)).wire.id };
     case "complete":
       return { choices: await person.completes(wanted.command, wanted.values, wanted.focused) };
     case "click":

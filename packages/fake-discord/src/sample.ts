@@ -79,6 +79,20 @@ const denied = (id: string, kind: OverwriteRecord["kind"], deny: bigint): Overwr
   deny,
 });
 
+/** A Discord with nothing but the bot, the channel `ops`, and one person, who has the id `admin`. */
+export function createSmallState(name: string): DiscordState {
+  const state = sampleState();
+  const keepOnly = (entries: Map<string, unknown>, ...kept: string[]) => {
+    for (const id of entries.keys()) if (!kept.includes(id)) entries.delete(id);
+  };
+  keepOnly(state.users, ids.application);
+  keepOnly(state.guilds, ids.guild);
+  keepOnly(state.guild(ids.guild).members, ids.application, ids.admin);
+  keepOnly(state.channels, ids.ops);
+  state.users.set(ids.admin, { id: ids.admin, name, bot: false });
+  return state;
+}
+
 /** A fresh Discord with the `ids` above. The application has no privileged intent. */
 export function sampleState(): DiscordState {
   const state = new DiscordState({

@@ -8,7 +8,7 @@ test("serves every file of the page, and nothing else", async () => {
   const discord = await discordFor();
   const folder = new URL("../src/page/", import.meta.url);
   for (const name of readdirSync(folder)) expect((await fetch(`${discord.url}/page/${name}`)).status).toBe(200);
-  expect(await (await fetch(discord.url)).text()).toContain("/page/app.js");
+  expect(await (await fetch(discord.url)).text()).toContain("page/app.js");
   expect((await fetch(`${discord.url}/page/..%2Fmain.ts`)).status).toBe(404);
 });
 

@@ -61,6 +61,17 @@ const channel = (id: string, name: string, kind: ChannelKind, members: string[],
   members: new Set(members),
 });
 
+/** A workspace with nothing but the bot, one person and the channel `C0OPS`. */
+export function createSmallPopulation(person: Omit<FakeUser, "kind">): Population {
+  const sample = samplePopulation();
+  return {
+    ...sample,
+    users: [...sample.users.filter(({ id }) => id === sample.botUserId), { ...person, kind: "admin" }],
+    channels: [channel("C0OPS", "ops", "public", [sample.botUserId, person.id])],
+    userGroups: {},
+  };
+}
+
 /** A workspace with users and channels of every kind. The bot is in all channels but `C0OTHER`. */
 export function samplePopulation(): Population {
   const [bot, alice, bob, carol] = ["U0NONET", "U0ALICE", "U0BOB", "U0CAROL"];

@@ -26,7 +26,7 @@ export interface WebApiContext {
   readonly workspace: Workspace;
   readonly tokens: Tokens;
   readonly links: Links;
-  readonly limits: RateLimits;
+  readonly limits: Pick<RateLimits, "take">;
   readonly faults: Faults;
   readonly calls: ApiCall[];
   readonly editWindow: number | null;

@@ -34,6 +34,8 @@ export interface FakeSlackOptions {
   readonly messageShortcuts?: Readonly<Record<string, string>>;
   /** Milliseconds in which messages may be edited; null for ever. */
   readonly editWindow?: number | null;
+  /** `false` answers every call, however many there are. */
+  readonly isRateLimited?: boolean;
   /** Sends everything as signed requests to this address instead of over Socket Mode. */
   readonly requestUrl?: RequestUrl;
 }
@@ -145,7 +147,7 @@ export class FakeSlack implements AsyncDisposable {
       links,
       faults,
       calls,
-      limits: this.#limits,
+      limits: this.#options.isRateLimited === false ? { take: () => undefined } : this.#limits,
       editWindow: this.#options.editWindow ?? null,
       url: () => this.#url,
       socketPath: () => this.sockets.ticket(),

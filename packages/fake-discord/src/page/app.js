@@ -1,6 +1,6 @@
-import { messageElement } from "./components.js";
 import { startComposer } from "./composer.js";
 import { act, h } from "./dom.js";
+import { drawMessages, followMessages } from "./messages.js";
 import { showModal } from "./modal.js";
 
 const at = (id) => document.querySelector(`#${id}`);
@@ -16,7 +16,9 @@ const context = {
   notice: (text) => at("notice").replaceChildren(text),
   go: (id) => look(context.as, id),
 };
-let drawn = "";
+/** Of several requests under way, the last one counts. */
+let asked = 0;
+let answered = 0;
 
 function look(as, channel) {
   Object.assign(context, { as, in: channel });
@@ -74,8 +76,12 @@ function drawPending({ pending, now }) {
 }
 
 async function refresh() {
-  const answer = await fetch(`/page/state?as=${context.as}&in=${context.in}`);
+  asked += 1;
+  const turn = asked;
+  const answer = await fetch(`page/state?as=${context.as}&in=${context.in}`);
   const state = await answer.json();
+  if (turn < answered) return;
+  answered = turn;
   const { commands, channels, users, roles, messages, modals } = state;
   const names = { users, roles, channels: Object.fromEntries(channels.map(({ id, name }) => [id, name])) };
   Object.assign(context, { commands, channels, names });
@@ -83,22 +89,28 @@ async function refresh() {
   drawPending(state);
   showModal(at("modal"), modals, context);
   const here = channels.find(({ id }) => id === context.in);
+  const parent = channels.find(({ id }) => id === here?.parentId);
+  const back = { type: "button", className: "back", onclick: () => context.go(parent.id) };
   at("title").replaceChildren(
+    parent === undefined ? "" : h("button", back, `← ${parent.name}`),
     h("strong", {}, here === undefined ? "not to be seen" : `# ${here.name}`),
     h("span", {}, here?.topic ?? ""),
   );
-  const shown = JSON.stringify([context.as, context.in, messages, channels]);
-  if (shown === drawn) return;
-  drawn = shown;
-  const list = at("messages");
-  const atEnd = list.scrollHeight - list.scrollTop - list.clientHeight < 80;
-  list.replaceChildren(...messages.map((each) => messageElement(each, context)));
-  if (atEnd) list.scrollTop = list.scrollHeight;
+  drawMessages(at("messages"), messages, context);
 }
 
+// Inside of another page, only the channel shows, and that page may propose what to type.
+document.body.classList.toggle("embedded", window.parent !== window);
+window.addEventListener("message", ({ origin, data }) => {
+  if (origin === location.origin && typeof data?.propose === "string")
+    startComposer(at("composer"), context, data.propose);
+});
+// What a command or a button starts comes at the end.
+at("composer").addEventListener("submit", followMessages);
+at("messages").addEventListener("click", ({ target }) => target.matches("button") && followMessages());
 look(context.as, context.in);
 at("modal").addEventListener("cancel", (event) => {
   event.preventDefault();
   void act(context, { kind: "dismiss", opener: event.target.dataset.opener });
 });
-new EventSource("/page/events").addEventListener("message", () => void refresh());
+new EventSource("page/events").addEventListener("message", () => void refresh());

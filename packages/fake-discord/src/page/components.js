@@ -36,17 +36,17 @@ function select(component, { context, message, names }) {
   );
 }
 
+/** The stand-in's own files lie below this page, also where a tunnel or another server shows it. */
+const locate = (url) => url.replace(/^http:\/\/127\.0\.0\.1:\d+\/(?=attachments\/)/, "");
+
 function picture(item) {
-  return h(
-    "a",
-    { href: item.media.url, target: "_blank" },
-    h("img", { src: item.media.url, alt: item.description ?? "" }),
-  );
+  const url = locate(item.media.url);
+  return h("a", { href: url, target: "_blank" }, h("img", { src: url, alt: item.description ?? "" }));
 }
 
 function file({ url, name }) {
   const shown = name ?? decodeURIComponent(url.split("/").at(-1));
-  return h("a", { className: "file", href: url, target: "_blank", download: shown }, shown);
+  return h("a", { className: "file", href: locate(url), target: "_blank", download: shown }, shown);
 }
 
 /** One component with all that is in it, by its type. */

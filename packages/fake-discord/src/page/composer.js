@@ -59,8 +59,8 @@ function field(option, command, values, context) {
   return h("span", { className: "typed" }, input, proposals);
 }
 
-/** The line at the bottom: choose a command by typing, fill its options in, send. */
-export function startComposer(place, context) {
+/** The line at the bottom: choose a command by typing, fill its options in, send; or type all of it. */
+export function startComposer(place, context, proposed = "") {
   const pick = (command) => {
     const values = {};
     const options = command.options.map((option) =>
@@ -87,9 +87,9 @@ export function startComposer(place, context) {
     );
     (place.querySelector("label input, label select") ?? send).focus();
   };
-  const begin = () => {
+  const begin = (value = "") => {
     const list = h("div", { className: "commands" });
-    const input = h("input", { className: "slash", placeholder: "Type / for commands" });
+    const input = h("input", { className: "slash", placeholder: "Type / for commands", ariaLabel: "Message", value });
     const found = () => {
       const words = input.value.replace(/^\//, "").trim().toLowerCase();
       return input.value === "" ? [] : leaves(context.commands).filter(({ name }) => name.includes(words));
@@ -105,14 +105,26 @@ export function startComposer(place, context) {
       );
       list.replaceChildren(...items);
     });
-    const submit = (event) => {
+    const submit = async (event) => {
       event.preventDefault();
-      const [first] = found();
-      if (first !== undefined) pick(first);
-      else context.notice("There is no such command here, or the bot has not registered it.");
+      const text = input.value.trim();
+      if (text === "") return;
+      const whole = found().find(({ name }) => `/${name}` === text);
+      const [begun] = found();
+      if (whole === undefined && begun !== undefined) return pick(begun);
+      context.notice("");
+      input.value = "";
+      list.replaceChildren();
+      if ((await act(context, { kind: "line", text })) !== null) return;
+      input.value = text;
+      if (whole === undefined) return;
+      // The form asks for what is missing.
+      context.notice("");
+      pick(whole);
     };
     place.replaceChildren(h("form", { onsubmit: submit, autocomplete: "off" }, list, input));
-    input.focus();
+    // On a phone, the keyboard would cover the page around this one.
+    if (value !== "" || window.parent === window) input.focus();
   };
-  begin();
+  begin(proposed);
 }

@@ -15,7 +15,7 @@ export function h(name, properties = {}, ...children) {
 /** Does something as the chosen person; resolves to the answer, or to null after the refusal was shown. */
 export async function act(context, deed) {
   const body = JSON.stringify({ as: context.as, in: context.in, ...deed });
-  const answer = await fetch("/page/act", { method: "POST", headers: { "content-type": "application/json" }, body });
+  const answer = await fetch("page/act", { method: "POST", headers: { "content-type": "application/json" }, body });
   const told = await answer.json();
   if (answer.ok) return told;
   context.notice(told.message);

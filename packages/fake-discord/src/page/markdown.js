@@ -2,6 +2,7 @@ import { h } from "./dom.js";
 
 /** Discord's inline markup, the earliest match first; each makes an element of what stands inside. */
 const inline = [
+  [/```diff\n([\s\S]*?)```/, (match) => h("pre", {}, h("code", {}, match[1].split(/^/m).map(colourDiffLine)))],
   [/```(?:[a-z]*\n)?([\s\S]*?)```/, (match) => h("pre", {}, h("code", {}, match[1]))],
   [/`([^`\n]+)`/, (match) => h("code", {}, match[1])],
   // As simple-markdown has it, which Discord's clients use: whatever is neither letter, digit nor blank can be escaped.
@@ -20,6 +21,11 @@ const inline = [
   [/@(?:everyone|here)\b/, (match) => mention(match[0])],
   [/<t:(\d+)(?::([tTdDfFR]))?>/, (match) => time(Number(match[1]), match[2] ?? "f")],
 ];
+
+function colourDiffLine(line) {
+  const className = { "+": "added", "-": "removed" }[line[0]];
+  return className === undefined ? line : h("span", { className }, line);
+}
 
 function link(href, content) {
   return h("a", { href, target: "_blank", rel: "noreferrer" }, content);

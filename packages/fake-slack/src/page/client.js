@@ -7,6 +7,15 @@ const look = {
   thread: parameters.get("thread") ?? "",
 };
 $("who").value = look.who;
+// Inside of another page, only the channel shows, and that page may propose what to type.
+document.body.classList.toggle("embedded", window.parent !== window);
+window.addEventListener("message", ({ origin, data }) => {
+  if (origin !== location.origin || typeof data?.propose !== "string") return;
+  go({ thread: "" });
+  const box = $("composer").querySelector("textarea");
+  box.value = data.propose;
+  box.focus();
+});
 
 let busy = false;
 let again = false;
@@ -14,18 +23,37 @@ const shown = {};
 /** The latest answer that only this person sees. */
 let answer;
 
-/** Puts a part in place only when it is another one: what somebody types elsewhere stays. */
+/** By list: how far it was scrolled for the reader. Whoever has scrolled up since then is left there. */
+const scrolledTo = new Map();
+
+/** Shows the last message; of one that is too long, its beginning, where the buttons are. */
+function showLatest(list) {
+  const top = list.lastElementChild?.getBoundingClientRect().top ?? Infinity;
+  list.scrollTop = Math.min(list.scrollHeight, list.scrollTop + top - list.getBoundingClientRect().top);
+  scrolledTo.set(list, list.scrollTop);
+}
+
+const isFollowing = (list) =>
+  list.scrollTop > Math.min(scrolledTo.get(list) ?? 0, list.scrollHeight - list.clientHeight) - 40;
+
+/** Replaces only what has changed: what somebody types stays, and no button vanishes under a click. */
 function put(id, html) {
   if (shown[id] === html) return;
   shown[id] = html;
   const element = $(id);
-  const atEnd = element.scrollHeight - element.scrollTop - element.clientHeight < 40;
-  element.innerHTML = html;
-  if (!atEnd) return;
-  const showEnd = () => (element.scrollTop = element.scrollHeight);
-  showEnd();
+  const follows = element.classList.contains("scroll") && isFollowing(element);
+  const { content } = Object.assign(document.createElement("template"), { innerHTML: html });
+  const [old, wanted] = [[...element.childNodes], [...content.childNodes]];
+  for (const [at, node] of wanted.entries()) {
+    if (old[at] === undefined) element.append(node);
+    else if (!old[at].isEqualNode(node)) old[at].replaceWith(node);
+  }
+  for (const node of old.slice(wanted.length)) node.remove();
+  if (!follows) return;
+  showLatest(element);
   // Pictures have no height before they are loaded.
-  for (const picture of element.querySelectorAll("img")) picture.addEventListener("load", showEnd);
+  for (const picture of element.querySelectorAll("img"))
+    if (!picture.complete) picture.addEventListener("load", () => showLatest(element));
 }
 
 /** Such an answer stands at the end, which somebody who clicks further up does not see. */
@@ -108,6 +136,8 @@ async function press(element, entry) {
   const view = element.closest("[data-view]")?.dataset.view;
   const { name } = element.dataset;
   const choice = entry === undefined ? {} : { entry };
+  // What the button starts comes at the end.
+  scrolledTo.delete($("main"));
   if (view === undefined) await act({ do: "press", ts: element.closest("[data-ts]").dataset.ts, name, ...choice });
   else await act({ do: "press-view", view, name, ...choice });
 }
@@ -138,6 +168,8 @@ document.addEventListener("submit", (event) => {
     const box = form.querySelector("textarea");
     const text = box.value.trim();
     box.value = "";
+    // The answer comes at the end.
+    showLatest($("main"));
     if (text !== "") void act({ do: "type", text, thread: form.id === "reply" ? look.thread : null });
     return;
   }

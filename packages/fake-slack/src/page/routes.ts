@@ -75,7 +75,7 @@ export function pageRoutes(slack: FakeSlack): Hono<{ Bindings: HttpBindings }> {
   app.get("/", (context) => {
     context.header(
       "content-security-policy",
-      "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self' http: https: data:; form-action 'none'; frame-ancestors 'none'",
+      "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self' http: https: data:; form-action 'none'; frame-ancestors 'self'",
     );
     return context.html(shell(slack));
   });
