@@ -66,7 +66,7 @@ const rooms: Record<string, readonly string[]> = {
   // Only the demo knows the lab and the stand-ins.
   "packages/demo": [
     ...["src/core", "src/desired", "src/render", "src/chat", "src/sim", "src/main"],
-    ...["packages/lab", "packages/fake-slack", "packages/fake-authority"],
+    ...["packages/lab", "packages/fake-slack", "packages/fake-discord", "packages/fake-authority"],
   ],
   "src/main.ts": ["src/core", "src/main", "packages/demo"],
 };

@@ -61,8 +61,10 @@ async function follow(user: string) {
   };
   const dialogues: Record<string, () => Promise<void>> = {
     async "nonet demo"() {
-      await answer(/^nonet>$/, "/failover db");
-      await answer(/Type yes to approve/, "yes");
+      for (const command of ["/cluster build", "/failover db"]) {
+        await answer(/^nonet>$/, command);
+        await answer(/Type yes to approve/, "yes");
+      }
       await answer(/^nonet>$/, "exit");
     },
     async "nonet init"() {

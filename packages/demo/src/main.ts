@@ -28,7 +28,7 @@ const options = { real: flag, simulated: flag, once: flag, picture: { type: "str
  */
 export async function main(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({ args: [...args], options });
-  if (Object.keys(values).length === 0) return (await import("./chat.ts")).runChatDemo();
+  if (Object.keys(values).length === 0) return (await import("./browser/run.ts")).runBrowserDemo();
   // Mistakes in the configuration are told before anything is started.
   const { chat } = await loadConfig(process.env);
   if (Object.values(chat).some((settings) => settings !== null && !isStandIn(settings)))

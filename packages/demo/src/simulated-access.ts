@@ -21,6 +21,29 @@ export interface SimulatedMachines {
 
 export const createMachines = (): SimulatedMachines => ({ states: new Map(), off: new Set(), replaced: new Set() });
 
+function statesOfMachine({ states }: SimulatedMachines, id: number): NodeState {
+  const known = states.get(id) ?? new Map<string, object>();
+  states.set(id, known);
+  return known;
+}
+
+/** A cluster on these machines; `undefined` before it has its address. The states of a node that is off are a copy. */
+export async function findSimulatedCluster(
+  clusters: Services["clusters"],
+  machines: SimulatedMachines,
+  name: string,
+): Promise<SimulatedCluster | undefined> {
+  const blueprint = await clusters.blueprint(name);
+  const inventory = await clusters.inventory(name);
+  if (blueprint === undefined || inventory === undefined || inventory.publicAddress === null) return undefined;
+  const nodes = Object.entries(inventory.nodes).map(([node, known]) => ({ ...planOf(blueprint, node), ...known }));
+  const states = nodes.map(({ name: node, linodeId: id }) => {
+    const own = statesOfMachine(machines, id);
+    return [node, machines.off.has(id) ? stateKeptByPeers(own) : own] as const;
+  });
+  return { cluster: createCluster(blueprint, nodes, inventory.publicAddress), states: new Map(states) };
+}
+
 /**
  * Simulated nodes instead of SSH.
  * @param roundTripMs how long each answer takes
@@ -30,36 +53,26 @@ export const simulateNodes =
   (roundTripMs?: number, given?: SimulatedMachines): NodeAccess =>
   (state, current, _onRoundTrip, cloud) => {
     const machines = given ?? createMachines();
-    const statesOf = (id: number): NodeState => {
-      const known = machines.states.get(id) ?? new Map<string, object>();
-      machines.states.set(id, known);
-      return known;
-    };
+    const statesOf = (id: number) => statesOfMachine(machines, id);
     const isOff = (id: number) => machines.off.has(id);
     const follow = followMachines(machines, statesOf);
     const clusterStateOf = async (name: string): Promise<SimulatedCluster> => {
-      const blueprint = await state.clusters.blueprint(name);
-      const inventory = await state.clusters.inventory(name);
-      if (blueprint === undefined || inventory === undefined || inventory.publicAddress === null) {
-        throw new Error(`the simulated cluster ${name} is not built yet`);
-      }
-      const nodes = Object.entries(inventory.nodes).map(([node, known]) => ({ ...planOf(blueprint, node), ...known }));
-      return {
-        cluster: createCluster(blueprint, nodes, inventory.publicAddress),
-        states: new Map(
-          nodes.map(({ name: node, linodeId: id }) => [
-            node,
-            isOff(id) ? stateKeptByPeers(statesOf(id)) : statesOf(id),
-          ]),
-        ),
-      };
+      const simulated = await findSimulatedCluster(state.clusters, machines, name);
+      if (simulated === undefined) throw new Error(`the simulated cluster ${name} is not built yet`);
+      return simulated;
     };
     const connect: Services["connect"] = (name, node) => {
       const blueprint = current().clusters.find((candidate) => candidate.name === name);
       if (blueprint === undefined) throw new Error(`there is no simulated cluster ${name}`);
       if (isOff(node.linodeId)) return silentTarget(node.name);
       const plan = { ...planOf(blueprint, node.name), ...node };
-      return simulatedTarget(plan, statesOf(node.linodeId), () => clusterStateOf(name), roundTripMs);
+      const readCluster = async () => {
+        const simulated = await clusterStateOf(name);
+        // It may have lost its power since it was asked.
+        if (isOff(node.linodeId)) throw switchedOffError(node.name);
+        return simulated;
+      };
+      return simulatedTarget(plan, statesOf(node.linodeId), readCluster, roundTripMs);
     };
     const portScanner: Services["portScanner"] = {
       async scan(targets) {
@@ -73,10 +86,12 @@ export const simulateNodes =
     return Promise.resolve({ connect, portScanner, cloud: follow(cloud), close: () => undefined });
   };
 
+const switchedOffError = (node: string): OpsError =>
+  new OpsError({ code: "unreachable", node, message: "It does not answer, because it is switched off." });
+
 /** A node that is off: as over SSH, that shows only when it is asked something. */
 function silentTarget(node: string): Target {
-  const message = "It does not answer, because it is switched off.";
-  const refuse = () => Promise.reject(new OpsError({ code: "unreachable", node, message }));
+  const refuse = () => Promise.reject(switchedOffError(node));
   return {
     ...{ node, ping: refuse, read: refuse, check: refuse, apply: refuse, pipe: refuse },
     async *stream() {

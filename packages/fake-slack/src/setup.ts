@@ -30,14 +30,12 @@ interface ConsolePerson {
   readonly name: string;
   /** The user of the machine. */
   readonly console: string;
-  /** Whether the others can ask for everything and approve nothing, so that this person alone can finish what anybody begins. */
-  readonly approvesAlone?: boolean;
 }
 
 /** A `nonet.yaml` for the workspace, in which all members are administrators. */
 export function nonetConfig(
   { teamId, appId, botUserId, users, channels }: Population,
-  { name: atConsole, console, approvesAlone = false }: ConsolePerson,
+  { name: atConsole, console }: ConsolePerson,
 ): string {
   const members = users.filter(({ kind }) => kind === "member" || kind === "admin");
   const open = channels.filter(
@@ -49,9 +47,8 @@ export function nonetConfig(
       name,
       slack: id,
       ...(name === atConsole ? { console } : {}),
-      roles: [approvesAlone && name !== atConsole ? "requester" : "admin"],
+      roles: ["admin"],
     })),
-    ...(approvesAlone ? { roles: { requester: [{ allow: ["*"] }] } } : {}),
     channels: open.map(({ id, name }) => ({ name, slack: id })),
   });
 }

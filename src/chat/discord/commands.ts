@@ -100,7 +100,7 @@ function discordOption(option: Option): DiscordOption {
 }
 
 /** Discord allows no capital letters in names: `monthlyUsd` becomes `monthly-usd`. */
-const optionName = (name: string): string => name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+export const optionName = (name: string): string => name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 
 /** The submitted options by their declared names. Undeclared ones keep their name and are rejected later. */
 export function readCommandOptions(

@@ -86,7 +86,20 @@ test.skipIf(noPty !== null)("over SSH the demo names a tunnel, draws, and ends w
   expect(shown).toMatch(tunnel);
   const port = tunnel.exec(shown)?.[1];
   expect(shown).not.toContain("Audit head");
-  const read = async () => (await fetch(`http://127.0.0.1:${port}/page/frames?who=U0BOB&at=C0OPS`)).text();
+  const url = `http://127.0.0.1:${port}`;
+  for (const path of ["/", "/demo/app.js", "/demo/style.css", "/open/slack", "/open/discord", "/discord/page/app.js"])
+    expect([path, (await fetch(url + path)).status]).toEqual([path, 200]);
+  const visitor = { who: "U0VISITOR", at: "C0OPS" };
+  const act = (deed: object) => {
+    const headers = { "content-type": "application/json" };
+    return fetch(`${url}/page/act`, { method: "POST", headers, body: JSON.stringify({ ...visitor, ...deed }) });
+  };
+  const read = async () => (await fetch(`${url}/page/frames?${new URLSearchParams(visitor).toString()}`)).text();
+  pty.type("/cluster build\r");
+  await pty.until((screen) => screen.join("\n").includes("Type yes"));
+  pty.type("yes\r");
+  await expect.poll(async () => (await fetch(`${url}/demo/view`)).json()).toMatchObject({ isBuilt: true });
+  await act({ do: "type", text: "/cluster status", thread: null });
   await expect.poll(read).toContain("<img");
   await pty.close();
   await expect.poll(() => read().catch(() => "ended")).toBe("ended");

@@ -1,0 +1,96 @@
+import { setTimeout } from "node:timers/promises";
+import type { Cloud } from "../../../../src/core/cloud.ts";
+import { nodesWith, type Node } from "../../../../src/core/cluster.ts";
+import { activeNodeOf, type SimulatedCluster } from "../../../../src/sim/cluster-state.ts";
+import {
+  fillDisk,
+  fullDiskOf,
+  hasInsertedRule,
+  insertFirewallRule,
+  replicationStopOf,
+  stopReplication,
+  takeOver,
+} from "../../../../src/sim/faults.ts";
+import { writeTransactions } from "../../../../src/sim/transactions.ts";
+import { clusterName } from "./settings.ts";
+
+/** A simulated cluster with what its provider knows. */
+export interface World {
+  readonly simulated: SimulatedCluster;
+  readonly cloud: Cloud;
+  readonly isOff: (node: Node) => boolean;
+}
+
+/** A way to break the cluster. It changes the simulated nodes, and tells Nonet nothing. */
+export interface Fault {
+  readonly id: string;
+  /** On its button; `short` on phones. */
+  readonly label: string;
+  readonly short: string;
+  /** On a node that has it. */
+  readonly mark: string;
+  readonly inflict: (world: World) => Promise<void> | void;
+  readonly isOn: (world: World, node: Node) => boolean;
+  /** The first words of the key of its alert. */
+  readonly alert: (node: string) => string;
+  /** The commands that show it, and that end it. */
+  readonly inspect: (node: string) => string;
+  readonly repair: (node: string) => string;
+}
+
+function findDatabase({ simulated }: World, which: "active" | "standby"): Node {
+  const active = activeNodeOf(simulated, "db");
+  const found = nodesWith(simulated.cluster, "db").find(({ name }) => (name === active) === (which === "active"));
+  if (found === undefined) throw new TypeError(`there is no ${which} database`);
+  return found;
+}
+
+/** How long simulated Pacemaker takes to miss a node. At once, one check could find both databases active. */
+const takeoverMs = 300;
+
+const inspectReplication = () => `/inspect replication ${clusterName}`;
+const rejoin = (node: string) => `/node rejoin ${clusterName} ${node}`;
+
+export const faults: readonly Fault[] = [
+  {
+    ...{ id: "power", label: "Cut the power of the active database", short: "Cut power", mark: "off" },
+    async inflict(world) {
+      const context = { signal: AbortSignal.timeout(60_000), report: () => undefined };
+      await world.cloud.shutdown(findDatabase(world, "active").linodeId, context);
+      await setTimeout(takeoverMs);
+      takeOver(world.simulated, "db");
+    },
+    isOn: ({ isOff }, node) => isOff(node),
+    ...{ alert: (node) => `node ${node} gone`, inspect: inspectReplication, repair: rejoin },
+  },
+  {
+    ...{ id: "firewall", label: "Add a stray firewall rule", short: "Stray rule", mark: "stray rule" },
+    inflict(world) {
+      const rule = "-A INPUT -p tcp -m tcp --dport 3306 -j ACCEPT";
+      insertFirewallRule(world.simulated, findDatabase(world, "active").name, rule);
+    },
+    isOn: ({ simulated }, { name }) => hasInsertedRule(simulated, name),
+    alert: (node) => `firewall ${node}`,
+    inspect: () => `/inspect iptables ${clusterName}`,
+    repair: () => `/repair firewall ${clusterName}`,
+  },
+  {
+    ...{ id: "replication", label: "Stop replication", short: "Stop replication", mark: "stopped" },
+    inflict(world) {
+      const error = { code: 1205, text: "Lock wait timeout exceeded; try restarting transaction" };
+      stopReplication(world.simulated, findDatabase(world, "standby").name, error);
+      // Customers go on ordering.
+      writeTransactions(world.simulated, 37);
+    },
+    isOn: ({ simulated }, { name }) => replicationStopOf(simulated, name) !== undefined,
+    ...{ alert: (node) => `database replication ${node}`, inspect: inspectReplication, repair: rejoin },
+  },
+  {
+    ...{ id: "disk", label: "Fill a disk", short: "Fill a disk", mark: "disk full" },
+    inflict: ({ simulated }) => fillDisk(simulated, "web2", 0.02),
+    isOn: ({ simulated }, { name }) => fullDiskOf(simulated, name) !== undefined,
+    alert: (node) => `disk ${node}`,
+    inspect: (node) => `/inspect node ${clusterName} ${node}`,
+    repair: (node) => `/node replace ${clusterName} ${node}`,
+  },
+];

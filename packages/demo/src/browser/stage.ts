@@ -1,0 +1,81 @@
+import PQueue from "p-queue";
+import { consoleCaller } from "../../../../src/core/caller.ts";
+import type { Cloud } from "../../../../src/core/cloud.ts";
+import { joinInventory, plannedNodes, type NodePlan } from "../../../../src/core/cluster.ts";
+import type { ActiveAlert } from "../../../../src/core/monitoring.ts";
+import type { RunView } from "../../../../src/core/run-events.ts";
+import { openBot, type Bot, type NodeAccess } from "../../../../src/main/bot.ts";
+import type { Config } from "../../../../src/main/config.ts";
+import { liveConfig } from "../../../../src/main/reload.ts";
+import { machineOwner } from "../../../../src/main/state-dir.ts";
+import { createMachines, findSimulatedCluster, simulateNodes } from "../simulated-access.ts";
+import type { World } from "./faults.ts";
+import { acceptOtherName } from "./other-name.ts";
+import { ensurePast } from "./past.ts";
+import { clusterName } from "./settings.ts";
+
+/** The visitor, where the page acts for them. */
+export const caller = consoleCaller(machineOwner);
+
+/** The demo at one moment: what is true of the simulated nodes, and what Nonet does and knows. */
+export interface Scene {
+  readonly planned: readonly NodePlan[];
+  /** Names of the nodes that have a machine. */
+  readonly created: readonly string[];
+  /** `null` before a build has come to its end. */
+  readonly world: World | null;
+  /** Unfinished, oldest first. */
+  readonly runs: readonly RunView[];
+  readonly ended: readonly RunView[];
+  readonly alerts: readonly ActiveAlert[];
+  /** Whether monitoring has seen the cluster since its last change. */
+  readonly isWatched: boolean;
+}
+
+/** A bot on simulated nodes, and a view behind its back. */
+export interface Stage {
+  readonly bot: Bot;
+  look(): Promise<Scene>;
+}
+
+export async function openStage(config: Config): Promise<Stage> {
+  const machines = createMachines();
+  const opened = Promise.withResolvers<{ readonly state: Parameters<NodeAccess>[0]; readonly cloud: Cloud }>();
+  const access: NodeAccess = async (state, ...rest) => {
+    const nodes = await simulateNodes(undefined, machines)(state, ...rest);
+    opened.resolve({ state, cloud: nodes.cloud });
+    return nodes;
+  };
+  const bot = await openBot(await liveConfig(() => Promise.resolve(config)), access);
+  acceptOtherName(bot.api);
+  const { state, cloud } = await opened.promise;
+  const { clusters, monitor } = state;
+  let isBuilt = false;
+
+  async function look(): Promise<Scene> {
+    const { runs, ended } = await bot.api.getOverview(caller);
+    const [blueprint, inventory] = [await clusters.blueprint(clusterName), await clusters.inventory(clusterName)];
+    const round = await monitor.round(clusterName);
+    const created = Object.keys(inventory?.nodes ?? {});
+    const isComplete = blueprint && inventory && joinInventory(blueprint, inventory);
+    if (created.length === 0) isBuilt = false;
+    else if (isComplete && runs.length === 0 && ended[0]?.result?.ok === true) isBuilt = true;
+    const simulated = isBuilt ? await findSimulatedCluster(clusters, machines, clusterName) : undefined;
+    if (simulated !== undefined && runs.length === 0) ensurePast(simulated);
+    const lastChange = Date.parse(ended.find(({ approval }) => approval !== null)?.finishedAt ?? "") || 0;
+    return {
+      ...{ planned: blueprint === undefined ? [] : plannedNodes(blueprint), created, runs, ended },
+      world: simulated === undefined ? null : { simulated, cloud, isOff: ({ linodeId }) => machines.off.has(linodeId) },
+      alerts: round?.open.filter(({ told, severity }) => told && severity !== "info") ?? [],
+      isWatched: round !== undefined && round.at - round.tookMs > lastChange,
+    };
+  }
+
+  // The cluster gets its past also when no page is open.
+  const looks = new PQueue({ concurrency: 1 });
+  bot.api.watch(() => {
+    // A look that fails is made up for by the next one.
+    if (!isBuilt && looks.size === 0) looks.add(look).catch(() => undefined);
+  });
+  return { bot, look };
+}

@@ -1,0 +1,23 @@
+import { expect, test } from "vitest";
+import { commands } from "../../../src/main/registry.ts";
+import { ClientRefusal } from "../../fake-discord/src/refusal.ts";
+import { readDiscordLine } from "../src/browser/discord-line.ts";
+import { useClusterName } from "../src/browser/other-name.ts";
+
+test.each([
+  ["/failover db demo", "/failover db prod"],
+  ["/lock demo for a demo", "/lock prod for a demo"],
+  ["/nonet cluster scale demo web 3", "/nonet cluster scale prod web 3"],
+  ["/site add prod demo demo.example.org", "/site add prod demo demo.example.org"],
+  ["/site pause shop 30m for a demo", "/site pause shop 30m for a demo"],
+])("%s is read as %s", (typed, meant) => {
+  expect(useClusterName(typed)).toBe(meant);
+});
+
+test("a line fills the options of a Discord command, and a wrong one is refused with the reason", () => {
+  expect(readDiscordLine("/cluster scale demo web 4", commands)).toEqual({
+    command: "cluster scale",
+    values: { cluster: "prod", role: "web", count: "4" },
+  });
+  expect(() => readDiscordLine("/xyzzy", commands)).toThrow(ClientRefusal);
+});
