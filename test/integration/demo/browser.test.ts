@@ -1,0 +1,118 @@
+// @module-tag full
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { chromium, type Locator } from "playwright-core";
+import { expect, test } from "vitest";
+import { startDemo } from "../../support/demo/process.ts";
+import { visit, type Chat, type Visitor } from "../../support/demo/visitor.ts";
+import { browserPath } from "../../support/screenshots.ts";
+
+const readme = readFileSync(new URL("../../../README.md", import.meta.url), "utf8");
+const listCommands = (text: string) => [...text.matchAll(/`(\/[^`]+)`/g)].map(([, line = ""]) => line);
+const hosting = readme.indexOf("\n## Host sites");
+
+/** The button, and a word that both its alert and its diff must have. */
+type Fault = readonly [button: string, shows: RegExp];
+
+/** Two demos share the work. Each takes turns between the tabs. */
+const walks = [
+  {
+    viewport: { width: 1280, height: 800 },
+    faults: [["Add a stray firewall rule", /3306/]] satisfies Fault[],
+    // The first is the build.
+    commands: listCommands(readme.slice(0, hosting)).slice(1),
+  },
+  {
+    viewport: { width: 390, height: 844 },
+    faults: [
+      ["Stop replication", /db2/],
+      ["Cut the power of the active database", /db1/],
+      ["Fill a disk", /web2/],
+    ] satisfies Fault[],
+    commands: [...listCommands(readme.slice(hosting)), "/cluster status demo"],
+  },
+];
+
+/** `SCREENSHOTS=FOLDER` keeps a picture of each step, to look at. */
+const folder = process.env["SCREENSHOTS"];
+
+async function checkLayout({ page, chat }: Visitor, name: string): Promise<void> {
+  const file = `${page.viewportSize()?.width}-${name.replaceAll(/\W+/g, "-")}.png`;
+  if (folder !== undefined) await page.screenshot({ path: join(folder, file) });
+  for (const root of [page.locator("html"), chat.locator("html")])
+    expect([name, await root.evaluate((html) => html.scrollWidth - html.clientWidth)]).toEqual([name, 0]);
+}
+
+const expectState = async (card: Locator, symbol: string) =>
+  expect(await card.innerText()).toMatch(new RegExp(`^[^✓✗]*${symbol}`));
+
+async function breakAndRepair(visitor: Visitor, [button, shows]: Fault): Promise<void> {
+  const { page } = visitor;
+  await page.getByRole("button", { name: button }).click();
+  await visitor.reach("repair");
+  await page.locator(".node.broken, .node.off").waitFor();
+  const alerts = visitor.findAlerts().filter({ hasText: shows });
+  await alerts.first().waitFor();
+  await checkLayout(visitor, `${button} alert`);
+  const [inspect = "", repair = ""] = await page.locator(".command").allInnerTexts();
+  const diff = await visitor.follow(inspect, async () => {
+    await page.getByRole("button", { name: inspect }).click();
+    const box = visitor.chat.getByRole("textbox", { name: "Message" });
+    await expect.poll(() => box.inputValue()).toBe(inspect);
+    await box.press("Enter");
+  });
+  expect(await diff.innerText()).toMatch(shows);
+  expect(await diff.innerText()).toContain("✗");
+  await checkLayout(visitor, `${button} diff`);
+  const id = await alerts
+    .first()
+    .evaluate((one) => (one.id === "" ? `[data-ts="${one.dataset["ts"]}"]` : `#${one.id}`));
+  const alert = visitor.chat.locator(`main article${id}`);
+  await expectState(await visitor.follow(repair, () => alert.locator("button.primary").first().click()), "✓");
+  await alert.filter({ hasText: "✓" }).waitFor();
+  await visitor.findAlerts().first().waitFor({ state: "detached" });
+  await visitor.reach("explore");
+  await checkLayout(visitor, `${button} clear`);
+}
+
+test.skipIf(browserPath === undefined).concurrent.for(walks)(
+  "at $viewport.width pixels, each fault leads to the all-clear, and the commands of the README end well",
+  { timeout: 900_000 },
+  async ({ viewport, faults, commands }) => {
+    expect(commands.length).toBeGreaterThan(6);
+    await using demo = await startDemo();
+    await using browser = await chromium.launch({ executablePath: browserPath ?? "", args: ["--no-sandbox"] });
+    const visitor = await visit(browser, demo.url, viewport);
+    const { page } = visitor;
+    let turn = viewport.width > 400 ? 0 : 1;
+    const takeTurns = () => visitor.switchTo((["Slack", "Discord"] satisfies Chat[])[turn++ % 2] ?? "Slack");
+    try {
+      expect(await page.locator(".node.planned").count()).toBe(9);
+      await page.getByText("are simulated").waitFor();
+      await checkLayout(visitor, "welcome");
+      await takeTurns();
+      await expectState(await visitor.run("/cluster build"), "✓");
+      await visitor.reach("explore");
+      expect(await page.locator(".node.active").count()).toBe(3);
+      for (const fault of faults) {
+        await takeTurns();
+        await breakAndRepair(visitor, fault);
+      }
+      for (const line of commands) {
+        await takeTurns();
+        await expectState(await visitor.run(line), "✓");
+        await checkLayout(visitor, line);
+      }
+      await visitor.reach("explore");
+    } finally {
+      await checkLayout(visitor, "end");
+    }
+    const [webConsole] = await Promise.all([page.waitForEvent("popup"), page.getByText("Web console").click()]);
+    await webConsole
+      .getByText("visitor")
+      .or(webConsole.getByRole("button", { name: "Sign in" }))
+      .first()
+      .waitFor();
+    expect(visitor.errors).toEqual([]);
+  },
+);
