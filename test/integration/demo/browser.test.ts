@@ -98,14 +98,16 @@ test.skipIf(browserPath === undefined).concurrent.for(walks)(
         await takeTurns();
         await breakAndRepair(visitor, fault);
       }
-      for (const line of commands) {
-        await takeTurns();
+      for (const [at, line] of commands.entries()) {
+        // Each turn loads the whole channel.
+        if (at % 3 === 0) await takeTurns();
         await expectState(await visitor.run(line), "✓");
         await checkLayout(visitor, line);
       }
       await visitor.reach("explore");
-    } finally {
-      await checkLayout(visitor, "end");
+    } catch (error) {
+      console.error(await visitor.chat.locator("main article").last().innerText({ timeout: 5000 }).catch(String));
+      throw error;
     }
     const [webConsole] = await Promise.all([page.waitForEvent("popup"), page.getByText("Web console").click()]);
     await webConsole

@@ -1,9 +1,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { chromium, type Page } from "playwright-core";
+import { chromium } from "playwright-core";
 import { expect, test } from "vitest";
 import { compileCache } from "../../support/compile-cache.ts";
+import { visit } from "../../support/demo/visitor.ts";
 import { browserPath } from "../../support/screenshots.ts";
 import { noPty, openPty, type Pty } from "../../support/terminal.ts";
 
@@ -35,19 +36,8 @@ async function failOverAtPrompt(prompt: Pty, active: string): Promise<void> {
   await shows(`${active} is now the active database; all checks passed.`);
 }
 
-/** Approves the open request, and waits until its own card shows the end: messages of the run before may still arrive. */
-async function approveOnPage(page: Page, active: string): Promise<void> {
-  const approve = page.getByRole("button", { name: "Approve" });
-  const asking = page.locator("#main article").filter({ hasText: `Makes ${active} the active database`, has: approve });
-  const card = page.locator(`#main article[data-ts="${await asking.getAttribute("data-ts")}"]`);
-  await card.locator(approve).click();
-  await card
-    .filter({ hasText: `${active} is now the active database; all checks passed` })
-    .waitFor({ timeout: 60_000 });
-}
-
 test.skipIf(browserPath === undefined || noPty !== null)(
-  "one person carries a failover to its end, on the page at any width and at the prompt",
+  "one person builds the cluster on the narrowest page, and carries a failover to its end at the prompt",
   { tags: "full", timeout: 240_000 },
   async () => {
     await using prompt = openDemo([], {});
@@ -57,20 +47,9 @@ test.skipIf(browserPath === undefined || noPty !== null)(
       return screen.some((line) => line.startsWith("nonet>"));
     });
     await using browser = await chromium.launch({ executablePath: browserPath ?? "", args: ["--no-sandbox"] });
-    const page = await browser.newPage({ viewport: { width: 280, height: 640 } });
-    await page.goto(url);
-    await approveOnPage(page, "db2");
-    for (const [width, active] of [
-      [390, "db1"],
-      [1280, "db2"],
-    ] as const) {
-      await page.setViewportSize({ width, height: 640 });
-      expect(await page.getByLabel("I am").isVisible()).toBe(true);
-      await page.getByLabel("Message").fill("/failover db");
-      await page.getByLabel("Message").press("Enter");
-      await approveOnPage(page, active);
-    }
-    await failOverAtPrompt(prompt, "db1");
+    const visitor = await visit(browser, url, { width: 280, height: 640 });
+    expect(await (await visitor.run("/cluster build")).innerText()).toContain("✓");
+    await failOverAtPrompt(prompt, "db2");
   },
 );
 

@@ -56,18 +56,24 @@ test("a plan can be approved on the page that it prints, and nothing is left", {
   const { start, left } = demo();
   // Also shows that the demo reads no tokens of this machine: this one alone is a mistake.
   const child = start({ SLACK_BOT_TOKEN: "xoxb-somebody-s" });
-  const [, page = ""] = await waitForOutput(child, /(http:\/\/127\.0\.0\.1:\d+\/\?who=U0BOB&at=C0OPS)/);
-  await waitForOutput(child, /ends the demo/);
-  const { origin, search } = new URL(page);
-  const frame = async () => (await fetch(`${origin}/page/frames${search}`)).text();
+  const [, origin = ""] = await waitForOutput(child, /(http:\/\/127\.0\.0\.1:\d+)\/\n[^]*ends the demo/);
+  const visitor = { who: "U0VISITOR", at: "C0OPS" };
+  const frame = async () => (await fetch(`${origin}/page/frames?${new URLSearchParams(visitor).toString()}`)).text();
+  const post = (path: string, deed: object = {}, type = "application/json") =>
+    fetch(origin + path, {
+      method: "POST",
+      headers: { "content-type": type },
+      body: JSON.stringify({ ...visitor, ...deed }),
+    });
+  // Nothing can break before it is built, and no other page can break it.
+  expect((await post("/demo/faults/power")).status).toBe(409);
+  expect((await post("/demo/faults/power", {}, "text/plain")).status).toBe(415);
+  await post("/page/act", { do: "type", text: "/cluster build", thread: null });
+  await expect.poll(frame).toContain(">Approve<");
   const [, ts] = /data-ts=\\"([\d.]+)\\"(?:(?!data-ts).)*Approve/s.exec(await frame()) ?? [];
-  const changes = await fetch(`${origin}/page/changes`);
-  await fetch(`${origin}/page/act`, {
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body: JSON.stringify({ do: "press", who: "U0BOB", at: "C0OPS", ts, name: "Approve" }),
-  });
-  for await (const _change of changes.body ?? []) if ((await frame()).includes("db2 is now the active database")) break;
+  await post("/page/act", { do: "press", ts, name: "Approve" });
+  const view = async () => (await fetch(`${origin}/demo/view`)).json();
+  await expect.poll(view, { timeout: 150_000 }).toMatchObject({ isBuilt: true });
   child.kill("SIGHUP");
   expect(await once(child, "exit")).toEqual([129, null]);
   expect(left()).toEqual([]);

@@ -95,11 +95,11 @@ test.skipIf(noPty !== null)("over SSH the demo names a tunnel, draws, and ends w
     return fetch(`${url}/page/act`, { method: "POST", headers, body: JSON.stringify({ ...visitor, ...deed }) });
   };
   const read = async () => (await fetch(`${url}/page/frames?${new URLSearchParams(visitor).toString()}`)).text();
-  pty.type("/cluster build\r");
+  pty.type("/cluster build\n");
   await pty.until((screen) => screen.join("\n").includes("Type yes"));
-  pty.type("yes\r");
+  pty.type("yes\n");
   await expect.poll(async () => (await fetch(`${url}/demo/view`)).json()).toMatchObject({ isBuilt: true });
-  await act({ do: "type", text: "/cluster status", thread: null });
+  await act({ do: "type", text: "/inspect replication", thread: null });
   await expect.poll(read).toContain("<img");
   await pty.close();
   await expect.poll(() => read().catch(() => "ended")).toBe("ended");

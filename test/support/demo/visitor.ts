@@ -24,7 +24,7 @@ export class Visitor {
   async switchTo(chat: Chat): Promise<void> {
     await this.page.getByRole("tab", { name: chat }).click();
     await this.chat
-      .locator(chat === "Slack" ? "#channels button" : "input.slash")
+      .locator(chat === "Slack" ? "#channels [data-act]" : "input.slash")
       .first()
       .waitFor({ state: "attached" });
   }
