@@ -42,7 +42,8 @@ export const destroy = playbook({
     return {
       summary: `Deletes ${pluralize(ours.length, "machine")} with all data.${kept}`,
       deletes: ours.map(({ node, label, id }) => ({ node, label, id, monthlyUsd: null })),
-      impact: "All sites go offline, and their data is deleted for good. Backups are kept.",
+      impact:
+        "All sites go offline; their live data and addresses are lost. Backups, if any, are kept and still billed.",
       cost: "these machines are no longer billed",
       usualSeconds: 30,
       fingerprint: sha256(JSON.stringify(ours.map(({ id }) => id))),

@@ -33,7 +33,7 @@ export const clusterGrow = playbook({
   async plan(context, { cluster, count: wanted }) {
     const count = await findCount(context.services, cluster, wanted);
     const plan = await planScale(context, cluster, count);
-    const summary = `${plan.summary} Nonet deletes it again, in the daytime, once it has not been needed for ${formatDuration(quietMs)}.`;
+    const summary = `${plan.summary} It is temporary: Nonet deletes it without asking, in the daytime, once the others could have carried the load for ${formatDuration(quietMs)}.`;
     return { ...plan, summary, input: { cluster, count } };
   },
   run(run, { cluster, count }) {

@@ -28,7 +28,7 @@ export const siteRemove = playbook({
     const { cluster, site } = await loadSite(context.services, { cluster: name, site: wanted });
     await refuseDescribed(context, name, wanted);
     return {
-      summary: `Deletes files, database, account and stored settings of ${wanted}; ${site.domains.join(", ")} ${site.domains.length === 1 ? "is" : "are"} no longer served. Stored settings, keys and earlier versions cannot be restored; a copy of its files and database stays until ${copyStaysUntil(context.services)}, for /site import.`,
+      summary: `Deletes files, database, system user and stored settings of ${wanted}; ${site.domains.join(", ")} ${site.domains.length === 1 ? "is" : "are"} no longer served. Stored settings, keys and earlier releases cannot be restored; a copy of its files and database stays until ${copyStaysUntil(context.services)}, for /site import.`,
       impact: `${wanted} goes offline, and its live data is deleted.`,
       changes: siteChanges(cluster, wanted, { field: "served", have: "yes", want: "no" }),
     };

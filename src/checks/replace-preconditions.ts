@@ -25,7 +25,7 @@ const refuse = (code: string, finding: string, hint: string): DataLoss => ({
 
 /** For a node without data of the site. */
 export const assessNodeLoss = ({ role }: Node): DataLoss =>
-  noLoss(role === "admin" ? "The history and acknowledgements of Nagios will be lost." : "It holds no site data.");
+  noLoss(role === "admin" ? "The history and acknowledgements of Nagios will be lost." : "No site data is lost.");
 
 /** State of both databases, and pending updates of the active one. */
 export interface DatabasePairObservation {

@@ -241,7 +241,9 @@ export function describeConditions(
     ...(word === "yes" ? [] : [`Type “${word}” to confirm.`]),
     ...(gone.length === 0 ? [] : [`No longer in the chat: ${joinWithAnd(gone)}. Update people in nonet.yaml.`]),
     ...(requirement.code ? ["Each answer needs a one-time code."] : []),
-    ...(requirement.breakGlass ? [`In an emergency ${requester} can approve alone: break-glass REASON.`] : []),
+    ...(requirement.breakGlass
+      ? [`In an emergency ${requester} can approve alone, with a reason (“break-glass”).`]
+      : []),
   ];
 }
 

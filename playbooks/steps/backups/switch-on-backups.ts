@@ -29,8 +29,8 @@ export const describeBackups = ({ region, own }: BackupPlace, lock: BackupLock):
   const until =
     lock === "compliance" ? "nobody can delete them, not even the owner of the account" : "no node can delete them";
   return region === null
-    ? `Encrypts databases and files of all sites on the nodes, and uploads them to ${own.endpoint}.`
-    : `Encrypts databases and files of all sites on the nodes, and uploads them to new buckets in ${region}; for 35 days ${until}. ${price}.`;
+    ? `Backs up the databases and files of all sites, encrypted, to ${own.endpoint}.`
+    : `Backs up the databases and files of all sites, encrypted, to new buckets in ${region}. For 35 days ${until}. ${price}.`;
 };
 
 /** The changes of a plan that switches backups on or off. */

@@ -121,7 +121,7 @@ const allStages = (...parts: Parameters<typeof desiredState>) => desiredState(..
 /** A note about what Linode may refuse: the public floating address is the second one of the first load balancer. */
 const describeTicket = (creates: Plan["creates"]): string | false =>
   creates.some(({ node }) => node === "lb1") &&
-  "lb1 needs a second IPv4 address. If Linode refuses, Nonet drafts the ticket.";
+  "The cost includes a second IPv4 address for lb1. If Linode refuses it, Nonet drafts a support ticket for you.";
 
 /** A note about machines that the blueprint no longer wants: only scaling drains them before it deletes them. */
 function describeSurplus(blueprint: Blueprint, inventory: Inventory | undefined): string {

@@ -76,9 +76,9 @@ export function slackMessage(card: Card, options: Options): SlackMessage {
     ...proseBlocks(parts.question.slice(0, 1), { splitTimes }),
     ...proseBlocks(parts.question.slice(1), { type: "quote", splitTimes }),
     ...proseBlocks(parts.verdict, { splitTimes }),
+    ...proseBlocks(parts.changes, { splitTimes }),
     // On a phone, all that follows takes another screen.
     ...actionsBlocks(card.actions),
-    ...proseBlocks(parts.changes, { splitTimes }),
     ...proseBlocks(parts.steps, { splitTimes }),
     ...(plan === undefined ? [] : [plan]),
     ...proseBlocks(parts.facts, { splitTimes }),

@@ -43,6 +43,13 @@ function describeGate({ field, want }: Change, site: string): string {
   return want === "no" ? `Turn off the maintenance page of ${site}` : `Show a maintenance page on ${site} for ${want}`;
 }
 
+function describeBackupPlace(change: Change, kind: string): string {
+  if (change.have === "nowhere") return `Start backups of ${kind} ${change.want}`;
+  return change.want === "nowhere"
+    ? `Stop backups of ${kind} ${change.have}`
+    : `Backups of ${kind}: ${formatChange(change)}`;
+}
+
 /** By operation: what concerns the cluster, or names its node by itself. */
 const forCluster: Readonly<Record<string, Describe>> = {
   placement: ({ have, want }) =>
@@ -59,9 +66,7 @@ const forCluster: Readonly<Record<string, Describe>> = {
   gate: (change, { key }) => describeGate(change, key),
   data: (_change, { key }) => `Restore the ${key} from the backups`,
   backups: (change, { key }) =>
-    change.field === "state"
-      ? `Bring back the backups of ${key} ${change.want}`
-      : `Backups of ${key}: ${formatChange(change)}`,
+    change.field === "state" ? `Bring back the backups of ${key} ${change.want}` : describeBackupPlace(change, key),
   "backup alarms": ({ have }) => `Accept the buckets as they are, and close their alarms (${have})`,
   "accepted loss": (_change, { node, key }) => `Let ${node} take over without the writes that only ${key} has`,
   "node death": (_change, { node, key }) => `Stop ${node} from waiting for ${key}`,

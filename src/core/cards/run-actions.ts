@@ -57,12 +57,20 @@ export function runActions(view: RunView): CardAction[] {
   return [...next, ...(canResume ? [resumeAction(id)] : []), ...details];
 }
 
+/** Whether it deletes a machine, or reinstalls one. */
+const deletesDisks = ({ deletes, changes }: Plan): boolean =>
+  deletes.length > 0 ||
+  changes.some(
+    (planned) =>
+      planned.operation === "machine" && planned.changes.some(({ field }) => field === "disks" || field === "system"),
+  );
+
 function approvalActions(
   approval: ApprovalView,
   button: (action: ButtonAction, label: string, rest?: Partial<CardAction>, hash?: string) => CardAction,
 ): CardAction[] {
   const { hash, need: requirement, votes, risk, plan } = approval;
-  const deletes = risk === "dataloss" || (plan !== null && plan.deletes.length > 0);
+  const deletes = risk === "dataloss" || (plan !== null && deletesDisks(plan));
   const hasMore = plan !== null && (isTruncated(approval) || visibleDiff(plan).left > 0);
   const codes = risk === "dataloss" ? [codeField(requirement.code)] : [];
   const word = confirmationText(requirement, votes);

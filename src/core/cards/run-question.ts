@@ -38,7 +38,7 @@ export function createQuestion(approval: ApprovalView): CardQuestion {
     fields: [
       ["Impact", plan?.impact ?? impacts[risk]],
       ...(cost === undefined ? [] : [["Cost", cost] as const]),
-      ["Approver", approvers],
+      [votes.length === 0 ? "Approver" : "Waiting for", approvers],
       ["Expires", expiry + otherwise],
     ],
     notes,

@@ -35,7 +35,7 @@ test("a build switches backups on that nonet.yaml wants, and only then", async (
   await harness.close();
   await harness.reopen(withKey);
   const built = await harness.type("/cluster build demo");
-  expect(question(built)).toContain("Switches backups on: Encrypts databases and files");
+  expect(question(built)).toContain("Switches backups on: Backs up the databases and files");
   expect(built.result.text).toContain("The first backups have started");
   // Away from the cluster.
   expect(await read()).toMatchObject({ region: "us-east", lock: "GOVERNANCE" });

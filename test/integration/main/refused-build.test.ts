@@ -58,7 +58,9 @@ it.each<[Parameters<typeof faultApi>[1], string, string]>([
 it("stops after one machine where Linode wants a ticket, and resumes once it is answered", async () => {
   await faultApi(bench.apiDir, { addressTicket: true, image: "deprecated" });
   const refused = await type("/cluster build demo");
-  expect(refused.asked).toContain("lb1 needs a second IPv4 address. If Linode refuses, Nonet drafts the ticket.");
+  expect(refused.asked).toContain(
+    "The cost includes a second IPv4 address for lb1. If Linode refuses it, Nonet drafts a support ticket for you.",
+  );
   expect(refused.asked).toContain("Linode will remove the image linode/debian13: update Nonet soon.");
   expect(refused.asked).toContain("is unknown: Linode names none.");
   expect(refused.asked).not.toMatch(/\$\d/);

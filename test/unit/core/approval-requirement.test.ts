@@ -39,7 +39,7 @@ it("says who can approve, how, and who still has to", () => {
     describeRequirement(requirementFor(risk, { ...parts, who, breakGlass: risk === "outage" }), votes, "alice");
   expect(words("reversible", ["alice"])).toBe("Needs approval from alice.");
   expect(words("outage", team)).toBe(
-    "Needs approval from bob or carol (not the requester). In an emergency alice can approve alone: break-glass REASON.",
+    "Needs approval from bob or carol (not the requester). In an emergency alice can approve alone, with a reason (“break-glass”).",
   );
   expect(words("dataloss", team)).toBe("Needs approval from two of alice, bob, and carol. Type “demo” to confirm.");
   expect(words("dataloss", ["alice", "bob"])).toBe("Needs approval from both alice and bob. Type “demo” to confirm.");

@@ -159,7 +159,9 @@ describe("a table that is wider than the terminal", () => {
     const width = Math.max(...whole.map(displayWidth));
     expect(whole[1]).toContain(message);
     expect(tableLines(table, { ...style, width })).toEqual(whole);
-    expect(tableLines(table, { ...style, width: width - 1 })).toHaveLength(6);
+    // With one space between its four columns.
+    expect(tableLines(table, { ...style, width: width - 3 })).toHaveLength(3);
+    expect(tableLines(table, { ...style, width: width - 4 })).toHaveLength(6);
   });
 
   it("omits the column name if each row has one value", () => {

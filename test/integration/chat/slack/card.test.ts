@@ -22,8 +22,8 @@ it("shows the question first, and a plan with its deletions first", () => {
     "header: ? /cluster build prod",
     "section: Build prod?",
     "quote: Approver:  both bob and carol\nType “prod” to confirm.",
-    "actions: ApproveRejectShow full plan",
     "section: - delete db3\n+ create db1\n• Delete db3, with all disks",
+    "actions: ApproveRejectShow full plan",
     "section: plan  2 machines to create, 1 to delete\nprice  $216.00 a month",
     "preformatted: - delete db3 (prod-db3)\n+ create db1 (prod-db1)\n~ db2: nginx conf: workers 2 → 4",
     "context: run 1f6f2f0c, started by alice · 3:20",
@@ -69,14 +69,14 @@ it("shows the same step on several nodes as one stage, and the time left", () =>
   });
 });
 
-it("shows state, next step and buttons before all the rest, on the first screen of a phone", () => {
+it("shows state, next step, changes and buttons before all the rest", () => {
   expect(blockLines(cards.full).map((line) => line.split("\n")[0])).toEqual([
     "header: ? /cluster scale prod",
     "section: Creates web3.",
     "quote: Approver:  bob",
     "section: Open the full plan before you approve.",
-    "actions: Show full planApprove",
     "section: • db1, db2: opens MariaDB to web3",
+    "actions: Show full planApprove",
     "section: ✗ Plan · was another one · 1.4 s",
     "section: evidence  as seen at noon",
     "table: nodestateweb3new",

@@ -181,6 +181,20 @@ it("says who must approve before it explains the plan", () => {
   ]);
 });
 
+it.each([
+  ["disks", "danger"],
+  ["system", "danger"],
+  ["boot", "primary"],
+])("a plan that changes the %s of a machine is approved with a %s button", (field, style) => {
+  const changes = [{ node: "web2", operation: "machine", key: "web2", changes: [{ field, have: "a", want: "b" }] }];
+  const plan = { ...{ summary: "", creates: [], changes, deletes: [] }, monthlyUsd: null };
+  const need = { people: 1, who: ["bob"], typed: null, code: false, alone: false, self: false, breakGlass: false };
+  const approval = { ...{ id: "a", plan, question: null, need, hash: "", risk: "outage" }, requester: "alice" };
+  const requested = { kind: "approval.requested", approval: { ...approval, expiresAt: "2026-11-25T12:15:00Z" } };
+  const { actions } = runCard(after(queued, started, requested as unknown as RunEventBody));
+  expect(actions[0]).toMatchObject({ label: "Approve", style });
+});
+
 it("expects the end of a run from its usual duration, without the wait for an approval", () => {
   const usual = { ...queued, usual: { run: 60, steps: {} } };
   expect(runCard(after(usual, ...work.slice(1))).expectedEndAt).toBe(at(4 + 60));
