@@ -49,9 +49,11 @@ export const inspectAll = playbook({
     const diff = reports.flatMap(({ report }) => report.diff ?? []);
     const next = reports.flatMap(({ report }) => report.next ?? []);
     const notes = remainingFindings(findings);
+    const verdict = summarizeFindings(findings);
     return {
       ok: isFine(findings),
-      verdict: summarizeFindings(findings),
+      verdict,
+      ...(verdict === "consistent" && { brief: { verdict: "No problems found." } }),
       table: {
         columns: ["inspection", "verdict"],
         rows: reports.map(({ part, report }) => [part, summarizeFindings(report.findings)]),

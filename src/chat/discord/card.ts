@@ -80,11 +80,11 @@ export function discordMessage(card: Card, { now, hasPicture = false }: Options)
     ...textComponents([
       `## ${escapeMarkdown(parts.title)}`,
       ...parts.question.map((line, at) => (at === 0 ? prose(line) : `> ${prose(line)}`)),
-      ...parts.verdict.map(prose),
+      ...[...parts.verdict, ...parts.changes].map(prose),
     ]),
     // On a phone, all that follows takes another screen.
     ...rows,
-    ...textComponents([...parts.changes, ...parts.steps, ...parts.facts].map(prose)),
+    ...textComponents([...parts.steps, ...parts.facts].map(prose)),
     ...textComponents([codeBlock(parts.table, "text")]),
     ...textComponents(parts.rows.map(prose)),
     ...textComponents([codeBlock(parts.diff, "diff")]),

@@ -31,7 +31,7 @@ it("shows the question first, and a plan with its deletions first", () => {
   expect(message(cards.asked).text).toBe(
     "? /cluster build prod · Build prod? Needs approval from both bob and carol. Type “prod” to confirm.",
   );
-  expect(message(cards.asked).blocks[3]).toMatchObject({
+  expect(message(cards.asked).blocks[4]).toMatchObject({
     elements: [
       { action_id: "approve:1f6f2f0c:00", style: "primary" },
       { action_id: "refuse:1f6f2f0c:00", style: "danger" },
