@@ -106,8 +106,8 @@ test.skipIf(browserPath === undefined).concurrent.for(walks)(
       }
       await visitor.reach("explore");
     } catch (error) {
-      console.error(await visitor.chat.locator("main article").last().innerText({ timeout: 5000 }).catch(String));
-      throw error;
+      const last = (await visitor.chat.locator("main article").allInnerTexts()).at(-1);
+      throw new Error(`The last message is: ${last}`, { cause: error });
     }
     const [webConsole] = await Promise.all([page.waitForEvent("popup"), page.getByText("Web console").click()]);
     await webConsole
