@@ -15,7 +15,7 @@ const hosting = readme.indexOf("\n## Host sites");
 type Fault = readonly [button: string, shows: RegExp];
 
 /** Two demos share the work. Each takes turns between the tabs. */
-const walks = [
+const shares = [
   {
     viewport: { width: 1280, height: 800 },
     faults: [["Add a stray firewall rule", /3306/]] satisfies Fault[],
@@ -32,6 +32,16 @@ const walks = [
     commands: [...listCommands(readme.slice(hosting)), "/cluster status demo"],
   },
 ];
+
+/** With `NONET_WALK=all`, each width gets every fault and every command. */
+const walks =
+  process.env["NONET_WALK"] === "all"
+    ? shares.map(({ viewport }) => ({
+        viewport,
+        faults: shares.flatMap(({ faults }): Fault[] => faults),
+        commands: shares.flatMap(({ commands }) => commands),
+      }))
+    : shares;
 
 /** `SCREENSHOTS=FOLDER` keeps a picture of each step, to look at. */
 const folder = process.env["SCREENSHOTS"];

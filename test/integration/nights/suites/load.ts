@@ -62,7 +62,7 @@ describe("a full site", () => {
     await stage.jumpTo("23:00");
     await stage.pass(2, 10);
     const notice = await fill(stage, { busy: 30, freeMb: 110 });
-    expect([notice?.text, listOffers(notice)]).toEqual([expect.stringContaining("`nodes.web.max`"), [slowPages]]);
+    expect([notice?.text, listOffers(notice)]).toEqual([expect.stringContaining("“nodes.web.max”"), [slowPages]]);
     expect([stage.list("nights announced"), stage.world.orders]).toEqual([[], ["create demo-web3"]]);
   });
 });
