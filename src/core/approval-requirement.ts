@@ -222,7 +222,7 @@ export function describeApprovers(requirement: ApprovalRequirement, votes: reado
   const missing = requirement.who.filter((name) => !votes.some(({ actor }) => actor === name));
   const anyOne = missing.length === 0 ? "someone with the required role" : joinWithOr(missing);
   const [first] = votes;
-  if (first !== undefined) return `${anyOne}; ${first.actor} has approved (${votes.length} of ${requirement.people})`;
+  if (first !== undefined) return `${anyOne} (approval ${votes.length} of ${requirement.people}: ${first.actor})`;
   if (requirement.alone) return `${anyOne} alone, as nobody else has permission`;
   if (requirement.people === 1) return requirement.self ? anyOne : `${anyOne} (not the requester)`;
   if (missing.length < 2) return "two people with the required role";

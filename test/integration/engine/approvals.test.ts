@@ -89,7 +89,7 @@ onBothStores((store) => {
     const asking = await engine.view(runId);
     expect(asking?.state).toBe("waiting");
     expect(asking && runCard(asking).question?.text).toContain(
-      "Needs approval from bob; alice has approved (1 of 2). Type “demo” to confirm.",
+      "Needs approval from bob (approval 1 of 2: alice). Type “demo” to confirm.",
     );
     await engine.decide({ ...yes(approval), actor: "bob", typed: "demo" });
     const view = await engine.finished(runId, never);

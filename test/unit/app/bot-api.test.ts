@@ -184,7 +184,7 @@ it("asks each of two people at a console once, and shows both the result", async
     const asked: string[] = [];
     const typed = (user: string, seen: () => void) =>
       submit(path, "/cluster wipe prod", user, {
-        card: ({ question }) => question?.text.includes("has approved (1 of 2)") === true && seen(),
+        card: ({ question }) => question?.text.includes("approval 1 of 2") === true && seen(),
         ask: async ({ question }) => {
           asked.push(`${user}: ${question?.approveWith}`);
           return question?.approveWith ?? null;

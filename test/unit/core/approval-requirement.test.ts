@@ -44,10 +44,10 @@ it("says who can approve, how, and who still has to", () => {
   expect(words("dataloss", team)).toBe("Needs approval from two of alice, bob, and carol. Type “demo” to confirm.");
   expect(words("dataloss", ["alice", "bob"])).toBe("Needs approval from both alice and bob. Type “demo” to confirm.");
   expect(words("dataloss", team, vote("alice", true))).toBe(
-    "Needs approval from bob or carol; alice has approved (1 of 2).",
+    "Needs approval from bob or carol (approval 1 of 2: alice).",
   );
   expect(words("dataloss", team, vote("alice"))).toBe(
-    "Needs approval from bob or carol; alice has approved (1 of 2). Type “demo” to confirm.",
+    "Needs approval from bob or carol (approval 1 of 2: alice). Type “demo” to confirm.",
   );
   expect(words("dataloss", ["alice"])).toBe(
     "Needs approval from alice alone, as nobody else has permission. Type “demo” to confirm.",
