@@ -99,7 +99,7 @@ test.skipIf(noPty !== null)("over SSH the demo names a tunnel, draws, and ends w
   await pty.until((screen) => screen.join("\n").includes("Type yes"));
   pty.type("yes\n");
   await expect.poll(async () => (await fetch(`${url}/demo/view`)).json()).toMatchObject({ isBuilt: true });
-  await act({ do: "type", text: "/inspect replication", thread: null });
+  await act({ do: "type", text: "/cluster status", thread: null });
   await expect.poll(read).toContain("<img");
   await pty.close();
   await expect.poll(() => read().catch(() => "ended")).toBe("ended");
