@@ -74,7 +74,7 @@ export const nodeRejoin = playbook({
       return { summary: `No changes: ${node.name} is running and healthy.` };
     }
     requireThisWay(input.cluster, node, findings, next);
-    return { summary: nextSteps[node.role], changes: [rejoining] };
+    return { summary: `Returns ${node.name} to service. ${nextSteps[node.role]}`, changes: [rejoining] };
   },
 
   async run(run, input) {

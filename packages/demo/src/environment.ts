@@ -109,7 +109,8 @@ export async function openSimulation(
   variation = noVariation,
 ): Promise<DemoEnvironment> {
   const stateDir = await mkdtemp(join(tmpdir(), "nonet-simulated-"));
-  const token = "simulated";
+  // No ordinary word, since the bot blanks it out wherever it appears.
+  const token = "token-of-simulated-account";
   const { stageMs, roundTripMs } = pace;
   const hypervisor = simulatedHypervisor(pace);
   const storage = await startStorage(0);
