@@ -16,11 +16,12 @@ pgrep --list-name 'dhclient|dhcpcd'
 getent hosts mirror.lab.test >/dev/null && echo resolves`;
 
 /** The nodes whose network is not as the inventory says, with what they report. */
-async function findDeviations({ stateDir, names, node }: Harness): Promise<string[]> {
+async function findDeviations(harness: Harness): Promise<string[]> {
+  const { stateDir, names } = harness;
   const found = roles.flatMap(names).map(async (name) => {
     const output = await onNode(stateDir, name, ["sh", "-c", readNetwork]).catch(String);
     const lines = output.trim().split("\n");
-    return isDeepStrictEqual(lines, [`inet ${node(name).ipv4.address}`, "resolves"])
+    return isDeepStrictEqual(lines, [`inet ${harness.node(name).ipv4.address}`, "resolves"])
       ? []
       : [`${name}: ${lines.join(", ")}`];
   });

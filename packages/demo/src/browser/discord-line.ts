@@ -11,7 +11,7 @@ import { clusterName } from "./settings.ts";
 /** Discord has a field for each option. Nonet's own parser fills them in, so that lines of the manual can be typed as they are. */
 export function readDiscordLine(text: string, commands: readonly Command[]): ReturnType<LineReader> {
   try {
-    const parsed = findCommand(useClusterName(text), commands, () => commands);
+    const parsed = findCommand(useClusterName(text), commands);
     const options = Object.entries(normalizeOptions(parsed.command, readOptions(parsed, [clusterName])));
     const values = Object.fromEntries(options.map(([name, value]) => [optionName(name), value]));
     return { command: parsed.command.name, values };
