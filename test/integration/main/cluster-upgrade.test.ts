@@ -30,6 +30,7 @@ it("only updates package lists if there are no pending updates", async () => {
   const end = await harness.type("/cluster upgrade demo");
   expect(end.asked).toEqual([]);
   expect(end.result).toMatchObject({ ok: true, verdict: "No changes: demo has all updates." });
+  expect(end.card.facts.map(([name]) => name)).not.toContain("changed");
   expect(new Set(harness.script().changes.map((change) => change.split(" ")[1]))).toEqual(new Set(["lists"]));
 });
 

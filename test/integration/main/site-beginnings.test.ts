@@ -30,6 +30,12 @@ test("a site with a repository takes what its releases share and its database th
   });
 });
 
+test("a new WordPress warns that its setup is open to all", async () => {
+  expect((await ended("/site add demo fresh fresh.example.org wordpress")).text).toContain(
+    "Finish the WordPress setup now: until then, any visitor can become admin.",
+  );
+});
+
 test("a new site had nothing before, and is empty where WordPress cannot be fetched", async () => {
   const { text = "", next } = await ended("/site add demo old second.example.org php https://example.org/moved.zip");
   expect(text).toContain("import it with address=old.example.org");
