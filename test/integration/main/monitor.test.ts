@@ -90,7 +90,10 @@ onBothStores((store) => {
     await expect(watched.answer('/notices mute demo 2h "moved db" drill', carol)).rejects.toMatchObject({
       code: "forbidden",
     });
-    await expect(watched.answer("/notices mute demo 8d all drill")).rejects.toThrow("lasts 7 days at most");
+    expect(await watched.answer("/notices mute demo 8d all drill")).toMatchObject({
+      ok: false,
+      verdict: expect.stringContaining("lasts 7 days at most"),
+    });
     const muted = await watched.answer('/notices mute demo 2h "moved db" drill');
     expect(muted.verdict).toBe(
       "“moved db” of demo is muted until 02:00 UTC (for 2 h) by alice: drill. Problems that remain are reported then.",
