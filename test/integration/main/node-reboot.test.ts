@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { movableResources } from "../../../src/checks/movable-resources.ts";
+import { bootId } from "../../../src/ops/reboot.ts";
 import { builtStage, titles } from "./cluster-harness.ts";
 
 const harness = await builtStage();
@@ -74,11 +75,13 @@ it.each(["admin1", "lb2", "lb1", "nfs2", "nfs1"])("restarts %s", async (node) =>
 });
 
 it("restarts a machine again for a second command, by its boot id", async () => {
-  const boots = [];
-  for (let times = 0; times < 2; times += 1) boots.push((await harness.type("/node reboot demo admin1")).card);
-  const [first, second] = boots.map((card) => /boot ID is now (0{8}-[\d-]{27})/.exec(JSON.stringify(card))?.[1]);
-  expect(first).toMatch(/^0{8}-/);
-  expect(second).not.toBe(first);
+  const boots = new Set<string>();
+  for (let times = 0; times < 2; times += 1) {
+    expect((await harness.type("/node reboot demo admin1")).result.ok).toBe(true);
+    const [id] = await (await harness.node("admin1")).read([bootId], { signal: new AbortController().signal });
+    boots.add(id);
+  }
+  expect(boots.size).toBe(2);
 });
 
 const disk = { connection: "SyncTarget", role: "Primary", peerRole: "Secondary", outOfSyncKib: 9, synced: 40 };
