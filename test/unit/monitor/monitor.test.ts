@@ -108,20 +108,22 @@ it("a cluster that hangs delays no other, and no look overlaps the one before", 
 });
 
 it("a periodic check runs as often as the settings say", async () => {
-  const { parts, until } = world(["swift"], "");
+  const { parts } = world(["swift"], "");
   const checked = new Set<number>();
+  const thrice = Promise.withResolvers<void>();
   const monitoring = startMonitorLoop({
     ...parts,
-    settings: () => ({ interval: 5, every: { firewall: 5 }, off: [] }),
+    settings: () => ({ interval: 5, every: { firewall: 900 }, off: [] }),
     onRound(round) {
       checked.add(round.schedules.find(({ name }) => name === "firewall")?.at ?? 0);
-      parts.onRound(round);
+      if (checked.size === 3) thrice.resolve();
     },
   });
-  // Far less than the usual five minutes.
-  await until("swift", 20);
+  await thrice.promise;
   await monitoring.stop(new AbortController().signal);
-  expect(checked.size).toBeGreaterThan(2);
+  const [, second = 0, third = 0] = checked;
+  // The usual time is five minutes.
+  expect(third - second).toBeGreaterThan(600_000);
 });
 
 it("stopping waits for the look under way, and for no longer than it is patient", async () => {
