@@ -113,7 +113,7 @@ it("a periodic check runs as often as the settings say", async () => {
   const thrice = Promise.withResolvers<void>();
   const monitoring = startMonitorLoop({
     ...parts,
-    settings: () => ({ interval: 5, every: { firewall: 900 }, off: [] }),
+    settings: () => ({ interval: 5, every: { firewall: 3600 }, off: [] }),
     onRound(round) {
       checked.add(round.schedules.find(({ name }) => name === "firewall")?.at ?? 0);
       if (checked.size === 3) thrice.resolve();
@@ -123,7 +123,7 @@ it("a periodic check runs as often as the settings say", async () => {
   await monitoring.stop(new AbortController().signal);
   const [, second = 0, third = 0] = checked;
   // The usual time is five minutes.
-  expect(third - second).toBeGreaterThan(600_000);
+  expect(third - second).toBeGreaterThan(3_000_000);
 });
 
 it("stopping waits for the look under way, and for no longer than it is patient", async () => {
