@@ -9,7 +9,7 @@ import { layoutTable, type ListedRow } from "../table-layout.ts";
 import { fitLinesWithOverflow, type OverflowText } from "./fit-lines.ts";
 import type { MessageLimits } from "./message-limits.ts";
 import { checklistItems, type TextLine } from "./checklist.ts";
-import { truncateLine, sanitizeLine, type MeasureText } from "./text.ts";
+import { truncateLine, sanitizeLine, sanitizeText, type MeasureText } from "./text.ts";
 
 /** A part of a card: `fit` formats it for a length, `share` is the fraction of the message reserved for it. */
 export interface Section {
@@ -201,13 +201,17 @@ const plainLine =
   };
 
 /** Fits lines that are sorted by `deletionsFirst`. */
-const fitLines =
-  (lines: readonly string[], count: MeasureText, size: Sized): Fit =>
-  (most) =>
-    fitLinesWithOverflow(lines, plainLine(most, count), { most, size }, restOf(lines));
+function fitLines(lines: readonly string[], count: MeasureText, size: Sized): Fit {
+  const describeRest = restOf(lines);
+  return (most) => fitLinesWithOverflow(lines, plainLine(most, count), { most, size }, describeRest);
+}
 
 /** Whether a line begins with a minus when it is shown. */
-const isDeletion = (line: string): boolean => (/^[-+~ ]/.test(line) ? line : sanitizeLine(line, 100)).startsWith("-");
+function isDeletion(line: string): boolean {
+  // Sanitizing is slow, and can change the beginning of a line only if that is a control character.
+  const shown = /^\p{Cc}/u.test(line) ? sanitizeText(line.slice(0, 600)) : line;
+  return shown.startsWith("-");
+}
 
 /** Moves deletions to the beginning, so that truncation cannot hide them. Lines under headings keep their places. */
 const deletionsFirst = (lines: readonly string[]): readonly string[] =>
@@ -215,8 +219,9 @@ const deletionsFirst = (lines: readonly string[]): readonly string[] =>
 
 /** Creates the note about hidden lines, with the number of deletions among them. */
 function restOf(lines: readonly string[]): OverflowText {
+  const deletions = lines.map(isDeletion);
   return (left, shown) => {
-    const hidden = lines.slice(shown).filter(isDeletion).length;
+    const hidden = deletions.slice(shown).filter(Boolean).length;
     return `… ${pluralize(left, "line")} more${hidden === 0 ? "" : `, ${hidden} of them deletions`}`;
   };
 }

@@ -16,12 +16,11 @@ import { faultsOf, isCode, markupIn, read, textOf } from "./assertions.ts";
 
 const now = 50_000;
 
-it("renders any card within Discord's limits, without markup or mentions", () => {
-  fc.assert(fc.property(hostileCard, expectValid), { numRuns: 1000 });
-});
+/** Each run draws new cards. `NONET_TEST_ROUNDS=10` draws ten times as many. */
+const rounds = Number(process.env["NONET_TEST_ROUNDS"] ?? 1);
 
-it("renders ten thousand more cards within those limits", { tags: "full", timeout: 300_000 }, () => {
-  fc.assert(fc.property(hostileCard, expectValid), { numRuns: 10_000 });
+it("renders any card within Discord's limits, without markup or mentions", () => {
+  fc.assert(fc.property(hostileCard, expectValid), { numRuns: 1000 * rounds });
 });
 
 it("renders cards of any size", () => {

@@ -11,14 +11,13 @@ import { faultsOf, faultsOfFallback, textsIn } from "./assertions.ts";
 
 const now = 50_000;
 
+/** Each run draws new cards. `NONET_TEST_ROUNDS=10` draws ten times as many. */
+const rounds = Number(process.env["NONET_TEST_ROUNDS"] ?? 1);
+
 const pictureId = fc.option(fc.constant("F012AB3CD"), { nil: undefined });
 
 it("renders any card within Slack's limits, without markup or mentions", () => {
-  fc.assert(fc.property(hostileCard, pictureId, expectValid), { numRuns: 1000 });
-});
-
-it("renders ten thousand more cards within those limits", { tags: "full", timeout: 300_000 }, () => {
-  fc.assert(fc.property(hostileCard, pictureId, expectValid), { numRuns: 10_000 });
+  fc.assert(fc.property(hostileCard, pictureId, expectValid), { numRuns: 1000 * rounds });
 });
 
 it("renders cards of any size", { tags: "full", timeout: 300_000 }, () => {
