@@ -32,6 +32,7 @@ import {
   versionMaps,
   versionRoot,
 } from "../features/hosting/sites/desired/site-versions.ts";
+import { cacheHints, varyHint } from "../features/hosting/traffic/desired/cacheable-responses.ts";
 import { statusPage } from "../cluster/desired/status-page.ts";
 
 /** Balancers always come by TLS; these say how the visitor came to them, for PHP. */
@@ -91,7 +92,7 @@ ${head}    server_name ${domains.join(" ")};
     disable_symlinks if_not_owner from=$document_root;
     # Balancers come by TLS, visitors may not.
     absolute_redirect off;
-${mark === null ? "" : skipAccessCheck + findPages(root)}${versioned === undefined ? "" : expiredPreviewDirectives}    # Without its files there is nothing to serve; the balancer asks the next server then.
+${varyHint}${mark === null ? "" : skipAccessCheck + findPages(root)}${versioned === undefined ? "" : expiredPreviewDirectives}    # Without its files there is nothing to serve; the balancer asks the next server then.
     if (!-d $document_root) {
       return 502;
     }
@@ -158,7 +159,7 @@ export function storageConf(cluster: Cluster): string | null {
   if (sites.every(isStored)) return null;
   const head = `    listen unix:${storageFolder}/http.sock;\n`;
   const servers = [...describeOwn(cluster), ...sites.map(describeHosted)];
-  return `${secondWebHead(storageFolder, 8)}${fileTypes}${compression}  ${longNames}  set_real_ip_from unix:;
+  return `${secondWebHead(storageFolder, 8)}${fileTypes}${compression}${cacheHints}  ${longNames}  set_real_ip_from unix:;
   real_ip_header X-Real-IP;
 ${visitorMaps}${folderMaps}${versionMaps}${servers.map((server) => siteServer({ ...server, head })).join("")}}
 `;
@@ -181,7 +182,7 @@ export function webConf(cluster: Cluster, node: Node): string {
   const stored = onStorage.map((server) =>
     isSeparate ? passOn(server) : siteServer({ ...server, head: forBalancers }),
   );
-  return `${webHead}${fileTypes}${compression}  ${longNames}${trustBalancers(cluster)}  real_ip_header X-Real-IP;
+  return `${webHead}${fileTypes}${compression}${cacheHints}  ${longNames}${trustBalancers(cluster)}  real_ip_header X-Real-IP;
   ssl_certificate ${webCertificateFile};
   ssl_certificate_key ${webCertificateFile};
   ssl_session_cache shared:tls:1m;

@@ -24,6 +24,7 @@ export const toWebServers = (scheme: string): string => `proxy_pass https://web;
   # Nobody stands before the balancer, so what a visitor sends here is made up.
   proxy_set_header X-Forwarded-For $remote_addr;
   proxy_set_header X-Forwarded-Proto ${scheme};
+  proxy_hide_header X-Nonet-Vary;
   # With the TLS handshake, which a busy web server may have to compute again for whoever gives up too early.
   proxy_connect_timeout 4s;
   # Not 503: so says a site under maintenance, which is the same everywhere and no fault of a web server.

@@ -1,4 +1,5 @@
 import { toWebServers } from "../../../../cluster/desired/forwarding.ts";
+import { responseRules } from "./cacheable-responses.ts";
 
 const cacheFolder = "/var/lib/nginx/pages";
 
@@ -55,7 +56,7 @@ const listenAt = (socket: string): string => `listen ${socket} backlog=4096;
   access_log off;
   proxy_max_temp_file_size 0;`;
 
-/** Maps that decide which requests and responses are the same for every visitor. */
+/** Maps that decide which requests go through the cache, and what becomes of their responses. */
 const cacheRules = (cachedSites: readonly string[]): string => String.raw`
 map $http_cookie $has_own_cookie {
   default 1;
@@ -84,32 +85,20 @@ map $http_x_nonet_cache $fetched_uri {
   default $request_uri;
   EXPIRED $cached_uri;
 }
-# Of several headers Vary, nginx 1.22 heeds only the last.
 map $http_accept_encoding $cached_encoding {
   default "";
   "~*gzip(?!; ?q=0(?:\.0*)?(?:,|$))" gzip;
 }
-# Programs name their user in headers that no list can know, and get JSON or XML.
-map "$upstream_http_content_type $sent_http_cache_control" $api_privacy {
-  volatile;
-  default "";
-  "~*^(?!.*public)[^; ]*(?:json|/xml)" private;
-}
-map "$upstream_status|$sent_http_content_length|$sent_http_cache_control $upstream_http_pragma $api_privacy|$upstream_http_expires|$upstream_http_vary|$upstream_http_set_cookie" $is_private {
-  volatile;
+map "$upstream_status $upstream_http_x_nonet_storable" $skips_storing {
   default 1;
-  "~^418\|" 0;
-  "~*private|no-cache|no-store|s-maxage=0|\*" 1;
-  "~*^(?!.*s-maxage=).*max-age=0" 1;
-  "~*^(?!.*max-?age=).*\|(?:0|-1|[^|]* 19\d\d [^|]*)\|[^|]*\|$" 1;
-  "~^(?:[^|]*, )?(?:200|404)\|\d{0,7}\|[^|]*\|[^|]*\|[^|]*\|$" 0;
+  "~^418 | 1$" 0;
 }
 # What has failed changes nothing. A public page may repeat the words that say where one visitor came from, so it is asked for without.
-map "$http_x_nonet_cache $tracked $status $is_private" $verdict {
+map "$http_x_nonet_cache $tracked $status $is_storable" $verdict {
   default "";
   "~ 50[024] " "";
-  "~^EXPIRED .* 1$" /.nonet/forget;
-  "~^MISS tracked (?:200|404) 0$" /.nonet/untrack;
+  "~^EXPIRED .* 0$" /.nonet/forget;
+  "~^MISS tracked (?:200|404) 1$" /.nonet/untrack;
 }
 `;
 
@@ -138,7 +127,8 @@ ${unkeyedHeaders.map((name) => `    proxy_set_header ${name} "";\n`).join("")}  
     proxy_cache_key "$cached_encoding $http_x_forwarded_proto://$host$cached_uri";
     proxy_cache_valid 200 404 418 5s;
     proxy_ignore_headers Cache-Control Expires X-Accel-Expires Set-Cookie;
-    proxy_no_cache $is_private;
+    proxy_no_cache $skips_storing;
+    proxy_hide_header X-Nonet-Storable;
     proxy_cache_use_stale updating error timeout invalid_header http_500 http_502 http_504;
     proxy_cache_background_update on;
     add_header X-Nonet-Cache $upstream_cache_status always;
@@ -166,18 +156,23 @@ server {
   location / {
     ${toWebServers("$http_x_forwarded_proto")}
     proxy_set_header X-Nonet-Cache "";
+    proxy_hide_header X-Nonet-Cache;
+    proxy_hide_header X-Nonet-Storable;
+    add_header X-Nonet-Storable $is_storable always;
     add_header X-Accel-Redirect $verdict always;
   }
 }
 `;
 
 /** Directives for the `http` block of a balancer. */
-export const cacheHttp = (cachedSites: readonly string[]): string => cacheRules(cachedSites) + cacheServers;
+export const cacheHttp = (cachedSites: readonly string[]): string =>
+  responseRules + cacheRules(cachedSites) + cacheServers;
 
 const toCache = (uri: string): string => `proxy_pass http://${cache}${uri};
   proxy_http_version 1.1;
   proxy_set_header Host $host;
   proxy_set_header X-Real-IP $remote_addr;
+  proxy_set_header X-Forwarded-For $remote_addr;
   proxy_set_header X-Forwarded-Proto $scheme;
   proxy_hide_header X-Nonet-Cache;
   add_header X-Cache $upstream_http_x_nonet_cache always;

@@ -102,7 +102,7 @@ export const tokens: [string, Record<string, string>][] = [
   ],
 ];
 
-/** What it is, status, headers, and whether it may be kept. */
+/** What it is, status, headers, and whether it may be kept by an nginx that sees all lines of `Vary`. */
 export const pageHeaders: [string, number, Record<string, string | string[]>, boolean][] = [
   [
     "an ordinary WordPress page",
@@ -137,7 +137,7 @@ export const pageHeaders: [string, number, Record<string, string | string[]>, bo
     "a page from WP Super Cache",
     200,
     { Vary: "Accept-Encoding, Cookie", "Cache-Control": "max-age=3, must-revalidate" },
-    true,
+    false,
   ],
   ["the default of Laravel and Symfony", 200, { "Cache-Control": "no-cache, private" }, false],
   ["a Symfony page that used the session", 200, { "Cache-Control": "max-age=0, must-revalidate, private" }, false],

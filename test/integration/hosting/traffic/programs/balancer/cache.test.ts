@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { present } from "../../../../../support/rendered-files.ts";
-import { nodeAddress, startSites, type Sites, type RequestOptions } from "./visits.ts";
+import { nodeAddress, seesAllLines, startSites, type Sites, type RequestOptions } from "./visits.ts";
 
 let sites: Sites;
 let count = 0;
@@ -70,7 +70,30 @@ describe.runIf(present("nginx"))("the page cache", () => {
     [200, { "cache-control": "max-age=600, s-maxage=0" }, false],
     [200, { "cache-control": ["max-age=0", "max-age=600"] }, false],
     [200, { "content-type": "application/json", "cache-control": "public" }, true],
-    [200, { "content-type": "application/rss+xml" }, true],
+    [200, { "content-type": "application/rss+xml" }, false],
+    [200, { "content-type": "application/atom+xml; charset=UTF-8" }, false],
+    [200, { "content-type": "application/soap+xml" }, false],
+    [200, { "content-type": "application/rss+xml", "cache-control": "public" }, true],
+    [200, { "content-type": "application/json", "cache-control": "x-not-public" }, false],
+    [200, { "content-type": "image/svg+xml" }, true],
+    [200, { expires: "Sat, 01 Jan 2000 00:00:00 GMT" }, false],
+    [200, { expires: new Date().toUTCString() }, false],
+    [200, { expires: "never" }, false],
+    [200, { expires: "Sun, 19 Nov 1978 05:00:00 GMT", "cache-control": "max-age=900" }, true],
+    [200, { "x-accel-expires": "0" }, false],
+    [200, { "x-accel-expires": "@1" }, false],
+    [200, { "x-accel-expires": "600" }, true],
+    [200, { "cache-control": 'max-age="0"' }, false],
+    [200, { "cache-control": "max-age=-1" }, false],
+    [200, { "cache-control": "max-age=1" }, false],
+    [200, { "cache-control": "max-age=60, must-revalidate" }, false],
+    [200, { "cache-control": "max-age=60, stale-while-revalidate=30" }, true],
+    [200, { "cache-control": "s-maxage=18000, must-revalidate, max-age=0" }, true],
+    [200, { "cache-control": "max-age=60", age: "60" }, false],
+    [200, { "cache-control": "private", "x-nonet-storable": "1" }, false],
+    [200, { vary: "Accept-Encoding", "x-nonet-vary": "none" }, true],
+    [200, { vary: "Accept-Language" }, seesAllLines],
+    [200, { vary: ["Accept-Encoding", "Cookie, *"] }, false],
     [200, { expires: "Wed, 11 Jan 1984 05:00:00 GMT" }, false],
     [200, { vary: "*" }, false],
     [302, { location: "/en/" }, false],
@@ -95,6 +118,22 @@ describe.runIf(present("nginx"))("the page cache", () => {
       const [site = "", query = "", language = ""] = words.split(" ");
       const { body } = await sites.visit(path + query, { site, headers: { "accept-language": language } });
       expect(body).toBe(`${site}.example.org ${path}${query} ${language}`);
+    }
+  });
+
+  test.for([
+    [["Accept-Language", "Cookie"], "accept-language"],
+    [["User-Agent", "Accept-Encoding"], "user-agent"],
+    [["Accept-Encoding", "X-Theme", "Cookie"], "x-theme"],
+    [["Cookie,\tX-Theme"], "x-theme"],
+    [["X-Forwarded-For"], "x-forwarded-for"],
+    [["X-Real-IP"], "x-real-ip"],
+  ] as const)("with Vary %j, each visitor gets the page for their own %s", async ([vary, name]) => {
+    const path = newPath();
+    sites.pages.set(path, ({ headers }, response) => response.setHeader("vary", vary).end(headers[name]));
+    for (const from of ["127.0.0.11", "127.0.0.12", "127.0.0.11"]) {
+      const headers = name === "x-forwarded-for" ? {} : { [name]: from };
+      expect((await sites.visit(path, { from, headers })).body).toBe(from);
     }
   });
 
@@ -223,6 +262,8 @@ describe.runIf(present("nginx"))("the page cache", () => {
         answer(200, { "cache-control": "private" }),
         answer(200, { "cache-control": ["public", "no-store"] }),
         answer(200, { "set-cookie": "session=a" }),
+        answer(200, { "x-accel-expires": "0" }),
+        answer(200, { vary: ["Accept-Encoding", "*"] }),
         answer(404, { "cache-control": "no-cache, must-revalidate, max-age=0" }),
         ...[answer(301, { location: "/" }), answer(403), answer(410), answer(503)],
       ];

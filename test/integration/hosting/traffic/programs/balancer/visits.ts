@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { utimesSync, writeFileSync } from "node:fs";
 import {
@@ -17,6 +18,9 @@ import { freePort } from "../../../../../support/sshd.ts";
 
 /** Who comes from this address is a node of the cluster. */
 export const nodeAddress = "127.0.0.99";
+
+/** Whether this nginx sees every line of a repeated header. That of Debian 12 does not. */
+export const seesAllLines = !String(spawnSync("nginx", ["-v"]).stderr).includes("/1.22.");
 
 export interface RequestOptions {
   readonly site?: string;
