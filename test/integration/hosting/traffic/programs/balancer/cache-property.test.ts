@@ -6,8 +6,8 @@ import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { debian13NginxPath, hasDebian13Nginx } from "../../../../../support/debian-13-nginx.ts";
 import { present } from "../../../../../support/rendered-files.ts";
 import { playScenario } from "./cache-playback.ts";
-import { anyScenario, cacheableScenario, listSmallestScenarios } from "./cache-scenarios.ts";
-import { startSites, type Sites } from "./visits.ts";
+import { anyScenario, generateCacheableScenario, listSmallestScenarios } from "./cache-scenarios.ts";
+import { seesAllLines, startSites, type Sites } from "./visits.ts";
 
 /** `NONET_TEST_ROUNDS=20` plays the seeds 1 to 20. */
 const seeds = Array.from({ length: Number(process.env["NONET_TEST_ROUNDS"] ?? 1) }, (_, at) => at + 1);
@@ -35,7 +35,9 @@ for (const { name, isPresent, isUnpacked } of versions) {
     afterAll(() => sites.close());
 
     test("answers the second visitor of an ordinary public page", async () => {
-      const property = fc.asyncProperty(cacheableScenario, async (scenario) => {
+      // nginx 1.22 cannot tell one line of Vary from several, so it stores no page with a Vary of the site's own.
+      const varyBy = isUnpacked || seesAllLines ? ["Accept-Encoding", "Accept-Language"] : [];
+      const property = fc.asyncProperty(generateCacheableScenario(varyBy), async (scenario) => {
         // On a busy machine, the page's five seconds may be over.
         const cacheStates = [expect.stringMatching(/^(HIT|STALE)$/)];
         expect(await playScenario(sites, scenario)).toEqual({ violations: [], cacheStates });

@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import type { HeaderLine, SiteResponse, VisitorRequest } from "./cache-oracle.ts";
+import { listValues, type HeaderLine, type SiteResponse, type VisitorRequest } from "./cache-oracle.ts";
 
 /** Visits to one new page, one after the other. The site gives its responses in turn. */
 export interface Scenario {
@@ -130,7 +130,8 @@ function varyLetterCase(text: string): fc.Arbitrary<string> {
 /** Spreads the members of a list over lines, in any letter case, with empty members and empty lines among them. */
 function generateListLines(name: string, members: readonly string[]): fc.Arbitrary<HeaderLine[]> {
   const separator = fc.constantFrom(", ", "\n", "\n", ",", " ,\t", ",, ", "\n\n");
-  const parts = members.map((member, at) => fc.tuple(at === 0 ? fc.constant("") : separator, varyLetterCase(member)));
+  const start = sometimes(10, fc.constantFrom("\n", ", "), "");
+  const parts = members.map((member, at) => fc.tuple(at === 0 ? start : separator, varyLetterCase(member)));
   return fc
     .tuple(varyLetterCase(name), fc.tuple(...parts))
     .map(([written, list]) => (members.length === 0 ? [] : toLines(written, list.flat().join("").split("\n"))));
@@ -139,6 +140,13 @@ function generateListLines(name: string, members: readonly string[]): fc.Arbitra
 function generateLines(name: keyof typeof responseValues, oneIn: number, maxLength = 2): fc.Arbitrary<HeaderLine[]> {
   const values = fc.array(fc.constantFrom(...responseValues[name]), { minLength: 1, maxLength });
   return sometimes(oneIn, values, []).map((chosen) => toLines(name, chosen));
+}
+
+/** What the nginx of a web server adds to a site's headers: `Vary` for compression, and a hint for the balancer. */
+function addWebServerHeaders(headers: readonly HeaderLine[], isCompressible: boolean): HeaderLine[] {
+  const compression = toLines("Vary", isCompressible ? ["Accept-Encoding"] : []);
+  const hint = toLines("X-Nonet-Vary", listValues(headers, "vary").length === 0 ? ["none"] : []);
+  return [...compression, ...headers, ...hint];
 }
 
 function generateResponse(vary: readonly string[]): fc.Arbitrary<SiteResponse> {
@@ -154,7 +162,10 @@ function generateResponse(vary: readonly string[]): fc.Arbitrary<SiteResponse> {
     generateLines("Content-Type", 4, 1),
   );
   // nginx reads headers in their order, and some override others.
-  const headers = groups.chain((all) => fc.shuffledSubarray(all, { minLength: all.length })).map((all) => all.flat());
+  const shuffled = groups.chain((all) => fc.shuffledSubarray(all, { minLength: all.length }));
+  const headers = fc.tuple(shuffled, fc.boolean()).map(([all, isCompressible]) => {
+    return addWebServerHeaders(all.flat(), isCompressible);
+  });
   return fc.record({ status: sometimes(8, fc.constantFrom(...statuses), 200), headers }, { noNullPrototype: true });
 }
 
@@ -192,41 +203,34 @@ export const anyScenario: fc.Arbitrary<Scenario> = sometimes(
   ),
 );
 
-/** An ordinary public page, and two visitors who differ in nothing that it depends on. */
-export const cacheableScenario: fc.Arbitrary<Scenario> = fc
-  .record({
+/** An ordinary public page with some of these names in `Vary`, and two visitors who agree in those headers. */
+export function generateCacheableScenario(varyBy: readonly string[]): fc.Arbitrary<Scenario> {
+  const choices = fc.record({
     status: fc.constantFrom(200, 404),
-    content: fc.constantFrom<HeaderLine[]>(
-      [["Content-Type", "text/html; charset=utf-8"]],
-      [["Content-Type", "text/css"]],
-      [
-        ["Content-Type", "text/html"],
-        ["Cache-Control", "max-age=600"],
-      ],
-      [
-        ["Content-Type", "application/json"],
-        ["Cache-Control", "public, max-age=600"],
-      ],
+    content: fc.constantFrom<Record<string, string>>(
+      { "Content-Type": "text/html; charset=utf-8" },
+      { "Content-Type": "text/css" },
+      { "Content-Type": "text/html", "Cache-Control": "max-age=600" },
+      { "Content-Type": "application/json", "Cache-Control": "public, max-age=600" },
     ),
-    vary: fc.subarray(["Accept-Encoding", "Accept-Language"]),
+    isCompressible: fc.boolean(),
+    vary: fc.subarray([...varyBy]),
     encoding: fc.constantFrom("gzip", "identity"),
     cookies: fc.subarray(["_ga=1"]),
     query: fc.constantFrom("", "?utm_source=a"),
-  })
-  .map(({ status, content, vary, encoding, cookies, query }) => {
-    const shared: HeaderLine[] = [
-      ["Accept-Language", "de"],
-      ["Accept-Encoding", encoding],
-    ];
-    const varyLines = toLines("Vary", vary.length === 0 ? [] : [vary.join(", ")]);
+  });
+  return choices.map(({ status, content, isCompressible, vary, encoding, cookies, query }) => {
+    const shared = Object.entries({ "Accept-Language": "de", "Accept-Encoding": encoding });
+    const headers = addWebServerHeaders([...Object.entries(content), ...toLines("Vary", vary)], isCompressible);
     return {
-      responses: [{ status, headers: [...content, ...varyLines] }],
+      responses: [{ status, headers }],
       visits: [
         { ...plainVisit, headers: shared },
         { ...plainVisit, from: addresses[1], query, headers: [...shared, ...toLines("Cookie", cookies)] },
       ],
     };
   });
+}
 
 function createPair(headers: HeaderLine[], first: HeaderLine[] = [], second: HeaderLine[] = []): Scenario {
   return {
@@ -243,8 +247,8 @@ export function listSmallestScenarios(): Scenario[] {
   const { Age: ages, ...others } = responseValues;
   const plain = createPair([]);
   const varied = Object.entries(negotiatedHeaders).flatMap(([name, [one, other]]) =>
-    [[name], [name, "Accept-Encoding"], [name, ""], ["Origin", name], ["", name]].map((lines) =>
-      createPair(toLines("Vary", lines), [[name, one]], [[name, other]]),
+    [[name], [name, "Accept-Encoding"], [name, ""], ["Origin", name], ["", name], ["", name, "Accept-Encoding"]].map(
+      (lines) => createPair(toLines("Vary", lines), [[name, one]], [[name, other]]),
     ),
   );
   // nginx 1.22 shows its rules only one line of most headers.
