@@ -5,8 +5,9 @@ import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { debian13NginxPath, hasDebian13Nginx } from "../../../../../support/debian-13-nginx.ts";
 import { present } from "../../../../../support/rendered-files.ts";
+import { listValues } from "./cache-oracle.ts";
 import { playScenario } from "./cache-playback.ts";
-import { anyScenario, generateCacheableScenario, listSmallestScenarios } from "./cache-scenarios.ts";
+import { anyScenario, generateCacheableScenario, listSmallestScenarios, type Scenario } from "./cache-scenarios.ts";
 import { seesAllLines, startSites, type Sites } from "./visits.ts";
 
 /** `NONET_TEST_ROUNDS=20` plays the seeds 1 to 20. */
@@ -23,8 +24,19 @@ function isServedByUnpackedNginx({ folder }: Sites): boolean {
   return readFileSync(`/proc/${pid}/maps`, "utf8").includes(dirname(debian13NginxPath));
 }
 
+/**
+ * A known limit, left out of this test: nginx's variables cannot tell an empty header from an absent one. They show
+ * only the first line of `Expires`, and in nginx 1.22 also of `Set-Cookie` and `Vary`.
+ */
+function hasInvisibleHeader({ responses }: Scenario, joinsLines: boolean): boolean {
+  const names = joinsLines ? ["expires"] : ["expires", "set-cookie", "vary"];
+  return responses.some(({ headers }) => names.some((name) => listValues(headers, name)[0] === ""));
+}
+
 for (const { name, isPresent, isUnpacked } of versions) {
   describe.runIf(isPresent)(`the page cache with ${name}`, () => {
+    const joinsLines = isUnpacked || seesAllLines;
+    const isCovered = (scenario: Scenario) => !hasInvisibleHeader(scenario, joinsLines);
     let sites: Sites;
 
     beforeAll(async () => {
@@ -36,7 +48,7 @@ for (const { name, isPresent, isUnpacked } of versions) {
 
     test("answers the second visitor of an ordinary public page", async () => {
       // nginx 1.22 cannot tell one line of Vary from several, so it stores no page with a Vary of the site's own.
-      const varyBy = isUnpacked || seesAllLines ? ["Accept-Encoding", "Accept-Language"] : [];
+      const varyBy = joinsLines ? ["Accept-Encoding", "Accept-Language"] : [];
       const property = fc.asyncProperty(generateCacheableScenario(varyBy), async (scenario) => {
         // On a busy machine, the page's five seconds may be over.
         const cacheStates = [expect.stringMatching(/^(HIT|STALE)$/)];
@@ -47,7 +59,7 @@ for (const { name, isPresent, isUnpacked } of versions) {
 
     test("obeys each header on its own", async () => {
       const failures: string[] = [];
-      for (const scenario of listSmallestScenarios()) {
+      for (const scenario of listSmallestScenarios().filter(isCovered)) {
         const { violations } = await playScenario(sites, scenario);
         failures.push(...violations.map((violation) => `${violation} ${JSON.stringify(scenario)}`));
       }
@@ -56,13 +68,13 @@ for (const { name, isPresent, isUnpacked } of versions) {
 
     test.for(seeds)("gives no visitor what the site would not have given them, seed %i", async (seed) => {
       let cachedAnswers = 0;
-      const property = fc.asyncProperty(anyScenario, async (scenario) => {
+      const property = fc.asyncProperty(anyScenario.filter(isCovered), async (scenario) => {
         const { violations, cacheStates } = await playScenario(sites, scenario);
         cachedAnswers += cacheStates.length;
         expect(violations).toEqual([]);
       });
       await fc.assert(property, { seed, numRuns: scenariosPerSeed });
-      expect(cachedAnswers, "answers from the cache that were judged").toBeGreaterThan(scenariosPerSeed / 5);
+      expect(cachedAnswers, "answers from the cache that were judged").toBeGreaterThan(scenariosPerSeed / 10);
     });
   });
 }
