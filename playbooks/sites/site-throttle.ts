@@ -8,11 +8,8 @@ import { findServedSite } from "../../src/core/settings/served-site.ts";
 import { minuteMs } from "../../src/core/util/time-units.ts";
 import { collectFromRole } from "./steps/traffic/collect-from-role.ts";
 import { readTraffic } from "./steps/traffic/read-traffic.ts";
-import {
-  type HeavyClient,
-  findHeavyClient,
-  describeHeavyClient,
-} from "../../src/features/hosting/traffic/checks/traffic.ts";
+import { findHeavyClient, describeHeavyClient } from "../../src/features/hosting/traffic/checks/traffic.ts";
+import type { Traffic } from "../../src/features/hosting/traffic/ops/facts/site-logs.ts";
 import type { Cluster } from "../../src/core/cluster/cluster.ts";
 import { type HelpfulResult, type PlanContext, type Run, playbook } from "../../src/core/run/playbook.ts";
 import { FlagDuration, planFlagChanges, setFlags, chooseExpiry } from "./steps/traffic/set-flags.ts";
@@ -28,6 +25,12 @@ const input = z.object({
     .default("6h")
     .describe("how long, such as 30m or 1d; off ends all")
     .meta({ examples: ["6h"] }),
+  client: z
+    .string()
+    .regex(/^[0-9a-f]{8}$/, "a client is a code like 3fa94c1e; leave it out, and the plan finds it")
+    .optional()
+    .describe("code of the client; the plan fills it in")
+    .meta({ examples: ["3fa94c1e"] }),
 });
 
 /** Limits the address or crawler that floods a site to ten requests a minute, on all sites of the cluster. */
@@ -37,28 +40,45 @@ export const siteThrottle = playbook({
   access: "operator",
   input,
   risk: "reversible",
-  async plan(context, { cluster: name, site, duration }) {
+  async plan(context, { cluster: name, site, duration, client }) {
     const cluster = await loadCluster(context.services, name);
     const changes = planFlagChanges(cluster, site, { field: "throttle", have: null, want: duration });
     if (duration === "off") return { summary: `Ends all throttling on ${name}.`, changes };
 
-    const heavy = await findClient(context, cluster, site);
+    const heavy = findHeavyClient(await readRecentTraffic(context, cluster, site));
+    if (heavy === null) throw noHeavyClientError(cluster, site);
+    const code = encodeClient(heavy.client);
+    if (client !== undefined && client !== code) throw clientGoneError(cluster, site);
+
     const summary =
       `For ${site}, ${describeHeavyClient(heavy)}. ` +
       `It gets ten requests a minute for ${duration}, and the status 429 for the rest.`;
-    // Another client needs another approval.
-    return { summary, changes, fingerprint: sha256(heavy.client).slice(0, 4) };
+    return { summary, changes, input: { cluster: name, site, duration, client: code } };
   },
-  async run(run, { cluster: name, site, duration }) {
+  async run(run, { cluster: name, site, duration, client }) {
     const cluster = await loadCluster(run.services, name);
-    return duration === "off" ? endThrottles(run, cluster) : throttleClient(run, cluster, site, duration);
+    if (duration === "off") return endThrottles(run, cluster);
+    if (client === undefined) throw unsettledClientError();
+    return throttleClient(run, cluster, { site, duration, code: client });
   },
 });
 
-async function throttleClient(run: Run, cluster: Cluster, site: string, duration: string): Promise<HelpfulResult> {
+/** Stands for a client in the plan, so that no full address is stored or shown. */
+const encodeClient = (client: string): string => sha256(client).slice(0, 8);
+
+interface Throttle {
+  readonly site: string;
+  readonly duration: string;
+  /** Code of the client that was approved. */
+  readonly code: string;
+}
+
+async function throttleClient(run: Run, cluster: Cluster, { site, duration, code }: Throttle): Promise<HelpfulResult> {
   const until = await chooseExpiry(run, duration);
   const warning = await setFlags(run, cluster, "Slow it down", async (context) => {
-    const { client } = await findClient(context, cluster, site);
+    const { clients } = await readRecentTraffic(context, cluster, site);
+    const client = Object.keys(clients).find((candidate) => encodeClient(candidate) === code);
+    if (client === undefined) throw clientGoneError(cluster, site);
     return [desiredItem(flagFile, { name: flagNames.throttle(client), content: "", until })];
   });
 
@@ -84,17 +104,31 @@ async function listRemovals(context: PlanContext, cluster: Cluster): Promise<Des
   return [...names].map((name) => desiredItem(flagFile, { name, content: "", until: 0 }));
 }
 
-/** Looked up each time, so that no full address is stored or shown. @throws OpsError `no_heavy_client` */
-async function findClient(context: PlanContext, cluster: Cluster, name: string): Promise<HeavyClient> {
+async function readRecentTraffic(context: PlanContext, cluster: Cluster, name: string): Promise<Traffic> {
   const site = findServedSite(cluster.blueprint, name);
   const now = context.services.clock.now();
   const { traffic } = await readTraffic(context, cluster, site, { from: now - 10 * minuteMs, to: now }, "sums");
-
-  const heavy = findHeavyClient(traffic);
-  if (heavy !== null) return heavy;
-  throw new OpsError({
-    code: "no_heavy_client",
-    message: `No address and no crawler has made a third of the requests to ${name} in the last ten minutes.`,
-    hint: `/site logs ${cluster.blueprint.name} ${name} slow shows what takes the time.`,
-  });
+  return traffic;
 }
+
+const noHeavyClientError = ({ blueprint }: Cluster, site: string): OpsError =>
+  new OpsError({
+    code: "no_heavy_client",
+    message: `No address and no crawler has made a third of the requests to ${site} in the last ten minutes.`,
+    hint: `/site logs ${blueprint.name} ${site} slow shows what takes the time.`,
+  });
+
+const clientGoneError = ({ blueprint }: Cluster, site: string): OpsError =>
+  new OpsError({
+    code: "no_heavy_client",
+    message: `The client of the plan no longer makes most requests to ${site}.`,
+    state: "No other client was throttled.",
+    hint: `Run /site throttle ${blueprint.name} ${site} again to see who does now.`,
+  });
+
+const unsettledClientError = (): OpsError =>
+  new OpsError({
+    code: "playbook_changed",
+    message: "This run was planned by another version of Nonet, which did not record the client to throttle.",
+    hint: "Run the command again.",
+  });
