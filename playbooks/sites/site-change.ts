@@ -38,6 +38,7 @@ const input = z.object({
   cron: listOption("all its jobs, with ; between them, or none", "*/5 * * * * php bin/send_mails.php"),
   commands: listOption("all its commands, with ; between them, or none", "clear-cache: php artisan cache:clear"),
   php: listOption("all its PHP settings, with ; between them, or none", "memory_limit = 256M"),
+  proxies: listOption("proxies in front of it: cloudflare or networks, or none", "cloudflare"),
 });
 
 const badSiteError = (message: string, hint: string): OpsError =>
@@ -90,6 +91,7 @@ export const siteChange = playbook({
 
     const droppedDomains = site.domains.filter((domain) => !changed.domains.includes(domain));
     const unshared = completeSite(site).shared.filter((folder) => !completeSite(changed).shared.includes(folder));
+    const addedProxies = (changed.proxies ?? []).filter((proxy) => site.proxies?.includes(proxy) !== true);
     const mayInterrupt = droppedDomains.length > 0 || unshared.length > 0 || fields.includes("cron");
     const changes = fields.map((field) => ({ field, have: before[field] || null, want: after[field] || noEntries }));
     return {
@@ -98,6 +100,7 @@ export const siteChange = playbook({
         droppedDomains.length > 0 && `${joinWithAnd(droppedDomains)} will no longer be served.`,
         fields.includes("shared") && "Shared folders change with the next deploy.",
         fields.includes("cron") && "Jobs run with all rights of the site, and no copy is made before them.",
+        addedProxies.length > 0 && `${joinWithAnd(addedProxies)} may then name the address of any visitor.`,
       ),
       ...(mayInterrupt && { risk: "outage" }),
       changes: [{ node: firstOf(cluster, "web").name, operation: "site", key: site.name, changes }],

@@ -10,6 +10,7 @@ const fields: Readonly<Record<keyof SiteOptions, readonly [string, string]>> = {
   commands: ["Commands for /site run", "clear-cache: php artisan cache:clear"],
   php: ["PHP settings", "memory_limit = 256M"],
   shared: ["Folders that releases share", "storage/app"],
+  proxies: ["Proxies in front of it: cloudflare, or networks", "cloudflare"],
 };
 const names = Object.keys(fields) as (keyof SiteOptions)[];
 

@@ -11,8 +11,12 @@ export const forwardingFile = "/etc/nginx/forwarding.conf";
 /** What balancers do for each site. A balancer that an earlier version has set up has no such folder. */
 export const trafficFolder = "/etc/nginx/traffic";
 
-/** Passes a request on to the web servers. @param scheme by which the visitor came */
-export const toWebServers = (scheme: string): string => `proxy_pass https://web;
+/**
+ * Passes a request on to the web servers.
+ * @param scheme by which the visitor came
+ * @param address of the visitor
+ */
+export const toWebServers = (scheme: string, address: string): string => `proxy_pass https://web;
   proxy_ssl_trusted_certificate ${authority};
   proxy_ssl_verify on;
   proxy_ssl_name ${webServerName};
@@ -20,9 +24,9 @@ export const toWebServers = (scheme: string): string => `proxy_pass https://web;
   proxy_set_header Upgrade $http_upgrade;
   proxy_set_header Connection $connection_to_web;
   proxy_set_header Host $host;
-  proxy_set_header X-Real-IP $remote_addr;
-  # Nobody stands before the balancer, so what a visitor sends here is made up.
-  proxy_set_header X-Forwarded-For $remote_addr;
+  proxy_set_header X-Real-IP ${address};
+  # Replaced, not extended: what a visitor sends here may be made up.
+  proxy_set_header X-Forwarded-For ${address};
   proxy_set_header X-Forwarded-Proto ${scheme};
   proxy_hide_header X-Nonet-Vary;
   # With the TLS handshake, which a busy web server may have to compute again for whoever gives up too early.
@@ -46,8 +50,10 @@ location = ${balancerNamePath} {
   return 200 "$hostname\\n";
 }
 location / {
+  # The included file replaces it for a site behind a proxy.
+  set $forwarded_address $remote_addr;
   include ${trafficFolder}/location*.conf;
-  ${toWebServers("$scheme")}
+  ${toWebServers("$scheme", "$forwarded_address")}
 }
 `,
 );

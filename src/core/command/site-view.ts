@@ -1,5 +1,7 @@
 /** What people can change of a site that was added in chat, each as text with an entry in each line. */
-export type SiteOptions = Readonly<Record<"domains" | "check" | "shared" | "cron" | "commands" | "php", string>>;
+export type SiteOptions = Readonly<
+  Record<"domains" | "check" | "shared" | "cron" | "commands" | "php" | "proxies", string>
+>;
 
 /** A hosted site. */
 export interface SiteRef {

@@ -37,6 +37,7 @@ export const HostedSites = z
           check: "/up",
           mail: { from: "shop@example.org", hourly: 200 },
           cache: true,
+          proxies: ["cloudflare"],
           phpWorkers: 20,
         },
       ],

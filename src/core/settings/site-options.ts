@@ -6,7 +6,7 @@ import { completeSite } from "./site-app.ts";
 import { HostedSite, readCommand } from "./hosted-site.ts";
 import type { SiteOptions } from "../command/site-view.ts";
 
-export const siteOptionNames = ["domains", "check", "shared", "cron", "commands", "php"] as const;
+export const siteOptionNames = ["domains", "check", "shared", "cron", "commands", "php", "proxies"] as const;
 
 /** Keyword for an empty list, which is needed because an omitted option keeps its value. */
 export const noEntries = "none";
@@ -23,6 +23,7 @@ export function formatSiteOptions(site: HostedSite): SiteOptions {
       .map(([name, command]) => `${name}: ${formatArguments(readCommand(command).run)}`)
       .join("\n"),
     php: Object.entries(php).map(formatPhpSetting).join("\n"),
+    proxies: (site.proxies ?? []).join("\n"),
   };
 }
 
@@ -105,6 +106,7 @@ const parsers: { readonly [K in keyof SiteOptions]: (text: string) => unknown } 
   cron: (text) => splitEntries(text).map(parseCronJob),
   commands: (text) => Object.fromEntries(splitEntries(text).map(parseNamedCommand)),
   php: (text) => Object.fromEntries(splitEntries(text).map(parsePhpSetting)),
+  proxies: (text) => [...new Set(splitList(text.toLowerCase()))],
 };
 
 /**

@@ -111,6 +111,30 @@ describe("gates", () => {
     await type("/site throttle shop off");
     expect(await readGates("lb1")).not.toHaveProperty(["throttle.203.0.113.77"]);
   });
+
+  test("only the approved client is slowed down, also when another one overtakes it", async () => {
+    const overtaken = { minutes: visits(1990), clients: { "203.0.113.77": 600, "198.51.100.9": 1200 } };
+    log({ minutes: visits(990), clients: { "203.0.113.77": 600 } });
+    // The plan reads the log of lb1 twice: before and after its approval.
+    const planned = script().factsByNode["lb1"];
+    let reads = 0;
+    script().factsByNode = {
+      ...script().factsByNode,
+      lb1: {
+        get "site traffic"() {
+          reads += 1;
+          return reads <= 2 ? planned?.["site traffic"] : { shop: { ...noTraffic, ...overtaken } };
+        },
+      },
+    };
+    expect((await type("/site throttle shop 1h")).result.ok).toBe(true);
+    expect(reads).toBeGreaterThan(2);
+    for (const lb of ["lb1", "lb2"]) {
+      expect(await readGates(lb)).toHaveProperty(["throttle.203.0.113.77"]);
+      expect(await readGates(lb)).not.toHaveProperty(["throttle.198.51.100.9"]);
+    }
+    await type("/site throttle shop off");
+  });
 });
 
 describe("mail", () => {
@@ -177,6 +201,10 @@ describe("changes", () => {
     expect(JSON.stringify((await type(`/site change blog cron="${pasted}"`)).asked)).toMatch(
       /0 3 \* \* \* php night\.php\W.*0 4 \* \* \* php morning\.php/,
     );
+    script().changes.length = 0;
+    const { asked } = await type("/site change blog proxies=cloudflare,203.0.113.0/24");
+    expect(JSON.stringify(asked)).toContain("cloudflare and 203.0.113.0/24 may then name the address of any visitor");
+    expect(script().changes).toContain("lb2 /etc/nginx/traffic/http.conf");
     expect(await harness.refuse("/site change blog domains=shop.example.org")).toContain("already a domain of shop");
     expect(await harness.refuse(`/site change blog php="memory_limit = 256MB"`)).toContain("write 256M");
     expect(await harness.refuse("/site change shop check=/up")).toContain("shop is described in nonet.yaml");

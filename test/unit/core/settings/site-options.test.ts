@@ -26,6 +26,11 @@ test.for([
     { php: { memory_limit: "256M", display_errors: false, include_path: ".;lib" } },
   ],
   [{ shared: "storage/app/, uploads" }, { shared: ["storage/app", "uploads"] }],
+  [
+    { proxies: "Cloudflare, 203.0.113.0/24\n2001:DB8::1; cloudflare" },
+    { proxies: ["cloudflare", "203.0.113.0/24", "2001:db8::1"] },
+  ],
+  [{ proxies: "none" }, { proxies: [] }],
 ])("%j is understood", ([given = {}, wanted = {}]) => {
   expect(withSiteOptions(site, given as Partial<SiteOptions>)).toEqual({ ...site, ...wanted });
 });
@@ -37,6 +42,12 @@ test.for([
   [{ commands: "Clear: php a.php" }, "commands: a command name looks like clear-cache"],
   [{ domains: "none" }, "domains: a site needs a domain"],
   [{ shared: "../other" }, "shared: a site folder looks like"],
+  [{ proxies: "fastly" }, "proxies: a proxy is cloudflare, an address, or a network"],
+  [{ proxies: "203.0.113.0/33" }, "proxies: a proxy is cloudflare"],
+  [{ proxies: "::ffff:203.0.113.1" }, "proxies: a proxy is cloudflare"],
+  [{ proxies: "255.255.255.255" }, "proxies: a proxy is cloudflare"],
+  [{ proxies: "0.0.0.0/0" }, "everybody in it can claim any address"],
+  [{ proxies: "2000::/3" }, "everybody in it can claim any address"],
   [{ check: "up" }, "check: a path looks like"],
 ] as const)("%j is refused", ([given, why]) => {
   expect(() => withSiteOptions(site, given)).toThrow(why);

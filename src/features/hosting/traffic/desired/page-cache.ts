@@ -1,5 +1,7 @@
 import { toWebServers } from "../../../../cluster/desired/forwarding.ts";
 import { responseRules } from "./cacheable-responses.ts";
+import { applyLimits, limitCacheMisses, sendLimitKeys } from "./rate-limits.ts";
+import { cloudflareHeader } from "./visitor-address.ts";
 
 const cacheFolder = "/var/lib/nginx/pages";
 
@@ -12,10 +14,14 @@ const cache = `unix:${toSocketPath("cache")}`;
 const judge = `unix:${toSocketPath("judge")}`;
 const fetcher = `unix:${toSocketPath("fetch")}`;
 
-/** Cookies that only analytics scripts read. An allowlist, because a denylist would miss the next plugin's cookie. */
+/**
+ * Cookies that only analytics scripts and Cloudflare read. An allowlist, because a denylist would miss the next
+ * plugin's cookie. `CF_Authorization` is not among them: it names a user of Cloudflare Access.
+ */
 const harmlessCookies = [
   String.raw`_gat?|_ga[ct]?_[\w-]+|_gid|_gcl_\w+|__utm\w|__gads|__gpi`,
   String.raw`_fb[cp]|_pk_[\w.]+|_hj[A-Z]\w+|_clck|_clsk|_uet[sv]id|sbjs_\w+`,
+  String.raw`__cf_bm|__cflb|__cfruid|__cfseq|__cfwaitingroom\w*|_cfuvid|cf_clearance|cf_chl_\w+|cf_ob_info|cf_use_ob`,
 ].join("|");
 const trackingParameters = "utm_[a-z]+|gclid|gad_source|fbclid|msclkid|mc_[ce]id";
 
@@ -38,6 +44,7 @@ const personalHeaders = [
   "x_api_key",
   "x_auth_token",
   "x_wp_nonce",
+  "cf_access_jwt_assertion",
   "cart_token",
   "woocommerce_session",
   "range",
@@ -83,7 +90,7 @@ map "$cached_uri $request_uri" $tracked {
 # A page is renewed for everybody. What is not stored yet may be a redirect or a link that works once, and is asked for as it came.
 map $http_x_nonet_cache $fetched_uri {
   default $request_uri;
-  EXPIRED $cached_uri;
+  REFRESH $cached_uri;
 }
 map $http_accept_encoding $cached_encoding {
   default "";
@@ -97,7 +104,7 @@ map "$upstream_status $upstream_http_x_nonet_storable" $skips_storing {
 map "$http_x_nonet_cache $tracked $status $is_storable" $verdict {
   default "";
   "~ 50[024] " "";
-  "~^EXPIRED .* 0$" /.nonet/forget;
+  "~^REFRESH .* 0$" /.nonet/forget;
   "~^MISS tracked (?:200|404) 1$" /.nonet/untrack;
 }
 `;
@@ -111,6 +118,9 @@ map "$http_x_nonet_cache $tracked $status $is_storable" $verdict {
  * If the new response is not cacheable, nginx would serve the stale page for ever, although it was withdrawn. So the
  * third server, which fetches, marks such a response, and the second turns the mark into status 418; no single server
  * can choose a status by a header. The 418 replaces the page in the cache, and sends visitors past it.
+ *
+ * The cache itself refuses a response with a cookie, because in nginx 1.22 only it sees every `Set-Cookie` line. The
+ * 418 inherits those lines, so a refresh passes the second server twice, and the outer pass drops them.
  */
 const cacheServers = `proxy_cache_path ${cacheFolder} levels=1:2 keys_zone=pages:16m max_size=1g min_free=1g inactive=10m use_temp_path=off;
 # The address of a page has to fit in, together with the headers of its answer.
@@ -126,7 +136,7 @@ server {
 ${unkeyedHeaders.map((name) => `    proxy_set_header ${name} "";\n`).join("")}    proxy_cache pages;
     proxy_cache_key "$cached_encoding $http_x_forwarded_proto://$host$cached_uri";
     proxy_cache_valid 200 404 418 5s;
-    proxy_ignore_headers Cache-Control Expires X-Accel-Expires Set-Cookie;
+    proxy_ignore_headers Cache-Control Expires X-Accel-Expires;
     proxy_no_cache $skips_storing;
     proxy_hide_header X-Nonet-Storable;
     proxy_cache_use_stale updating error timeout invalid_header http_500 http_502 http_504;
@@ -136,10 +146,24 @@ ${unkeyedHeaders.map((name) => `    proxy_set_header ${name} "";\n`).join("")}  
 }
 server {
   ${listenAt(judge)}
+  recursive_error_pages on;
   location / {
+    error_page 418 = @refresh;
+    if ($http_x_nonet_cache = EXPIRED) {
+      return 418;
+    }
     proxy_pass http://${fetcher}:$fetched_uri;
     ${toNextStop}
     proxy_redirect off;
+    ${limitCacheMisses}
+  }
+  location @refresh {
+    proxy_pass http://${judge};
+    ${toNextStop}
+    proxy_set_header X-Nonet-Cache REFRESH;
+    proxy_redirect off;
+    proxy_intercept_errors on;
+    error_page 418 = /.nonet/forget;
   }
   location = /.nonet/forget {
     internal;
@@ -154,9 +178,10 @@ server {
   ${listenAt(fetcher)}
   set_real_ip_from unix:;
   location / {
-    ${toWebServers("$http_x_forwarded_proto")}
+    ${toWebServers("$http_x_forwarded_proto", "$remote_addr")}
     proxy_set_header X-Nonet-Cache "";
     proxy_hide_header X-Nonet-Cache;
+    proxy_hide_header X-Nonet-Refused;
     proxy_hide_header X-Nonet-Storable;
     add_header X-Nonet-Storable $is_storable always;
     add_header X-Accel-Redirect $verdict always;
@@ -171,8 +196,9 @@ export const cacheHttp = (cachedSites: readonly string[]): string =>
 const toCache = (uri: string): string => `proxy_pass http://${cache}${uri};
   proxy_http_version 1.1;
   proxy_set_header Host $host;
-  proxy_set_header X-Real-IP $remote_addr;
-  proxy_set_header X-Forwarded-For $remote_addr;
+  proxy_set_header X-Real-IP $visitor_address;
+  proxy_set_header X-Forwarded-For $visitor_address;
+  ${cloudflareHeader}
   proxy_set_header X-Forwarded-Proto $scheme;
   proxy_hide_header X-Nonet-Cache;
   add_header X-Cache $upstream_http_x_nonet_cache always;
@@ -183,13 +209,17 @@ const toCache = (uri: string): string => `proxy_pass http://${cache}${uri};
 export const cacheServer = `recursive_error_pages on;
 location @cache {
   ${toCache("")}
+  ${sendLimitKeys(true)}
   error_page 420 = @untracked;
 }
 location @untracked {
   ${toCache(":$cached_uri")}
+  ${sendLimitKeys(false)}
 }
 location @uncached {
-  ${toWebServers("$scheme")}
+  ${applyLimits}
+  ${toWebServers("$scheme", "$visitor_address")}
+  ${cloudflareHeader}
 }
 `;
 

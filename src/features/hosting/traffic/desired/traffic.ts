@@ -9,29 +9,17 @@ import type { DesiredItem } from "../../../../core/cluster/operation.ts";
 import { trafficLogs } from "../ops/facts/site-logs.ts";
 import { flagsFolder, flagNames } from "../ops/flag-files.ts";
 import { cacheHttp, cacheServer, cacheLocation, cacheSockets } from "./page-cache.ts";
+import { applyLimits, limitsHttp } from "./rate-limits.ts";
+import { cloudflareHeader, visitorAddressMaps } from "./visitor-address.ts";
 import { listServedSites } from "../../../../core/settings/served-site.ts";
 import type { Cluster } from "../../../../core/cluster/cluster.ts";
-
-const genericCrawler = String.raw`[\w-]{0,30}(?:bot|spider|crawler)`;
-const knownCrawlers = "meta-external[a-z]+|facebookexternalhit|ChatGPT-User|GoogleOther|Scrapy|Slurp";
-/** Crawlers are recognized by their user agent, because each uses many addresses. CUBOT is a maker of phones. */
-const crawlerName = String.raw`(?<![\w-])(?!cubot)(?<named>${genericCrawler}|${knownCrawlers})(?:[/;)-]|$)`;
-const staticFile = String.raw`\.(?:css|m?js|png|jpe?g|gif|webp|avif|svg|ico|woff2?|ttf)$`;
-
-const limitZones = `# There is no limit for all who share an address: that would hit offices and mobile networks.
-limit_req_zone $login_client zone=logins:4m rate=10r/m;
-# The first logins of a flood would take all workers at once, so they wait for their turn.
-limit_req_zone $login_client zone=login_turns:4m rate=5r/s;
-limit_req_zone $crawling_client zone=crawlers:1m rate=1r/s;
-limit_req_zone $throttled_client zone=throttled:1m rate=10r/m;
-`;
 
 /** Escapes the words that are reserved in a `map` of nginx. */
 const escapeKey = (domain: string): string => domain.replace(/^(?:default|hostnames|include|volatile)$/, "\\$&");
 
 /** Directives for the `http` block: the site of a request, rate limits, the access log and the page cache. */
-function trafficHttp({ blueprint }: Cluster): string {
-  const sites = listServedSites(blueprint);
+function trafficHttp(cluster: Cluster): string {
+  const sites = listServedSites(cluster.blueprint);
   const siteByDomain = new Map(sites.flatMap(({ key, domains }) => domains.map((name) => [name.toLowerCase(), key])));
   const hostEntries = [...siteByDomain].map(([domain, key]) => `  ${escapeKey(domain)} ${key};\n`).join("");
   const cachedSites = sites.filter(({ isCached }) => isCached).map(({ key }) => key);
@@ -40,41 +28,24 @@ function trafficHttp({ blueprint }: Cluster): string {
   hostnames;
   default other-hosts;
 ${hostEntries}}
-map $http_user_agent $crawler {
-  default "";
-  "~*${crawlerName}" $named;
-}
-map $request_uri $asked_path {
+${visitorAddressMaps(cluster)}${limitsHttp}map $request_uri $asked_path {
   "~^(?<before_query>[^?]*)" $before_query;
 }
-map "$own$request_method $uri" $login_client {
-  default "";
-  "~*^0POST .*/(?:wp-login|xmlrpc)\.php(?:/|$)" "$site $binary_remote_addr";
-}
-map "$own$request_method $crawler $uri" $crawling_client {
-  default "";
-  "~*${staticFile}" "";
-  "~^0(?:GET|HEAD) \S" "$site $crawler";
-}
-# Gates set these two.
-map "" $throttled_client {
-  default "";
-}
+# Gates set this one.
 map "" $paused {
   default "";
 }
-${limitZones}
 map $cookie_nonet_pass $pass {
   default none;
   "~^[0-9a-f]{32}$" $cookie_nonet_pass;
 }
-map "$limit_req_status $status $paused" $gate {
+map "$refused $status $paused" $gate {
   default -;
   "~^REJECTED" refused;
   "~ 503 1$" paused;
 }
 # One line for each refused request would fill a small disk in a night, so there is one for 256.
-map "$own $limit_req_status $request_id" $is_logged {
+map "$own $refused $request_id" $is_logged {
   default 1;
   "~^\d REJECTED (?!00)" 0;
 }
@@ -85,7 +56,8 @@ map $own$is_logged $is_visit {
 map $time_iso8601 $log_hour {
   "~^(?<day_and_hour>.{13})" $day_and_hour;
 }
-log_format traffic '$msec\t$remote_addr\t$status\t$upstream_response_time\t$upstream_http_x_nonet_cache\t$gate\t$crawler\t$asked_path';
+log_format visitors '$visitor_address - $remote_user [$time_local] "$request" $status $body_bytes_sent "$http_referer" "$http_user_agent"';
+log_format traffic '$msec\t$visitor_address\t$status\t$upstream_response_time\t$upstream_http_x_nonet_cache\t$gate\t$crawler\t$asked_path';
 open_log_file_cache max=100 inactive=1m;
 ${cacheHttp(cachedSites)}`;
 }
@@ -100,14 +72,8 @@ export const passPath = (key: string): string => `/.nonet/pass/${key}`;
  * `Retry-After`. nginx writes a log with a variable name only if `root` exists.
  */
 const trafficServer = String.raw`root ${flagsFolder};
-access_log /var/log/nginx/access.log combined if=$is_logged;
+access_log /var/log/nginx/access.log visitors if=$is_logged;
 access_log ${trafficLogs}/$site.$log_hour.log traffic if=$is_visit;
-limit_req zone=logins burst=20 nodelay;
-limit_req zone=login_turns burst=21;
-limit_req zone=crawlers burst=20 nodelay;
-limit_req zone=throttled burst=5 nodelay;
-limit_req_status 429;
-limit_req_log_level info;
 location = /.nonet/paused {
   internal;
   alias ${pausePage};
@@ -123,11 +89,17 @@ location ~ "^${passPath("([0-9a-f]{32})").replace(".", "\\.")}$" {
 ${cacheServer}`;
 
 /** Directives for the `location` block. Nodes bypass pauses and throttles, because a deploy requests the site. */
-const trafficLocation = `if (-f ${flagsFolder}/${flagNames.throttle("$remote_addr")}) {
-  set $throttled_client $remote_addr;
+const trafficLocation = `set $forwarded_address $visitor_address;
+${cloudflareHeader}
+${applyLimits.replaceAll("\n  ", "\n")}
+if (-f ${flagsFolder}/${flagNames.throttle("$visitor_address")}) {
+  set $throttled_client $visitor_address;
 }
 if (-f ${flagsFolder}/${flagNames.throttle("$crawler")}) {
   set $throttled_client $crawler;
+}
+if ($is_robots_txt) {
+  set $throttled_client "";
 }
 if (-f ${pausePage}) {
   set $paused 1;

@@ -1,6 +1,6 @@
 // @module-tag full
 import { execFile } from "node:child_process";
-import { readdirSync, rmSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
@@ -14,13 +14,14 @@ import { readFact } from "../logs/programs.ts";
 import { nodeAddress, startSites, type Sites, type RequestOptions } from "./visits.ts";
 
 let sites: Sites;
-const named = (name: string): RequestOptions => ({ headers: { "user-agent": name } });
+const named = (name: string): RequestOptions => ({ site: "plain", headers: { "user-agent": name } });
 const key = "0123456789abcdef".repeat(2);
 
 /** How many of so many requests at once get through. */
 async function countPassed(count: number, path: string, how: RequestOptions = {}): Promise<number> {
   const answers = await Promise.all(Array.from({ length: count }, () => sites.visit(path, how)));
-  expect(answers.filter(({ status }) => status !== 200 && status !== 429)).toEqual([]);
+  for (const { status, headers } of answers.filter((answer) => answer.status !== 200))
+    expect([status, headers["retry-after"]]).toEqual([429, "6"]);
   return answers.filter(({ status }) => status === 200).length;
 }
 
@@ -72,6 +73,51 @@ describe.runIf(present("nginx") && present("python3"))("a balancer", () => {
     expect(await countPassed(30, "/", { ...google, from: nodeAddress })).toBe(30);
   });
 
+  test("counts what the cache has to fetch, but neither its answers nor robots.txt", async () => {
+    sites.pages.set("/private", (_, response) => response.writeHead(200, { "cache-control": "private" }).end());
+    sites.putGate(flagNames.throttle("127.0.0.3"));
+    await sites.visit("/post");
+    const mastodon = "http.rb/5.1.1 (Mastodon/4.2.1; +https://social.example/) Bot";
+    const agents = [mastodon, crawlers.facebookexternalhit].map((name) => ({ ...named(name), site: "shop" }));
+    for (const how of [...agents, { from: "127.0.0.3" }]) {
+      expect(await countPassed(60, "/post?fbclid=a", how)).toBe(60);
+      expect(await countPassed(5, "/private", how)).toBe(5);
+      expect(await countPassed(60, "/private", how)).toBeLessThan(60);
+      expect(await countPassed(30, "/post", how)).toBe(30);
+      expect(await countPassed(30, "/robots.txt", how)).toBe(30);
+    }
+    const google = named(crawlers.Googlebot);
+    expect(await countPassed(50, "/", google)).toBeLessThan(50);
+    expect(await countPassed(30, "/robots.txt", google)).toBe(30);
+    expect(await countPassed(30, "/robots.txt?s=search", google)).toBeLessThan(30);
+  });
+
+  test("logs what is refused behind the cache as refused", async () => {
+    sites.pages.set("/", (_, response) => response.writeHead(200, { "cache-control": "private" }).end());
+    sites.putGate(flagNames.throttle("127.0.0.3"));
+    let passed = 0;
+    const readLog = () => readFileSync(join(sites.folder, "access.log"), "utf8");
+    // One refusal in 256 is logged.
+    while (!readLog().includes('" 429 ')) passed += await countPassed(50, "/", { from: "127.0.0.3" });
+    await expect.poll(() => sumTraffic("shop")?.refused).toBeGreaterThanOrEqual(256);
+    expect(sumTraffic("shop")?.clients).toEqual({ "127.0.0.3": passed });
+  });
+
+  test("lets Jetpack through, but gives no higher rate to somebody who only claims its name", async () => {
+    const path = "/xmlrpc.php?for=jetpack&token=a";
+    const post = { method: "POST", body: "<methodCall/>" };
+    const jetpack = { ...post, site: "front", from: "127.0.9.1", headers: { "x-forwarded-for": "192.0.96.7" } };
+    const [few, many, genuine, login] = await Promise.all([
+      countPassed(30, path, post),
+      countPassed(90, path, { ...post, from: "127.0.0.2" }),
+      countPassed(90, path, jetpack),
+      countPassed(30, "/wp-login.php/xmlrpc.php?for=jetpack", { ...post, from: "127.0.0.3" }),
+    ]);
+    expect([few, genuine]).toEqual([30, 90]);
+    expect(many).toBeLessThan(90);
+    expect(login).toBeLessThan(30);
+  });
+
   test("knows logins and crawlers as they are really written", async () => {
     const forms = [...logins, ...otherForms].map(async (path, at) => {
       const passed = await countPassed(30, path, { method: "POST", body: "a=b", from: `127.0.1.${at + 1}` });
@@ -84,9 +130,10 @@ describe.runIf(present("nginx") && present("python3"))("a balancer", () => {
 
   test("throttles the address or the crawler that a gate names, but no node", async () => {
     for (const client of ["127.0.0.3", "GPTBot", nodeAddress]) sites.putGate(flagNames.throttle(client));
-    expect(await countPassed(15, "/", { from: "127.0.0.3" })).toBeLessThan(15);
+    expect(await countPassed(15, "/", { from: "127.0.0.3", site: "plain" })).toBeLessThan(15);
+    expect(await countPassed(15, "/robots.txt", { from: "127.0.0.3", site: "plain" })).toBe(15);
     expect(await countPassed(15, "/", { ...named(crawlers.GPTBot), site: "plain" })).toBeLessThan(15);
-    for (const how of [{}, named(crawlers.Googlebot), { from: nodeAddress }])
+    for (const how of [{ site: "plain" }, named(crawlers.Googlebot), { from: nodeAddress }])
       expect(await countPassed(15, "/", how)).toBe(15);
   });
 
@@ -136,7 +183,7 @@ describe.runIf(present("nginx") && present("python3"))("a balancer", () => {
     for (const path of ["/", "/", "/?utm_source=a", "/slow?utm_source=a", "/broken?token=secret", '/gr\u00c3\u00bcn"'])
       await sites.visit(path);
     await sites.visit("/broken", { from: "127.0.0.2", method: "POST" });
-    await sites.visit("/robots.txt", named(crawlers.Googlebot));
+    await sites.visit("/robots.txt", { ...named(crawlers.Googlebot), site: "shop" });
     await sites.visit("/", { from: nodeAddress });
     await sites.visit("/", { site: "anna.blog" });
     await expect.poll(() => sumTraffic("blog")?.visitors).toBe(1);

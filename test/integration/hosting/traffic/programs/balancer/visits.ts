@@ -45,6 +45,8 @@ function clusterOnThisMachine() {
     { ...aSite("shop"), cache: true },
     { ...aSite("blog"), app: "wordpress", domains: ["blog.example.org", "*.blog.example.org"] },
     aSite("plain"),
+    { ...aSite("front"), cache: true, proxies: ["127.0.9.0/24", "2001:db8:9::/48", "cloudflare"] },
+    { ...aSite("other"), proxies: ["127.0.8.1"] },
   ];
   const cluster = aCluster({ sites });
   const nodes = cluster.nodes.map((node) =>
@@ -66,7 +68,10 @@ async function visitAt(
   return { status: response.statusCode, headers: response.headers, body: await text(response) };
 }
 
-/** A balancer with the cached sites `shop` and `blog`, and `plain`. Pages that are not in `pages` differ each time. */
+/**
+ * A balancer with the cached sites `shop` and `blog`, the uncached `plain`, and `front` and `other` behind proxies.
+ * Pages that are not in `pages` differ each time.
+ */
 export async function startSites() {
   const pages = new Map<string, RequestListener>();
   const asked: IncomingMessage[] = [];

@@ -1,0 +1,87 @@
+import { parseCidr } from "../../../../cluster/desired/cidr.ts";
+import type { Cluster } from "../../../../core/cluster/cluster.ts";
+import { cloudflare } from "../../../../core/settings/proxies.ts";
+import { cloudflareNetworks } from "./published-networks.ts";
+
+/** The peer of the connection, and the last two entries of `X-Forwarded-For`: a site may have three proxies in a row. */
+const hops = ["$remote_addr", "$last_forwarded", "$second_last_forwarded"];
+
+/** Map to an entry of `X-Forwarded-For`, counted from the end: only there have proxies written it, and no visitor. */
+const mapForwarded = (variable: string, skipped: number, fallback: string): string =>
+  String.raw`map $http_x_forwarded_for $${variable} {
+  default ${fallback};
+  "~(?:^|,) *(?<${variable}_entry>[^, ]*) *(?:,[^,]*){${skipped}}$" $${variable}_entry;
+}
+`;
+
+const nameHopKind = (list: number, hop: number): string => `$proxies_${list}_hop_${hop}`;
+
+/** Blocks that classify each hop by one list of proxies: `c` for Cloudflare, `p` for another proxy, `-` for the rest. */
+function classifyHops(proxies: readonly string[], list: number): string {
+  const named = proxies.filter((proxy) => proxy !== cloudflare).map((proxy) => [parseCidr(proxy).text, "p"] as const);
+  const published = proxies.includes(cloudflare) ? cloudflareNetworks.map((network) => [network, "c"] as const) : [];
+  const entries = [...new Map([...named, ...published])].map(([network, kind]) => `  ${network} ${kind};\n`).join("");
+  return hops.map((address, hop) => `geo ${address} ${nameHopKind(list, hop)} {\n  default -;\n${entries}}\n`).join("");
+}
+
+/** Map to the kinds of a request's hops, by the proxies of its own site. Sites with the same proxies share blocks. */
+function mapHopKinds({ blueprint }: Cluster): string {
+  const sites = blueprint.sites.flatMap(({ name, proxies = [] }) =>
+    proxies.length === 0 ? [] : [{ name, proxies: proxies.toSorted().join(" ") }],
+  );
+  const lists = [...new Set(sites.map(({ proxies }) => proxies))];
+  const blocks = lists.map((proxies, list) => classifyHops(proxies.split(" "), list));
+  const entries = sites.map(({ name, proxies }) => {
+    const kinds = hops.map((_, hop) => nameHopKind(lists.indexOf(proxies), hop));
+    return `  "~^${name}$" "${kinds.join("")}";\n`;
+  });
+  return `${blocks.join("")}map $site $hop_kinds {\n  default "";\n${entries.join("")}}\n`;
+}
+
+/** Addresses that no visitor has, and that sites tend to trust. `geo` reads what is no address as 255.255.255.255. */
+function listReservedNetworks({ blueprint, nodes, floating }: Cluster): string[] {
+  const local = ["0.0.0.0/8", "127.0.0.0/8", "240.0.0.0/4", "::/127"];
+  const ofNodes = nodes.flatMap(({ ipv4, ipv6 }) => (ipv6 === null ? [ipv4.address] : [ipv4.address, ipv6.address]));
+  const networks = [...local, `${blueprint.network.vlan}.0/24`, floating.lb.address, ...ofNodes];
+  return [...new Set(networks.map((network) => parseCidr(network).text))];
+}
+
+/**
+ * Directives for the `http` block of a balancer that set `$visitor_address`.
+ *
+ * The module `realip` is not used: sites share `server` blocks, so it would trust one site's proxies for all, and it
+ * would change `$remote_addr`, by which nodes are recognized.
+ */
+export function visitorAddressMaps(cluster: Cluster): string {
+  const reserved = listReservedNetworks(cluster).map((network) => `  ${network} 1;\n`);
+  const forwarded = [
+    mapForwarded("last_forwarded", 0, '""'),
+    mapForwarded("second_last_forwarded", 1, "$last_forwarded"),
+    mapForwarded("third_last_forwarded", 2, "$second_last_forwarded"),
+  ];
+  return String.raw`${forwarded.join("")}${mapHopKinds(cluster)}# Cloudflare's other customers can send from its networks, so only the header that it sets itself counts there.
+map $hop_kinds $claimed_address {
+  default "";
+  "~^p*c" $http_cf_connecting_ip;
+  "~^ppp" $third_last_forwarded;
+  "~^pp" $second_last_forwarded;
+  "~^p" $last_forwarded;
+}
+geo $claimed_address $is_reserved_address {
+  default 0;
+${reserved.join("")}}
+map "$is_reserved_address $claimed_address" $visitor_address {
+  default $remote_addr;
+  "~*^0 (?:\d{1,3}(?:\.\d{1,3}){3}|[0-9a-f]*:[0-9a-f:.]+)$" $claimed_address;
+}
+# Plugins read this header themselves. A site that names no proxies gets it as it came.
+map $hop_kinds $cloudflare_visitor {
+  default "";
+  "" $http_cf_connecting_ip;
+  "~^p*c" $visitor_address;
+}
+`;
+}
+
+/** Directive for each `location` that passes a visitor's request on. */
+export const cloudflareHeader = "proxy_set_header CF-Connecting-IP $cloudflare_visitor;";
