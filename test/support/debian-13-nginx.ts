@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { chmod, mkdir, mkdtemp, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { aptProxy, aptSources } from "../../packages/lab/src/images.ts";
 import { systems } from "../../packages/lab/src/recipe.ts";
 import { run } from "../../packages/lab/src/shell.ts";
 
@@ -30,7 +31,11 @@ export async function unpackDebian13Nginx(): Promise<void> {
   await mkdir(dirname(folder), { recursive: true });
   const draft = await mkdtemp(`${folder}-`);
   try {
-    await run("mmdebstrap", ["--variant=extract", "--include=nginx", systems["linode/debian13"].suite, draft]);
+    const { suite } = systems["linode/debian13"];
+    const proxy = await aptProxy();
+    const proxyOptions = proxy === "" ? [] : [`--aptopt=Acquire::http::Proxy "${proxy}"`];
+    const options = ["--variant=extract", "--include=nginx", ...proxyOptions];
+    await run("mmdebstrap", [...options, suite, draft, ...(await aptSources(suite))], { env: { TMPDIR: "/tmp" } });
     await mkdir(join(draft, "launcher"));
     await writeFile(join(draft, "launcher", "nginx"), launcher, { mode: 0o755 });
     await chmod(draft, 0o755);

@@ -126,7 +126,7 @@ async function bootstrap(wanted: Recipe, dir: string, progress: Progress): Promi
 }
 
 /** The mirrors this machine itself uses when it runs the same release; Debian's own otherwise. */
-async function aptSources(suite: string): Promise<string[]> {
+export async function aptSources(suite: string): Promise<string[]> {
   const format = "$(ORIGIN) $(SITE) $(RELEASE) $(COMPONENT)";
   const outcome = await attempt("apt-get", ["indextargets", "--format", format, "Identifier: Packages"]);
   const lines = new Set<string>();
@@ -144,7 +144,8 @@ async function aptSources(suite: string): Promise<string[]> {
   ];
 }
 
-async function aptProxy(): Promise<string> {
+/** The proxy of this machine's apt; empty without one. */
+export async function aptProxy(): Promise<string> {
   const outcome = await attempt("apt-config", ["shell", "proxy", "Acquire::http::Proxy"]);
   return /^proxy='(.*)'$/m.exec(outcome.stdout)?.[1] ?? "";
 }
