@@ -7,6 +7,7 @@ import { BackupSettings } from "../settings/backups.ts";
 import { Domains } from "../settings/domain.ts";
 import { SftpUser, sftpUserExample } from "../settings/sftp-user.ts";
 import { siteDatabase } from "../settings/hosted-site.ts";
+import { TrustedProxies } from "../settings/proxies.ts";
 import { Network } from "./network.ts";
 
 /** Roles of nodes: load balancer, web server, database, storage, administration. */
@@ -66,6 +67,7 @@ const Site = z.strictObject({
     })
     .prefault({})
     .describe("Database that the site can use."),
+  proxies: TrustedProxies,
 });
 
 /** Number of web servers. The maximum of twenty is what one pair of databases can serve. */

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { Domains } from "./domain.ts";
 import { isCronSchedule } from "./cron-schedule.ts";
 import { GitAddress, GitRef } from "./git-source.ts";
-import { TrustedProxy } from "./proxies.ts";
+import { TrustedProxies } from "./proxies.ts";
 import { SftpUser } from "./sftp-user.ts";
 
 /** Name of a site, such as `shop`. The names of its folder, Linux user and database derive from it. */
@@ -181,14 +181,7 @@ export const HostedSite = z.strictObject({
         "Whether load balancers [keep its pages](daily-life.md#page-cache) for five seconds. Default: only for WordPress.",
       examples: [true],
     }),
-  proxies: z
-    .array(TrustedProxy)
-    .optional()
-    .meta({
-      description:
-        "[Proxies in front of it](daily-life.md#behind-a-proxy) that may name a visitor's address: `cloudflare`, addresses or networks.",
-      examples: [["cloudflare"]],
-    }),
+  proxies: TrustedProxies,
   phpWorkers: z
     .int()
     .min(1)

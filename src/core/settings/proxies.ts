@@ -17,10 +17,21 @@ function isNarrowEnough(text: string): boolean {
 }
 
 /** Proxy that may name the address of a site's visitor: `cloudflare`, an address or a network. */
-export const TrustedProxy = z
+const TrustedProxy = z
   .string()
   .refine((text) => text === cloudflare || isNetwork(text), {
     error: "a proxy is cloudflare, an address, or a network like 203.0.113.0/24",
     abort: true,
   })
   .refine(isNarrowEnough, "a proxy's network is at most a /8, or a /16 in IPv6: everybody in it can claim any address");
+
+/** The key `proxies` of a site. */
+export const TrustedProxies = z
+  .array(TrustedProxy)
+  .optional()
+  .meta({
+    description:
+      "[Proxies in front of it](daily-life.md#behind-a-proxy) that may name a visitor's address: " +
+      "`cloudflare`, addresses or networks.",
+    examples: [[cloudflare]],
+  });

@@ -17,6 +17,8 @@ export interface ServedSite {
   readonly sender: string;
   readonly hourlyMails: number;
   readonly isCached: boolean;
+  /** `cloudflare`, addresses and networks. */
+  readonly proxies: readonly string[];
 }
 
 const defaultHourlyMails = SiteMail.parse({}).hourly;
@@ -48,10 +50,11 @@ function describeHostedSite(site: HostedSite): ServedSite {
     sender: site.mail?.from ?? deriveSender(localPart, site.domains),
     hourlyMails: site.mail?.hourly ?? defaultHourlyMails,
     isCached: site.cache ?? isWordPress,
+    proxies: site.proxies ?? [],
   };
 }
 
-function describeSingleSite({ domains, database }: Blueprint["site"]): ServedSite {
+function describeSingleSite({ domains, database, proxies = [] }: Blueprint["site"]): ServedSite {
   return {
     key: singleSiteName,
     name: database.name,
@@ -61,7 +64,14 @@ function describeSingleSite({ domains, database }: Blueprint["site"]): ServedSit
     sender: deriveSender("noreply", domains),
     hourlyMails: defaultHourlyMails,
     isCached: false,
+    proxies,
   };
+}
+
+/** Proxies of the site that has this domain. */
+export function listProxiesOf(blueprint: Pick<Blueprint, "site" | "sites">, domain: string): readonly string[] {
+  const isWanted = (other: string) => other.toLowerCase() === domain.toLowerCase();
+  return listServedSites(blueprint).find(({ domains }) => domains.some(isWanted))?.proxies ?? [];
 }
 
 /** Names of a cluster's sites; empty if the cluster does not exist. */

@@ -1,18 +1,24 @@
 import { parseCidr } from "../../../../cluster/desired/cidr.ts";
 import type { Cluster } from "../../../../core/cluster/cluster.ts";
 import { cloudflare } from "../../../../core/settings/proxies.ts";
+import { listServedSites } from "../../../../core/settings/served-site.ts";
 import { cloudflareNetworks } from "./published-networks.ts";
 
 /** The peer of the connection, and the last two entries of `X-Forwarded-For`: a site may have three proxies in a row. */
 const hops = ["$remote_addr", "$last_forwarded", "$second_last_forwarded"];
 
 /** Map to an entry of `X-Forwarded-For`, counted from the end: only there have proxies written it, and no visitor. */
-const mapForwarded = (variable: string, skipped: number, fallback: string): string =>
-  String.raw`map $http_x_forwarded_for $${variable} {
-  default ${fallback};
-  "~(?:^|,) *(?<${variable}_entry>[^, ]*) *(?:,[^,]*){${skipped}}$" $${variable}_entry;
+function mapForwarded(variable: string, skipped: number, fallback: string): string {
+  const entry = `${variable}_entry`;
+  // Some proxies add a port, or write IPv4 in the notation of IPv6.
+  const notations = [
+    String.raw`(?:::ffff:)?(?<${entry}>[\d.]+)(?::\d+)?`,
+    String.raw`\[(?<${entry}>[^, ]*)\](?::\d+)?`,
+    `(?<${entry}>[^, ]*)`,
+  ];
+  const rules = notations.map((notation) => `  "~*(?:^|,) *${notation} *(?:,[^,]*){${skipped}}$" $${entry};\n`);
+  return `map $http_x_forwarded_for $${variable} {\n  default ${fallback};\n${rules.join("")}}\n`;
 }
-`;
 
 const nameHopKind = (list: number, hop: number): string => `$proxies_${list}_hop_${hop}`;
 
@@ -26,14 +32,14 @@ function classifyHops(proxies: readonly string[], list: number): string {
 
 /** Map to the kinds of a request's hops, by the proxies of its own site. Sites with the same proxies share blocks. */
 function mapHopKinds({ blueprint }: Cluster): string {
-  const sites = blueprint.sites.flatMap(({ name, proxies = [] }) =>
-    proxies.length === 0 ? [] : [{ name, proxies: proxies.toSorted().join(" ") }],
+  const sites = listServedSites(blueprint).flatMap(({ key, proxies }) =>
+    proxies.length === 0 ? [] : [{ key, proxies: proxies.toSorted().join(" ") }],
   );
   const lists = [...new Set(sites.map(({ proxies }) => proxies))];
   const blocks = lists.map((proxies, list) => classifyHops(proxies.split(" "), list));
-  const entries = sites.map(({ name, proxies }) => {
+  const entries = sites.map(({ key, proxies }) => {
     const kinds = hops.map((_, hop) => nameHopKind(lists.indexOf(proxies), hop));
-    return `  "~^${name}$" "${kinds.join("")}";\n`;
+    return `  "~^${key}$" "${kinds.join("")}";\n`;
   });
   return `${blocks.join("")}map $site $hop_kinds {\n  default "";\n${entries.join("")}}\n`;
 }
@@ -72,7 +78,7 @@ geo $claimed_address $is_reserved_address {
 ${reserved.join("")}}
 map "$is_reserved_address $claimed_address" $visitor_address {
   default $remote_addr;
-  "~*^0 (?:\d{1,3}(?:\.\d{1,3}){3}|[0-9a-f]*:[0-9a-f:.]+)$" $claimed_address;
+  "~*^0 (?:\d{1,3}(?:\.\d{1,3}){3}|[0-9a-f]+:[0-9a-f:]+)$" $claimed_address;
 }
 # Plugins read this header themselves. A site that names no proxies gets it as it came.
 map $hop_kinds $cloudflare_visitor {

@@ -14,7 +14,7 @@ import time
 DAY = 86400
 WHOLE_DAYS, KEPT_DAYS = 7, 30
 # Not after a slash, where browsers have their versions.
-ADDRESS = re.compile(rb"(?<![\w./:])(?:\d{1,3}(?:\.\d{1,3}){3}|[0-9a-f]{1,4}(?::[0-9a-f]{0,4}){2,7})(?![\w.])")
+ADDRESS = re.compile(rb"(?<![\w./:])(?:\d{1,3}(?:\.\d{1,3}){3}|[0-9a-f]{1,4}(?::[0-9a-f]{0,4}){2,7})(?![\w.])", re.I)
 MARK = "user.nonet.shortened"
 
 

@@ -31,6 +31,10 @@ describe.runIf(present("nginx"))("a site behind proxies", () => {
   test.for<[string, string, string, OutgoingHttpHeaders, string]>([
     ["its proxy", "front", proxy, forwarded(visitor), visitor],
     ["a visitor with IPv6", "front", proxy, forwarded("2001:db8:1::7"), "2001:db8:1::7"],
+    ["the proxy of the single site", "single", "127.0.7.1", forwarded(visitor), visitor],
+    ["a port", "front", proxy, forwarded(`${visitor}:4711, 127.0.9.2:80`), visitor],
+    ["IPv6 with a port", "front", proxy, forwarded("[2001:db8:1::7]:4711"), "2001:db8:1::7"],
+    ["IPv4 in the notation of IPv6", "front", proxy, forwarded(`::ffff:${visitor}`), visitor],
     ["a visitor's own entry", "front", proxy, forwarded(`198.51.100.1, ${visitor}`), visitor],
     ["a visitor's own line", "front", proxy, forwarded(["198.51.100.1", visitor]), visitor],
     ["three proxies", "front", proxy, forwarded(`198.51.100.1,${visitor}, 2001:db8:9::1 , 127.0.9.2`), visitor],

@@ -5,8 +5,10 @@ import {
   request,
   type IncomingHttpHeaders,
   type IncomingMessage,
+  type OutgoingHttpHeader,
   type OutgoingHttpHeaders,
   type RequestListener,
+  ServerResponse,
 } from "node:http";
 import { createServer } from "node:https";
 import { join } from "node:path";
@@ -40,6 +42,19 @@ export interface Answer {
 const { authority } = await generateSecrets("demo", [], Date.now());
 const { certificate, key } = await createWebCertificate(authority, Date.now());
 
+type ResponseHeaders = OutgoingHttpHeaders | OutgoingHttpHeader[];
+
+/** Response that tells the balancer whether the page has a `Vary`, as a web server does, unless the test tells it. */
+class HintingResponse<Request extends IncomingMessage> extends ServerResponse<Request> {
+  override writeHead(status: number, given: string | ResponseHeaders = {}): this {
+    if (typeof given === "string") throw new TypeError("Status messages are not supported.");
+    const written = Array.isArray(given) ? given.filter((_, at) => at % 2 === 0) : Object.keys(given);
+    const names = new Set([...this.getHeaderNames(), ...written.map((name) => String(name).toLowerCase())]);
+    if (!names.has("x-nonet-vary")) this.setHeader("x-nonet-vary", names.has("vary") ? "own" : "none");
+    return super.writeHead(status, given);
+  }
+}
+
 function clusterOnThisMachine() {
   const sites = [
     { ...aSite("shop"), cache: true },
@@ -48,7 +63,7 @@ function clusterOnThisMachine() {
     { ...aSite("front"), cache: true, proxies: ["127.0.9.0/24", "2001:db8:9::/48", "cloudflare"] },
     { ...aSite("other"), proxies: ["127.0.8.1"] },
   ];
-  const cluster = aCluster({ sites });
+  const cluster = aCluster({ sites, site: { domains: ["single.example.org"], proxies: ["127.0.7.1"] } });
   const nodes = cluster.nodes.map((node) =>
     node.name === "web1" ? { ...node, ipv4: { ...node.ipv4, address: nodeAddress } } : node,
   );
@@ -69,13 +84,14 @@ async function visitAt(
 }
 
 /**
- * A balancer with the cached sites `shop` and `blog`, the uncached `plain`, and `front` and `other` behind proxies.
+ * A balancer with the cached sites `shop` and `blog`, the uncached `plain`, and `front`, `other` and `single` behind proxies.
  * Pages that are not in `pages` differ each time.
  */
 export async function startSites() {
   const pages = new Map<string, RequestListener>();
   const asked: IncomingMessage[] = [];
-  const web = createServer({ cert: certificate, key: key.reveal(), maxHeaderSize: 2 ** 17 }, (incoming, response) => {
+  const options = { cert: certificate, key: key.reveal(), maxHeaderSize: 2 ** 17, ServerResponse: HintingResponse };
+  const web = createServer(options, (incoming, response) => {
     const page = pages.get(incoming.url?.split("?")[0] ?? "");
     asked.push(incoming);
     if (page === undefined) response.end(`page ${asked.length}`);

@@ -56,7 +56,7 @@ describe.runIf(present("python3"))("logs of visits", () => {
       v6: string,
     ) => `${v4} - - [24/Dec/2026:09:10:11 +0000] "GET / HTTP/2.0" 200 5 "-" "Chrome/131.0.6.85 (rv:1.9.2.13)"
 2026/12/24 09:10:11 [error] 7#7: *1 upstream timed out, client: ${v6}, server: shop.example.org\n`;
-    const whole = ["203.0.113.77", "2001:db8:12:3456:a:b:c:d"] as const;
+    const whole = ["203.0.113.77", "2001:db8:12:3456:a:b:C:D"] as const;
     const short = ["203.0.113.0", "2001:db8:12::"] as const;
     for (const days of [6.5, 7.1, 29]) put(join(traffic, `shop.${days}.log`), days, visits(...whole));
     put(join(traffic, "shop.31.log.gz"), 31, visits(...short));
