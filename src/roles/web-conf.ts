@@ -32,7 +32,7 @@ import {
   versionMaps,
   versionRoot,
 } from "../features/hosting/sites/desired/site-versions.ts";
-import { cacheHints, varyHint } from "../features/hosting/traffic/desired/cacheable-responses.ts";
+import { cacheHints, varyHint } from "../features/hosting/traffic/desired/cache-hints.ts";
 import { statusPage } from "../cluster/desired/status-page.ts";
 
 /** Balancers always come by TLS; these say how the visitor came to them, for PHP. */

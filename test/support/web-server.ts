@@ -42,6 +42,8 @@ export async function startWeb(cluster: Cluster, phpPort: number | null, root?: 
     ["include fastcgi_params", "include /etc/nginx/fastcgi_params"],
     // Not every user may raise it.
     [/worker_rlimit_nofile .*\n/g, ""],
+    // Modules fit only the installed version of nginx.
+    [/include .*modules-enabled.*\n/g, ""],
     ["/run/nginx.pid", join(folder, "nginx.pid")],
     ["/run/nginx-storage/nginx.pid", join(folder, "storage.pid")],
     ["/run/nginx-storage", folder],

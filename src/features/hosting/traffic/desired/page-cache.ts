@@ -1,9 +1,12 @@
 import { toWebServers } from "../../../../cluster/desired/forwarding.ts";
-import { responseRules } from "./cacheable-responses.ts";
+import { addProbes, removeExpiresProbe, responseRules } from "./cacheable-responses.ts";
 import { applyLimits, limitCacheMisses, sendLimitKeys } from "./rate-limits.ts";
 import { cloudflareHeader } from "./visitor-address.ts";
 
 const cacheFolder = "/var/lib/nginx/pages";
+
+/** Part of each cache key. Raise it when the rules get stricter, so that no page of the earlier rules is served. */
+const rulesVersion = 2;
 
 const toSocketPath = (name: string): string => `/run/nginx-${name}.sock`;
 
@@ -134,7 +137,7 @@ server {
     proxy_set_header X-Nonet-Cache $upstream_cache_status;
     proxy_set_header Accept-Encoding $cached_encoding;
 ${unkeyedHeaders.map((name) => `    proxy_set_header ${name} "";\n`).join("")}    proxy_cache pages;
-    proxy_cache_key "$cached_encoding $http_x_forwarded_proto://$host$cached_uri";
+    proxy_cache_key "${rulesVersion} $cached_encoding $http_x_forwarded_proto://$host$cached_uri";
     proxy_cache_valid 200 404 418 5s;
     proxy_ignore_headers Cache-Control Expires X-Accel-Expires;
     proxy_no_cache $skips_storing;
@@ -155,12 +158,15 @@ server {
     proxy_pass http://${fetcher}:$fetched_uri;
     ${toNextStop}
     proxy_redirect off;
+    ${removeExpiresProbe}
     ${limitCacheMisses}
   }
   location @refresh {
     proxy_pass http://${judge};
     ${toNextStop}
     proxy_set_header X-Nonet-Cache REFRESH;
+    # Only the probe gets this far.
+    proxy_hide_header Set-Cookie;
     proxy_redirect off;
     proxy_intercept_errors on;
     error_page 418 = /.nonet/forget;
@@ -179,10 +185,11 @@ server {
   set_real_ip_from unix:;
   location / {
     ${toWebServers("$http_x_forwarded_proto", "$remote_addr")}
-    proxy_set_header X-Nonet-Cache "";
+    proxy_set_header X-Nonet-Cache $vary_probe_request;
     proxy_hide_header X-Nonet-Cache;
     proxy_hide_header X-Nonet-Refused;
     proxy_hide_header X-Nonet-Storable;
+    ${addProbes}
     add_header X-Nonet-Storable $is_storable always;
     add_header X-Accel-Redirect $verdict always;
   }

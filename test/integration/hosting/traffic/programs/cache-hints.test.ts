@@ -1,31 +1,70 @@
 // @module-tag full
 import { mkdirSync, writeFileSync } from "node:fs";
+import { get } from "node:http";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { aCluster, aSite } from "../../../../fixtures/cluster.ts";
 import { present } from "../../../../support/rendered-files.ts";
 import { startFpm, startWeb } from "../../../../support/web-server.ts";
+import { seesAllLines, startSites, type Sites } from "./balancer/visits.ts";
 
-const pages = {
-  "plain.php": "<?php echo 'page';",
-  "varying.php": "<?php header('Vary: Accept-Language'); echo 'page';",
-  "expired.php": "<?php header('X-Accel-Expires: 0'); echo 'page';",
-  "style.css": "a {}",
-};
+const page = `<?php foreach ($_GET['lines'] ?? [] as $line) header($line, false);
+echo $_SERVER['HTTP_ACCEPT_LANGUAGE'] ?? 'page';`;
+
+/** Header lines of a page, and whether the balancer stores it. */
+const cases: readonly (readonly [readonly string[], boolean])[] = [
+  [[], true],
+  [["Vary: Accept-Language"], seesAllLines],
+  [["Vary: Accept-Encoding", "Vary: Accept-Language", "Vary: Cookie"], seesAllLines],
+  [["Vary:", "Vary: Accept-Language", "Vary: Cookie"], seesAllLines],
+  [["X-Accel-Expires: 0"], false],
+  [["Expires:"], false],
+];
+
+/** Web servers add a `Vary` of their own to what they can compress. */
+const types = ["text/html", "image/png"];
+
+/** Passes the balancer's requests for a path on to a real web server, and its header lines back as they are. */
+function relay(sites: Sites, path: string, port: number): void {
+  sites.pages.set(path, ({ url, headers }, response) => {
+    get({ host: "127.0.0.1", port, path: url, headers, agent: false }, (answer) => {
+      answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.rawHeaders));
+    });
+  });
+}
 
 test.runIf(present("nginx") && present("php-fpm8.2")).for([
   ["alone", []],
   ["behind the second nginx", [aSite("deployed")]],
-] as const)("a web server tells the balancers what a site says about caching, %s", async ([, others]) => {
+] as const)("what PHP says about caching reaches the balancer from a web server %s", async ([, others]) => {
   const { source: _, ...site } = aSite("shop");
   const web = await startWeb(aCluster({ sites: [site, ...others] }), await startFpm());
   const root = join(web.folder, "content/sites/shop/files/site");
   mkdirSync(root, { recursive: true });
-  for (const [name, text] of Object.entries(pages)) writeFileSync(join(root, name), text);
-  const visit = (name: string) => web.visit(`/${name}`, { host: "shop.example.org" });
-  await expect.poll(() => visit("plain.php").catch(() => null), { timeout: 30_000 }).toMatchObject({ text: "page" });
+  writeFileSync(join(root, "page.php"), page);
+  writeFileSync(join(root, "style.css"), "a {}\n".repeat(400));
+  const visitDirectly = () => web.visit("/page.php", { host: "shop.example.org" });
+  await expect.poll(() => visitDirectly().catch(() => null), { timeout: 30_000 }).toMatchObject({ text: "page" });
+  // The cache of an earlier version obeys only the last line of Vary, so no probe may be added unasked.
+  const unasked = await web.visit("/page.php?lines[]=Vary:&lines[]=Vary:Accept-Language", { host: "shop.example.org" });
+  expect(unasked.headers.vary).toMatch(/Accept-Language$/);
 
-  for (const name of ["plain.php", "style.css"]) expect((await visit(name)).headers["x-nonet-vary"]).toBe("none");
-  expect((await visit("varying.php")).headers).not.toHaveProperty("x-nonet-vary");
-  expect((await visit("expired.php")).headers["x-accel-expires"]).toBe("0");
+  const sites = await startSites();
+  onTestFinished(sites.close);
+  for (const path of ["/page.php", "/style.css"]) relay(sites, path, web.port);
+  const visit = (url: string, language = "de") => sites.visit(url, { headers: { "accept-language": language } });
+  const isStored = async (url: string) => {
+    expect((await visit(url)).status).toBe(200);
+    return (await visit(url)).headers["x-cache"] !== "MISS";
+  };
+
+  expect(await isStored("/style.css")).toBe(true);
+  for (const type of types) {
+    for (const [lines, isCacheable] of cases) {
+      const query = [`Content-Type: ${type}`, ...lines].map((line) => `lines[]=${encodeURIComponent(line)}`);
+      const url = `/page.php?${query.join("&")}`;
+      expect.soft(await isStored(url), url).toBe(isCacheable);
+      if (lines.length > 0) expect.soft((await visit(url, "en")).body, url).toBe("en");
+    }
+  }
 });

@@ -5,9 +5,8 @@ import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { debian13NginxPath, hasDebian13Nginx } from "../../../../../support/debian-13-nginx.ts";
 import { present } from "../../../../../support/rendered-files.ts";
-import { listValues } from "./cache-oracle.ts";
 import { playScenario } from "./cache-playback.ts";
-import { anyScenario, generateCacheableScenario, listSmallestScenarios, type Scenario } from "./cache-scenarios.ts";
+import { anyScenario, generateCacheableScenario, listSmallestScenarios } from "./cache-scenarios.ts";
 import { seesAllLines, startSites, type Sites } from "./visits.ts";
 
 /** `NONET_TEST_ROUNDS=20` plays the seeds 1 to 20. */
@@ -24,19 +23,9 @@ function isServedByUnpackedNginx({ folder }: Sites): boolean {
   return readFileSync(`/proc/${pid}/maps`, "utf8").includes(dirname(debian13NginxPath));
 }
 
-/**
- * A known limit, left out of this test: nginx's variables cannot tell an empty header from an absent one. They show
- * only the first line of `Expires`, and in nginx 1.22 also of `Set-Cookie` and `Vary`.
- */
-function hasInvisibleHeader({ responses }: Scenario, joinsLines: boolean): boolean {
-  const names = joinsLines ? ["expires"] : ["expires", "set-cookie", "vary"];
-  return responses.some(({ headers }) => names.some((name) => listValues(headers, name)[0] === ""));
-}
-
 for (const { name, isPresent, isUnpacked } of versions) {
   describe.runIf(isPresent)(`the page cache with ${name}`, () => {
     const joinsLines = isUnpacked || seesAllLines;
-    const isCovered = (scenario: Scenario) => !hasInvisibleHeader(scenario, joinsLines);
     let sites: Sites;
 
     beforeAll(async () => {
@@ -59,7 +48,7 @@ for (const { name, isPresent, isUnpacked } of versions) {
 
     test("obeys each header on its own", async () => {
       const failures: string[] = [];
-      for (const scenario of listSmallestScenarios().filter(isCovered)) {
+      for (const scenario of listSmallestScenarios()) {
         const { violations } = await playScenario(sites, scenario);
         failures.push(...violations.map((violation) => `${violation} ${JSON.stringify(scenario)}`));
       }
@@ -68,7 +57,7 @@ for (const { name, isPresent, isUnpacked } of versions) {
 
     test.for(seeds)("gives no visitor what the site would not have given them, seed %i", async (seed) => {
       let cachedAnswers = 0;
-      const property = fc.asyncProperty(anyScenario.filter(isCovered), async (scenario) => {
+      const property = fc.asyncProperty(anyScenario, async (scenario) => {
         const { violations, cacheStates } = await playScenario(sites, scenario);
         cachedAnswers += cacheStates.length;
         expect(violations).toEqual([]);

@@ -145,8 +145,8 @@ function generateLines(name: keyof typeof responseValues, oneIn: number, maxLeng
 /** What the nginx of a web server adds to a site's headers: `Vary` for compression, and a hint for the balancer. */
 function addWebServerHeaders(headers: readonly HeaderLine[], isCompressible: boolean): HeaderLine[] {
   const compression = toLines("Vary", isCompressible ? ["Accept-Encoding"] : []);
-  const hint = toLines("X-Nonet-Vary", listValues(headers, "vary").length === 0 ? ["none"] : []);
-  return [...compression, ...headers, ...hint];
+  const hint = listValues(headers, "vary").length === 0 ? "none" : "own";
+  return [...compression, ...headers, ["X-Nonet-Vary", hint]];
 }
 
 function generateResponse(vary: readonly string[]): fc.Arbitrary<SiteResponse> {

@@ -82,6 +82,8 @@ describe.runIf(present("nginx"))("the page cache", () => {
     [200, { expires: "Sat, 01 Jan 2000 00:00:00 GMT" }, false],
     [200, { expires: new Date().toUTCString() }, false],
     [200, { expires: "never" }, false],
+    [200, { expires: "" }, false],
+    [200, { expires: "", "cache-control": "max-age=600" }, true],
     [200, { expires: "Sun, 19 Nov 1978 05:00:00 GMT", "cache-control": "max-age=900" }, true],
     [200, { "x-accel-expires": "0" }, false],
     [200, { "x-accel-expires": "@1" }, false],
@@ -95,6 +97,8 @@ describe.runIf(present("nginx"))("the page cache", () => {
     [200, { "cache-control": "max-age=60", age: "60" }, false],
     [200, { "cache-control": "private", "x-nonet-storable": "1" }, false],
     [200, { vary: "Accept-Encoding", "x-nonet-vary": "none" }, true],
+    // A web server of an earlier version gives no hint, and withholds X-Accel-Expires.
+    [200, { "x-nonet-vary": [] }, false],
     [200, { vary: "Accept-Language" }, seesAllLines],
     [200, { vary: ["Accept-Encoding", "Cookie, *"] }, false],
     [200, { expires: "Wed, 11 Jan 1984 05:00:00 GMT" }, false],
@@ -109,6 +113,20 @@ describe.runIf(present("nginx"))("the page cache", () => {
     sites.pages.set(path, answer(status, headers));
     for (const _ of [1, 2]) expect(await sites.visit(path)).toMatchObject({ status, body: "new" });
     expect(askedFor(path)).toHaveLength(isStored ? 1 : 2);
+  });
+
+  test.for([
+    [{}, undefined],
+    [{ expires: "" }, "0"],
+    [{ expires: "Fri, 01 Jan 2100 00:00:00 GMT", "cache-control": "max-age=600" }, "Fri, 01 Jan 2100 00:00:00 GMT"],
+  ] as const)("the headers %j reach visitors with Expires %s, and without internal ones", async ([given, expires]) => {
+    const path = newPath();
+    sites.pages.set(path, answer(200, given));
+    for (const _ of [1, 2]) {
+      const { headers } = await sites.visit(path);
+      expect(headers.expires).toBe(expires);
+      expect(Object.keys(headers).filter((name) => /^x-(?:nonet|accel)|cookie/.test(name))).toEqual([]);
+    }
   });
 
   test("sites, queries and languages do not share pages, and HEAD leaves no empty one", async () => {
@@ -200,6 +218,9 @@ describe.runIf(present("nginx"))("the page cache", () => {
       const path = await seenPage(sites, "/a%2Fb//renewed");
       sites.pages.set(path, ({ url }, response) => response.end(url));
       await expect.poll(async () => (await sites.visit(`${path}?utm_source=a`)).body).toBe(path);
+      const { headers } = await sites.visit(path);
+      expect(headers).toHaveProperty("x-cache");
+      expect([headers["set-cookie"], headers.expires]).toEqual([undefined, undefined]);
     });
 
     test("pages seen before come while web servers fail", async ({ expect }) => {
@@ -265,6 +286,8 @@ describe.runIf(present("nginx"))("the page cache", () => {
         answer(200, { "cache-control": "private" }),
         answer(200, { "cache-control": ["public", "no-store"] }),
         answer(200, { "set-cookie": "session=a" }),
+        answer(200, { "set-cookie": ["", "session=a"] }),
+        answer(200, { expires: "" }),
         answer(200, { "x-accel-expires": "0" }),
         answer(200, { vary: ["Accept-Encoding", "*"] }),
         answer(404, { "cache-control": "no-cache, must-revalidate, max-age=0" }),
