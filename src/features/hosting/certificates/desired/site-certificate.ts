@@ -29,7 +29,10 @@ export const includeTrusted = {
 const serverName = (domain: string): string =>
   isWildcard(domain) ? `~^[^.]+${domain.slice(1).replaceAll(".", String.raw`\.`)}$` : domain;
 
-/** Server blocks for domains with a trusted certificate. Plain HTTP redirects to HTTPS, except for ACME challenges. */
+/**
+ * Server blocks for domains with a trusted certificate. Plain HTTP redirects to HTTPS, except for ACME challenges. Those
+ * are answered by HTTPS as well, because a proxy in front of the site may redirect or forward them there.
+ */
 const securedServers = (name: string, domains: readonly string[]): string => {
   const names = `  server_name ${domains.map(serverName).join(" ")};\n`;
   return `server {
@@ -41,6 +44,7 @@ ${listen("80")}${names}  include ${serverFile};
 server {
 ${listen("443 ssl http2")}${names}  ssl_certificate ${certificateFile(name)};
   ssl_certificate_key ${certificateFile(name)};
+  include ${serverFile};
   include ${forwardingFile};
 }
 `;

@@ -1,5 +1,6 @@
 import type { Cluster } from "../../../../../core/cluster/cluster.ts";
 import { isWildcard } from "../../../../../core/settings/domain.ts";
+import { listProxiesOf } from "../../../../../core/settings/served-site.ts";
 import { joinWithAnd } from "../../../../../core/util/format.ts";
 import { hourMs } from "../../../../../core/util/time-units.ts";
 import {
@@ -193,11 +194,14 @@ async function findUnverifiable(
 /** What people have to do about domains without a certificate; `null` without any. */
 function describeLeftOut(cluster: Cluster, unverifiable: readonly string[], refused: Refusals): string | null {
   const wildcards = unverifiable.filter(isWildcard);
-  const hosts = unverifiable.filter((domain) => !isWildcard(domain));
+  const plain = unverifiable.filter((domain) => !isWildcard(domain));
+  const proxied = plain.filter((domain) => listProxiesOf(cluster.blueprint, domain).length > 0);
+  const hosts = plain.filter((domain) => !proxied.includes(domain));
 
   const refusals = [...refused.values()].flatMap(({ problem }) => problem ?? []);
   const sentences = [...new Set(refusals)];
   if (hosts.length > 0) sentences.push(describeWrongAddress(cluster, hosts));
+  if (proxied.length > 0) sentences.push(describeBlockedChallenge(cluster, proxied));
   if (wildcards.length > 0) sentences.push(describeMissingZone(wildcards));
   return sentences.length === 0 ? null : sentences.join(" ");
 }
@@ -209,6 +213,14 @@ function describeWrongAddress({ blueprint, floating }: Cluster, hosts: readonly 
     "Nonet then orders the certificate automatically. " +
     `If the record is correct, run /cluster build ${blueprint.name} once, ` +
     "so that the load balancers can answer the ACME challenge."
+  );
+}
+
+function describeBlockedChallenge({ floating }: Cluster, hosts: readonly string[]): string {
+  return (
+    `The ACME challenge for ${joinWithAnd(hosts)} does not reach this cluster: ` +
+    `DNS must point to the site's proxy, and the proxy must forward /.well-known/acme-challenge/ to ${floating.lb.address}, ` +
+    "by plain HTTP until the first certificate is there. Nonet then orders the certificate automatically."
   );
 }
 

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { get, type IncomingMessage, type RequestListener, type ServerResponse } from "node:http";
 import { connect } from "node:http2";
 import { createServer, get as getSecurely, type Server } from "node:https";
-import { json } from "node:stream/consumers";
+import { json, text } from "node:stream/consumers";
 import type { Duplex } from "node:stream";
 import { connect as connectSecurely } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
@@ -156,6 +156,14 @@ test.runIf(present("nginx")).each([
   expect(await Promise.all(asked.map(certified))).toEqual(["wild", "wild", "shop", "long", "wild", "wild"]);
   const answer = await fetch(`http://127.0.0.1:${http}/.well-known/acme-challenge/word`);
   expect(await answer.text()).toBe("word.print");
+  // A proxy in front of a site may send the challenge for a renewal by HTTPS.
+  const renewal = getSecurely(`https://127.0.0.1:${https}/.well-known/acme-challenge/word`, {
+    headers: { host: "shop.example.org" },
+    rejectUnauthorized: false,
+    agent: false,
+  });
+  const [proxied] = (await once(renewal, "response")) as [IncomingMessage];
+  expect(await text(proxied)).toBe("word.print");
   const visit = (host: string) => {
     const request = get({ host: "127.0.0.1", port: http, headers: { host } });
     return once(request, "response").then(([response]: IncomingMessage[]) => response?.resume().statusCode);

@@ -69,6 +69,14 @@ describe("the certificate of a site", () => {
     expect(orders).toEqual([]);
   });
 
+  test("names what a proxy has to forward, and asks for no A record that would bypass it", async () => {
+    const { keep, problems } = aCertificateJob({ fetchText: () => Promise.resolve("Just a moment…") });
+    await keep(aCluster({ site: { domains, proxies: ["cloudflare"] }, certificates: settings }));
+    const problem = (await problems())[own];
+    expect(problem).toContain("the proxy must forward /.well-known/acme-challenge/");
+    expect(problem).not.toContain("A record");
+  });
+
   test("has a wildcard only where Nonet can write into its zone", async () => {
     const wild = aCluster({ site: { domains: ["shop.example.org", "*.shop.example.org"] }, certificates: settings });
     const elsewhere = aCertificateJob();
