@@ -6,13 +6,17 @@ import { observeValue, readNode } from "../../../src/cluster/checks/collect/quer
 import { describeMovedMail, findMovedMail } from "../../../src/features/hosting/mail/checks/moved-mail.ts";
 import { domainAddresses } from "../../../src/features/hosting/sites/ops/facts/domain-addresses.ts";
 import { mailRecords } from "../../../src/features/hosting/mail/ops/facts/mail-records.ts";
+import { listProxiesOf } from "../../../src/core/settings/served-site.ts";
+import { isProxyAddress } from "../../../src/features/hosting/traffic/proxy-addresses.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { adminOf } from "../../steps/load-cluster.ts";
 import { askWebServer } from "./ask-web-server.ts";
 
 interface DomainReport {
-  /** Domains that do not point to the cluster. */
+  /** Domains that point neither to the cluster nor to a proxy of their site. */
   readonly lost: readonly string[];
+  /** Domains that point to a proxy of their site. DNS does not tell where that forwards to. */
+  readonly proxied: readonly string[];
   /** Effect on their mail, as sentences. */
   readonly mail: string;
   /** Whether mail is unaffected when they point to the cluster. */
@@ -26,19 +30,26 @@ export async function inspectDomains(
   domains: readonly string[],
 ): Promise<DomainReport> {
   const found = await readNode(context, cluster, adminOf(cluster), domains.map(domainAddresses));
-  const lost = domains.filter((_, at) => found[at]?.join(" ") !== cluster.floating.lb.address);
+  const elsewhere = domains.filter((_, at) => found[at]?.join(" ") !== cluster.floating.lb.address);
+  const proxied = elsewhere.filter((domain) => pointsToProxy(cluster, domain, found[domains.indexOf(domain)] ?? []));
+  const lost = elsewhere.filter((domain) => !proxied.includes(domain));
 
   // A domain that does not resolve has no mail either.
   const moving = lost.filter((domain) => found[domains.indexOf(domain)]?.length !== 0 && !domain.startsWith("*."));
-  if (moving.length === 0) return { lost, mail: "", isSafe: true };
+  if (moving.length === 0) return { lost, proxied, mail: "", isSafe: true };
 
   const records = await observeValue(context, () => askWebServer(context, cluster, mailRecords(moving)));
   if (!records.known) {
     const mail = `Could not check whether mail is affected: check the MX records of ${joinWithAnd(moving)} first.`;
-    return { lost, mail, isSafe: false };
+    return { lost, proxied, mail, isSafe: false };
   }
   const moved = findMovedMail(records.value.value, moving);
-  return { lost, mail: describeMovedMail(moved, moving), isSafe: moved.records.length === 0 };
+  return { lost, proxied, mail: describeMovedMail(moved, moving), isSafe: moved.records.length === 0 };
+}
+
+function pointsToProxy({ blueprint }: Cluster, domain: string, addresses: readonly string[]): boolean {
+  const proxies = listProxiesOf(blueprint, domain);
+  return addresses.length > 0 && addresses.every((address) => isProxyAddress(proxies, address));
 }
 
 /**
@@ -48,7 +59,7 @@ export async function inspectDomains(
 export async function findUnusedNames(
   context: PlanContext,
   { blueprint: { zones } }: Cluster,
-  { lost, isSafe }: DomainReport,
+  { lost, isSafe }: Omit<DomainReport, "proxied">,
   former?: string,
 ): Promise<readonly string[]> {
   const { cloud } = context.services;
@@ -70,4 +81,11 @@ export function describeLostDomains(
   const record = `an A record with ${floating.lb.address}, and no AAAA record`;
   const missing = `DNS does not point to the cluster yet: ${joinWithAnd(lost)} ${lost.length === 1 ? "needs" : "need"} ${record}.`;
   return joinSentences(lost.length > 0 && missing, mail);
+}
+
+/** Says where the proxy of these domains has to forward to; empty without any. */
+export function describeProxiedDomains({ floating }: Cluster, proxied: readonly string[]): string {
+  if (proxied.length === 0) return "";
+  const verb = proxied.length === 1 ? "points" : "point";
+  return `${joinWithAnd(proxied)} ${verb} to a proxy, which must forward to ${floating.lb.address}.`;
 }

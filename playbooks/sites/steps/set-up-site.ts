@@ -16,7 +16,7 @@ import { contentStages, webStages } from "../../../src/roles/web.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { firstOf } from "../../steps/load-cluster.ts";
-import { describeLostDomains, findUnusedNames, inspectDomains } from "./inspect-domains.ts";
+import { describeLostDomains, describeProxiedDomains, findUnusedNames, inspectDomains } from "./inspect-domains.ts";
 
 /** Stages of a node that depend on the hosted sites, except for the content on the storage. */
 function siteStagesOn(cluster: Cluster, node: Node, secrets: ClusterSecrets): readonly Stage[] {
@@ -70,8 +70,11 @@ export function checkDomains(
     const found = await observeValue(context, () => inspectDomains(context, cluster, domains));
     if (!found.known) return { sentence: `Unknown: ${found.why}`, value: "" };
 
-    const { lost, mail } = found.value;
-    if (lost.length === 0) return { sentence: "All domains point to this cluster.", value: "" };
+    const { lost, proxied, mail } = found.value;
+    const aboutProxy = describeProxiedDomains(cluster, proxied);
+    // A new domain or a restored cluster also needs a change at the proxy.
+    const proxyAdvice = isNew ? aboutProxy : "";
+    if (lost.length === 0) return { sentence: aboutProxy || "All domains point to this cluster.", value: proxyAdvice };
 
     const unused = isNew ? await findUnusedNames(context, cluster, found.value, former) : [];
     const added = await addRecords(context, cluster, unused, former);
@@ -80,6 +83,7 @@ export function checkDomains(
     const value = joinSentences(
       added.length > 0 && `Added a DNS record for ${joinWithAnd(added)} at Linode; it resolves within a few minutes.`,
       describeLostDomains(cluster, { lost: remaining, mail }),
+      proxyAdvice,
     );
     return { sentence: value, value, changed: added.length };
   });

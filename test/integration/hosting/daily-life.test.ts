@@ -205,6 +205,13 @@ describe("changes", () => {
     const { asked } = await type("/site change blog proxies=cloudflare,203.0.113.0/24");
     expect(JSON.stringify(asked)).toContain("cloudflare and 203.0.113.0/24 may then name the address of any visitor");
     expect(script().changes).toContain("lb2 /etc/nginx/traffic/http.conf");
+    script().facts = { "domain addresses": ["104.16.0.1", "2606:4700::1"] };
+    const proxied = await type("/site change blog domains=blog.example.org");
+    expect(proxied.result.text).toMatch(/^blog\.example\.org points to a proxy, which must forward to [\d.]+\.$/);
+    script().facts = { "domain addresses": ["104.16.0.1", "198.51.100.1"] };
+    const half = await type("/site change blog domains=www.blog.example.org");
+    expect(half.result.text).toContain("DNS does not point to the cluster yet");
+    harness.resetScript();
     expect(await harness.refuse("/site change blog domains=shop.example.org")).toContain("already a domain of shop");
     expect(await harness.refuse(`/site change blog php="memory_limit = 256MB"`)).toContain("write 256M");
     expect(await harness.refuse("/site change shop check=/up")).toContain("shop is described in nonet.yaml");
