@@ -1,4 +1,4 @@
-/** Networks of Cloudflare's proxies. Source: https://www.cloudflare.com/ips/, as of October 2026. */
+/** Networks of Cloudflare's proxies. Source: https://www.cloudflare.com/ips/ */
 export const cloudflareNetworks = [
   "103.21.244.0/22",
   "103.22.200.0/22",
@@ -29,8 +29,6 @@ export const jetpackNetworks = [
   "54.217.201.243/32",
   "54.232.116.4/32",
   "122.248.245.244/32",
-  "192.0.80.0/20",
-  "192.0.96.0/20",
-  "192.0.112.0/20",
+  "192.0.64.0/18",
   "195.234.108.0/22",
 ];
