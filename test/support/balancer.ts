@@ -16,6 +16,9 @@ import { freePort } from "./sshd.ts";
 
 const run = promisify(execFile);
 
+/** Address of this machine that a balancer takes for one of Cloudflare's. */
+export const cloudflareAddress = "127.0.6.1";
+
 /** The nginx of a balancer on this machine. */
 export interface Balancer {
   readonly http: number;
@@ -39,6 +42,7 @@ function listChanges(
     [/listen 443\b/g, `listen 127.0.0.1:${https}`],
     ["127.0.0.1:8080", `127.0.0.1:${health}`],
     [/ +listen \[::\].*\n/g, ""],
+    ["131.0.72.0/22", cloudflareAddress],
     ["/etc/nginx/", `${folder}/`],
     // Other tests use the processor, too.
     ["proxy_connect_timeout 4s", "proxy_connect_timeout 30s"],

@@ -210,7 +210,7 @@ describe("changes", () => {
     expect(proxied.result.text).toMatch(/^blog\.example\.org points to a proxy, which must forward to [\d.]+\.$/);
     script().facts = { "domain addresses": ["104.16.0.1", "198.51.100.1"] };
     const half = await type("/site change blog domains=www.blog.example.org");
-    expect(half.result.text).toContain("DNS does not point to the cluster yet");
+    expect(half.result.text).toMatch(/^Added a DNS record for www\.blog\.example\.org at Linode; [^.]*\.$/);
     harness.resetScript();
     expect(await harness.refuse("/site change blog domains=shop.example.org")).toContain("already a domain of shop");
     expect(await harness.refuse(`/site change blog php="memory_limit = 256MB"`)).toContain("write 256M");

@@ -51,11 +51,10 @@ map $sent_http_cache_control $has_known_directives {
   "" 1;
   "~*^[, ]*(?:(?:${harmlessDirectives}) *(?:,[, ]*|$))*$" 1;
 }
-# s-maxage overrides max-age, which overrides Expires (RFC 9111, 4.2.1).
+# s-maxage overrides max-age, which overrides Expires (RFC 9111, 4.2.1). It also forbids stale pages (5.2.2.10).
 map $sent_http_cache_control $lifetime {
   default unstated;
-  "~*s-maxage=(?!${fiveOrMore})" short;
-  "~*^(?=.*-revalidate(?!=)).*s-maxage=(?!${sixHundredOrMore})" short;
+  "~*s-maxage=(?!${sixHundredOrMore})" short;
   "~*s-maxage=" long;
   "~*max-age=(?!${fiveOrMore})" short;
   "~*^(?=.*-revalidate(?!=)).*max-age=(?!${sixHundredOrMore})" short;

@@ -49,7 +49,7 @@ export function listValues(headers: readonly HeaderLine[], name: string): string
 }
 
 /** The members of a list over all its lines (RFC 9110, 5.3 and 5.6.1). A comma in quotes separates nothing. */
-export function listMembers(headers: readonly HeaderLine[], name: string): string[] {
+function listMembers(headers: readonly HeaderLine[], name: string): string[] {
   return listValues(headers, name)
     .flatMap((value) => value.match(/(?:"(?:\\.|[^"\\])*"|[^,])+/g) ?? [])
     .map((member) => member.trim())

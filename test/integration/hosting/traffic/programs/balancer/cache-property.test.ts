@@ -31,9 +31,12 @@ for (const { name, isPresent, isUnpacked } of versions) {
     beforeAll(async () => {
       if (isUnpacked) vi.stubEnv("PATH", [debian13NginxPath, process.env["PATH"]].join(delimiter));
       sites = await startSites().finally(() => vi.unstubAllEnvs());
-      expect(isServedByUnpackedNginx(sites)).toBe(isUnpacked);
     });
     afterAll(() => sites.close());
+
+    test("runs with that version", () => {
+      expect(isServedByUnpackedNginx(sites)).toBe(isUnpacked);
+    });
 
     test("answers the second visitor of an ordinary public page", async () => {
       // nginx 1.22 cannot tell one line of Vary from several, so it stores no page with a Vary of the site's own.

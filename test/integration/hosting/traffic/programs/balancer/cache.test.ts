@@ -92,6 +92,10 @@ describe.runIf(present("nginx"))("the page cache", () => {
     [200, { "cache-control": "max-age=-1" }, false],
     [200, { "cache-control": "max-age=1" }, false],
     [200, { "cache-control": "max-age=60, must-revalidate" }, false],
+    [200, { "cache-control": "public, s-maxage=60" }, false],
+    [200, { "cache-control": ["public, max-age=600", "s-maxage=0"] }, false],
+    [200, { "cache-control": "private, max-age=600", "x-accel-expires": "600" }, false],
+    [200, { vary: `${"Access-Control-Request-Headers, ".repeat(4)}Accept-Language` }, false],
     [200, { "cache-control": "max-age=60, stale-while-revalidate=30" }, true],
     [200, { "cache-control": "s-maxage=18000, must-revalidate, max-age=0" }, true],
     [200, { "cache-control": "max-age=60", age: "60" }, false],
@@ -147,6 +151,7 @@ describe.runIf(present("nginx"))("the page cache", () => {
     [["User-Agent", "Accept-Encoding"], "user-agent"],
     [["Accept-Encoding", "X-Theme", "Cookie"], "x-theme"],
     [["Cookie,\tX-Theme"], "x-theme"],
+    [["X-Inertia", ""], "x-inertia"],
     [["X-Forwarded-For"], "x-forwarded-for"],
     [["X-Real-IP"], "x-real-ip"],
   ] as const)("with Vary %j, each visitor gets the page for their own %s", async ([vary, name]) => {

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { flagNames } from "../../../../../../src/features/hosting/traffic/ops/flag-files.ts";
 import { firstOf } from "../../../../../../playbooks/steps/load-cluster.ts";
 import { aCluster } from "../../../../../fixtures/cluster.ts";
+import { cloudflareAddress } from "../../../../../support/balancer.ts";
 import { present } from "../../../../../support/rendered-files.ts";
 import { nodeAddress, startSites, type RequestOptions, type Sites } from "./visits.ts";
 
@@ -39,8 +40,10 @@ describe.runIf(present("nginx"))("a site behind proxies", () => {
     ["a visitor's own line", "front", proxy, forwarded(["198.51.100.1", visitor]), visitor],
     ["three proxies", "front", proxy, forwarded(`198.51.100.1,${visitor}, 2001:db8:9::1 , 127.0.9.2`), visitor],
     ["a visitor in the proxies' network", "front", proxy, forwarded("2001:db8:9::1"), "2001:db8:9::1"],
+    ["Cloudflare", "front", cloudflareAddress, { ...forwarded("198.51.100.1"), "cf-connecting-ip": visitor }, visitor],
+    ["Cloudflare's network without its header", "front", cloudflareAddress, forwarded(visitor), cloudflareAddress],
     [
-      "Cloudflare",
+      "Cloudflare before the proxy",
       "front",
       proxy,
       { ...forwarded(`198.51.100.1, ${cloudflareEdge}`), "cf-connecting-ip": visitor },
@@ -65,6 +68,7 @@ describe.runIf(present("nginx"))("a site behind proxies", () => {
     ["a site without proxies", "shop", proxy, forwarded(visitor), proxy],
     ["no header", "front", proxy, {}, proxy],
     ["an empty last entry", "front", proxy, forwarded(`${visitor},`), proxy],
+    ["Squid's word for a hidden address", "front", proxy, forwarded(`${visitor}, unknown`), proxy],
     ["a path", "front", proxy, forwarded("../pause.front.html"), proxy],
     ["an invalid address", "front", proxy, forwarded("203.0.113.999"), proxy],
     ["the loopback address", "front", proxy, forwarded("::1"), proxy],
@@ -86,6 +90,14 @@ describe.runIf(present("nginx"))("a site behind proxies", () => {
     expect(await listStatuses("/wp-login.php", people)).toEqual(new Set([200]));
     const guesses = Array.from({ length: 30 }, (_, at) => logIn(`198.51.100.${at + 1}, 203.0.113.50`));
     expect(await listStatuses("/wp-login.php", guesses)).toEqual(new Set([200, 429]));
+  });
+
+  test("thirty people log in through one address of Cloudflare", async () => {
+    const people = Array.from({ length: 30 }, (_, at) => {
+      const headers = { "cf-connecting-ip": `198.51.100.${at + 101}` };
+      return { site: "front", from: cloudflareAddress, method: "POST", headers };
+    });
+    expect(await listStatuses("/wp-login.php", people)).toEqual(new Set([200]));
   });
 
   test("a throttle hits the visitor, and both logs name the visitor", async () => {
