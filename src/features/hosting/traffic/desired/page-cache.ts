@@ -1,6 +1,12 @@
 import { toWebServers } from "../../../../cluster/desired/forwarding.ts";
+import { addProbes, removeExpiresProbe, responseRules } from "./cacheable-responses.ts";
+import { applyLimits, limitCacheMisses, sendLimitKeys } from "./rate-limits.ts";
+import { cloudflareHeader } from "./visitor-address.ts";
 
 const cacheFolder = "/var/lib/nginx/pages";
+
+/** Part of each cache key. Raise it when the rules get stricter, so that no page of the earlier rules is served. */
+const rulesVersion = 2;
 
 const toSocketPath = (name: string): string => `/run/nginx-${name}.sock`;
 
@@ -11,10 +17,14 @@ const cache = `unix:${toSocketPath("cache")}`;
 const judge = `unix:${toSocketPath("judge")}`;
 const fetcher = `unix:${toSocketPath("fetch")}`;
 
-/** Cookies that only analytics scripts read. An allowlist, because a denylist would miss the next plugin's cookie. */
+/**
+ * Cookies that only analytics scripts and Cloudflare read. An allowlist, because a denylist would miss the next
+ * plugin's cookie. `CF_Authorization` is not among them: it names a user of Cloudflare Access.
+ */
 const harmlessCookies = [
   String.raw`_gat?|_ga[ct]?_[\w-]+|_gid|_gcl_\w+|__utm\w|__gads|__gpi`,
   String.raw`_fb[cp]|_pk_[\w.]+|_hj[A-Z]\w+|_clck|_clsk|_uet[sv]id|sbjs_\w+`,
+  String.raw`__cf_bm|__cflb|__cfruid|__cfseq|__cfwaitingroom\w*|_cfuvid|cf_clearance|cf_chl_\w+|cf_ob_info|cf_use_ob`,
 ].join("|");
 const trackingParameters = "utm_[a-z]+|gclid|gad_source|fbclid|msclkid|mc_[ce]id";
 
@@ -37,6 +47,7 @@ const personalHeaders = [
   "x_api_key",
   "x_auth_token",
   "x_wp_nonce",
+  "cf_access_jwt_assertion",
   "cart_token",
   "woocommerce_session",
   "range",
@@ -55,7 +66,7 @@ const listenAt = (socket: string): string => `listen ${socket} backlog=4096;
   access_log off;
   proxy_max_temp_file_size 0;`;
 
-/** Maps that decide which requests and responses are the same for every visitor. */
+/** Maps that decide which requests go through the cache, and what becomes of their responses. */
 const cacheRules = (cachedSites: readonly string[]): string => String.raw`
 map $http_cookie $has_own_cookie {
   default 1;
@@ -82,34 +93,22 @@ map "$cached_uri $request_uri" $tracked {
 # A page is renewed for everybody. What is not stored yet may be a redirect or a link that works once, and is asked for as it came.
 map $http_x_nonet_cache $fetched_uri {
   default $request_uri;
-  EXPIRED $cached_uri;
+  REFRESH $cached_uri;
 }
-# Of several headers Vary, nginx 1.22 heeds only the last.
 map $http_accept_encoding $cached_encoding {
   default "";
   "~*gzip(?!; ?q=0(?:\.0*)?(?:,|$))" gzip;
 }
-# Programs name their user in headers that no list can know, and get JSON or XML.
-map "$upstream_http_content_type $sent_http_cache_control" $api_privacy {
-  volatile;
-  default "";
-  "~*^(?!.*public)[^; ]*(?:json|/xml)" private;
-}
-map "$upstream_status|$sent_http_content_length|$sent_http_cache_control $upstream_http_pragma $api_privacy|$upstream_http_expires|$upstream_http_vary|$upstream_http_set_cookie" $is_private {
-  volatile;
+map "$upstream_status $upstream_http_x_nonet_storable" $skips_storing {
   default 1;
-  "~^418\|" 0;
-  "~*private|no-cache|no-store|s-maxage=0|\*" 1;
-  "~*^(?!.*s-maxage=).*max-age=0" 1;
-  "~*^(?!.*max-?age=).*\|(?:0|-1|[^|]* 19\d\d [^|]*)\|[^|]*\|$" 1;
-  "~^(?:[^|]*, )?(?:200|404)\|\d{0,7}\|[^|]*\|[^|]*\|[^|]*\|$" 0;
+  "~^418 | 1$" 0;
 }
 # What has failed changes nothing. A public page may repeat the words that say where one visitor came from, so it is asked for without.
-map "$http_x_nonet_cache $tracked $status $is_private" $verdict {
+map "$http_x_nonet_cache $tracked $status $is_storable" $verdict {
   default "";
   "~ 50[024] " "";
-  "~^EXPIRED .* 1$" /.nonet/forget;
-  "~^MISS tracked (?:200|404) 0$" /.nonet/untrack;
+  "~^REFRESH .* 0$" /.nonet/forget;
+  "~^MISS tracked (?:200|404) 1$" /.nonet/untrack;
 }
 `;
 
@@ -122,6 +121,9 @@ map "$http_x_nonet_cache $tracked $status $is_private" $verdict {
  * If the new response is not cacheable, nginx would serve the stale page for ever, although it was withdrawn. So the
  * third server, which fetches, marks such a response, and the second turns the mark into status 418; no single server
  * can choose a status by a header. The 418 replaces the page in the cache, and sends visitors past it.
+ *
+ * The cache itself refuses a response with a cookie, because in nginx 1.22 only it sees every `Set-Cookie` line. The
+ * 418 inherits those lines, so a refresh passes the second server twice, and the outer pass drops them.
  */
 const cacheServers = `proxy_cache_path ${cacheFolder} levels=1:2 keys_zone=pages:16m max_size=1g min_free=1g inactive=10m use_temp_path=off;
 # The address of a page has to fit in, together with the headers of its answer.
@@ -135,10 +137,11 @@ server {
     proxy_set_header X-Nonet-Cache $upstream_cache_status;
     proxy_set_header Accept-Encoding $cached_encoding;
 ${unkeyedHeaders.map((name) => `    proxy_set_header ${name} "";\n`).join("")}    proxy_cache pages;
-    proxy_cache_key "$cached_encoding $http_x_forwarded_proto://$host$cached_uri";
+    proxy_cache_key "${rulesVersion} $cached_encoding $http_x_forwarded_proto://$host$cached_uri";
     proxy_cache_valid 200 404 418 5s;
-    proxy_ignore_headers Cache-Control Expires X-Accel-Expires Set-Cookie;
-    proxy_no_cache $is_private;
+    proxy_ignore_headers Cache-Control Expires X-Accel-Expires;
+    proxy_no_cache $skips_storing;
+    proxy_hide_header X-Nonet-Storable;
     proxy_cache_use_stale updating error timeout invalid_header http_500 http_502 http_504;
     proxy_cache_background_update on;
     add_header X-Nonet-Cache $upstream_cache_status always;
@@ -146,10 +149,27 @@ ${unkeyedHeaders.map((name) => `    proxy_set_header ${name} "";\n`).join("")}  
 }
 server {
   ${listenAt(judge)}
+  recursive_error_pages on;
   location / {
+    error_page 418 = @refresh;
+    if ($http_x_nonet_cache = EXPIRED) {
+      return 418;
+    }
     proxy_pass http://${fetcher}:$fetched_uri;
     ${toNextStop}
     proxy_redirect off;
+    ${removeExpiresProbe}
+    ${limitCacheMisses}
+  }
+  location @refresh {
+    proxy_pass http://${judge};
+    ${toNextStop}
+    proxy_set_header X-Nonet-Cache REFRESH;
+    # Only the probe gets this far.
+    proxy_hide_header Set-Cookie;
+    proxy_redirect off;
+    proxy_intercept_errors on;
+    error_page 418 = /.nonet/forget;
   }
   location = /.nonet/forget {
     internal;
@@ -164,20 +184,28 @@ server {
   ${listenAt(fetcher)}
   set_real_ip_from unix:;
   location / {
-    ${toWebServers("$http_x_forwarded_proto")}
-    proxy_set_header X-Nonet-Cache "";
+    ${toWebServers("$http_x_forwarded_proto", "$remote_addr")}
+    proxy_set_header X-Nonet-Cache $vary_probe_request;
+    proxy_hide_header X-Nonet-Cache;
+    proxy_hide_header X-Nonet-Refused;
+    proxy_hide_header X-Nonet-Storable;
+    ${addProbes}
+    add_header X-Nonet-Storable $is_storable always;
     add_header X-Accel-Redirect $verdict always;
   }
 }
 `;
 
 /** Directives for the `http` block of a balancer. */
-export const cacheHttp = (cachedSites: readonly string[]): string => cacheRules(cachedSites) + cacheServers;
+export const cacheHttp = (cachedSites: readonly string[]): string =>
+  responseRules + cacheRules(cachedSites) + cacheServers;
 
 const toCache = (uri: string): string => `proxy_pass http://${cache}${uri};
   proxy_http_version 1.1;
   proxy_set_header Host $host;
-  proxy_set_header X-Real-IP $remote_addr;
+  proxy_set_header X-Real-IP $visitor_address;
+  proxy_set_header X-Forwarded-For $visitor_address;
+  ${cloudflareHeader}
   proxy_set_header X-Forwarded-Proto $scheme;
   proxy_hide_header X-Nonet-Cache;
   add_header X-Cache $upstream_http_x_nonet_cache always;
@@ -188,13 +216,17 @@ const toCache = (uri: string): string => `proxy_pass http://${cache}${uri};
 export const cacheServer = `recursive_error_pages on;
 location @cache {
   ${toCache("")}
+  ${sendLimitKeys(true)}
   error_page 420 = @untracked;
 }
 location @untracked {
   ${toCache(":$cached_uri")}
+  ${sendLimitKeys(false)}
 }
 location @uncached {
-  ${toWebServers("$scheme")}
+  ${applyLimits}
+  ${toWebServers("$scheme", "$visitor_address")}
+  ${cloudflareHeader}
 }
 `;
 

@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { present } from "../../../../../support/rendered-files.ts";
-import { nodeAddress, startSites, type Sites, type RequestOptions } from "./visits.ts";
+import { nodeAddress, seesAllLines, startSites, type Sites, type RequestOptions } from "./visits.ts";
 
 let sites: Sites;
 let count = 0;
@@ -38,6 +38,8 @@ describe.runIf(present("nginx"))("the page cache", () => {
     ["Google's cookies", { headers: { cookie: "_ga=GA1.1.5; _ga_X1Y2=GS2.1.s17$o1; _gat_UA-123-1=1; _gat=1" } }, true],
     ["Matomo's and Meta's cookies", { headers: { cookie: "_pk_id.1.1fff=a.1; _fbp=fb.1.2; _fbc=fb.1.3" } }, true],
     ["WooCommerce's statistics", { headers: { cookie: "sbjs_current=typ%3Dtypein; sbjs_session=pgs%3D1" } }, true],
+    ["Cloudflare's cookies", { headers: { cookie: "__cf_bm=a.b-1-c=; _cfuvid=d; cf_clearance=e; _ga=1" } }, true],
+    ["a user of Cloudflare Access", { headers: { cookie: "__cf_bm=a; CF_Authorization=b" } }, false],
     ["a site without cache", { site: "plain" }, false],
     ["an unknown host", { site: "nobody" }, false],
     ["a cart among statistics", { headers: { cookie: "_ga=1; woocommerce_cart_hash=a; _gid=2" } }, false],
@@ -62,6 +64,7 @@ describe.runIf(present("nginx"))("the page cache", () => {
     [200, { "content-security-policy": `img-src * ${"https://cdn.example.org ".repeat(400)}` }, true],
     [404, {}, true],
     [200, { "set-cookie": "PHPSESSID=a" }, false],
+    [200, { "set-cookie": ["", "session=a"] }, false],
     [200, { "set-cookie": ["_ga=1", "cart=a"] }, false],
     [200, { "cache-control": "Private" }, false],
     [200, { "cache-control": ["public", "no-store"] }, false],
@@ -70,7 +73,38 @@ describe.runIf(present("nginx"))("the page cache", () => {
     [200, { "cache-control": "max-age=600, s-maxage=0" }, false],
     [200, { "cache-control": ["max-age=0", "max-age=600"] }, false],
     [200, { "content-type": "application/json", "cache-control": "public" }, true],
-    [200, { "content-type": "application/rss+xml" }, true],
+    [200, { "content-type": "application/rss+xml" }, false],
+    [200, { "content-type": "application/atom+xml; charset=UTF-8" }, false],
+    [200, { "content-type": "application/soap+xml" }, false],
+    [200, { "content-type": "application/rss+xml", "cache-control": "public" }, true],
+    [200, { "content-type": "application/json", "cache-control": "x-not-public" }, false],
+    [200, { "content-type": "image/svg+xml" }, true],
+    [200, { expires: "Sat, 01 Jan 2000 00:00:00 GMT" }, false],
+    [200, { expires: new Date().toUTCString() }, false],
+    [200, { expires: "never" }, false],
+    [200, { expires: "" }, false],
+    [200, { expires: "", "cache-control": "max-age=600" }, true],
+    [200, { expires: "Sun, 19 Nov 1978 05:00:00 GMT", "cache-control": "max-age=900" }, true],
+    [200, { "x-accel-expires": "0" }, false],
+    [200, { "x-accel-expires": "@1" }, false],
+    [200, { "x-accel-expires": "600" }, true],
+    [200, { "cache-control": 'max-age="0"' }, false],
+    [200, { "cache-control": "max-age=-1" }, false],
+    [200, { "cache-control": "max-age=1" }, false],
+    [200, { "cache-control": "max-age=60, must-revalidate" }, false],
+    [200, { "cache-control": "public, s-maxage=60" }, false],
+    [200, { "cache-control": ["public, max-age=600", "s-maxage=0"] }, false],
+    [200, { "cache-control": "private, max-age=600", "x-accel-expires": "600" }, false],
+    [200, { vary: `${"Access-Control-Request-Headers, ".repeat(4)}Accept-Language` }, false],
+    [200, { "cache-control": "max-age=60, stale-while-revalidate=30" }, true],
+    [200, { "cache-control": "s-maxage=18000, must-revalidate, max-age=0" }, true],
+    [200, { "cache-control": "max-age=60", age: "60" }, false],
+    [200, { "cache-control": "private", "x-nonet-storable": "1" }, false],
+    [200, { vary: "Accept-Encoding", "x-nonet-vary": "none" }, true],
+    // A web server of an earlier version gives no hint, and withholds X-Accel-Expires.
+    [200, { "x-nonet-vary": [] }, false],
+    [200, { vary: "Accept-Language" }, seesAllLines],
+    [200, { vary: ["Accept-Encoding", "Cookie, *"] }, false],
     [200, { expires: "Wed, 11 Jan 1984 05:00:00 GMT" }, false],
     [200, { vary: "*" }, false],
     [302, { location: "/en/" }, false],
@@ -85,6 +119,20 @@ describe.runIf(present("nginx"))("the page cache", () => {
     expect(askedFor(path)).toHaveLength(isStored ? 1 : 2);
   });
 
+  test.for([
+    [{}, undefined],
+    [{ expires: "" }, "0"],
+    [{ expires: "Fri, 01 Jan 2100 00:00:00 GMT", "cache-control": "max-age=600" }, "Fri, 01 Jan 2100 00:00:00 GMT"],
+  ] as const)("the headers %j reach visitors with Expires %s, and without internal ones", async ([given, expires]) => {
+    const path = newPath();
+    sites.pages.set(path, answer(200, given));
+    for (const _ of [1, 2]) {
+      const { headers } = await sites.visit(path);
+      expect(headers.expires).toBe(expires);
+      expect(Object.keys(headers).filter((name) => /^x-(?:nonet|accel)|cookie/.test(name))).toEqual([]);
+    }
+  });
+
   test("sites, queries and languages do not share pages, and HEAD leaves no empty one", async () => {
     const path = newPath();
     sites.pages.set(path, ({ url, headers }, response) =>
@@ -95,6 +143,23 @@ describe.runIf(present("nginx"))("the page cache", () => {
       const [site = "", query = "", language = ""] = words.split(" ");
       const { body } = await sites.visit(path + query, { site, headers: { "accept-language": language } });
       expect(body).toBe(`${site}.example.org ${path}${query} ${language}`);
+    }
+  });
+
+  test.for([
+    [["Accept-Language", "Cookie"], "accept-language"],
+    [["User-Agent", "Accept-Encoding"], "user-agent"],
+    [["Accept-Encoding", "X-Theme", "Cookie"], "x-theme"],
+    [["Cookie,\tX-Theme"], "x-theme"],
+    [["X-Inertia", ""], "x-inertia"],
+    [["X-Forwarded-For"], "x-forwarded-for"],
+    [["X-Real-IP"], "x-real-ip"],
+  ] as const)("with Vary %j, each visitor gets the page for their own %s", async ([vary, name]) => {
+    const path = newPath();
+    sites.pages.set(path, ({ headers }, response) => response.setHeader("vary", vary).end(headers[name]));
+    for (const from of ["127.0.0.11", "127.0.0.12", "127.0.0.11"]) {
+      const headers = name === "x-forwarded-for" ? {} : { [name]: from };
+      expect((await sites.visit(path, { from, headers })).body).toBe(from);
     }
   });
 
@@ -158,6 +223,9 @@ describe.runIf(present("nginx"))("the page cache", () => {
       const path = await seenPage(sites, "/a%2Fb//renewed");
       sites.pages.set(path, ({ url }, response) => response.end(url));
       await expect.poll(async () => (await sites.visit(`${path}?utm_source=a`)).body).toBe(path);
+      const { headers } = await sites.visit(path);
+      expect(headers).toHaveProperty("x-cache");
+      expect([headers["set-cookie"], headers.expires]).toEqual([undefined, undefined]);
     });
 
     test("pages seen before come while web servers fail", async ({ expect }) => {
@@ -223,6 +291,10 @@ describe.runIf(present("nginx"))("the page cache", () => {
         answer(200, { "cache-control": "private" }),
         answer(200, { "cache-control": ["public", "no-store"] }),
         answer(200, { "set-cookie": "session=a" }),
+        answer(200, { "set-cookie": ["", "session=a"] }),
+        answer(200, { expires: "" }),
+        answer(200, { "x-accel-expires": "0" }),
+        answer(200, { vary: ["Accept-Encoding", "*"] }),
         answer(404, { "cache-control": "no-cache, must-revalidate, max-age=0" }),
         ...[answer(301, { location: "/" }), answer(403), answer(410), answer(503)],
       ];

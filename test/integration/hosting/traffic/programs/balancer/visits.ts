@@ -1,11 +1,14 @@
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { utimesSync, writeFileSync } from "node:fs";
 import {
   request,
   type IncomingHttpHeaders,
   type IncomingMessage,
+  type OutgoingHttpHeader,
   type OutgoingHttpHeaders,
   type RequestListener,
+  ServerResponse,
 } from "node:http";
 import { createServer } from "node:https";
 import { join } from "node:path";
@@ -17,6 +20,9 @@ import { freePort } from "../../../../../support/sshd.ts";
 
 /** Who comes from this address is a node of the cluster. */
 export const nodeAddress = "127.0.0.99";
+
+/** Whether this nginx sees every line of a repeated header. That of Debian 12 does not. */
+export const seesAllLines = !String(spawnSync("nginx", ["-v"]).stderr).includes("/1.22.");
 
 export interface RequestOptions {
   readonly site?: string;
@@ -36,13 +42,28 @@ export interface Answer {
 const { authority } = await generateSecrets("demo", [], Date.now());
 const { certificate, key } = await createWebCertificate(authority, Date.now());
 
+type ResponseHeaders = OutgoingHttpHeaders | OutgoingHttpHeader[];
+
+/** Response that tells the balancer whether the page has a `Vary`, as a web server does, unless the test tells it. */
+class HintingResponse<Request extends IncomingMessage> extends ServerResponse<Request> {
+  override writeHead(status: number, given: string | ResponseHeaders = {}): this {
+    if (typeof given === "string") throw new TypeError("Status messages are not supported.");
+    const written = Array.isArray(given) ? given.filter((_, at) => at % 2 === 0) : Object.keys(given);
+    const names = new Set([...this.getHeaderNames(), ...written.map((name) => String(name).toLowerCase())]);
+    if (!names.has("x-nonet-vary")) this.setHeader("x-nonet-vary", names.has("vary") ? "own" : "none");
+    return super.writeHead(status, given);
+  }
+}
+
 function clusterOnThisMachine() {
   const sites = [
     { ...aSite("shop"), cache: true },
     { ...aSite("blog"), app: "wordpress", domains: ["blog.example.org", "*.blog.example.org"] },
     aSite("plain"),
+    { ...aSite("front"), cache: true, proxies: ["127.0.9.0/24", "2001:db8:9::/48", "cloudflare"] },
+    { ...aSite("other"), proxies: ["127.0.8.1"] },
   ];
-  const cluster = aCluster({ sites });
+  const cluster = aCluster({ sites, site: { domains: ["single.example.org"], proxies: ["127.0.7.1"] } });
   const nodes = cluster.nodes.map((node) =>
     node.name === "web1" ? { ...node, ipv4: { ...node.ipv4, address: nodeAddress } } : node,
   );
@@ -62,11 +83,15 @@ async function visitAt(
   return { status: response.statusCode, headers: response.headers, body: await text(response) };
 }
 
-/** A balancer with the cached sites `shop` and `blog`, and `plain`. Pages that are not in `pages` differ each time. */
+/**
+ * A balancer with the cached sites `shop` and `blog`, the uncached `plain`, and `front`, `other` and `single` behind proxies.
+ * Pages that are not in `pages` differ each time.
+ */
 export async function startSites() {
   const pages = new Map<string, RequestListener>();
   const asked: IncomingMessage[] = [];
-  const web = createServer({ cert: certificate, key: key.reveal(), maxHeaderSize: 2 ** 17 }, (incoming, response) => {
+  const options = { cert: certificate, key: key.reveal(), maxHeaderSize: 2 ** 17, ServerResponse: HintingResponse };
+  const web = createServer(options, (incoming, response) => {
     const page = pages.get(incoming.url?.split("?")[0] ?? "");
     asked.push(incoming);
     if (page === undefined) response.end(`page ${asked.length}`);
