@@ -1,4 +1,5 @@
 import { MailUntil, planMailMove, moveMails } from "./steps/move-mails.ts";
+import { joinSentences } from "../steps/join-text.ts";
 import { SiteName } from "../../src/core/settings/hosted-site.ts";
 import { ClusterName } from "../../src/core/cluster/blueprint.ts";
 import { z } from "zod";
@@ -19,8 +20,8 @@ export const mailDelete = playbook({
   plan: (context, move) =>
     planMailMove(context, move, "deleted", (mails) => `Deletes ${mails}. They can still be sent for seven days.`),
   async run(run, move) {
-    await moveMails(run, move, "deleted");
-    const text = `For seven days, /mail send ${move.cluster} ${move.site} deleted can still send them.`;
-    return { ok: true, verdict: `Deleted the ${move.state} mails of ${move.site}`, text };
+    const leftOut = await moveMails(run, move, "deleted");
+    const undo = `For seven days, /mail send ${move.cluster} ${move.site} deleted can still send them.`;
+    return { ok: true, verdict: `Deleted the ${move.state} mails of ${move.site}`, text: joinSentences(undo, leftOut) };
   },
 });

@@ -42,7 +42,7 @@ export const mailList = inspection({
       findings: queues.findings,
       answer: `Mails of ${name}: ${describeCounts(counts, isFine(queues.findings))}`,
       ...(mails.length > 0 && { table }),
-      lines: [...failure, ...captured],
+      lines: [...failure, ...mails.flatMap(describeReply), ...captured],
       next: blockedStates.flatMap((state) => suggestMoves(cluster.blueprint.name, name, state)),
       data: { site: name, counts: Object.fromEntries(counts.map(({ state, count }) => [state, count])) },
     };
@@ -66,6 +66,12 @@ function pickNewest(mails: readonly QueuedMail[]): QueuedMail[] {
 function toRow({ state, at, to, subject }: QueuedMail): string[] {
   const recipients = toSingleLine(to.map(shortenMailAddress).join(", "), 60);
   return [formatState(state), formatDateTime(at), recipients, maskLogText(subject).slice(0, 80)];
+}
+
+/** Why a recipient has not got a mail. It is a line of its own, because a table would cut it off. */
+function describeReply({ state, to, reply }: QueuedMail): string[] {
+  if (!reply || (state !== "waiting" && state !== "refused")) return [];
+  return [`To ${toSingleLine(to.map(shortenMailAddress).join(", "), 60)}, ${state}: “${maskLogText(reply)}”`];
 }
 
 const quoteMail = ({ subject, text }: QueuedMail): string[] => [`--- ${toSingleLine(subject)}`, removeControls(text)];

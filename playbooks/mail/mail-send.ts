@@ -19,8 +19,13 @@ export const mailSend = playbook({
   plan: (context, move) =>
     planMailMove(context, move, "waiting", (mails) => `Sends ${mails}. A mail that was sent cannot be taken back.`),
   async run(run, move) {
-    await moveMails(run, move, "waiting");
+    const text = await moveMails(run, move, "waiting");
     const next = [{ command: `/mail list ${move.cluster} ${move.site}`, label: "Show what waits" }];
-    return { ok: true, verdict: `The ${move.state} mails of ${move.site} are being sent`, next };
+    return {
+      ok: true,
+      verdict: `The ${move.state} mails of ${move.site} are being sent`,
+      next,
+      ...(text !== undefined && { text }),
+    };
   },
 });

@@ -1,3 +1,5 @@
+import type { Service } from "./services.ts";
+
 export type Mode = "up" | "off" | "later" | "hang";
 
 export interface Mail {
@@ -14,6 +16,9 @@ export interface Account {
   readonly domains: readonly string[];
   readonly mails: Mail[];
   readonly logins: string[];
+  /** Replies to `RCPT` for addresses that are not accepted. */
+  readonly recipientReplies: Map<string, string>;
+  service: Service;
   password: string;
   mode: Mode;
 }
@@ -86,7 +91,8 @@ export class Dialogue {
     if (!name) return "501 5.5.4 A name is needed";
     this.#greeted = true;
     this.#reset();
-    return `250-fake-relay\r\n250-SIZE ${MOST_BYTES}\r\n250-8BITMIME\r\n250 ${this.#encrypted ? "AUTH PLAIN LOGIN" : "STARTTLS"}`;
+    const next = this.#encrypted ? `AUTH ${this.#account.service.authMethods.join(" ")}` : "STARTTLS";
+    return `250-fake-relay\r\n250-SIZE ${MOST_BYTES}\r\n250-8BITMIME\r\n250 ${next}`;
   }
 
   #ask(question: string, given: string | undefined, take: (answer: string) => string): string {
@@ -98,9 +104,10 @@ export class Dialogue {
   #auth(method: string, given: string | undefined): string {
     if (!this.#encrypted) return "530 5.7.0 Must issue a STARTTLS command first";
     if (!this.#greeted || this.#known) return OUT_OF_ORDER;
+    const isOffered = this.#account.service.authMethods.some((offered) => offered === method.toUpperCase());
+    if (!isOffered) return "504 5.5.4 Unrecognized authentication type";
     if (/^plain$/i.test(method))
       return this.#ask("", given, (all) => this.#login(all.split("\0")[1], all.split("\0")[2]));
-    if (!/^login$/i.test(method)) return "504 5.5.4 Unrecognized authentication type";
     return this.#ask("Username:", given, (user) =>
       this.#ask("Password:", undefined, (password) => this.#login(user, password)),
     );
@@ -108,8 +115,10 @@ export class Dialogue {
 
   #login(user = "", password = ""): string {
     this.#account.logins.push(password);
+    const { disabledLoginReply, wrongPasswordReply } = this.#account.service;
+    if (disabledLoginReply !== undefined) return disabledLoginReply;
     this.#known = user === this.#account.user && password === this.#account.password;
-    return this.#known ? "235 2.7.0 Authentication successful" : "535 5.7.8 Authentication credentials invalid";
+    return this.#known ? "235 2.7.0 Authentication successful" : wrongPasswordReply;
   }
 
   #maySendAs(address: string): boolean {
@@ -122,6 +131,8 @@ export class Dialogue {
     const from = /^MAIL FROM:<(.*)>(?: [^>]*)?$/i.exec(line)?.[1];
     if (from === undefined || (from !== "" && !ADDRESS.test(from))) return "501 5.1.7 Bad sender address syntax";
     if (this.#account.mode === "later") return "451 4.3.0 Try again later";
+    const { emptySenderReply } = this.#account.service;
+    if (from === "" && emptySenderReply !== undefined) return emptySenderReply;
     if (!this.#maySendAs(from)) return "550 5.7.1 The sender's domain is not verified for this account";
     this.#from = from;
     return OK;
@@ -131,6 +142,8 @@ export class Dialogue {
     if (this.#from === undefined) return OUT_OF_ORDER;
     const to = /^RCPT TO:<(.*)>$/i.exec(line)?.[1] ?? "";
     if (!ADDRESS.test(to)) return "501 5.1.3 Bad recipient address syntax";
+    const reply = this.#account.recipientReplies.get(to);
+    if (reply !== undefined) return reply;
     this.#to.push(to);
     return OK;
   }

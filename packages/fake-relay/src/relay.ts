@@ -3,6 +3,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { createSecureContext, type SecureContext, TLSSocket } from "node:tls";
 import { selfSigned } from "./certificate.ts";
 import { type Account, Dialogue, GOODBYE, type Mail, type Mode, MOST_BYTES, READY_FOR_TLS } from "./dialogue.ts";
+import { type ServiceName, services } from "./services.ts";
 
 export interface RelayOptions {
   readonly host: string;
@@ -23,6 +24,10 @@ export interface Relay {
   readonly logins: string[];
   /** Each answer from 400 up. */
   readonly refusals: string[];
+  /** Replies to `RCPT` for addresses that it is not to accept. */
+  readonly recipientReplies: Map<string, string>;
+  /** Answers as that mail service from now on, on the same port. */
+  setService(name: ServiceName): void;
   /** `off` ends all connections, and so does the end of `hang`. */
   setMode(mode: Mode): Promise<void>;
   setPassword(password: string): void;
@@ -72,7 +77,16 @@ async function listen(server: Server, host: string, port: number): Promise<numbe
 
 export async function startRelay({ host, port: wanted, user, password, domains }: RelayOptions): Promise<Relay> {
   const pair = await selfSigned(host);
-  const account: Account = { user, password, domains, mails: [], logins: [], mode: "up" };
+  const account: Account = {
+    user,
+    password,
+    domains,
+    mails: [],
+    logins: [],
+    recipientReplies: new Map(),
+    service: services.generic,
+    mode: "up",
+  };
   const shared: Shared = { account, secureContext: createSecureContext(pair), refusals: [] };
   const sockets = new Set<Socket>();
   const server = createServer({ noDelay: true }, (socket) => {
@@ -97,6 +111,10 @@ export async function startRelay({ host, port: wanted, user, password, domains }
     mails: account.mails,
     logins: account.logins,
     refusals: shared.refusals,
+    recipientReplies: account.recipientReplies,
+    setService: (name) => {
+      account.service = services[name];
+    },
     setMode,
     setPassword: (changed) => {
       account.password = changed;

@@ -1,9 +1,9 @@
-import { toStepOutcome } from "../../steps/converge-step.ts";
+import { z } from "zod";
 import { unlessUnreachable } from "../../sites/steps/ask-web-server.ts";
 import { nodesWith } from "../../../src/core/cluster/cluster.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import { sumOf } from "../../../src/features/hosting/traffic/aggregate.ts";
-import { pluralize } from "../../../src/core/util/format.ts";
+import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { queryRole, slowQueryTimeouts, convergeNode } from "../../../src/cluster/checks/collect/query-node.ts";
@@ -85,17 +85,39 @@ export async function planMailMove(
   };
 }
 
-/** Moves the mails on all web servers that answer. */
-export async function moveMails(run: Run, move: Move, to: MailState): Promise<void> {
+/** Earlier versions stored no value, and took each step for a success. */
+const MoveOutcome = z.enum(["moved", "none", "unreachable"]).default("moved");
+
+/**
+ * Moves the mails on all web servers that answer. Returns a sentence about those that do not, if there are any.
+ * @throws OpsError `no_web_server` if no mail was moved, and some may be on a web server that does not answer
+ */
+export async function moveMails(run: Run, move: Move, to: MailState): Promise<string | undefined> {
   const { cluster, selection } = await selectMails(run, move);
   const item = desiredItem(movedMails, { ...selection, to, left: 0 });
   const title = to === "deleted" ? "Delete the mails" : "Queue the mails";
 
-  await run.parallel(nodesWith(cluster, "web"), (web) =>
-    run.step(nodeStep(web, "move", title), async (context) => {
+  const webServers = nodesWith(cluster, "web");
+  const outcomes = await run.parallel(webServers, (web) =>
+    run.step({ ...nodeStep(web, "move", title), value: MoveOutcome }, async (context) => {
       const result = await unlessUnreachable(context, () => convergeNode(context, cluster, web, item));
-      if (!result.known) return { sentence: result.why };
-      return toStepOutcome(result.value, { changed: "Done.", unchanged: "It has none." });
+      if (!result.known) return { sentence: result.why, value: "unreachable" as const };
+
+      const changed = result.value.changed.length;
+      if (changed === 0) return { sentence: "It has none.", value: "none" as const };
+      return { sentence: "Done.", value: "moved" as const, changed };
     }),
   );
+
+  const unreachable = webServers.filter((_, index) => outcomes[index] === "unreachable").map(({ name }) => name);
+  if (unreachable.length === 0) return undefined;
+
+  const problem = `${joinWithAnd(unreachable)} did not answer`;
+  const state = `Mails there may still be ${move.state}.`;
+  const hint = `Run /cluster status ${move.cluster}, and repeat the command when all web servers answer.`;
+  if (outcomes.includes("moved")) return `${problem}. ${state} ${hint}`;
+
+  const action = to === "deleted" ? "deleted" : "sent";
+  const message = `No ${move.state} mail of ${move.site} is known to have been ${action}: ${problem}.`;
+  throw new OpsError({ code: "no_web_server", message, state, hint });
 }

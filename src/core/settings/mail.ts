@@ -57,8 +57,20 @@ export const SiteMail = z.strictObject({
   hourly: z.int().min(0).max(100_000).default(200).describe("Recipients in an hour; further mails are held."),
 });
 
-/** The default port is 2525, which relays offer because Linode blocks 25, 465 and 587 for newer accounts. */
+/** Most relays offer it, because hosters such as Linode block 25, 465 and 587. */
+const defaultPort = 2525;
+
+/** Relays that do not offer the default port. */
+const knownPorts = [
+  // docs.aws.amazon.com/ses/latest/dg/smtp-connect.html
+  { hosts: /^email-smtp(?:-fips)?\.[\w-]+\.(?:amazonaws\.com|api\.aws)$/i, port: 2587 },
+  { hosts: /^smtp(?:-relay)?\.(?:gmail|googlemail)\.com$/i, port: 587 },
+  { hosts: /^smtp\.office365\.com$/i, port: 587 },
+];
+
+/** Host and port of the relay. Without a port in the settings, it is one that the relay is known to offer. */
 export function parseRelay({ relay }: Pick<MailSettings, "relay">): { readonly host: string; readonly port: number } {
-  const [name = "", port = "2525"] = relay.split(":");
-  return { host: name, port: Number(port) };
+  const [name = "", port] = relay.split(":");
+  const knownPort = knownPorts.find(({ hosts }) => hosts.test(name))?.port;
+  return { host: name, port: Number(port ?? knownPort ?? defaultPort) };
 }

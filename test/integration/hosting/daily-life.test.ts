@@ -1,6 +1,7 @@
 import { formatUtcTime } from "../../../src/core/util/format.ts";
 import { activeFlags } from "../../../src/features/hosting/traffic/ops/flag-files.ts";
 import { type Traffic, noTraffic } from "../../../src/features/hosting/traffic/ops/facts/site-logs.ts";
+import { OpsError } from "../../../src/core/util/errors.ts";
 import { Blueprint } from "../../../src/core/cluster/blueprint.ts";
 import { describe, expect, test } from "vitest";
 import { never } from "../../support/engine.ts";
@@ -145,6 +146,30 @@ describe("mail", () => {
     const { result, asked } = await type("/mail send shop");
     expect(JSON.stringify(asked)).toContain("Sends 800 held mails of shop.");
     expect([result.ok, script().changes]).toEqual([true, expect.arrayContaining(["web2 shop held"])]);
+  });
+
+  test("web servers that stop answering after the plan are named, and without any the command fails", async () => {
+    const loseConnections = (...nodes: string[]) => {
+      const lost = new OpsError({ code: "connection_lost", message: "The connection was lost." });
+      script().afterChange = ({ node }) => (nodes.includes(node) ? Promise.reject(lost) : Promise.resolve());
+    };
+    script().facts = { "mail count": 3 };
+    loseConnections("web1", "web2");
+    for (const command of ["/mail delete shop refused", "/mail send shop deleted"]) {
+      const { result } = await type(command);
+      expect(result).toMatchObject({ ok: false, verdict: expect.stringContaining("web1 and web2 did not answer") });
+    }
+
+    loseConnections("web1");
+    const { result } = await type("/mail delete shop held");
+    expect(result).toMatchObject({ ok: true, text: expect.stringContaining("web1 did not answer") });
+  });
+
+  test("the list has the relay's reply for each recipient", async () => {
+    const refused = { state: "refused", at: minute, to: ["vera@else.test"], subject: "Hi", text: "" };
+    script().facts = { "queued mails": [{ ...refused, reply: "550 No such user" }, refused] };
+    const { result } = await type("/mail list shop");
+    expect(JSON.stringify(result)).toContain("To v…@else.test, refused: “550 No such user”");
   });
 
   test("a web server hands its mails over before it is deleted or rebuilt", async () => {

@@ -15,14 +15,24 @@ export function explainRefusal(logLine: string | null): string {
   if (logLine === null) return "nothing has been passed to the relay; the storage may be away";
 
   const quoted = `“${maskLogText(logLine)}”`;
-  if (/^53[045]\b|authentication/i.test(logLine)) return `the relay refuses the user or the password: ${quoted}`;
+  if (/^53[0458]\b|authentication|credentials/i.test(logLine))
+    return `the relay refuses the user or the password: ${quoted}`;
   if (/certificate|\bTLS|\bSSL/i.test(logLine)) return `no secure connection to the relay can be made: ${quoted}`;
 
   const isSmtpReply = /^\d{3}/.test(logLine);
-  if (!isSmtpReply && /connect|timed out|host/i.test(logLine)) {
-    return `the relay cannot be reached (${quoted}); Linode closes the ports 25, 465 and 587 for newer accounts`;
-  }
-  return `the relay says ${quoted}`;
+  if (isSmtpReply) return `the relay says ${quoted}`;
+  if (!/connect|timed out|host/i.test(logLine)) return `the last attempt ended with ${quoted}`;
+  return `the relay cannot be reached: ${quoted}; ${adviseOnPort(logLine)}`;
+}
+
+const portsBlockedByLinode = new Set(["25", "465", "587"]);
+
+function adviseOnPort(logLine: string): string {
+  const port = /\(port (\d+)\)$/.exec(logLine)?.[1];
+  // Older programs do not log the port, and may use another one than today's settings.
+  if (port === undefined) return "check the host and the port in “mail.relay”, and run /cluster build";
+  if (portsBlockedByLinode.has(port)) return `Linode blocks port ${port} for newer accounts until its support opens it`;
+  return `check that the relay offers port ${port}, or name another one in “mail.relay”`;
 }
 
 /** The first failure that any web server has logged; `null` without one. */

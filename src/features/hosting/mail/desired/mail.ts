@@ -22,11 +22,10 @@ const packagesStage: Stage = {
 };
 
 function programItems(...names: readonly string[]): DesiredItem[] {
-  const programs = names.map((name) => {
+  return names.map((name) => {
     const source = readNodeProgram(`features/hosting/mail/programs/${name}`);
     return fileItem(`${mailPrograms}/${name}`, source, { mode: "0755" });
   });
-  return [directoryItem(mailPrograms), ...programs];
 }
 
 const spool = "/var/spool/nonet-mail";
@@ -42,6 +41,9 @@ ExecStop=-/usr/bin/timeout 30 sh -c "while pgrep -u mail -x smtp >/dev/null; do 
 /** In seconds. By default, a hanging connection blocks all mail for an hour, and the next attempt may be a day away. */
 const relayTimes = { sendtimeout: 60, pausetime: 15, maxpause: 120 };
 
+/** nullmailer looks for a protocol module in its own folder, which is two levels below `/usr`. */
+const deliveryModule = `${mailPrograms.replace("/usr/", "../../")}/deliver.py`;
+
 const quoteOption = (text: string): string => `'${text.replaceAll("'", `'"'"'`)}'`;
 
 /** Content of nullmailer's `remotes`. The password is sent only over TLS, to a server with a valid certificate. */
@@ -49,7 +51,7 @@ function describeRemote(mail: MailSettings, password: Secret<string>): Secret<st
   const { host, port } = parseRelay(mail);
   const account = `user=${quoteOption(mail.user)} pass=${quoteOption(password.reveal())}`;
   const encryption = [465, 2465].includes(port) ? "tls" : "starttls";
-  return new Secret(`${host} smtp port=${port} ${encryption} ${account}\n`);
+  return new Secret(`${host} ${deliveryModule} port=${port} ${encryption} ${account}\n`);
 }
 
 /** nullmailer, which rereads its settings before each attempt. Without a relay, it is stopped and has no password. */
@@ -66,6 +68,7 @@ function relayStages(node: Node, mail: MailSettings | undefined, { mailPassword 
   const isOn = remote !== null;
   const unit = unitItem(relayUnit, { running: isOn, enabled: isOn, watch: [`${unitPath(relayUnit)}.d`] });
   return [
+    { name: "mail delivery", items: [directoryItem(mailPrograms), ...programItems("spool.py", "deliver.py")] },
     { name: "mail relay settings", items },
     { name: "mail relay", items: [loadedUnitItem(relayUnit), unit] },
   ];
@@ -96,7 +99,8 @@ export function siteMailStages(cluster: Cluster, node: Node, secrets: ClusterSec
   const service = "nonet-mail.service";
   const socket = "nonet-mail.socket";
   const items = [
-    ...programItems("sendmail.py", "spool.py", "message.py", "queue_mail.py", "manage_mail.py"),
+    ...programItems("addresses.py", "headers.py", "long_lines.py", "message.py"),
+    ...programItems("sendmail.py", "queue_mail.py", "manage_mail.py"),
     fileItem(settingsFile, describeSenders(cluster), { mode: "0600" }),
     fileItem(unitPath(socket), queueSocket),
     serviceFile(service, {

@@ -39,6 +39,8 @@ const QueuedMail = z.object({
   to: z.array(z.string()),
   subject: z.string(),
   text: z.string(),
+  /** Why the last attempt has failed, usually in the relay's words. Nodes with older programs do not tell. */
+  reply: z.string().nullish(),
 });
 export type QueuedMail = z.infer<typeof QueuedMail>;
 

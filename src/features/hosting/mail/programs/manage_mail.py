@@ -33,7 +33,11 @@ def read_attempts():
         name = re.search(r"file: (\S+)", part)
         said = re.search(r"smtp: (Succeeded|Failed): (.*)|Sending (?:failed: +(.*)|(timed out))", part)
         if name and said and spool.is_mail(name[1]):
-            attempts.append({"name": name[1], "ok": said[1] == "Succeeded", "said": (said[2] or said[3] or said[4] or "")[:200]})
+            reply = (said[2] or said[3] or said[4] or "")[:200]
+            port = re.search(r"^Relay port: (\d+)", part, re.MULTILINE)
+            if port and not reply[:3].isdigit():
+                reply += f" (port {port[1]})"
+            attempts.append({"name": name[1], "ok": said[1] == "Succeeded", "said": reply})
     return attempts
 
 
@@ -66,7 +70,14 @@ def describe_mail(state, name):
     except (LookupError, ValueError, AttributeError):
         text = "(cannot be decoded)"
     shown = "waiting" if state in ("new", "sending") else state
-    return {"state": shown, "at": spool.time_of(name) * 1000, "to": recipients[:3], "subject": subject[:200], "text": text.strip()[:1500]}
+    return {
+        "state": shown,
+        "at": spool.time_of(name) * 1000,
+        "to": recipients[:3],
+        "subject": subject[:200],
+        "text": text.strip()[:1500],
+        "reply": spool.read_reply(name),
+    }
 
 
 def list_newest(site):
@@ -118,6 +129,8 @@ def leave():
     folder = f"{spool.SHARED}/leaving.{socket.gethostname()}"
     for state, name in mails:
         spool.write_file(f"{folder}/{'waiting' if state == 'sending' else state}-{name}", spool.read_mail(state, name))
+        if reply := spool.read_reply(name):
+            spool.write_file(f"{folder}/{spool.REPLY}-{name}", reply.encode())
     for state, name in mails:
         os.remove(spool.path_of(state, name))
     if os.path.isdir(folder):

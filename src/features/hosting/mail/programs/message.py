@@ -1,100 +1,131 @@
-"""Written by Nonet. Makes what a site hands to sendmail fit for a relay. Of the body, only the ends of lines change."""
+"""Written by Nonet. Makes what a site hands to sendmail fit for a relay, without changing what its reader sees."""
 import re
 import unicodedata
 from email.utils import formatdate, make_msgid
+from typing import TypedDict
 
-ADDRESS = re.compile(r"[\w.!#$%&'*+/=?^`{|}~-]+@[A-Za-z0-9.-]+", re.ASCII)
-HEADER = re.compile(r"([!-9;-~]+)[ \t]*:")
-# A name in quotes, a comment, or an encoded word, which some programs write with its commas.
-NAME = re.compile(r'"(?:[^"\\]|\\.){0,500}"|\([^()]*\)|=\?[\w-]+\?[QqBb]\?[^?\s]*\?=')
-# Relays take 998 bytes.
-LONG_LINE = re.compile(r"^.{999,}", re.M)
+from addresses import ADDRESS, FULL_ADDRESS, Mailbox, format_mailbox, is_well_formed, read_mailboxes
+from headers import Header, create_header, read_values, split_headers
+from long_lines import LONG_LINE, shorten_lines
+
+Site = TypedDict("Site", {"from": str, "domains": list[str]})
+
+# Reading addresses takes much more memory than their text. This is enough for 10,000 of them.
+MAX_ADDRESS_BYTES = 2**19
 
 
 class Refusal(Exception):
     """Why a mail is not taken, for the site that sends it."""
 
 
-def split_headers(text):
-    """Returns the headers, each with its name in small letters and with its folded lines, and the body."""
-    headers, lines = [], text.split("\n")
-    for at, line in enumerate(lines):
-        name = HEADER.match(line)
-        if name is not None:
-            headers.append([name[1].lower(), line])
-        elif headers and line[:1] in (" ", "\t"):
-            headers[-1][1] += f"\n{line}"
-        else:
-            return headers, "\n".join(lines[at + (line == "") :])
-    return headers, ""
-
-
-def read_addresses(values):
-    """Python's own parser gives up on what forms write every day, such as `Miller, Ann <ann@example.org>`, and differs between versions."""
-    parts = (part for value in values for part in re.split("[,;]", NAME.sub(" ", value)))
-    words = (word for part in parts for word in re.findall("<([^<>]*)>", part) or re.split("[ \t\n:]", part))
-    return [word.strip(" \t\n") for word in words if "@" in word]
-
-
-def read_values(headers, *names):
-    return [line.partition(":")[2] for name, line in headers if name in names]
-
-
-def to_recipient(address):
+def to_ascii_address(address: str) -> str | None:
+    """Returns the address as SMTP needs it, or nothing if it is invalid."""
     local, _, domain = address.encode("latin-1", "replace").decode(errors="replace").rpartition("@")
-    # Python's "idna" knows the rules of 2003 only, which turn a sharp s into "ss", and so into somebody else's domain.
+    # Python's "idna" knows only the rules of 2003, which turn a sharp s into "ss", and so into somebody else's domain.
     labels = unicodedata.normalize("NFKC", domain[:300]).lower().rstrip(".").split(".")
-    plain = f"{local}@" + ".".join(one if one.isascii() else f"xn--{one.encode('punycode').decode()}" for one in labels)
-    if ADDRESS.fullmatch(plain) is None or "\ufffd" in domain or len(plain) > 254:
-        raise Refusal(f"{address[:100]!a} is not a mail address")
-    return plain
+    ascii_labels = (label if label.isascii() else f"xn--{label.encode('punycode').decode()}" for label in labels)
+    plain = f"{local}@{'.'.join(ascii_labels)}"
+    is_valid = ADDRESS.fullmatch(plain) is not None and "\ufffd" not in domain and len(plain) <= 254
+    return plain if is_valid else None
 
 
-def is_own(address, site):
+def escape_address(address: str) -> str:
+    """Makes an invalid address safe for the envelope, where it stays invalid: `deliver.py` refuses it."""
+    return f"({ascii(address[:100])[1:-1]})"
+
+
+def list_recipients(values: list[str]) -> list[str]:
+    mailboxes = [mailbox for value in values for mailbox in read_mailboxes(value)]
+    if not mailboxes:
+        raise Refusal("it has no recipient with a mail address")
+    for name, address, is_ambiguous in mailboxes:
+        if is_ambiguous:
+            raise Refusal(f"{name[:100]!a} before <{ascii(address[:100])[1:-1]}> needs a comma after it, or quotes")
+
+    recipients = [to_ascii_address(address) or escape_address(address) for _, address, _ in mailboxes]
+    if not any(map(ADDRESS.fullmatch, recipients)):
+        raise Refusal(f"{mailboxes[0].address[:100]!a} is not a mail address")
+    return list({address.lower(): address for address in recipients}.values())
+
+
+def read_domain(address: str) -> str:
+    return address.rpartition("@")[2].lower()
+
+
+def is_own(address: str, site: Site) -> bool:
     """Whether a site may write in this name: never in that of a visitor, or of another site."""
-    domain = address.rpartition("@")[2].lower()
-    return domain in site["domains"] or f"*.{domain.partition('.')[2]}" in site["domains"]
+    domain = read_domain(address)
+    is_listed = domain in site["domains"] or f"*.{domain.partition('.')[2]}" in site["domains"]
+    return is_listed and ADDRESS.fullmatch(address) is not None
 
 
-def choose_author(headers, site):
+def choose_author(headers: list[Header], site: Site) -> tuple[str, list[Header]]:
+    """Returns the address for `From`, and the headers that replace the site's `From`."""
     values = read_values(headers, "from")
-    authors = read_addresses(values)
-    if len(values) == 1 and len(authors) == 1 and ADDRESS.fullmatch(authors[0]) and is_own(authors[0], site):
-        # Others could read a second author into a name that lacks its quotes.
-        is_clear = not re.search("[@,;:]", NAME.sub(" ", values[0]).replace(authors[0], "", 1))
-        return [f"From:{values[0]}" if is_clear else f"From: {authors[0]}"]
+    authors = [mailbox for value in values for mailbox in read_mailboxes(value)]
+    author = authors[0] if len(authors) == 1 else Mailbox("", "")
+    # Readers would take an address in the name for the author's.
+    name = "" if FULL_ADDRESS.search(author.name) else author.name
+
+    if len(values) == 1 and is_own(author.address, site):
+        if is_well_formed(values[0]) and not values[0].rstrip().endswith(";"):
+            return author.address, [("from", f"From:{values[0]}")]
+        return author.address, [create_header("From", format_mailbox(name, author.address))]
+
     # A contact form writes as the visitor, whose domain would have the mail rejected. Answers still go there.
-    is_answered = authors and not read_values(headers, "reply-to")
-    return [f"From: {site['from']}", *([f"Reply-To:{values[0]}"] if is_answered else [])]
+    replacements = [create_header("From", format_mailbox(name, site["from"]))]
+    if authors and not read_values(headers, "reply-to"):
+        replacements.append(repair_addresses(("reply-to", f"Reply-To:{values[0]}")))
+    return site["from"], replacements
 
 
-def fold_line(found):
-    """Breaks before a space, as in headers. Where there is none it adds one, as Postfix does, but not within a character of UTF-8."""
-    line, parts, at = found[0], [], 0
-    while len(line) - at > 990:
-        end = line.rfind(" ", at + 100, at + 990)
-        if end < 0:
-            end = next((one for one in range(at + 990, at + 986, -1) if not "\x80" <= line[one] <= "\xbf"), at + 990)
-        parts.append(line[at:end])
-        at = end + (line[end] == " ")
-    return "\n ".join([*parts, line[at:]])
+def choose_sender(options: list[str], author: str, site: Site) -> str:
+    """Returns the address for bounces. The site's choice holds in the domains that the relay has to accept anyway."""
+    try:
+        wanted = [bytes.fromhex(option[2:]).decode("latin-1").strip("<>") for option in options if option[:2] == "-f"]
+    except ValueError:
+        raise Refusal("its sender cannot be read") from None
+    domains = (read_domain(author), read_domain(site["from"]))
+    return next((one for one in wanted if ADDRESS.fullmatch(one) and read_domain(one) in domains), site["from"])
 
 
-def prepare_mail(site, named, message):
-    """Returns the file for the queue. `named` are the recipients that sendmail was given, with -t for those of the headers."""
+def repair_addresses(header: Header) -> Header:
+    """Writes a malformed or overlong list of addresses anew, with its names in quotes."""
+    title, _, value = header[1].partition(":")
+    if is_well_formed(value) and not LONG_LINE.search(header[1]):
+        return header
+    mailboxes = read_mailboxes(value)
+    entries = [format_mailbox(name, to_ascii_address(address) or address) for name, address, _ in mailboxes]
+    return create_header(title, ",\n ".join(entries)) if entries else header
+
+
+def prepare_mail(site: Site, arguments: list[str], message: bytes) -> bytes:
+    """Returns the file for the queue.
+
+    `arguments` come from sendmail: recipients, -t for those of the headers, and -f with the sender in hexadecimal.
+    """
     headers, body = split_headers(re.sub(r"\r\r?\n", "\n", message.decode("latin-1")))
     # Relays refuse a CR on its own. In a header, which may hold a visitor's words, it must not begin another one.
-    headers, body = [(name, line.replace("\r", " ")) for name, line in headers], body.replace("\r", "\n")
-    written = read_values(headers, "to", "cc", "bcc") if "-t" in named or not named else []
-    addresses = read_addresses([*named, *written])
-    recipients = list({address.lower(): address for address in map(to_recipient, addresses)}.values())
-    if not recipients:
-        raise Refusal("it has no recipient with a mail address")
-    lines = choose_author(headers, site) + [line for name, line in headers if name not in ("from", "bcc", "sender", "return-path")]
+    headers = [(name, line.replace("\r", " ")) for name, line in headers]
+    body = body.replace("\r", "\n")
+    if sum(map(len, read_values(headers, "from", "reply-to", "to", "cc", "bcc"))) > MAX_ADDRESS_BYTES:
+        raise Refusal("it has too many recipients")
+
+    options = [word for word in arguments if word.startswith("-") and "@" not in word]
+    named = [word for word in arguments if word not in options]
+    written = read_values(headers, "to", "cc", "bcc") if "-t" in options or not named else []
+    recipients = list_recipients([*named, *written])
+
+    author, outgoing = choose_author(headers, site)
+    for header in headers:
+        if header[0] in ("to", "cc", "reply-to"):
+            outgoing.append(repair_addresses(header))
+        elif header[0] not in ("from", "bcc", "sender", "return-path"):
+            outgoing.append(header)
     if not read_values(headers, "date"):
-        lines.append(f"Date: {formatdate()}")
+        outgoing.append(create_header("Date", formatdate()))
     if not read_values(headers, "message-id"):
-        lines.append(f"Message-ID: {make_msgid(domain=site['from'].rpartition('@')[2])}")
-    end = "" if body.endswith("\n") else "\n"
-    text = LONG_LINE.sub(fold_line, "\n".join([*lines, "", body + end]))
-    return "\n".join([site["from"], *recipients, "", text]).encode("latin-1")
+        outgoing.append(create_header("Message-ID", make_msgid(domain=read_domain(site["from"]))))
+
+    text = shorten_lines(outgoing, body if body.endswith("\n") else f"{body}\n")
+    return "\n".join([choose_sender(options, author, site), *recipients, "", text]).encode("latin-1")

@@ -25,6 +25,8 @@ KEPT_DAYS = {"captured": 14, "deleted": 7, "refused": 30}
 # nullmailer sends one mail after the other, so it gets two of each site at a time: nobody waits behind another site's newsletter. One that
 # the relay puts off for a minute makes room for the next, up to twenty.
 WINDOW, PATIENCE_SECONDS, MOST_SENDING = 2, 60, 20
+# A reply that defers one recipient, such as a full mailbox (RFC 3463). That mail does not count, so it delays no other.
+DEFERRED_RECIPIENT = re.compile(r"450\b|4\d\d[ -]4\.[12]\.")
 
 arrived = threading.Event()
 # How many mails of each site lie here, roughly; and how many of them may be read into memory at once.
@@ -121,6 +123,8 @@ def feed_nullmailer():
     """Returns whether it has got a mail."""
     sending, recent = Counter(), Counter()
     for name in spool.list_mails("sending"):
+        if DEFERRED_RECIPIENT.match(spool.read_reply(name) or ""):
+            continue
         try:
             recent[spool.site_of(name)] += time.time() - os.stat(spool.path_of("sending", name)).st_mtime < PATIENCE_SECONDS
             sending[spool.site_of(name)] += 1
@@ -129,14 +133,42 @@ def feed_nullmailer():
     is_fed = False
     for name in spool.list_mails("waiting"):
         key = spool.site_of(name)
-        if recent[key] < WINDOW and sending[key] < MOST_SENDING:
-            spool.move_mail(name, "waiting", "sending")
+        while recent[key] < WINDOW and sending[key] < MOST_SENDING and os.path.exists(spool.path_of("waiting", name)):
+            spool.move_mail(spool.detach_recipient(name), "waiting", "sending")
             recent[key] += 1
             sending[key] += 1
             is_fed = True
     if is_fed:
         spool.wake_nullmailer()
     return is_fed
+
+
+def find_undivided_mails() -> set[str]:
+    """Returns the mails with several recipients that an earlier version has given to nullmailer."""
+    names = set()
+    for name in spool.list_mails("sending"):
+        with suppress(OSError):
+            if len(spool.split_mail(spool.read_mail("sending", name))[0]) > 1:
+                names.add(name)
+    return names
+
+
+def retry_undivided_mails(names: set[str]) -> None:
+    """If the relay refuses one of their recipients, nobody has got the mail, so each gets an attempt of their own."""
+    for name in [name for name in names if os.path.exists(spool.path_of("refused", name))]:
+        spool.move_mail(name, "refused", "waiting")
+        names.remove(name)
+
+
+def remove_old_replies() -> None:
+    mails = {name for state in spool.FOLDERS for name in spool.list_mails(state)}
+    for entry in spool.list_files("refused"):
+        kind, _, name = entry.partition("-")
+        if kind == spool.REPLY and name not in mails:
+            with suppress(FileNotFoundError):
+                # A newer one may belong to a mail that changed its state during the listing.
+                if time.time() - os.stat(spool.path_of_reply(name)).st_mtime > 3600:
+                    os.remove(spool.path_of_reply(name))
 
 
 def adopt_mails():
@@ -158,6 +190,7 @@ def tidy():
     for name in spool.list_files("refused"):
         if re.fullmatch(r"\d+\.\d+", name):
             os.remove(spool.path_of("refused", name))
+    remove_old_replies()
     if os.path.exists(spool.RELAY_LOG) and os.path.getsize(spool.RELAY_LOG) > 2**20:
         os.truncate(spool.RELAY_LOG, 0)
     kept.clear()
@@ -167,6 +200,7 @@ def tidy():
 
 def main():
     threading.Thread(target=listen, daemon=True).start()
+    undivided = find_undivided_mails()
     tidied = fed = -60.0
     while True:
         arrived.clear()
@@ -180,6 +214,7 @@ def main():
             new = spool.list_mails("new") if is_shared else []
             for key in {spool.site_of(name) for name in new}:
                 admit_mails(key, [name for name in new if spool.site_of(name) == key])
+            retry_undivided_mails(undivided)
             if SETTINGS["hasRelay"] and feed_nullmailer():
                 fed = time.monotonic()
         except OSError as error:

@@ -8,16 +8,19 @@ import _socket
 import sys
 
 SOCKET = "/run/nonet-mail/socket"
-# Options of sendmail(8) whose value may be a word of its own. The sender is the site's, whatever they say.
-WITH_VALUE = ("-f", "-F", "-r", "-N", "-R", "-V", "-B")
+# Options of sendmail(8) whose value may be a word of its own.
+WITH_VALUE = ("-F", "-N", "-R", "-V", "-B")
+IGNORE_DOTS = ("-i", "-oi", "-ti", "-it", "-oitrue")
 
 
-def submit(recipients, message):
+def submit(sender, recipients, message):
     """Returns why the mail was not taken, or nothing. Without recipients, or with -t among them, its headers name them."""
     connection = _socket.socket(_socket.AF_UNIX)
     try:
         connection.connect(SOCKET)
-        envelope = "\0".join(recipients).encode(errors="replace").replace(b"\n", b" ")
+        # In hexadecimal, so that a queue that has not been restarted since an update does not take it for a recipient.
+        arguments = [f"-f{sender.encode(errors='replace').hex()}", *(recipients or ["-t"])]
+        envelope = "\0".join(arguments).encode(errors="replace").replace(b"\n", b" ")
         try:
             # With its length, a mail that was cut off is not taken for whole.
             connection.sendall(b"%d %s\n%s" % (len(message), envelope, message))
@@ -46,7 +49,14 @@ def read_data():
     sys.exit(74)
 
 
+def read_path(command: str) -> str:
+    """Returns the address of MAIL or RCPT in angle brackets, without the parameters after it."""
+    path = command.partition(":")[2].strip()
+    return path[: path.rfind(">") + 1] or f"<{path}>"
+
+
 def speak_smtp():
+    sender = ""
     recipients = []
     reply("220 localhost")
     for line in sys.stdin.buffer:
@@ -56,31 +66,50 @@ def speak_smtp():
             return reply("221 Bye")
         if verb == "DATA" and recipients:
             reply("354 Go on")
-            problem = submit(recipients, read_data())
+            problem = submit(sender, recipients, read_data())
             reply("250 Queued" if problem is None else f"554 Not sent: {problem}")
             recipients = []
         elif verb in ("EHLO", "HELO", "MAIL", "RSET", "NOOP", "RCPT"):
             if verb == "RCPT":
-                recipients.append(text.partition("<")[2].partition(">")[0])
+                recipients.append(read_path(text))
             elif verb != "NOOP":
+                sender = read_path(text) if verb == "MAIL" else ""
                 recipients = []
             reply("250 OK")
         else:
             reply("503 Not expected")
 
 
+def undouble_dots(message: bytes) -> bytes:
+    """Without -i, a line with only a dot would end the mail, so Swift Mailer and Symfony double each leading dot.
+
+    A single leading dot shows that the sender has not done so. Then the text stays as it is, and is never cut off.
+    """
+    is_doubled = message.count(b"\n.") == message.count(b"\n..")
+    return message.replace(b"\n..", b"\n.") if is_doubled else message
+
+
 def main(words):
     if "-bs" in words:
         return speak_smtp()
-    recipients, rest = [], iter(words)
+    recipients = []
+    sender = ""
+    rest = iter(words)
     for word in rest:
-        if word in WITH_VALUE:
+        if word == "--":
+            # The space keeps an address that begins with a hyphen from being read as an option.
+            recipients += [f" {recipient}" for recipient in rest]
+        elif word[:2] in ("-f", "-r"):
+            sender = word[2:] or next(rest, "")
+        elif word in WITH_VALUE:
             next(rest, None)
-        elif word in ("-t", "-ti"):
+        elif word in ("-t", "-ti", "-it"):
             recipients.append("-t")
         elif not word.startswith("-"):
             recipients.append(word)
-    problem = submit(recipients, sys.stdin.buffer.read())
+    message = sys.stdin.buffer.read()
+    keeps_dots = any(word in IGNORE_DOTS for word in words)
+    problem = submit(sender, recipients, message if keeps_dots else undouble_dots(message))
     if problem is not None:
         print(f"sendmail: not sent: {problem}.", file=sys.stderr)
         sys.exit(69)

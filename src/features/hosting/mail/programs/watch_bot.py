@@ -31,7 +31,10 @@ def find_problems():
 
 def send(sender, recipients, subject, lines):
     head = [f"From: {sender}", f"To: {', '.join(recipients)}", f"Subject: {subject[:200]}", "Content-Type: text/plain; charset=utf-8"]
-    subprocess.run(["/usr/sbin/sendmail", "-t", "-f", sender], input="\n".join([*head, "", *lines, ""]).encode(), check=True)
+    message = "\n".join([*head, "", *lines, ""]).encode()
+    # One mail each, because nullmailer sends to nobody if the relay refuses one recipient.
+    for recipient in recipients:
+        subprocess.run(["/usr/sbin/sendmail", "-f", sender, recipient], input=message, check=True)
 
 
 def main(cluster, stamp, seconds, sender, *recipients):

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -75,6 +75,12 @@ export class MailNode {
   write = (path: string, content: string): void => writeFileSync(this.path(path), content);
   /** With the reports that nullmailer writes itself. */
   sending = (): string[] => readdirSync(this.path("/var/spool/nullmailer/queue"));
+  /** Whether each mail has been delivered or refused. Folders are read in the order in which mails pass them. */
+  isIdle = (): boolean =>
+    ["nonet-mail/new", "nonet-mail/waiting", "nullmailer/queue"]
+      .map((folder) => this.path(`/var/spool/${folder}`))
+      .every((folder) => !existsSync(folder) || readdirSync(folder).length === 0);
+
   #enter = (words: readonly string[]): string[] => ["-t", String(this.#pid), "-m", "-u", ...words];
 
   async run(words: readonly string[], input: string | Buffer = "") {

@@ -5,6 +5,8 @@ export interface Input {
   readonly text: string | Buffer;
   /** The envelope's recipients; Ann where not told. */
   readonly to?: readonly string[];
+  /** The envelope's sender, unless it is the site's. */
+  readonly from?: string;
   /** What the relay must get, and must not. */
   readonly has?: readonly (string | RegExp)[];
   readonly lacks?: readonly (string | RegExp)[];
@@ -57,18 +59,54 @@ export const inputs: readonly Input[] = [
     text: crlf(wordpress),
     has: ["WordPress <wordpress@shop.example.com>", "<abc@shop.example.com>", "_zur=C3=BCcksetzen?=", "key=a=b"],
   },
-  { name: "PHPMailer as sendmail", args: ["-oi", "-fwordpress@shop.example.com", "-t"], text: wordpress },
-  { name: "-f apart", args: ["-t", "-i", "-f", "orders@shop.example.com"], text: to(ann) },
+  {
+    name: "PHPMailer as sendmail",
+    args: ["-oi", "-fwordpress@shop.example.com", "-t"],
+    text: wordpress,
+    from: "wordpress@shop.example.com",
+  },
+  {
+    name: "-f apart",
+    args: ["-t", "-i", "-f", "orders@shop.example.com"],
+    text: to(ann),
+    from: "orders@shop.example.com",
+  },
+  {
+    name: "-f for bounces",
+    args: ["-t", "-i", "-fbounce+42@shop.example.com"],
+    text: to(ann),
+    from: "bounce+42@shop.example.com",
+  },
+  { name: "-f of another site", args: ["-t", "-i", "-fboss@blog.example.org"], text: to(ann) },
+  { name: "-f in a domain that the relay may not know", args: ["-t", "-i", "-fa@shop.example.net"], text: to(ann) },
   { name: "-f of a visitor", args: ["-t", "-i", "-fvisitor@else.test"], text: to(ann) },
   { name: "-f empty", args: ["-t", "-i", "-f", "<>"], text: to(ann) },
-  { name: "-r and -F", args: ["-t", "-r", "a@shop.example.com", "-F", "The Shop"], text: to(ann), has: [ownFrom] },
+  {
+    name: "-r and -F",
+    args: ["-t", "-r", "a@shop.example.com", "-F", "The Shop"],
+    text: to(ann),
+    from: "a@shop.example.com",
+    has: [ownFrom],
+  },
   {
     name: "cron",
     args: ["-FCronDaemon", "-i", "-B8BITMIME", "-oem", ann],
     text: `From: root (Cron Daemon)\nTo: ${ann}\nSubject: Cron <shop@web1> php job.php\n\nDone\n`,
     has: [ownFrom],
   },
-  { name: "Symfony with -t off", args: ["-oi", "-fa@shop.example.com", "--", bob], text: to(ann), to: [bob] },
+  {
+    name: "Symfony with -t off",
+    args: ["-oi", "-fa@shop.example.com", "--", bob],
+    text: to(ann),
+    from: "a@shop.example.com",
+    to: [bob],
+  },
+  {
+    name: "a recipient that begins with a hyphen",
+    args: ["-i", "--", `-f${bob}`, ann],
+    text: to(ann),
+    to: [`-f${bob}`, ann],
+  },
   { name: "echo into sendmail", args: [ann], text: "The disk is full\n", has: ["\r\n\r\nThe disk is full"] },
   { name: "echo with a subject", args: [ann], text: "Subject: Backup\nIt failed\n", has: ["\r\n\r\nIt failed"] },
   { name: "no body", text: `To: ${ann}\nSubject: Only this`, has: ["Subject: Only this\r\n"] },
@@ -92,7 +130,51 @@ export const inputs: readonly Input[] = [
   { name: "plus and apostrophe", text: to("o'neil+shop@people.test"), to: ["o'neil+shop@people.test"] },
   { name: "IDN", text: to("ann@bücher.test"), to: ["ann@xn--bcher-kva.test"] },
   { name: "IDN with a sharp s", text: to("ann@Straße.test"), to: ["ann@xn--strae-oqa.test"] },
-  { name: "a long line without spaces", text: mail("X-A: 1", `a${"ü".repeat(1500)}\n`), has: [/\na(?:ü|\r\n )+\r\n$/] },
+  {
+    name: "smileys in names",
+    text: to(`Ann :( <${ann}>, Bob :) <${bob}>`),
+    to: [ann, bob],
+    has: [`"Ann :(" <${ann}>`],
+  },
+  { name: "smileys between addresses", text: to(`:( ${ann} :) ${bob}`), to: [ann, bob] },
+  { name: "inches in names", text: to(`Ann 5" <${ann}>, Bob 7" <${bob}>`), to: [ann, bob] },
+  { name: "a quote that is not closed", text: to(`"Ann <${ann}>, "Bob" <${bob}>`), to: [ann, bob] },
+  { name: "a bracket that is not closed", text: to(`Ann <${ann}, Bob <${bob}>`), to: [ann, bob] },
+  { name: "a missing comma", text: to(`Ann <${ann}> ${bob}`), to: [ann, bob] },
+  { name: "an address in quotes", text: to(`"${ann}", ${bob}`), to: [ann, bob] },
+  { name: "another address in a quoted name", text: to(`"Bob <${bob}>" <${ann}>`) },
+  { name: "another address in a comment", text: to(`${ann} (was ${bob})`) },
+  { name: "an at sign in a name", text: to(`Ann@Work <${ann}>`) },
+  { name: "a quoted local part", text: to('"ann miller"@people.test'), to: ['"ann miller"@people.test'] },
+  { name: "a group", text: to(`Team: ${ann}, ${bob};`), to: [ann, bob], has: [`To: Team: ${ann}, ${bob};`] },
+  {
+    name: "dots doubled without -i",
+    args: ["-t"],
+    text: mail("X-A: 1", "..htaccess\n..\n...\n"),
+    has: ["\n.htaccess\r\n.\r\n..\r\n"],
+  },
+  {
+    name: "dots not doubled without -i",
+    args: ["-t"],
+    text: mail("X-A: 1", "..a\n.\nEnd\n"),
+    has: ["\n..a\r\n.\r\nEnd"],
+  },
+  {
+    name: "a link at the end of a long line",
+    text: mail("X-A: 1", `${"あ".repeat(322)}https://shop.example.com/reset?key=abcdef\n`),
+    has: ["charset=utf-8", "quoted-printable", "MIME-Version: 1.0"],
+    lacks: ["\r\n "],
+  },
+  {
+    name: "a comma in the sender's name",
+    text: mail("From: Meier, Sons & Co <info@shop.example.com>"),
+    has: ['From: "Meier, Sons & Co" <info@shop.example.com>'],
+  },
+  {
+    name: "a sender in a subdomain",
+    text: mail("From: Shop News <news@mail.shop.example.com>"),
+    has: ['From: "Shop News" <noreply@shop.example.com>'],
+  },
   { name: "8 bits", text: mail("Content-Type: text/plain; charset=UTF-8", "Grüße 🎉\n"), has: ["Grüße 🎉"] },
   { name: "Latin-1", text: Buffer.from(mail("From: Jürgen <j@else.test>", "Grüße\n"), "latin1"), has: [ownFrom] },
   { name: "dots", text: mail("X-A: 1", "One\n.\n..\n.two\nEnd\n"), has: ["One\r\n.\r\n..\r\n.two\r\nEnd"] },
@@ -108,8 +190,8 @@ export const inputs: readonly Input[] = [
   },
   {
     name: "a long To",
-    text: to(Array.from({ length: 60 }, (_, n) => `p${n}@people.test`).join(", ")),
-    to: Array.from({ length: 60 }, (_, n) => `p${n}@people.test`),
+    text: to(Array.from({ length: 5 }, (_, n) => `${"Long name ".repeat(25)}<p${n}@people.test>`).join(", ")),
+    to: Array.from({ length: 5 }, (_, n) => `p${n}@people.test`),
   },
   {
     name: "an attachment",

@@ -15,16 +15,16 @@ describe.runIf(canRun)("what sites hand to sendmail", () => {
   test("arrives, in the name of the site", async () => {
     const { relay, start } = await openCluster();
     const web = await start("web1");
-    for (const { name, args, text, to = [ann], has = [], lacks = [] } of inputs) {
+    for (const { name, args, text, from = "noreply@shop.example.com", to = [ann], has = [], lacks = [] } of inputs) {
       const { status, err } = await web.sendmail("shop", text, args);
       expect.soft(err, name).toBe("");
       if (status !== 0) continue;
-      await expect
-        .poll(() => relay.mails.length + relay.refusals.length, { interval: 10, message: name })
-        .toBeGreaterThan(0);
+      await expect.poll(web.isIdle, { interval: 10, message: name }).toBe(true);
       expect.soft(relay.refusals.splice(0), name).toEqual([]);
-      const mail = relay.mails.pop();
-      expect.soft(mail, name).toMatchObject({ from: "noreply@shop.example.com", to });
+      const mails = relay.mails.splice(0);
+      const [mail] = mails;
+      expect.soft(mails.flatMap((one) => one.to).toSorted(), name).toEqual(to.toSorted());
+      expect.soft(mail?.from, name).toBe(from);
       for (const part of has) expect.soft(mail?.text ?? "", name).toMatch(part);
       for (const part of lacks) expect.soft(mail?.text ?? "", name).not.toMatch(part);
     }
@@ -51,7 +51,9 @@ describe.runIf(canRun)("what sites hand to sendmail", () => {
     expect(out.match(/^\d+/gm)).toEqual(["220", "250", "250", "250", "354", "250", "250", "221"]);
     await expect
       .poll(() => relay.mails)
-      .toMatchObject([{ to: [ann], text: expect.stringContaining("\r\n\r\n.\r\nEnd\r\n") }]);
+      .toMatchObject([
+        { from: "a@shop.example.com", to: [ann], text: expect.stringContaining("\r\n\r\n.\r\nEnd\r\n") },
+      ]);
   });
 
   test("is refused with a reason where it cannot be sent", async () => {
@@ -59,7 +61,8 @@ describe.runIf(canRun)("what sites hand to sendmail", () => {
     const refusals = [
       ["shop", "Subject: Hello\n\nText\n", "no recipient"],
       ["shop", "To: root\n\nText\n", "no recipient"],
-      ["shop", `To: ${ann}, bob@\n\nText\n`, "is not a mail address"],
+      ["shop", "To: bob@\n\nText\n", "is not a mail address"],
+      ["shop", `To: bob@people.test Ann <${ann}>\n\nText\n`, "needs a comma after it, or quotes"],
       ["shop", `To: ${ann}\n\n${"Text\n".repeat(7_000_000)}`, "32 MB at most"],
       ["unknown", `To: ${ann}\n\nText\n`, "only the users of sites"],
     ] as const;
@@ -74,8 +77,9 @@ describe.runIf(canRun && present("php"))("PHP's mail()", () => {
     const { relay, start } = await openCluster();
     const web = await start("web1");
     expect(await web.must(phpMail("blog"))).toBe("true");
-    await expectDelivered(relay, [web], ["From PHP"]);
-    expect(relay.mails).toMatchObject([{ from: "noreply@blog.example.org", to: [ann, "bob@people.test"] }]);
+    await expectDelivered(relay, [web], ["From PHP", "From PHP"]);
+    const envelopes = relay.mails.map(({ from, to }) => `${from} ${to.join()}`);
+    expect(envelopes.toSorted()).toEqual([ann, "bob@people.test"].map((to) => `noreply@blog.example.org ${to}`));
   });
 
   test("fails without a relay", async () => {

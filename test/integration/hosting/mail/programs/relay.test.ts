@@ -1,6 +1,8 @@
 // @module-tag full
 import { describe, expect, test } from "vitest";
 import { selfSigned } from "../../../../../packages/fake-relay/src/certificate.ts";
+import { type Service, services } from "../../../../../packages/fake-relay/src/services.ts";
+import { explainRefusal } from "../../../../../src/features/hosting/mail/checks/alerts.ts";
 import { mailCount, mailOutcome, queuedMails } from "../../../../../src/features/hosting/mail/ops/mail.ts";
 import { canRun, expectDelivered, numbered, openCluster, rightPassword } from "./harness.ts";
 import { ann, passwords } from "./inputs.ts";
@@ -13,7 +15,7 @@ describe.runIf(canRun)("the way to the relay", () => {
     await relay.setMode("off");
     const web = await start("web1");
     await web.send("shop", numbered("Order", 6));
-    await expect.poll(web.refusal).toMatch(/connect/i);
+    await expect.poll(web.refusal).toMatch(new RegExp(`connect.*port ${relay.port}`, "i"));
     await web.kill();
     await relay.setMode("later");
     await web.start();
@@ -24,7 +26,7 @@ describe.runIf(canRun)("the way to the relay", () => {
     web.write("/etc/nullmailer/sendtimeout", "1\n");
     await relay.setMode("hang");
     await web.start();
-    await expect.poll(web.refusal).toMatch(/timed out/);
+    await expect.poll(web.refusal).toBe(`timed out (port ${relay.port})`);
     await web.kill();
     expect(await web.counts()).toEqual({ "shop waiting": 6 });
     web.write("/etc/nullmailer/sendtimeout", "60\n");
@@ -49,6 +51,23 @@ describe.runIf(canRun)("the way to the relay", () => {
     expect(await web.read(mailCount({ site: "shop", state: "refused", until }))).toBe(1);
     domains.push("shop.example.net");
     await web.manage("move", "shop", "refused", String(until), "waiting");
+    await expectDelivered(relay, [web], ["Reset"]);
+  });
+
+  test("keeps a mail in the queue however a service refuses the password", async () => {
+    const { relay, start } = await openCluster();
+    const web = await start("web1");
+    relay.setPassword("another");
+    await web.send("shop", ["Reset"]);
+    for (const name of ["microsoft365", "microsoft365WithoutPasswords", "gmail", "ses"] as const) {
+      const service: Service = services[name];
+      const reply = (service.disabledLoginReply ?? service.wrongPasswordReply).replaceAll("\r", "");
+      relay.setService(name);
+      await expect.poll(() => web.read(queuedMails("shop"))).toMatchObject([{ state: "waiting", reply }]);
+      expect(explainRefusal(await web.refusal())).toContain("refuses the user or the password");
+    }
+    relay.setService("microsoft365");
+    relay.setPassword(rightPassword);
     await expectDelivered(relay, [web], ["Reset"]);
   });
 

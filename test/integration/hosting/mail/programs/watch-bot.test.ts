@@ -45,7 +45,11 @@ test.runIf(canRun)(
       await expect.poll(admin.sending).toEqual([]);
       expect(relay.refusals).toEqual([]);
       const subjects = subjectsAt(relay);
-      return relay.mails.splice(0).map((mail, at) => ({ ...mail, subject: subjects[at] }));
+      const mails = relay.mails.splice(0).map((mail, at) => ({ ...mail, subject: subjects[at] }));
+      // Each recipient gets a mail of their own.
+      const envelopes = mails.map(({ to }) => to.join()).toSorted();
+      expect(envelopes).toEqual(mails.length === 0 ? [] : ["night@people.test", "ops@example.org"]);
+      return mails.slice(0, 1);
     };
     expect(await look()).toEqual([]);
     // A first build takes longer than the bot may be silent.
@@ -53,10 +57,7 @@ test.runIf(canRun)(
     expect(await look()).toEqual([]);
     await admin.read(botStamp);
     age(botStampFile);
-    const to = ["ops@example.org", "night@people.test"];
-    expect(await look()).toMatchObject([
-      { from: "ops@example.org", to, subject: "demo: Nonet is silent; db1 is down" },
-    ]);
+    expect(await look()).toMatchObject([{ from: "ops@example.org", subject: "demo: Nonet is silent; db1 is down" }]);
     expect(await look(status + fullDisk)).toEqual([]);
     age("/var/lib/nonet-bot-silent.json");
     expect(await look()).toEqual([]);

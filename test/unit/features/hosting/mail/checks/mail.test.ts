@@ -1,13 +1,14 @@
 import { countWorkers } from "../../../../../../src/core/settings/served-site.ts";
 import { updateAlerts } from "../../../../../../src/cluster/checks/alerts/alert-state.ts";
-import { checkMail } from "../../../../../../src/features/hosting/mail/checks/alerts.ts";
+import { checkMail, explainRefusal } from "../../../../../../src/features/hosting/mail/checks/alerts.ts";
 import type { MailState } from "../../../../../../src/features/hosting/mail/ops/mail.ts";
 import { aCluster } from "../../../../../fixtures/cluster.ts";
 import {
   listRecordNames,
   findMissingRecords,
 } from "../../../../../../src/features/hosting/mail/checks/sender-records.ts";
-import { MailSettings } from "../../../../../../src/core/settings/mail.ts";
+import { services } from "../../../../../../packages/fake-relay/src/services.ts";
+import { MailSettings, parseRelay } from "../../../../../../src/core/settings/mail.ts";
 import { expect, test } from "vitest";
 
 const mail = MailSettings.parse({ relay: "smtp.example.net", user: "nonet", spf: "spf.example.net", dkim: "s1" });
@@ -48,6 +49,27 @@ test("mails that wait on any web server are one notice after five minutes, with 
       text: expect.stringContaining("refuses the user or the password"),
     },
   ]);
+});
+
+test.for([
+  ["email-smtp.eu-west-1.amazonaws.com", 2587, "ses"],
+  ["email-smtp.eu-west-1.amazonaws.com:2465", 2465, "ses"],
+  ["smtp.gmail.com", 587, "gmail"],
+  ["smtp-relay.gmail.com", 587, "gmail"],
+  ["SMTP.Office365.com", 587, "microsoft365"],
+  ["smtp.gmail.com.example.net", 2525, "generic"],
+] as const)("the relay %s is reached on port %i", ([relay, port, service]) => {
+  expect(parseRelay({ relay }).port).toBe(port);
+  expect(services[service].ports).toContain(port);
+});
+
+test.for([
+  ["timed out (port 587)", "Linode blocks port 587"],
+  ["Connection failed (port 2525)", "check that the relay offers port 2525"],
+  ["Connection failed", "run /cluster build"],
+] as const)("the advice on “%s” is “%s”", ([logLine, advice]) => {
+  expect(explainRefusal(logLine)).toContain(advice);
+  expect(explainRefusal(logLine)).not.toContain("465");
 });
 
 test("mails that wait are told while a run changes the cluster, too", () => {
