@@ -14,8 +14,7 @@ from contextlib import suppress
 import spool
 
 MAIL_DESCRIPTOR = 3
-# Debian 12, Debian 13
-SMTP_CLIENTS = ("/usr/lib/nullmailer/smtp", "/usr/libexec/nullmailer/smtp")
+SMTP_CLIENT = "/usr/lib/nullmailer/smtp"
 
 # Exit codes, from nullmailer's errcodes.h.
 TEMPORARY_FAILURE = 16
@@ -42,9 +41,8 @@ def read_recipients() -> list[str]:
 def run_smtp_client(options: bytes) -> tuple[int, str]:
     for port in re.findall(rb"^port=(\d+)$", options, re.MULTILINE):
         write_log(f"Relay port: {port.decode()}")
-    program = next(path for path in SMTP_CLIENTS if os.path.exists(path))
     pipe = subprocess.PIPE
-    with subprocess.Popen([program], stdin=pipe, stdout=pipe, pass_fds=[MAIL_DESCRIPTOR]) as client:
+    with subprocess.Popen([SMTP_CLIENT], stdin=pipe, stdout=pipe, pass_fds=[MAIL_DESCRIPTOR]) as client:
         # After its timeout, nullmailer ends only this process. A client that went on could send the mail twice.
         signal.signal(signal.SIGTERM, lambda *_: client.kill())
         output, _ = client.communicate(options)

@@ -5,6 +5,7 @@ All other parts stay byte for byte, which Python's own generator does not promis
 import binascii
 import re
 from email.header import Header as EncodedHeader
+from email.headerregistry import HeaderRegistry
 from email.message import Message
 
 from headers import Header, create_header, join_headers, read_values, split_headers
@@ -12,6 +13,8 @@ from headers import Header, create_header, join_headers, read_values, split_head
 # RFC 5321, section 4.5.3.1.6, allows 998 bytes.
 LONG_LINE = re.compile(r"^.{999,}", re.MULTILINE)
 MAX_DEPTH = 20
+# Python takes quadratic time to decode a header.
+MAX_SUBJECT_BYTES = 10_000
 
 
 def shorten_lines(headers: list[Header], body: str) -> str:
@@ -41,11 +44,12 @@ def encode_message(headers: list[Header], body: str, depth: int) -> str:
 
 def encode_subject(header: Header) -> Header:
     """Encoded words can be folded anywhere without adding a space."""
-    subject = header[1].partition(":")[2].replace("\n", "").strip(" ")
-    if not LONG_LINE.search(header[1]) or "=?" in subject:
+    if not LONG_LINE.search(header[1]) or len(header[1]) > MAX_SUBJECT_BYTES:
         return header
-    charset = "utf-8" if is_utf8(subject) else "iso-8859-1"
-    return create_header("Subject", EncodedHeader(subject.encode("latin-1"), charset, header_name="Subject").encode())
+    written = header[1].partition(":")[2].replace("\n", "").strip(" ")
+    text = written.encode("latin-1").decode() if is_utf8(written) else written
+    subject = " ".join(HeaderRegistry()("subject", text).splitlines())
+    return create_header("Subject", EncodedHeader(subject, "utf-8", header_name="Subject").encode())
 
 
 def encode_part(headers: list[Header], body: str, depth: int) -> str:

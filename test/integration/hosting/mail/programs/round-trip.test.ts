@@ -13,8 +13,10 @@ const readProgram = (name: string): string => readFileSync(new URL(name, import.
 const joinSome = (parts: readonly string[], separator: string, maxLength: number) =>
   fc.array(fc.constantFrom(...parts), { minLength: 1, maxLength }).map((chosen) => chosen.join(separator));
 
-const nameWords = ["Meier,", "Sons & Co", "Jörg", "山田", ":(", ":)", "O'Neil", "Dr.", "(Sales)", "Re:", "a;b", "[x]"];
-const names = joinSome(nameWords, " ", 3).map((words) => `Ann ${words}`);
+const nameWords = ["Meier,", "Sons & Co", "Jörg", "山田", ":(", ":)", "O'Neil", "Dr.", "Re:", "a;b", "[x]"];
+const names = fc
+  .tuple(joinSome(nameWords, " ", 3), fc.constantFrom("", " (Sales)"))
+  .map(([words, comment]) => `Ann ${words}${comment}`);
 const link = "https://shop.example.com/reset?key=abcdef";
 const textParts = [".", "..", ".htaccess", "\n", "\n.", "\n.\n", " ", "=41", "--", "From ", "Grüße 🎉", link];
 const longParts = ["あ".repeat(322), "x".repeat(997), "word ".repeat(200), ".".repeat(1100)];
