@@ -28,7 +28,7 @@ TOKEN = re.compile(
 
 ATOM_CHARACTER = r'[^ ()<>\[\]:;@\\,"]'
 COMMENT = r"\([^()@\\]*\)"
-PHRASE = rf"(?:{ATOM_CHARACTER}|{QUOTED}|{COMMENT}| )*"
+PHRASE = rf"(?:{ATOM_CHARACTER}|(?<![^ ,:]){QUOTED}|{COMMENT}| )*"
 BARE_ADDRESS = rf"(?:{ATOM_CHARACTER}+|{QUOTED})@{ATOM_CHARACTER}+"
 MAILBOX = rf"(?:{PHRASE}<{BARE_ADDRESS}>| *{BARE_ADDRESS})(?:{COMMENT}| )*"
 GROUP = rf"{PHRASE}:(?:{MAILBOX}(?:,{MAILBOX})*| *); *"

@@ -137,7 +137,7 @@ export const inputs: readonly Input[] = [
     has: [`"Ann :(" <${ann}>`],
   },
   { name: "smileys between addresses", text: to(`:( ${ann} :) ${bob}`), to: [ann, bob] },
-  { name: "inches in names", text: to(`Ann 5" <${ann}>, Bob 7" <${bob}>`), to: [ann, bob] },
+  { name: "inches in names", text: to(`Ann 5" <${ann}>, Bob 7" <${bob}>`), to: [ann, bob], has: ['5\\""'] },
   { name: "a quote that is not closed", text: to(`"Ann <${ann}>, "Bob" <${bob}>`), to: [ann, bob] },
   { name: "a bracket that is not closed", text: to(`Ann <${ann}, Bob <${bob}>`), to: [ann, bob] },
   { name: "a missing comma", text: to(`Ann <${ann}> ${bob}`), to: [ann, bob] },
