@@ -51,6 +51,8 @@ const testPackages: readonly string[] = [
     "php-vlucas-phpdotenv",
     "composer",
     "php-laravel-framework",
+    "php-swiftmailer",
+    "php-symfony-mailer",
     "php-twig",
   ],
   ...["mariadb-server", "mariadb-backup", "corosync", "corosync-qnetd", "corosync-qdevice", "pacemaker"],

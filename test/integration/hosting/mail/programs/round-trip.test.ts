@@ -7,7 +7,10 @@ import { mailPrograms } from "../../../../../src/features/hosting/mail/ops/mail.
 import { asSite, canRun, openCluster } from "./harness.ts";
 import { ann } from "./inputs.ts";
 
-const hasLibraries = ["/usr/share/wordpress", "/usr/share/php/Symfony/Component/Mime"].every(existsSync);
+const libraryFolders = ["/usr/share/wordpress", "/usr/share/php/Symfony/Component/Mailer", "/usr/share/php/Swift"];
+const hasLibraries = libraryFolders.every(existsSync);
+const libraries = ["mail()", "PHPMailer", "Symfony Mailer -bs", "Symfony Mailer -t", "Swift Mailer -t"];
+const seed = Number(process.env["MAIL_SEED"] ?? 2026);
 const readProgram = (name: string): string => readFileSync(new URL(name, import.meta.url), "utf8");
 
 const joinSome = (parts: readonly string[], separator: string, maxLength: number) =>
@@ -20,7 +23,7 @@ const names = fc
 const link = "https://shop.example.com/reset?key=abcdef";
 const textParts = [".", "..", ".htaccess", "\n", "\n.", "\n.\n", " ", "=41", "--", "From ", "Grüße 🎉", link];
 const longParts = ["あ".repeat(322), "x".repeat(997), "word ".repeat(200), ".".repeat(1100)];
-const texts = joinSome([...textParts, ...longParts], "", 10).map((text) => `${text}End\n`);
+const bodies = joinSome([...textParts, ...longParts], "", 10).map((text) => `${text}End\n`);
 const subjects = joinSome(["Order", "Grüße", "Re: 1, 2", "x".repeat(1000)], " ", 2);
 
 const people = (header: string, minLength: number) =>
@@ -34,7 +37,7 @@ const mails = fc.record({
   cc: people("cc", 0),
   bcc: people("bcc", 0),
   subject: subjects,
-  text: texts,
+  text: bodies,
 });
 
 const Decoded = z.looseObject({ texts: z.array(z.string()) });
@@ -55,20 +58,23 @@ async function openRoundTrip() {
 }
 
 describe.runIf(canRun && hasLibraries)("after decoding, the relay has what was given", () => {
-  test.for(["mail()", "PHPMailer", "Symfony -bs", "Symfony"])("to %s", async (library) => {
+  test("to PHP's mail() and to libraries", async () => {
     const { web, receive } = await openRoundTrip();
     const php = ["php", "-d", `sendmail_path=${mailPrograms}/sendmail.py -t -i`, "/run/send_mail.php"];
 
     const property = fc.asyncProperty(mails, async (mail) => {
-      await web.must([...asSite("shop"), ...php], JSON.stringify({ ...mail, library }));
-      const { recipients, decoded } = await receive();
-
       const { from, to, cc, bcc, subject, text } = mail;
-      expect(recipients).toEqual([...to, ...cc, ...bcc].map(({ address }) => address).toSorted());
-      expect(decoded).toMatchObject({ from: [from], to, cc, bcc: [], subject });
-      expect(decoded.texts.map((part) => part.trimEnd())).toEqual([text.trimEnd()]);
+      for (const library of libraries) {
+        await web.must([...asSite("shop"), ...php], JSON.stringify({ ...mail, library }));
+        const { recipients, decoded } = await receive();
+
+        expect(recipients, library).toEqual([...to, ...cc, ...bcc].map(({ address }) => address).toSorted());
+        expect(decoded, library).toMatchObject({ from: [from], to, cc, bcc: [], subject });
+        const texts = decoded.texts.map((part) => part.trimEnd());
+        expect(texts, library).toEqual([text.trimEnd()]);
+      }
     });
-    await fc.assert(property, { seed: 2026, numRuns: 6, endOnFailure: true });
+    await fc.assert(property, { seed, numRuns: 3, endOnFailure: true });
   });
 
   test("in MIME parts with long lines", async () => {

@@ -4,12 +4,14 @@
 declare(strict_types=1);
 
 use PHPMailer\PHPMailer\PHPMailer;
+use Symfony\Component\Mailer\Transport\SendmailTransport;
 use Symfony\Component\Mime\Address;
 use Symfony\Component\Mime\Email;
 
 require '/usr/share/wordpress/wp-includes/PHPMailer/Exception.php';
 require '/usr/share/wordpress/wp-includes/PHPMailer/PHPMailer.php';
-require '/usr/share/php/Symfony/Component/Mime/autoload.php';
+require '/usr/share/php/Symfony/Component/Mailer/autoload.php';
+require '/usr/share/php/Swift/swift_required.php';
 
 /** As a contact form does it: names are not quoted, and lines are not wrapped. */
 function send_with_mail(stdClass $mail): void {
@@ -32,31 +34,28 @@ function send_with_phpmailer(stdClass $mail): void {
   $mailer->send();
 }
 
-/** Symfony Mime writes the mail. It is handed over as by Symfony Mailer's sendmail transport, with or without -bs. */
-function send_with_symfony(stdClass $mail, bool $uses_smtp): void {
+function send_with_symfony(stdClass $mail, string $command): void {
   $convert = fn(array $people): array => array_map(fn($one) => new Address($one->address, $one->name), $people);
   $email = (new Email())->from(...$convert([$mail->from]))->to(...$convert($mail->to));
   if ($mail->cc !== []) $email->cc(...$convert($mail->cc));
-  $text = str_replace("\n.", "\n..", $email->subject($mail->subject)->text($mail->text)->toString());
-
-  $sendmail = strtok(ini_get('sendmail_path'), ' ');
-  $recipients = array_column([...$mail->to, ...$mail->cc, ...$mail->bcc], 'address');
-  if ($uses_smtp) {
-    $envelope = implode('', array_map(fn($address) => "RCPT TO:<$address>\r\n", $recipients));
-    $input = "EHLO [127.0.0.1]\r\nMAIL FROM:<{$mail->from->address}>\r\n{$envelope}DATA\r\n$text\r\n.\r\nQUIT\r\n";
-    $pipe = popen("$sendmail -bs >/dev/null", 'w');
-  } else {
-    $input = str_replace("\r\n", "\n", $text);
-    $pipe = popen("$sendmail -f{$mail->from->address} -- " . implode(' ', array_map('escapeshellarg', $recipients)), 'w');
-  }
-  fwrite($pipe, $input);
-  if (pclose($pipe) !== 0) exit(1);
+  if ($mail->bcc !== []) $email->bcc(...$convert($mail->bcc));
+  (new SendmailTransport($command))->send($email->subject($mail->subject)->text($mail->text));
 }
 
+function send_with_swift(stdClass $mail, string $command): void {
+  $convert = fn(array $people): array => array_column($people, 'name', 'address');
+  $message = new Swift_Message($mail->subject, $mail->text);
+  $message->setFrom($convert([$mail->from]))->setTo($convert($mail->to));
+  $message->setCc($convert($mail->cc))->setBcc($convert($mail->bcc));
+  (new Swift_Mailer(new Swift_SendmailTransport($command)))->send($message);
+}
+
+$sendmail = strtok(ini_get('sendmail_path'), ' ');
 $mail = json_decode(stream_get_contents(STDIN), flags: JSON_THROW_ON_ERROR);
 match ($mail->library) {
   'mail()' => send_with_mail($mail),
   'PHPMailer' => send_with_phpmailer($mail),
-  'Symfony -bs' => send_with_symfony($mail, true),
-  'Symfony' => send_with_symfony($mail, false),
+  'Symfony Mailer -bs' => send_with_symfony($mail, "$sendmail -bs"),
+  'Symfony Mailer -t' => send_with_symfony($mail, "$sendmail -t"),
+  'Swift Mailer -t' => send_with_swift($mail, "$sendmail -t"),
 };
