@@ -4,6 +4,7 @@ import type { Stage } from "../../../../core/cluster/converge.ts";
 import { siteUser, type HostedSite } from "../../../../core/settings/hosted-site.ts";
 import { desiredItem, type DesiredItem } from "../../../../core/cluster/operation.ts";
 import { fileItem } from "../../../../cluster/ops/file.ts";
+import { mailPrograms } from "../../mail/ops/mail.ts";
 import { folderInView } from "../ops/folder-in-view.ts";
 import { directoryItem } from "../../../../cluster/ops/paths.ts";
 import { removedPages } from "../../traffic/ops/removed-pages.ts";
@@ -195,7 +196,9 @@ function createRunningItem(service: PhpService, node: Node): DesiredItem {
   const { ini, workers } = phpFiles(node);
   const unit = `${service.name}.service`;
   const siteFile = service.pool.name === singleSitePoolName ? workers : `/etc/nonet/sites/${service.pool.name}`;
-  return unitItem(unit, { watch: [locateFpmConfig(service), unitPath(unit), ini, siteFile, sandboxFolder] });
+  // The sandbox mounts this file, so a running service does not see a new version of it.
+  const sendmail = `${mailPrograms}/sendmail.py`;
+  return unitItem(unit, { watch: [locateFpmConfig(service), unitPath(unit), ini, siteFile, sandboxFolder, sendmail] });
 }
 
 /** PHP-FPM of all sites on a web server. */
