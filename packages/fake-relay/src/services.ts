@@ -32,6 +32,11 @@ export const services = {
     authMethods: ["LOGIN", "PLAIN"],
     wrongPasswordReply: "535-5.7.8 Username and Password not accepted.\r\n535 5.7.8 BadCredentials - gsmtp",
   },
+  nonstandard: {
+    ports: [2525],
+    authMethods: ["LOGIN"],
+    wrongPasswordReply: "554 Invalid login",
+  },
   microsoft365,
   microsoft365WithoutPasswords: {
     ...microsoft365,

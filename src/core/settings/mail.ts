@@ -17,7 +17,8 @@ export const MailSettings = z.strictObject({
     })
     .refine((relay) => Number(relay.split(":")[1] ?? 0) <= 65_535, "a port is at most 65535")
     .meta({
-      description: "SMTP server of your mail service, with its port unless that is 2525.",
+      description:
+        "SMTP server of your mail service. Default port: 2525, or the known one of Amazon SES, Google and Microsoft 365.",
       examples: ["smtp.example.net"],
     }),
   user: z

@@ -15,8 +15,8 @@ export function explainRefusal(logLine: string | null): string {
   if (logLine === null) return "nothing has been passed to the relay; the storage may be away";
 
   const quoted = `“${maskLogText(logLine)}”`;
-  if (/^53[0458]\b|authentication|credentials/i.test(logLine))
-    return `the relay refuses the user or the password: ${quoted}`;
+  const isAboutLogin = /^53[0458]\b|authentication|credentials|password|\blogin\b/i.test(logLine);
+  if (isAboutLogin) return `the relay refuses the user or the password: ${quoted}`;
   if (/certificate|\bTLS|\bSSL/i.test(logLine)) return `no secure connection to the relay can be made: ${quoted}`;
 
   const isSmtpReply = /^\d{3}/.test(logLine);

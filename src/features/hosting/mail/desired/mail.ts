@@ -31,11 +31,14 @@ function programItems(...names: readonly string[]): DesiredItem[] {
 const spool = "/var/spool/nonet-mail";
 const relayUnit = "nullmailer.service";
 
-/** A stop waits for the current delivery: between the relay's reply and the file's removal, it would send twice. */
+/**
+ * A stop waits for the current delivery: between the relay's reply and the file's removal, it would send twice.
+ * `+` runs that outside the unit's sandbox, which in Debian 13 hides other processes.
+ */
 const relayService = `[Service]
 StandardOutput=append:${spool}/relay.log
 StandardError=inherit
-ExecStop=-/usr/bin/timeout 30 sh -c "while pgrep -u mail -x smtp >/dev/null; do sleep 0.1; done"
+ExecStop=-+/usr/bin/timeout 30 sh -c "while pgrep -u mail -x 'smtp|deliver.py' >/dev/null; do sleep 0.1; done"
 `;
 
 /** In seconds. By default, a hanging connection blocks all mail for an hour, and the next attempt may be a day away. */

@@ -12,6 +12,8 @@ ADDRESS = re.compile(r"""(?:[\w.!#$%&'*+/=?^`{|}~-]+|"[ !#-;=?-\[\]-~]+")@[A-Za-
 FULL_ADDRESS = re.compile(r"[^ @]@[^ @.]+\.[^ @.]")
 # `ann.example.org`
 ADDRESS_WITHOUT_AT = re.compile(r"[\w+-]+(?:\.[\w-]+)+", re.ASCII)
+# Unlike the names `Amazon.com` and `J.R.R.`, this may be an address with a typing error: `ann(at)example.org`.
+MISTYPED_ADDRESS = re.compile(r"[a-z][^ ]*\.[a-z]{2,}")
 
 QUOTED = r'"(?:[^"\\]|\\.){0,1000}"'
 ENCODED_WORD = r"=\?[\w-]+\?[QqBb]\?[^? ]*\?="
@@ -25,6 +27,7 @@ TOKEN = re.compile(
     |(?P<word>(?:{QUOTED}(?=@))?[^ <>(),;:]+|.)""",
     re.VERBOSE,
 )
+END_OF_ENTRY = re.compile(r" *(?:[,;]|$)")
 
 ATOM_CHARACTER = r'[^ ()<>\[\]:;@\\,"]'
 COMMENT = r"\([^()@\\]*\)"
@@ -40,6 +43,8 @@ class Mailbox(NamedTuple):
     address: str
     # The name has another address outside quotes, which may be a recipient whose comma is missing.
     is_ambiguous: bool = False
+    # Parts of the name before a comma that may be recipients of their own.
+    mistyped: tuple[str, ...] = ()
 
 
 class Token(NamedTuple):
@@ -53,10 +58,14 @@ def unfold(value: str) -> str:
 
 def split_entries(value: str) -> Iterator[list[Token]]:
     """An entry ends with a separator, or with an address in angle brackets."""
+    text = unfold(value)
     entry: list[Token] = []
-    for found in TOKEN.finditer(unfold(value)):
-        entry.append(Token(found.lastgroup or "word", found[0]))
-        if found.lastgroup == "separator" or (found.lastgroup == "angle" and is_address(found[0][1:-1])):
+    for found in TOKEN.finditer(text):
+        kind = found.lastgroup or "word"
+        if kind == "angle" and not (is_address(found[0][1:-1]) or END_OF_ENTRY.match(text, found.end())):
+            kind = "markup"
+        entry.append(Token(kind, found[0]))
+        if kind in ("separator", "angle"):
             yield entry
             entry = []
     yield entry
@@ -71,15 +80,30 @@ def join_name(tokens: list[Token]) -> str:
     return "".join(parts).strip(" ")
 
 
-def read_named_mailbox(name: list[Token], address: str) -> Mailbox:
+def read_named_mailbox(pending: list[Token], entry: list[Token]) -> Mailbox:
+    name = pending + entry[:-1]
+    address = entry[-1].text[1:-1].strip(" ")
+    mistyped = tuple(one.address for one in read_leftovers(pending) if MISTYPED_ADDRESS.fullmatch(one.address))
     words = [text for kind, text in name if kind == "word"]
     is_ambiguous = any(FULL_ADDRESS.search(word) and word.strip("'").lower() != address.lower() for word in words)
-    return Mailbox(join_name(name), address, is_ambiguous)
+    return Mailbox(join_name(name), address, is_ambiguous, mistyped)
 
 
-def find_bare_addresses(entry: list[Token]) -> list[str]:
+def read_bare_mailboxes(entry: list[Token]) -> list[Mailbox]:
+    """Reads addresses without angle brackets. The words around a single one are its name, unless they name a group."""
     words = [text for kind, text in entry if kind == "word" and "@" in text]
-    return words or [text[1:-1] for kind, text in entry if kind in ("quoted", "comment") and FULL_ADDRESS.search(text)]
+    if len(words) == 1:
+        name = join_name([token for token in entry if token.kind != "separator" and token.text != words[0]])
+        name = name.rpartition(":")[2].strip(" <>")
+        return [Mailbox(re.sub(r"^\((.*)\)$", r"\1", name), words[0])]
+    enclosed = [text[1:-1] for kind, text in entry if kind in ("quoted", "comment") and FULL_ADDRESS.search(text)]
+    return [Mailbox("", address) for address in words or enclosed]
+
+
+def read_leftovers(tokens: list[Token]) -> list[Mailbox]:
+    """Returns the entries that are neither an address nor the start of a name. The name of a group is no entry."""
+    parts = (part.rpartition(":")[2].strip(" ") for part in re.split("[,;]", join_name(tokens)))
+    return [Mailbox("", part) for part in parts if any(character.isalnum() for character in part)]
 
 
 def read_mailboxes(value: str) -> list[Mailbox]:
@@ -87,23 +111,24 @@ def read_mailboxes(value: str) -> list[Mailbox]:
     mailboxes: list[Mailbox] = []
     # Entries without an address: the start of a name with a comma, if an address in angle brackets follows.
     pending: list[Token] = []
-
-    def flush_pending() -> None:
-        parts = (part.strip(" ") for part in re.split("[,;]", join_name(pending)))
-        mailboxes.extend(Mailbox("", part) for part in parts if ADDRESS_WITHOUT_AT.fullmatch(part))
-        pending.clear()
-
+    follows_address = False
     for entry in split_entries(value):
-        if entry and entry[-1].kind == "angle" and is_address(entry[-1].text[1:-1]):
-            mailboxes.append(read_named_mailbox(pending + entry[:-1], entry[-1].text[1:-1].strip(" ")))
+        is_named = bool(entry) and entry[-1].kind == "angle"
+        if is_named:
+            mailboxes.append(read_named_mailbox(pending, entry))
             pending.clear()
-        elif addresses := find_bare_addresses(entry):
-            flush_pending()
-            mailboxes.extend(Mailbox("", address) for address in addresses)
+        elif bare := read_bare_mailboxes(entry):
+            mailboxes.extend([*read_leftovers(pending), *bare])
+            pending.clear()
+        elif follows_address:
+            mailboxes.extend(one for one in read_leftovers(entry) if MISTYPED_ADDRESS.fullmatch(one.address))
         elif any(kind in ("word", "quoted", "encoded") and text != " " for kind, text in entry):
             pending.extend(entry)
-    flush_pending()
-    return mailboxes
+        follows_address = is_named
+
+    # Words on their own, such as `Subscribers`, stand for the recipients in another header.
+    leftovers = [one for one in read_leftovers(pending) if mailboxes or is_address(one.address)]
+    return [one for one in [*mailboxes, *leftovers] if one.address]
 
 
 def is_well_formed(value: str) -> bool:
@@ -112,12 +137,13 @@ def is_well_formed(value: str) -> bool:
 
 
 def format_mailbox(name: str, address: str) -> str:
-    if not name:
-        return address
+    return f"{format_name(name)} <{address}>" if name else address
+
+
+def format_name(name: str) -> str:
     # In quotes, encoded words would not be decoded.
     parts = (part.strip(" ") for part in re.split(f"({ENCODED_WORD})", name))
-    words = [part if re.fullmatch(ENCODED_WORD, part) else quote(part) for part in parts if part]
-    return " ".join([*words, f"<{address}>"])
+    return " ".join(part if re.fullmatch(ENCODED_WORD, part) else quote(part) for part in parts if part)
 
 
 def quote(text: str) -> str:

@@ -21,9 +21,8 @@ TEMPORARY_FAILURE = 16
 PERMANENT_FAILURE = 35
 PERMANENT_FLAG = 32
 
-# The replies of RFC 4954, and Microsoft's 5.7.30 for passwords that are switched off. nullmailer takes them as final
-# after AUTH LOGIN.
-REFUSED_LOGIN = re.compile(r"53[0458]\b|5\d\d[ -]5\.7\.(?:8|9|30)\b|5\d\d.*(?:credentials|authentication failed)", re.I)
+# A login that is refused only in reply to the mail: RFC 4954's 530, and Microsoft's code for disabled passwords.
+LATE_LOGIN_REFUSAL = re.compile(r"530\b|5\d\d[ -]5\.7\.30\b")
 INVALID_ADDRESS = "Not a valid mail address"
 
 
@@ -39,30 +38,41 @@ def read_recipients() -> list[str]:
 
 
 def run_smtp_client(options: bytes) -> tuple[int, str]:
-    for port in re.findall(rb"^port=(\d+)$", options, re.MULTILINE):
-        write_log(f"Relay port: {port.decode()}")
     pipe = subprocess.PIPE
     with subprocess.Popen([SMTP_CLIENT], stdin=pipe, stdout=pipe, pass_fds=[MAIL_DESCRIPTOR]) as client:
         # After its timeout, nullmailer ends only this process. A client that went on could send the mail twice.
         signal.signal(signal.SIGTERM, lambda *_: client.kill())
         output, _ = client.communicate(options)
-    status = client.returncode if client.returncode >= 0 else TEMPORARY_FAILURE
-    return status, output.decode(errors="replace").strip()
+    if client.returncode < 0:
+        return TEMPORARY_FAILURE, "timed out"
+    return client.returncode, output.decode(errors="replace").strip()
 
 
-def deliver(options: bytes) -> tuple[int, str]:
+def has_logged_in() -> bool:
+    """The client shares this descriptor, and reads the mail only after its login. Relays' words differ too much."""
+    return os.lseek(MAIL_DESCRIPTOR, 0, os.SEEK_CUR) > 0
+
+
+def send_to_relay(options: bytes) -> tuple[int, str]:
+    port = "".join(re.findall(r"^port=(\d+)$", options.decode(errors="replace"), re.MULTILINE))
+    write_log(f"Relay port: {port}")
+    status, reply = run_smtp_client(options)
+    if status & PERMANENT_FLAG and (not has_logged_in() or LATE_LOGIN_REFUSAL.match(reply)):
+        status = TEMPORARY_FAILURE
+    return status, reply if reply[:3].isdigit() else f"{reply} (port {port})".strip()
+
+
+def deliver(name: str, options: bytes) -> tuple[int, str]:
     """Returns the exit code and the reply."""
     recipients = read_recipients()
+    # An earlier version has queued it. `queue_mail.py` takes it back when it starts, and divides it.
+    if spool.is_mail(name) and len(recipients) > 1:
+        return TEMPORARY_FAILURE, ""
     # `message.py` puts invalid addresses in parentheses.
-    if len(recipients) == 1 and recipients[0].startswith("("):
+    if any(recipient.startswith("(") for recipient in recipients):
         write_log(f"smtp: Failed: {INVALID_ADDRESS}")
         return PERMANENT_FAILURE, INVALID_ADDRESS
-
-    status, reply = run_smtp_client(options)
-    is_about_mail = reply.startswith("5") and not REFUSED_LOGIN.match(reply)
-    if status & PERMANENT_FLAG and not is_about_mail:
-        return TEMPORARY_FAILURE, reply
-    return status, reply
+    return send_to_relay(options)
 
 
 def save_reply(name: str, status: int, reply: str) -> None:
@@ -75,8 +85,9 @@ def save_reply(name: str, status: int, reply: str) -> None:
 
 
 def main() -> int:
+    os.umask(0o077)
     name = os.path.basename(os.readlink(f"/proc/self/fd/{MAIL_DESCRIPTOR}"))
-    status, reply = deliver(sys.stdin.buffer.read())
+    status, reply = deliver(name, sys.stdin.buffer.read())
     if spool.is_mail(name):
         save_reply(name, status, reply)
     with suppress(OSError):

@@ -4,7 +4,7 @@ import unicodedata
 from email.utils import formatdate, make_msgid
 from typing import TypedDict
 
-from addresses import ADDRESS, FULL_ADDRESS, Mailbox, format_mailbox, is_well_formed, read_mailboxes
+from addresses import ADDRESS, FULL_ADDRESS, Mailbox, format_mailbox, format_name, is_well_formed, read_mailboxes
 from headers import Header, create_header, read_values, split_headers
 from long_lines import LONG_LINE, shorten_lines
 
@@ -38,11 +38,12 @@ def list_recipients(values: list[str]) -> list[str]:
     mailboxes = [mailbox for value in values for mailbox in read_mailboxes(value)]
     if not mailboxes:
         raise Refusal("it has no recipient with a mail address")
-    for name, address, is_ambiguous in mailboxes:
+    for name, address, is_ambiguous, _ in mailboxes:
         if is_ambiguous:
             raise Refusal(f"{name[:100]!a} before <{ascii(address[:100])[1:-1]}> needs a comma after it, or quotes")
 
-    recipients = [to_ascii_address(address) or escape_address(address) for _, address, _ in mailboxes]
+    addresses = [address for mailbox in mailboxes for address in (*mailbox.mistyped, mailbox.address)]
+    recipients = [to_ascii_address(address) or escape_address(address) for address in addresses]
     if not any(map(ADDRESS.fullmatch, recipients)):
         raise Refusal(f"{mailboxes[0].address[:100]!a} is not a mail address")
     return list({address.lower(): address for address in recipients}.values())
@@ -62,7 +63,8 @@ def is_own(address: str, site: Site) -> bool:
 def choose_author(headers: list[Header], site: Site) -> tuple[str, list[Header]]:
     """Returns the address for `From`, and the headers that replace the site's `From`."""
     values = read_values(headers, "from")
-    authors = [mailbox for value in values for mailbox in read_mailboxes(value)]
+    mailboxes = [mailbox for value in values for mailbox in read_mailboxes(value)]
+    authors = [mailbox for mailbox in mailboxes if "@" in mailbox.address] or mailboxes
     author = authors[0] if len(authors) == 1 else Mailbox("", "")
     # Readers would take an address in the name for the author's.
     name = "" if FULL_ADDRESS.search(author.name) else author.name
@@ -74,7 +76,7 @@ def choose_author(headers: list[Header], site: Site) -> tuple[str, list[Header]]
 
     # A contact form writes as the visitor, whose domain would have the mail rejected. Answers still go there.
     replacements = [create_header("From", format_mailbox(name, site["from"]))]
-    if authors and not read_values(headers, "reply-to"):
+    if any(to_ascii_address(one.address) for one in authors) and not read_values(headers, "reply-to"):
         replacements.append(repair_addresses(("reply-to", f"Reply-To:{values[0]}")))
     return site["from"], replacements
 
@@ -89,13 +91,20 @@ def choose_sender(options: list[str], author: str, site: Site) -> str:
     return next((one for one in wanted if ADDRESS.fullmatch(one) and read_domain(one) in domains), site["from"])
 
 
+def format_entry(mailbox: Mailbox) -> str:
+    """What is no address becomes the name of an empty group, since a relay may refuse a malformed header for all."""
+    address = to_ascii_address(mailbox.address)
+    if address is not None:
+        return format_mailbox(mailbox.name, address)
+    return f"{format_name(f'{mailbox.name} {mailbox.address}')} :;"
+
+
 def repair_addresses(header: Header) -> Header:
     """Writes a malformed or overlong list of addresses anew, with its names in quotes."""
     title, _, value = header[1].partition(":")
     if is_well_formed(value) and not LONG_LINE.search(header[1]):
         return header
-    mailboxes = read_mailboxes(value)
-    entries = [format_mailbox(name, to_ascii_address(address) or address) for name, address, _ in mailboxes]
+    entries = [format_entry(mailbox) for mailbox in read_mailboxes(value)]
     return create_header(title, ",\n ".join(entries)) if entries else header
 
 
@@ -112,7 +121,8 @@ def prepare_mail(site: Site, arguments: list[str], message: bytes) -> bytes:
         raise Refusal("it has too many recipients")
 
     options = [word for word in arguments if word.startswith("-") and "@" not in word]
-    named = [word for word in arguments if word not in options]
+    # An argument is a recipient even if it is only a word, such as `root`.
+    named = [word if read_mailboxes(word) else f"<{word}>" for word in arguments if word not in options]
     written = read_values(headers, "to", "cc", "bcc") if "-t" in options or not named else []
     recipients = list_recipients([*named, *written])
 

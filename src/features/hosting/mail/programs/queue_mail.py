@@ -25,8 +25,10 @@ KEPT_DAYS = {"captured": 14, "deleted": 7, "refused": 30}
 # nullmailer sends one mail after the other, so it gets two of each site at a time: nobody waits behind another site's newsletter. One that
 # the relay puts off for a minute makes room for the next, up to twenty.
 WINDOW, PATIENCE_SECONDS, MOST_SENDING = 2, 60, 20
-# A reply that defers one recipient, such as a full mailbox (RFC 3463). That mail does not count, so it delays no other.
+# A reply that defers one recipient, such as a full mailbox (RFC 3463). Such mails leave room for others, but only up to
+# a limit for each site, because nullmailer tries all of them again whenever it gets a new one.
 DEFERRED_RECIPIENT = re.compile(r"450\b|4\d\d[ -]4\.[12]\.")
+MAX_DEFERRED = 50
 
 arrived = threading.Event()
 # How many mails of each site lie here, roughly; and how many of them may be read into memory at once.
@@ -121,9 +123,10 @@ def admit_mails(key, names):
 
 def feed_nullmailer():
     """Returns whether it has got a mail."""
-    sending, recent = Counter(), Counter()
+    sending, recent, deferred = Counter(), Counter(), Counter()
     for name in spool.list_mails("sending"):
-        if DEFERRED_RECIPIENT.match(spool.read_reply(name) or ""):
+        if deferred[spool.site_of(name)] < MAX_DEFERRED and DEFERRED_RECIPIENT.match(spool.read_reply(name) or ""):
+            deferred[spool.site_of(name)] += 1
             continue
         try:
             recent[spool.site_of(name)] += time.time() - os.stat(spool.path_of("sending", name)).st_mtime < PATIENCE_SECONDS
@@ -143,21 +146,12 @@ def feed_nullmailer():
     return is_fed
 
 
-def find_undivided_mails() -> set[str]:
-    """Returns the mails with several recipients that an earlier version has given to nullmailer."""
-    names = set()
+def take_back_undivided_mails() -> None:
+    """An earlier version gave nullmailer all recipients of a mail at once. `deliver.py` leaves such mails alone."""
     for name in spool.list_mails("sending"):
-        with suppress(OSError):
+        with suppress(FileNotFoundError):
             if len(spool.split_mail(spool.read_mail("sending", name))[0]) > 1:
-                names.add(name)
-    return names
-
-
-def retry_undivided_mails(names: set[str]) -> None:
-    """If the relay refuses one of their recipients, nobody has got the mail, so each gets an attempt of their own."""
-    for name in [name for name in names if os.path.exists(spool.path_of("refused", name))]:
-        spool.move_mail(name, "refused", "waiting")
-        names.remove(name)
+                spool.move_mail(name, "sending", "waiting")
 
 
 def remove_old_replies() -> None:
@@ -200,7 +194,7 @@ def tidy():
 
 def main():
     threading.Thread(target=listen, daemon=True).start()
-    undivided = find_undivided_mails()
+    take_back_undivided_mails()
     tidied = fed = -60.0
     while True:
         arrived.clear()
@@ -214,7 +208,6 @@ def main():
             new = spool.list_mails("new") if is_shared else []
             for key in {spool.site_of(name) for name in new}:
                 admit_mails(key, [name for name in new if spool.site_of(name) == key])
-            retry_undivided_mails(undivided)
             if SETTINGS["hasRelay"] and feed_nullmailer():
                 fed = time.monotonic()
         except OSError as error:

@@ -115,10 +115,14 @@ export class MailNode {
     this.#start(["sh", "-c", `exec ${send} >>/var/spool/nonet-mail/relay.log 2>&1`]);
   }
 
-  async start(): Promise<this> {
-    this.startNullmailer();
+  async startQueue(): Promise<void> {
     const queue = ["python3", "-ISc", withSocket, ...this.commandOf("nonet-mail.service")];
     await ready(this.#start(["setpriv", "--pdeathsig", "KILL", ...queue]));
+  }
+
+  async start(): Promise<this> {
+    this.startNullmailer();
+    await this.startQueue();
     return this;
   }
 

@@ -146,6 +146,12 @@ export const inputs: readonly Input[] = [
   { name: "another address in a comment", text: to(`${ann} (was ${bob})`) },
   { name: "an at sign in a name", text: to(`Ann@Work <${ann}>`) },
   { name: "a quoted local part", text: to('"ann miller"@people.test'), to: ['"ann miller"@people.test'] },
+  { name: "markup in a name", text: to(`<b>Ann</b> <${ann}>`) },
+  {
+    name: "a word for the recipients in Bcc",
+    text: `To: Subscribers\nBcc: ${ann}\n\nText\n`,
+    has: ["To: Subscribers\r"],
+  },
   { name: "a group", text: to(`Team: ${ann}, ${bob};`), to: [ann, bob], has: [`To: Team: ${ann}, ${bob};`] },
   {
     name: "dots doubled without -i",
@@ -169,6 +175,16 @@ export const inputs: readonly Input[] = [
     name: "a comma in the sender's name",
     text: mail("From: Meier, Sons & Co <info@shop.example.com>"),
     has: ['From: "Meier, Sons & Co" <info@shop.example.com>'],
+  },
+  {
+    name: "words after the sender's address",
+    text: mail("From: Shop <info@shop.example.com> Team, Berlin"),
+    has: ['From: "Shop" <info@shop.example.com>'],
+  },
+  {
+    name: "a visitor's name in a comment",
+    text: mail("From: vera@else.test (Vera)"),
+    has: ['From: "Vera" <noreply@shop.example.com>'],
   },
   {
     name: "a sender in a subdomain",

@@ -30,13 +30,15 @@ describe.runIf(canRun)("what sites hand to sendmail", () => {
     }
   });
 
-  test("by SMTP keeps its dots, and goes to the recipients of the envelope only", async () => {
+  test("by SMTP keeps its dots, and goes to the valid recipients of the envelope only", async () => {
     const { relay, start } = await openCluster();
     const web = await start("web1");
     const lines = [
       "EHLO [127.0.0.1]",
       "MAIL FROM:<a@shop.example.com>",
+      "RCPT TO:<vera@else>",
       `RCPT TO:<${ann}>`,
+      "RCPT TO:<root>",
       "DATA",
       "To: bob@people.test",
       "",
@@ -48,7 +50,8 @@ describe.runIf(canRun)("what sites hand to sendmail", () => {
       "",
     ];
     const { out } = await web.sendmail("shop", lines.join("\r\n"), ["-bs"]);
-    expect(out.match(/^\d+/gm)).toEqual(["220", "250", "250", "250", "354", "250", "250", "221"]);
+    expect(out.match(/^\d+/gm)).toEqual(["220", "250", "250", "250", "250", "250", "354", "250", "250", "221"]);
+    await expect.poll(web.counts).toEqual({ "shop refused": 2 });
     await expect
       .poll(() => relay.mails)
       .toMatchObject([

@@ -16,6 +16,9 @@ describe.runIf(canRun)("the way to the relay", () => {
     const web = await start("web1");
     await web.send("shop", numbered("Order", 6));
     await expect.poll(web.refusal).toMatch(new RegExp(`connect.*port ${relay.port}`, "i"));
+    await expect
+      .poll(() => web.read(queuedMails("shop")))
+      .toContainEqual(expect.objectContaining({ reply: `Connect failed (port ${relay.port})` }));
     await web.kill();
     await relay.setMode("later");
     await web.start();
@@ -59,7 +62,7 @@ describe.runIf(canRun)("the way to the relay", () => {
     const web = await start("web1");
     relay.setPassword("another");
     await web.send("shop", ["Reset"]);
-    for (const name of ["microsoft365", "microsoft365WithoutPasswords", "gmail", "ses"] as const) {
+    for (const name of ["microsoft365", "microsoft365WithoutPasswords", "nonstandard", "gmail", "ses"] as const) {
       const service: Service = services[name];
       const reply = (service.disabledLoginReply ?? service.wrongPasswordReply).replaceAll("\r", "");
       relay.setService(name);
