@@ -17,10 +17,11 @@ MISTYPED_ADDRESS = re.compile(r"[a-z][^ ]*\.[a-z]{2,}")
 
 QUOTED = r'"(?:[^"\\]|\\.){0,1000}"'
 ENCODED_WORD = r"=\?[\w-]+\?[QqBb]\?[^? ]*\?="
+INNER_COMMENT = r"(?>\([^()@]*\)|(?<![:;-])\([^()<>,;]*\))"
 # A quote or parenthesis that may be stray, as in `5" disk` or `:(`, is plain text, so that it hides no address.
 TOKEN = re.compile(
     rf"""(?P<quoted>{QUOTED}(?=[ <(,;:]|$))
-    |(?P<comment>\([^()@]*\)|(?<![:;-])\([^()<>,;]*\))
+    |(?P<comment>\((?:[^()@]|{INNER_COMMENT})*\)|(?<![:;-])\((?:[^()<>,;]|{INNER_COMMENT})*\))
     |(?P<encoded>{ENCODED_WORD})
     |(?P<angle><[^<>]*>)
     |(?P<separator>[,;])

@@ -12,6 +12,11 @@ Site = TypedDict("Site", {"from": str, "domains": list[str]})
 
 # Reading addresses takes much more memory than their text. This is enough for 10,000 of them.
 MAX_ADDRESS_BYTES = 2**19
+# Spaces and marks that people copy along with an address.
+INVISIBLE_CHARACTERS = "\xa0\u200b\u200c\u200d\u200e\u200f\u202a\u202c\u202d\u202f\u2060\u3000\ufeff"
+
+RECIPIENT_HEADERS = ("to", "cc", "bcc")
+RESENT_HEADERS = ("resent-to", "resent-cc", "resent-bcc")
 
 
 class Refusal(Exception):
@@ -20,7 +25,8 @@ class Refusal(Exception):
 
 def to_ascii_address(address: str) -> str | None:
     """Returns the address as SMTP needs it, or nothing if it is invalid."""
-    local, _, domain = address.encode("latin-1", "replace").decode(errors="replace").rpartition("@")
+    text = address.encode("latin-1", "replace").decode(errors="replace")
+    local, _, domain = text.strip(INVISIBLE_CHARACTERS).rpartition("@")
     # Python's "idna" knows only the rules of 2003, which turn a sharp s into "ss", and so into somebody else's domain.
     labels = unicodedata.normalize("NFKC", domain[:300]).lower().rstrip(".").split(".")
     ascii_labels = (label if label.isascii() else f"xn--{label.encode('punycode').decode()}" for label in labels)
@@ -69,10 +75,11 @@ def choose_author(headers: list[Header], site: Site) -> tuple[str, list[Header]]
     # Readers would take an address in the name for the author's.
     name = "" if FULL_ADDRESS.search(author.name) else author.name
 
-    if len(values) == 1 and is_own(author.address, site):
-        if is_well_formed(values[0]) and not values[0].rstrip().endswith(";"):
-            return author.address, [("from", f"From:{values[0]}")]
-        return author.address, [create_header("From", format_mailbox(name, author.address))]
+    address = to_ascii_address(author.address) or ""
+    if len(values) == 1 and is_own(address, site):
+        if author.address.isascii() and is_well_formed(values[0]) and not values[0].rstrip().endswith(";"):
+            return address, [("from", f"From:{values[0]}")]
+        return address, [create_header("From", format_mailbox(name, address))]
 
     # A contact form writes as the visitor, whose domain would have the mail rejected. Answers still go there.
     replacements = [create_header("From", format_mailbox(name, site["from"]))]
@@ -100,11 +107,12 @@ def format_entry(mailbox: Mailbox) -> str:
 
 
 def repair_addresses(header: Header) -> Header:
-    """Writes a malformed or overlong list of addresses anew, with its names in quotes."""
+    """Writes a malformed or overlong list of addresses anew, with names in quotes and addresses in ASCII."""
     title, _, value = header[1].partition(":")
-    if is_well_formed(value) and not LONG_LINE.search(header[1]):
+    mailboxes = read_mailboxes(value)
+    if is_well_formed(value) and not LONG_LINE.search(header[1]) and all(one.address.isascii() for one in mailboxes):
         return header
-    entries = [format_entry(mailbox) for mailbox in read_mailboxes(value)]
+    entries = [format_entry(mailbox) for mailbox in mailboxes]
     return create_header(title, ",\n ".join(entries)) if entries else header
 
 
@@ -117,20 +125,21 @@ def prepare_mail(site: Site, arguments: list[str], message: bytes) -> bytes:
     # Relays refuse a CR on its own. In a header, which may hold a visitor's words, it must not begin another one.
     headers = [(name, line.replace("\r", " ")) for name, line in headers]
     body = body.replace("\r", "\n")
-    if sum(map(len, read_values(headers, "from", "reply-to", "to", "cc", "bcc"))) > MAX_ADDRESS_BYTES:
+    if sum(map(len, read_values(headers, "from", "reply-to", *RECIPIENT_HEADERS, *RESENT_HEADERS))) > MAX_ADDRESS_BYTES:
         raise Refusal("it has too many recipients")
 
     options = [word for word in arguments if word.startswith("-") and "@" not in word]
     # An argument is a recipient even if it is only a word, such as `root`.
     named = [word if read_mailboxes(word) else f"<{word}>" for word in arguments if word not in options]
-    written = read_values(headers, "to", "cc", "bcc") if "-t" in options or not named else []
-    recipients = list_recipients([*named, *written])
+    # The original recipients of a mail that is sent on have got it already (RFC 5322, section 3.6.6).
+    written = read_values(headers, *RESENT_HEADERS) or read_values(headers, *RECIPIENT_HEADERS)
+    recipients = list_recipients([*named, *written] if "-t" in options or not named else named)
 
     author, outgoing = choose_author(headers, site)
     for header in headers:
-        if header[0] in ("to", "cc", "reply-to"):
+        if header[0] in ("to", "cc", "reply-to", "resent-to", "resent-cc"):
             outgoing.append(repair_addresses(header))
-        elif header[0] not in ("from", "bcc", "sender", "return-path"):
+        elif header[0] not in ("from", "bcc", "resent-bcc", "sender", "return-path"):
             outgoing.append(header)
     if not read_values(headers, "date"):
         outgoing.append(create_header("Date", formatdate()))

@@ -128,7 +128,15 @@ export const inputs: readonly Input[] = [
   { name: "raw umlauts in a name", text: to(`Änne Müller <${ann}>`) },
   { name: "an encoded comma", text: to(`=?UTF-8?Q?M=C3=BCller=2C_Ann?= <${ann}>`) },
   { name: "plus and apostrophe", text: to("o'neil+shop@people.test"), to: ["o'neil+shop@people.test"] },
-  { name: "IDN", text: to("ann@bücher.test"), to: ["ann@xn--bcher-kva.test"] },
+  { name: "IDN", text: to("ann@bücher.test"), to: ["ann@xn--bcher-kva.test"], has: ["To: ann@xn--bcher-kva.test"] },
+  { name: "invisible characters around addresses", text: to(`${ann}\u200B,\u00A0${bob}`), to: [ann, bob] },
+  { name: "nested comments", text: to(`${ann} (Lee, Ann (was ${bob})), (was ${bob} (gone)) ${ann}`) },
+  {
+    name: "a mail that is sent on",
+    text: `Resent-To: ${ann}\nResent-Bcc: ${bob}\n${to("vera@people.test")}`,
+    to: [ann, bob],
+    lacks: [bob],
+  },
   { name: "IDN with a sharp s", text: to("ann@Straße.test"), to: ["ann@xn--strae-oqa.test"] },
   {
     name: "smileys in names",
