@@ -25,6 +25,10 @@ KEPT_DAYS = {"captured": 14, "deleted": 7, "refused": 30}
 # nullmailer sends one mail after the other, so it gets two of each site at a time: nobody waits behind another site's newsletter. One that
 # the relay puts off for a minute makes room for the next, up to twenty.
 WINDOW, PATIENCE_SECONDS, MOST_SENDING = 2, 60, 20
+# A reply that defers one recipient, such as a full mailbox (RFC 3463). Such mails leave room for others, but only up to
+# a limit for each site, because nullmailer tries all of them again whenever it gets a new one.
+DEFERRED_RECIPIENT = re.compile(r"450\b|4\d\d[ -]4\.[12]\.")
+MAX_DEFERRED = 50
 
 arrived = threading.Event()
 # How many mails of each site lie here, roughly; and how many of them may be read into memory at once.
@@ -119,8 +123,11 @@ def admit_mails(key, names):
 
 def feed_nullmailer():
     """Returns whether it has got a mail."""
-    sending, recent = Counter(), Counter()
+    sending, recent, deferred = Counter(), Counter(), Counter()
     for name in spool.list_mails("sending"):
+        if deferred[spool.site_of(name)] < MAX_DEFERRED and DEFERRED_RECIPIENT.match(spool.read_reply(name) or ""):
+            deferred[spool.site_of(name)] += 1
+            continue
         try:
             recent[spool.site_of(name)] += time.time() - os.stat(spool.path_of("sending", name)).st_mtime < PATIENCE_SECONDS
             sending[spool.site_of(name)] += 1
@@ -129,14 +136,33 @@ def feed_nullmailer():
     is_fed = False
     for name in spool.list_mails("waiting"):
         key = spool.site_of(name)
-        if recent[key] < WINDOW and sending[key] < MOST_SENDING:
-            spool.move_mail(name, "waiting", "sending")
+        while recent[key] < WINDOW and sending[key] < MOST_SENDING and os.path.exists(spool.path_of("waiting", name)):
+            spool.move_mail(spool.detach_recipient(name), "waiting", "sending")
             recent[key] += 1
             sending[key] += 1
             is_fed = True
     if is_fed:
         spool.wake_nullmailer()
     return is_fed
+
+
+def take_back_undivided_mails() -> None:
+    """An earlier version gave nullmailer all recipients of a mail at once. `deliver.py` leaves such mails alone."""
+    for name in spool.list_mails("sending"):
+        with suppress(FileNotFoundError):
+            if len(spool.split_mail(spool.read_mail("sending", name))[0]) > 1:
+                spool.move_mail(name, "sending", "waiting")
+
+
+def remove_old_replies() -> None:
+    mails = {name for state in spool.FOLDERS for name in spool.list_mails(state)}
+    for entry in spool.list_files("refused"):
+        kind, _, name = entry.partition("-")
+        if kind == spool.REPLY and name not in mails:
+            with suppress(FileNotFoundError):
+                # A newer one may belong to a mail that changed its state during the listing.
+                if time.time() - os.stat(spool.path_of_reply(name)).st_mtime > 3600:
+                    os.remove(spool.path_of_reply(name))
 
 
 def adopt_mails():
@@ -158,6 +184,7 @@ def tidy():
     for name in spool.list_files("refused"):
         if re.fullmatch(r"\d+\.\d+", name):
             os.remove(spool.path_of("refused", name))
+    remove_old_replies()
     if os.path.exists(spool.RELAY_LOG) and os.path.getsize(spool.RELAY_LOG) > 2**20:
         os.truncate(spool.RELAY_LOG, 0)
     kept.clear()
@@ -167,6 +194,7 @@ def tidy():
 
 def main():
     threading.Thread(target=listen, daemon=True).start()
+    take_back_undivided_mails()
     tidied = fed = -60.0
     while True:
         arrived.clear()
