@@ -1,4 +1,4 @@
-import type { Service } from "./services.ts";
+import type { MailService } from "./services.ts";
 
 export type Mode = "up" | "off" | "later" | "hang";
 
@@ -18,7 +18,7 @@ export interface Account {
   readonly logins: string[];
   /** Replies to `RCPT` for addresses that are not accepted. */
   readonly recipientReplies: Map<string, string>;
-  service: Service;
+  service: MailService;
   password: string;
   mode: Mode;
 }

@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { createSecureContext, type SecureContext, TLSSocket } from "node:tls";
 import { selfSigned } from "./certificate.ts";
 import { type Account, Dialogue, GOODBYE, type Mail, type Mode, MOST_BYTES, READY_FOR_TLS } from "./dialogue.ts";
-import { type ServiceName, services } from "./services.ts";
+import { type MailServiceName, mailServices } from "./services.ts";
 
 export interface RelayOptions {
   readonly host: string;
@@ -27,7 +27,7 @@ export interface Relay {
   /** Replies to `RCPT` for addresses that it is not to accept. */
   readonly recipientReplies: Map<string, string>;
   /** Answers as that mail service from now on, on the same port. */
-  setService(name: ServiceName): void;
+  setService(name: MailServiceName): void;
   /** `off` ends all connections, and so does the end of `hang`. */
   setMode(mode: Mode): Promise<void>;
   setPassword(password: string): void;
@@ -84,7 +84,7 @@ export async function startRelay({ host, port: wanted, user, password, domains }
     mails: [],
     logins: [],
     recipientReplies: new Map(),
-    service: services.generic,
+    service: mailServices.generic,
     mode: "up",
   };
   const shared: Shared = { account, secureContext: createSecureContext(pair), refusals: [] };
@@ -113,7 +113,7 @@ export async function startRelay({ host, port: wanted, user, password, domains }
     refusals: shared.refusals,
     recipientReplies: account.recipientReplies,
     setService: (name) => {
-      account.service = services[name];
+      account.service = mailServices[name];
     },
     setMode,
     setPassword: (changed) => {

@@ -1,5 +1,5 @@
 /** How mail services differ. The README names the sources. */
-export interface Service {
+export interface MailService {
   readonly ports: readonly number[];
   readonly authMethods: readonly ("PLAIN" | "LOGIN")[];
   readonly wrongPasswordReply: string;
@@ -9,13 +9,13 @@ export interface Service {
   readonly emptySenderReply?: string;
 }
 
-const microsoft365: Service = {
+const microsoft365: MailService = {
   ports: [25, 587],
   authMethods: ["LOGIN"],
   wrongPasswordReply: "535 5.7.139 Authentication unsuccessful, the user credentials were incorrect.",
 };
 
-export const services = {
+export const mailServices = {
   generic: {
     ports: [25, 465, 587, 2525],
     authMethods: ["PLAIN", "LOGIN"],
@@ -42,6 +42,6 @@ export const services = {
     ...microsoft365,
     disabledLoginReply: "550 5.7.30 Basic authentication is not supported for Client Submission.",
   },
-} satisfies Record<string, Service>;
+} satisfies Record<string, MailService>;
 
-export type ServiceName = keyof typeof services;
+export type MailServiceName = keyof typeof mailServices;

@@ -1,7 +1,7 @@
 // @module-tag full
 import { describe, expect, test } from "vitest";
 import { selfSigned } from "../../../../../packages/fake-relay/src/certificate.ts";
-import { type Service, services } from "../../../../../packages/fake-relay/src/services.ts";
+import { type MailService, mailServices } from "../../../../../packages/fake-relay/src/services.ts";
 import { explainRefusal } from "../../../../../src/features/hosting/mail/checks/alerts.ts";
 import { mailCount, mailOutcome, queuedMails } from "../../../../../src/features/hosting/mail/ops/mail.ts";
 import { canRun, expectDelivered, numbered, openCluster, rightPassword } from "./harness.ts";
@@ -63,7 +63,7 @@ describe.runIf(canRun)("the way to the relay", () => {
     relay.setPassword("another");
     await web.send("shop", ["Reset"]);
     for (const name of ["microsoft365", "microsoft365WithoutPasswords", "nonstandard", "gmail", "ses"] as const) {
-      const service: Service = services[name];
+      const service: MailService = mailServices[name];
       const reply = (service.disabledLoginReply ?? service.wrongPasswordReply).replaceAll("\r", "");
       relay.setService(name);
       await expect.poll(() => web.read(queuedMails("shop"))).toMatchObject([{ state: "waiting", reply }]);
