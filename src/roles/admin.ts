@@ -1,4 +1,5 @@
 import { alarmMailStages } from "../features/hosting/mail/desired/mail.ts";
+import { availabilityStages } from "../features/hosting/availability/desired/availability.ts";
 import type { Cluster, Node } from "../core/cluster/cluster.ts";
 import type { Stage } from "../core/cluster/converge.ts";
 import { desiredItem } from "../core/cluster/operation.ts";
@@ -126,7 +127,7 @@ export function monitoringStages(cluster: Cluster): Stage[] {
   ];
 }
 
-/** The admin node: quorum server of all pairs, their way to fence, and Nagios. */
+/** The admin node: quorum server of all pairs, their way to fence, Nagios, and the availability checks. */
 export function adminStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
   const database = qnetdDatabase(secrets);
   return [
@@ -134,6 +135,7 @@ export function adminStages(cluster: Cluster, node: Node, secrets: ClusterSecret
     { name: "quorum server", items: [unitItem("corosync-qnetd.service", { watch: [database.directory] })] },
     ...fencingServiceStages(cluster, secrets),
     ...monitoringStages(cluster),
+    ...availabilityStages(cluster, secrets),
     ...alarmMailStages(cluster, node, secrets),
   ];
 }

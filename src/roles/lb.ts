@@ -15,6 +15,7 @@ import { floatingAddress, vip } from "../cluster/desired/floating.ts";
 import { authority, forwardingFile, trafficFolder } from "../cluster/desired/forwarding.ts";
 import { lastResortPort } from "../cluster/desired/flows.ts";
 import { listen, nginxHead, tlsSettings, defaultCertificateFile } from "../cluster/desired/nginx.ts";
+import { pauseStateItem } from "../features/hosting/availability/desired/availability.ts";
 import { sftpProxy } from "../features/hosting/sites/desired/sftp.ts";
 import {
   balancerUnit,
@@ -86,6 +87,7 @@ export function balancerStages(cluster: Cluster, secrets: ClusterSecrets): Stage
         ...certificateItems(cluster, secrets),
         fileItem(conf, balancerConf(cluster)),
         ...trafficServerItems,
+        pauseStateItem,
       ],
     },
     { name: "balancer", items: [balancerUnit(conf, authority, trafficFolder)] },

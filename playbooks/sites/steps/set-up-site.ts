@@ -11,6 +11,7 @@ import { monitoringStages } from "../../../src/roles/admin.ts";
 import { accountStage, siteSettingsStage } from "../../../src/cluster/desired/db-accounts.ts";
 import { mountPoint } from "../../../src/cluster/desired/replicated-disk.ts";
 import { nrpeStages } from "../../../src/roles/nrpe.ts";
+import { availabilityStages } from "../../../src/features/hosting/availability/desired/availability.ts";
 import { siteQuotaStages } from "../../../src/features/hosting/sites/desired/site-quotas.ts";
 import { contentStages, webStages } from "../../../src/roles/web.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
@@ -26,7 +27,7 @@ function siteStagesOn(cluster: Cluster, node: Node, secrets: ClusterSecrets): re
     case "web":
       return [...webStages(cluster, node, secrets), ...nrpeStages(cluster, node, secrets)];
     case "admin":
-      return monitoringStages(cluster);
+      return [...monitoringStages(cluster), ...availabilityStages(cluster, secrets)];
     case "nfs":
       return siteQuotaStages(cluster.blueprint, mountPoint);
     case "lb":

@@ -9,7 +9,7 @@ import { normalizeAddress } from "./cidr.ts";
 import { corosyncName, toolsFolder } from "./corosync.ts";
 import { fencingAccess, fencingClient } from "./fencing.ts";
 import { syncModuleItems, syncPackage } from "./sync-guard.ts";
-import { serviceFile, unitPath } from "./units.ts";
+import { serviceFile, serviceSandbox, unitPath } from "./units.ts";
 
 const folder = "/etc/nonet/fencing";
 const [peers, token] = [`${folder}/peers.json`, `${folder}/token`];
@@ -33,27 +33,7 @@ const service = serviceFile(unit, {
     "StateDirectory=nonet-fencing",
     `LoadCredential=token:${token}`,
     `LoadCredential=certificate:${certificate}`,
-    "CapabilityBoundingSet=",
-    "MemoryDenyWriteExecute=yes",
-    "PrivateDevices=yes",
-    "PrivateUsers=yes",
-    "ProcSubset=pid",
-    "ProtectClock=yes",
-    "ProtectControlGroups=yes",
-    "ProtectHome=yes",
-    "ProtectHostname=yes",
-    "ProtectKernelLogs=yes",
-    "ProtectKernelModules=yes",
-    "ProtectKernelTunables=yes",
-    "ProtectProc=invisible",
-    "LockPersonality=yes",
-    "RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX",
-    "RestrictNamespaces=yes",
-    "RestrictRealtime=yes",
-    "SystemCallArchitectures=native",
-    "SystemCallFilter=@system-service",
-    "SystemCallFilter=~@privileged @resources",
-    "UMask=0077",
+    ...serviceSandbox,
   ],
 });
 

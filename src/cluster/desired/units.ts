@@ -17,6 +17,31 @@ function unitFile(unit: string, sections: Sections): DesiredItem {
 export const serviceFile = (unit: string, sections: Pick<Sections, "Unit" | "Service">): DesiredItem =>
   unitFile(unit, { ...sections, Install: ["WantedBy=multi-user.target"] });
 
+/** Settings of a service that needs only the network and its own folder. */
+export const serviceSandbox: readonly string[] = [
+  "CapabilityBoundingSet=",
+  "MemoryDenyWriteExecute=yes",
+  "PrivateDevices=yes",
+  "PrivateUsers=yes",
+  "ProcSubset=pid",
+  "ProtectClock=yes",
+  "ProtectControlGroups=yes",
+  "ProtectHome=yes",
+  "ProtectHostname=yes",
+  "ProtectKernelLogs=yes",
+  "ProtectKernelModules=yes",
+  "ProtectKernelTunables=yes",
+  "ProtectProc=invisible",
+  "LockPersonality=yes",
+  "RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX",
+  "RestrictNamespaces=yes",
+  "RestrictRealtime=yes",
+  "SystemCallArchitectures=native",
+  "SystemCallFilter=@system-service",
+  "SystemCallFilter=~@privileged @resources",
+  "UMask=0077",
+];
+
 interface ScheduledJob extends Pick<Sections, "Unit"> {
   readonly description: string;
   /** Where the timer has another one than its service. */

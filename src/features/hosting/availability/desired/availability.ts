@@ -1,0 +1,104 @@
+import { toolsFolder } from "../../../../cluster/desired/corosync.ts";
+import { trafficFolder } from "../../../../cluster/desired/forwarding.ts";
+import { serviceFile, serviceSandbox, unitPath } from "../../../../cluster/desired/units.ts";
+import { fileItem } from "../../../../cluster/ops/file.ts";
+import { directoryItem } from "../../../../cluster/ops/paths.ts";
+import { unitItem } from "../../../../cluster/ops/systemd.ts";
+import { nodesWith, type Cluster } from "../../../../core/cluster/cluster.ts";
+import type { Stage } from "../../../../core/cluster/converge.ts";
+import { readNodeProgram } from "../../../../core/cluster/node-program.ts";
+import type { ClusterSecrets } from "../../../../core/cluster/secrets.ts";
+import { flagNames, flagsFolder } from "../../traffic/ops/flag-files.ts";
+import { chooseCheckInterval, listMeasuredSites } from "../measured-sites.ts";
+import { spanFolder } from "../ops/facts/recorded-spans.ts";
+
+const programFolder = `${toolsFolder}/availability`;
+const settingsFile = "/etc/nonet/availability.json";
+const pausePath = "/.nonet/pause-state";
+
+export const availabilityUnit = "nonet-availability.service";
+
+/** Shorter than any interval, so that the checks of a site never overlap. */
+const timeoutSeconds = 8;
+
+const programs = ["check_sites.py", "span_log.py"].map((name) => ({
+  path: `${programFolder}/${name}`,
+  text: readNodeProgram(`features/hosting/availability/programs/${name}`),
+}));
+
+const service = serviceFile(availabilityUnit, {
+  Unit: [
+    "Description=Measures the availability of the sites",
+    "Wants=network-online.target",
+    "After=network-online.target",
+    "StartLimitIntervalSec=0",
+  ],
+  Service: [
+    `ExecStart=/usr/bin/python3 -BES ${programFolder}/check_sites.py ${settingsFile} ${spanFolder}`,
+    "Restart=always",
+    "RestartSec=5",
+    "DynamicUser=yes",
+    "StateDirectory=nonet-availability",
+    ...serviceSandbox,
+  ],
+});
+
+/**
+ * Hosts that tell an outage from a failure of the admin node's own network. Linode's API is among them, because it
+ * still answers when the whole region of the cluster is gone.
+ */
+function listReferences(cluster: Cluster, { fencing }: ClusterSecrets) {
+  const balancers = nodesWith(cluster, "lb").map(({ ipv4 }) => ({ host: ipv4.address, port: 80 }));
+  if (fencing === null) return balancers;
+
+  const { hostname, port, protocol } = new URL(fencing.url);
+  const defaultPort = protocol === "https:" ? 443 : 80;
+  return [...balancers, { host: hostname, port: port === "" ? defaultPort : Number(port) }];
+}
+
+function renderSettings(cluster: Cluster, secrets: ClusterSecrets): string {
+  const sites = listMeasuredSites(cluster);
+  const settings = {
+    balancer: { host: cluster.floating.lb.address, port: 443 },
+    pause_path: pausePath,
+    references: listReferences(cluster, secrets),
+    interval_seconds: chooseCheckInterval(sites.length) / 1000,
+    timeout_seconds: timeoutSeconds,
+    sites,
+  };
+  return `${JSON.stringify(settings, null, 2)}\n`;
+}
+
+/** The service on the admin node that checks every site from outside, also while the bot is down. */
+export function availabilityStages(cluster: Cluster, secrets: ClusterSecrets): Stage[] {
+  const watch = [programFolder, settingsFile, unitPath(availabilityUnit)];
+  return [
+    {
+      name: "availability check configuration",
+      items: [
+        ...[toolsFolder, programFolder, "/etc/nonet"].map((path) => directoryItem(path)),
+        ...programs.map(({ path, text }) => fileItem(path, text)),
+        fileItem(settingsFile, renderSettings(cluster, secrets)),
+        service,
+      ],
+    },
+    { name: "availability checks", items: [unitItem(availabilityUnit, { watch })] },
+  ];
+}
+
+/** Lets the admin node ask a balancer whether a site is paused; its own requests bypass the pause. */
+export const pauseStateItem = fileItem(
+  `${trafficFolder}/server-pause-state.conf`,
+  `location = ${pausePath} {
+  access_log off;
+  if ($own = 0) {
+    return 404;
+  }
+  if (-f ${flagsFolder}/${flagNames.pause("$site")}) {
+    add_header X-Nonet-Paused 1;
+    return 204;
+  }
+  return 204;
+}
+`,
+);

@@ -1,0 +1,129 @@
+"""Durable record of the periods in which a site's checks had the same result. Written by Nonet.
+
+A span is one line of JSON: [id, site, from, to, state, detail, interval], with times in milliseconds since 1970. Finished
+spans are appended to numbered `.log` files. The file `open` holds the others as of the last save, so time after a power
+cut is covered by no span, and counts as unknown. A span may appear several times; its longest version is the valid one.
+
+Lengths come from the monotonic clock, so they stay right when the wall clock is set.
+"""
+import json
+import os
+import time
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Literal, NamedTuple
+
+# The bot copies new lines twice a minute. The limits matter only if sites flap for weeks while it is away.
+MAX_FILE_BYTES = 1_000_000
+MAX_FILES = 64
+MIN_CLOCK_STEP_SECONDS = 0.5
+
+
+class Result(NamedTuple):
+    state: Literal["up", "down", "paused"]
+    detail: str = ""
+
+
+def create_id() -> str:
+    return os.urandom(6).hex()
+
+
+@dataclass
+class Span:
+    """Times are seconds of the monotonic clock. An open span ends when the next check is due."""
+
+    site: str
+    result: Result
+    start: float
+    end: float
+    id: str = field(default_factory=create_id)
+
+
+def read_clock_offset() -> float:
+    """Wall clock minus monotonic clock. Reads again if the process was interrupted between the two."""
+    while True:
+        before = time.monotonic()
+        offset = time.time() - before
+        if time.monotonic() - before < 0.01:
+            return offset
+
+
+def write_durably(path: Path, mode: Literal["ab", "wb"], data: bytes) -> None:
+    with open(path, mode) as file:
+        file.write(data)
+        file.flush()
+        os.fsync(file.fileno())
+
+
+class SpanLog:
+    def __init__(self, folder: Path, interval: float) -> None:
+        self.folder = folder
+        self.interval = interval
+        self.offset = read_clock_offset()
+        self.open_spans: dict[str, Span] = {}
+        left_open = folder / "open"
+        if left_open.exists():
+            self.append(left_open.read_bytes())
+
+    def record(self, site: str, result: Result, started: float, next_due: float) -> None:
+        """Adds the result of a check, which holds until the next one is due."""
+        self.follow_clock()
+        span = self.open_spans.get(site)
+        if span is not None and started - span.end <= self.interval / 2:
+            if span.result == result:
+                span.end = next_due
+                return
+            span.end = max(span.start, started)
+        if span is not None:
+            self.append(self.format(span))
+        self.open_spans[site] = Span(site, result, started, next_due)
+
+    def save(self) -> None:
+        """Stores the open spans up to now."""
+        self.follow_clock()
+        draft = self.folder / "open.new"
+        write_durably(draft, "wb", b"".join(self.format(span) for span in self.open_spans.values()))
+        draft.replace(self.folder / "open")
+
+    def follow_clock(self) -> None:
+        """After a step of the wall clock, an outage moves as a whole, and so keeps its length. Uptime is split instead,
+        because it may have begun months ago, and must not cover the time that the clock skipped."""
+        offset = read_clock_offset()
+        if abs(offset - self.offset) < MIN_CLOCK_STEP_SECONDS:
+            return
+        now = time.monotonic()
+        for span in [span for span in self.open_spans.values() if span.result.state == "up"]:
+            self.append(self.format(span))
+            self.open_spans[span.site] = replace(span, start=min(span.end, now), id=create_id())
+        self.offset = offset
+
+    def format(self, span: Span) -> bytes:
+        times = [round((moment + self.offset) * 1000) for moment in (span.start, min(span.end, time.monotonic()))]
+        values = [span.id, span.site, *times, *span.result, round(self.interval * 1000)]
+        return json.dumps(values, separators=(",", ":")).encode() + b"\n"
+
+    def append(self, lines: bytes) -> None:
+        path = self.choose_file()
+        is_new = not path.exists()
+        write_durably(path, "ab", lines if is_new or ends_with_newline(path) else b"\n" + lines)
+        if is_new:
+            descriptor = os.open(self.folder, os.O_RDONLY)
+            os.fsync(descriptor)
+            os.close(descriptor)
+
+    def choose_file(self) -> Path:
+        """The random part of a name lets the bot notice that it reads from another machine than before."""
+        files = sorted(self.folder.glob("*.log"))
+        if files and files[-1].stat().st_size < MAX_FILE_BYTES:
+            return files[-1]
+        for old in files[:1 - MAX_FILES]:
+            old.unlink()
+        number = int(files[-1].name[:6]) + 1 if files else 1
+        return self.folder / f"{number:06}-{create_id()}.log"
+
+
+def ends_with_newline(path: Path) -> bool:
+    """False if a power cut has torn the last line, which must not swallow the next one."""
+    with open(path, "rb") as file:
+        file.seek(max(0, path.stat().st_size - 1))
+        return file.read(1) in (b"", b"\n")

@@ -1,0 +1,64 @@
+// @module-tag full
+import { once } from "node:events";
+import { readdirSync, writeFileSync } from "node:fs";
+import { createServer } from "node:https";
+import { join } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { recordedSpans } from "../../../../src/features/hosting/availability/ops/facts/recorded-spans.ts";
+import { flagNames } from "../../../../src/features/hosting/traffic/ops/flag-files.ts";
+import { createWebCertificate, generateSecrets } from "../../../../src/store/generate.ts";
+import { aCluster, aSite } from "../../../fixtures/cluster.ts";
+import { startBalancer } from "../../../support/balancer.ts";
+import { freePort } from "../../../support/sshd.ts";
+import { createAdminNode } from "./admin-node.ts";
+
+test("checks pass the page cache of the real nginx, see a pause, and are no visits of the site", async () => {
+  const built = aCluster({ sites: [{ ...aSite("shop"), cache: true, check: "/up?deep=1" }, aSite("blog")] });
+  const nodes = built.nodes.map((node) =>
+    node.name === "admin1" ? { ...node, ipv4: { ...node.ipv4, address: "127.0.0.1" } } : node,
+  );
+  const cluster = { ...built, nodes };
+
+  let shopStatus = 200;
+  const requests = new Set<string>();
+  const { authority } = await generateSecrets("demo", [], Date.now());
+  const { certificate, key } = await createWebCertificate(authority, Date.now());
+  const web = createServer({ cert: certificate, key: key.reveal() }, ({ method, headers, url }, response) => {
+    requests.add(`${method} ${headers.host}${url}`);
+    response.writeHead(headers.host === "shop.example.org" ? shopStatus : 302).end("page");
+  });
+  const port = await freePort();
+  await once(web.listen(port, "127.0.0.1"), "listening");
+  onTestFinished(() => void web.close().closeAllConnections());
+  const balancer = await startBalancer(cluster, [port, port], { authority });
+  let closed: Promise<void> | undefined;
+  const closeBalancer = () => (closed ??= balancer.close());
+  onTestFinished(closeBalancer);
+
+  const admin = createAdminNode(cluster, { balancer: { host: "127.0.0.1", port: balancer.https }, references: [] });
+  admin.configure({ interval_seconds: 0.1 });
+  const { child, ended } = admin.start();
+  const listResults = async (site: string) => {
+    const { spans } = await admin.read(recordedSpans(null));
+    return spans.filter((span) => span.site === site).map(({ state, detail }) => `${state} ${detail}`.trim());
+  };
+  const waitForShop = (result: string) =>
+    vi.waitFor(async () => expect(await listResults("shop")).toContain(result), { timeout: 30_000 });
+
+  await waitForShop("up");
+  // The cache would go on serving the old page.
+  shopStatus = 500;
+  await waitForShop("down status 500");
+  writeFileSync(join(balancer.folder, "gates", flagNames.pause("shop")), "Back soon");
+  await waitForShop("paused");
+
+  expect(new Set(await listResults("blog"))).toEqual(new Set(["up"]));
+  expect(requests).toContain("GET shop.example.org/up?deep=1");
+  expect([...requests].filter((request) => !request.startsWith("GET "))).toEqual([]);
+  expect(readdirSync(join(balancer.folder, "traffic-logs"))).toEqual([]);
+
+  await closeBalancer();
+  await waitForShop("down no connection");
+  child.kill("SIGTERM");
+  expect(await ended).toEqual([0, null]);
+});
