@@ -27,6 +27,11 @@ import { fileSystems } from "../../src/cluster/ops/facts/file-systems.ts";
 import { leftOut } from "../../src/cluster/ops/facts/left-out.ts";
 import { nodeTable } from "../../src/cluster/checks/consistency/node-table.ts";
 import { hostState } from "../../src/cluster/ops/facts/host.ts";
+import {
+  describeFailoverProofs,
+  FailoverProofs,
+  findFailoverProofs,
+} from "../../src/cluster/checks/failover-proofs.ts";
 
 const Health = z.object({
   rows: z.array(ConsistencyRow),
@@ -38,6 +43,8 @@ const Health = z.object({
   next: z.array(SuggestedCommand).readonly().exactOptional(),
   /** A line about backups; none where there is nothing to say. */
   backups: z.array(z.string()).default([]),
+  /** When each pair last proved that it can fail over. A run of an earlier version has none. */
+  failovers: z.object({ proofs: FailoverProofs, sentence: z.string() }).exactOptional(),
 });
 
 /** Cluster health: a line per node, and in the details what Linode, Pacemaker, the nodes and the network report. */
@@ -54,10 +61,11 @@ export const status = playbook({
     const cluster = await loadCluster(run.services, name);
     const step = { name: "look", title: `Query all nodes of ${name}`, value: Health };
     const health = await run.step(step, async (context) => {
-      const [observation, sites, backups] = await Promise.all([
+      const [observation, sites, backups, proofs] = await Promise.all([
         observeCluster(context, cluster, { disks: fileSystems, leftOut, host: hostState }),
         findFailingSites(context, cluster),
         observeValue(context, () => describeBackups(context, cluster)),
+        findFailoverProofs(run.services.runResults, name),
       ]);
       const unused = leftOutRows(observation);
       const rows = [...clusterConsistency(observation), ...diskSpaceRows(observation), ...unused, ...sites];
@@ -79,11 +87,13 @@ export const status = playbook({
         glance: nodeTable(drawing, observation.observations),
         next: isFine(all) ? [] : next,
         backups: backups.known ? backups.value : [],
+        failovers: { proofs, sentence: describeFailoverProofs(proofs, now) },
       };
       return { sentence: `${answered} of ${observation.observations.length} nodes answered.`, value };
     });
     const findings = health.rows.flatMap((row) => row.findings);
     const text = [...remainingFindings(findings), ...health.locks, ...health.backups];
+    if (health.failovers !== undefined) text.push(health.failovers.sentence);
     const ok = isFine(findings);
     const healthy = `${name} is healthy: all ${health.drawing.nodes.length} nodes are up.`;
     return {
@@ -100,6 +110,7 @@ export const status = playbook({
           verdict: summarizeFindings(own),
           findings: own.map(({ level, message }) => ({ level, message })),
         })),
+        ...(health.failovers !== undefined && { failoverProofs: health.failovers.proofs }),
       },
     };
   },

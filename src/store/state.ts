@@ -1,11 +1,13 @@
 import { domainsOf } from "../core/cluster/cluster.ts";
 import type { ClusterStore, SnapshotStore } from "../core/run/services.ts";
+import type { RunResults } from "../core/run/run-results.ts";
 import type { Secret } from "../core/util/secret.ts";
 import type { MonitorReader } from "../core/monitoring/monitoring.ts";
 import { createClusterStore, createMonitorReader, createSnapshotStore } from "./clusters.ts";
 import { readHomeId } from "./home.ts";
 import { readMasterKey } from "./key.ts";
 import { finishRekey } from "./rekey.ts";
+import { createRunResults } from "./run-results.ts";
 import { acquireProcessLock } from "./process-lock.ts";
 import { openMetricHistory, type WritableMetricHistory } from "./metric-history.ts";
 import type { Store } from "./sql/store.ts";
@@ -25,6 +27,7 @@ export interface State {
   readonly snapshots: SnapshotStore;
   readonly metricHistory: WritableMetricHistory;
   readonly monitor: MonitorReader;
+  readonly runResults: RunResults;
   readonly vault: OpenVault;
   /** Where the key that encrypts the secrets came from, for people. */
   readonly keySource: string;
@@ -61,6 +64,7 @@ export async function openState(
       snapshots: createSnapshotStore(store, now),
       metricHistory: openMetricHistory(store, now),
       monitor: createMonitorReader(store),
+      runResults: createRunResults(store),
       vault,
       keySource: key.source,
       store,

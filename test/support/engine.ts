@@ -141,6 +141,7 @@ export async function openTestEngine(
     snapshots: state.snapshots,
     metricHistory: state.metricHistory,
     monitor: state.monitor,
+    runResults: state.runResults,
     vault: state.vault,
     clock,
     portScanner: { scan: async () => null },

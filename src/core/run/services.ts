@@ -10,6 +10,7 @@ import type { SiteCertificates } from "../cluster/site-certificates.ts";
 import type { MetricHistory } from "../monitoring/metric-history.ts";
 import type { Target } from "../cluster/target.ts";
 import type { MonitorReader } from "../monitoring/monitoring.ts";
+import type { RunResults } from "./run-results.ts";
 
 /** What is valid now between the bot and a node, the newest first: two of each while they are exchanged. */
 export interface LoginKeys {
@@ -172,6 +173,7 @@ export interface Services {
   readonly snapshots: SnapshotStore;
   readonly metricHistory: MetricHistory;
   readonly monitor: MonitorReader;
+  readonly runResults: RunResults;
   readonly vault: Vault;
   readonly clock: Clock;
   readonly portScanner: PortScanner;

@@ -1,0 +1,34 @@
+import { qualifyName } from "../core/command/built-in-names.ts";
+import type { Result } from "../core/run/playbook.ts";
+import type { RunResults, StoredResult } from "../core/run/run-results.ts";
+import type { Store } from "./sql/store.ts";
+
+/** Most readers stop at the first result. */
+const pageSize = 5;
+
+const selectPage = `select id, created_at, at, json
+  from (select id, created_at from runs
+    where playbook in (?, ?) and outcome = 'done' and cluster = ? and changed > 0 and created_at < ?
+      and created_at > coalesce(
+        (select max(created_at) from runs where playbook = 'destroy' and outcome = 'done' and cluster = ?), '')
+    order by created_at desc limit ${pageSize}) as page
+  join events on run_id = id and json like '{"kind":"run.finished"%'
+  order by created_at desc`;
+
+/** Reads the results of runs from the journal, which keeps those of changes for good. */
+export function createRunResults(store: Store): RunResults {
+  return {
+    async *list(cluster, playbook): AsyncGenerator<StoredResult> {
+      let before = "9999";
+      for (;;) {
+        const rows = await store.all(selectPage, [playbook, qualifyName(playbook), cluster, before, cluster]);
+        for (const row of rows) {
+          const { result } = JSON.parse(String(row["json"])) as { readonly result: Result };
+          yield { runId: String(row["id"]), endedAt: Date.parse(String(row["at"])), result };
+          before = String(row["created_at"]);
+        }
+        if (rows.length < pageSize) return;
+      }
+    },
+  };
+}
