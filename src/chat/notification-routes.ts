@@ -12,6 +12,7 @@ import {
   type Call,
   type RoutingKey,
   type QuietHours,
+  type ReportChannel,
   type Route,
 } from "../core/monitoring/notice.ts";
 
@@ -44,11 +45,11 @@ const Then = z.strictObject({
 const Notify = z.strictObject({
   channel: Name.meta({ description: "Name of a channel from `channels`.", examples: ["ops"] }),
   on: z
-    .array(z.enum(topics))
+    .array(z.enum([...topics, "report"]))
     .min(1)
     .meta({
       description:
-        "Alerts (`watch`), failed runs (`failed`), all runs (`ended`), break-glass (`glass`), the audit log's daily hash (`audit`).",
+        "Alerts (`watch`), failed runs (`failed`), all runs (`ended`), break-glass (`glass`), the audit log's daily hash (`audit`), the [monthly report](availability.md#monthly-report) (`report`).",
       examples: [["failed", "glass", "audit", "watch"]],
     }),
   severity: z.enum(severities).default("info").describe("Minimum severity."),
@@ -57,6 +58,10 @@ const Notify = z.strictObject({
     .min(1)
     .meta({ description: "Only notices about these clusters.", examples: [["prod"]] })
     .optional(),
+  timezone: Timezone.meta({
+    description: "Time zone of the monthly report. Default: that of the bot.",
+    examples: ["Europe/Berlin"],
+  }).optional(),
   quiet: Quiet.describe("Quiet hours, during which less severe notices are held back.").optional(),
   mention: z
     .array(Name)
@@ -120,6 +125,20 @@ export function routesFor({ notify, accessConfig, chat }: NotifySettings, notice
     ...(pages ? [{ channelRef: "pagerduty", quiet: quietHoursOf(paging, notice, at), calls: [] }] : []),
     ...inChannels,
   ];
+}
+
+/** The channels that get the monthly report of a cluster, without those that have quiet hours at that time. */
+export function listReportChannels(
+  { notify, accessConfig }: NotifySettings,
+  cluster: string,
+  at: number,
+): ReportChannel[] {
+  const entries = notify.filter(
+    ({ on, clusters }) => on.includes("report") && (clusters?.some((each) => each === cluster) ?? true),
+  );
+  return entries
+    .filter(({ quiet }) => quiet === undefined || !isWithin(quiet, at))
+    .map(({ channel, timezone }) => ({ name: channel, channelRefs: channelRefsOf(accessConfig, channel), timezone }));
 }
 
 /** A notice is held back only if every matching entry does so. */

@@ -1,4 +1,6 @@
 import { joinInventory, type Cluster } from "../core/cluster/cluster.ts";
+import type { MonthlyAvailability } from "../core/monitoring/availability.ts";
+import type { ReportChannel } from "../core/monitoring/notice.ts";
 import type { Log } from "../core/util/log.ts";
 import type { Secret } from "../core/util/secret.ts";
 import type { Services } from "../core/run/services.ts";
@@ -25,6 +27,10 @@ export interface FeatureContext {
   readonly readStoreState: () => Promise<string>;
   /** The bot's store, key and configuration, encrypted with the password. */
   readonly packBot: (password: Secret<string>) => Promise<string>;
+  /** The channels that get the monthly report of a cluster, without those that have quiet hours at that time. */
+  readonly listReportChannels: (cluster: string, at: number) => readonly ReportChannel[];
+  /** Replaces the availability metrics of a cluster. */
+  readonly publishAvailability: (cluster: string, figures: readonly MonthlyAvailability[]) => void;
   /** Aborted when the bot stops. */
   readonly signal: AbortSignal;
 }

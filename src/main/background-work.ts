@@ -5,6 +5,8 @@ import type { Engine } from "../engine/engine.ts";
 import { startMonitorLoop, type MonitorHandle } from "../monitor/monitor.ts";
 import { readStateMark } from "../store/state-mark.ts";
 import type { State } from "../store/state.ts";
+import { listReportChannels } from "../chat/notification-routes.ts";
+import { createAvailabilityMetrics } from "../telemetry/availability-metrics.ts";
 import { createMonitorMetrics } from "../telemetry/monitor-metrics.ts";
 import type { Config } from "../config/config.ts";
 import type { BackgroundJob, FeatureContext } from "../features/feature.ts";
@@ -33,6 +35,8 @@ export function startBackgroundWork(
     hasChat: () => (current().chat.slack ?? current().chat.discord) !== null,
     readStoreState: () => readStoreState(state),
     packBot: (password) => packBot({ store: state.store, stateDir: current().stateDir }, process.env, password),
+    listReportChannels: (cluster, at) => listReportChannels(current(), cluster, at),
+    publishAvailability: createAvailabilityMetrics(metrics, () => services.clock.now()),
     signal: stopping.signal,
   };
   // Jobs have loops of their own, because monitoring may be off for a cluster, and waits for slow nodes and for runs.

@@ -196,9 +196,9 @@ async function openServices(
   const { linodeToken: token, linodeUrl: baseUrl } = current();
   const cloud = lazyCloud({ token, baseUrl, onCall: recordCall });
   const { close: disconnect, ...nodes } = await access(state, current, ioMetrics.roundTrip, cloud);
-  const { clusters, snapshots, metricHistory, monitor, runResults, vault } = state;
-  const services = { clusters, snapshots, metricHistory, monitor, runResults, vault, clock: systemClock, ...nodes };
-  return { services, disconnect };
+  const { clusters, snapshots, availability, metricHistory, monitor, runResults, vault } = state;
+  const stored = { clusters, snapshots, availability, metricHistory, monitor, runResults, vault };
+  return { services: { ...stored, clock: systemClock, ...nodes }, disconnect };
 }
 
 /** One persistent connection for each node. Clusters are kept apart, because their nodes have the same names. */

@@ -23,7 +23,7 @@ import {
   type AlertTransition,
 } from "../cluster/checks/alerts/alert-state.ts";
 import { checkRoleMoves, type PlannedMove } from "../cluster/checks/alerts/role-locations.ts";
-import { metricSamples, stateSamples } from "../cluster/checks/alerts/metrics.ts";
+import { metricSamples, sampleMonitoringBreak, stateSamples } from "../cluster/checks/alerts/metrics.ts";
 import { isConfirmedDown } from "../cluster/checks/alerts/unreachable.ts";
 import { checkConsistency } from "../cluster/checks/alerts/consistency.ts";
 import { queryNodes, queryOtherSources, type NodeAnswer } from "./query-nodes.ts";
@@ -116,7 +116,7 @@ export async function runCheckRound(
       ...{ cluster: name, at: now, tookMs: now - began, nodes: replies.length, silent, explainedBy, snapshot },
       ...summarizeState(context, state),
     },
-    states: stateSamples(observation),
+    states: [...stateSamples(observation), ...sampleMonitoringBreak(Object.values(before.asked), now)],
     ...toNotices(name, moves.planned, transitions, now),
   };
   return { kept, samples: [...metricSamples(observation, times), ...periodic.samples], isUnsure };

@@ -16,6 +16,7 @@ import { statusSettings } from "../cluster/desired/status-page.ts";
 import { trialName } from "../roles/trial-machine.ts";
 import { machineFacts } from "./machine-facts.ts";
 import { listeningOn, probePort, scanPorts, sourceFor, type ScanTarget } from "./ports.ts";
+import { measureSites } from "./availability.ts";
 import { backupFacts } from "./backups.ts";
 import { clusterFacts, type SimulatedFact } from "./cluster-facts.ts";
 import {
@@ -74,6 +75,8 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
           servedBy(simulated, lb).includes(node.privateIp ?? "") ? [lb.privateIp ?? ""] : [],
         )
       : [],
+  "recorded spans": (simulated, node) =>
+    measureSites(simulated, node, (url) => pages(simulated, node, { url, times: 1 })[0]?.status ?? 0),
   "left out": () => null,
   "site files since": () => 0,
   "balancer gates": (simulated, node) =>

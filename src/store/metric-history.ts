@@ -1,10 +1,12 @@
 import { createHash } from "node:crypto";
-import type {
-  MetricSeries,
-  MetricPoint,
-  MetricSample,
-  MetricHistory,
-  StateSample,
+import { pairRoles } from "../core/cluster/cluster.ts";
+import {
+  stateMetrics,
+  type MetricSeries,
+  type MetricPoint,
+  type MetricSample,
+  type MetricHistory,
+  type StateSample,
 } from "../core/monitoring/metric-history.ts";
 import type { Row, Sql, Store } from "./sql/store.ts";
 
@@ -19,6 +21,8 @@ const resolutions = [
 ] as const;
 /** Milliseconds a state sample is kept after a newer one has replaced it. */
 const stateRetentionMs = 30 * dayMs;
+/** Availability reports list the failovers of any period. */
+const permanentStates = [...pairRoles.map(stateMetrics.holder), stateMetrics.monitoringBreak];
 /** Rows written by one statement: 7 values each, of at most 32,766 that SQLite accepts. */
 const batchSize = 500;
 
@@ -110,8 +114,9 @@ export async function deleteOldMetrics(store: Store, now: number): Promise<void>
   }
   await store.run(
     `delete from words where at < ? and exists (select 1 from words as later where later.cluster = words.cluster
-       and later.metric = words.metric and later.node = words.node and later.at > words.at and later.at < ?)`,
-    [now - stateRetentionMs, now - stateRetentionMs],
+       and later.metric = words.metric and later.node = words.node and later.at > words.at and later.at < ?)
+       and metric not in (${permanentStates.map(() => "?").join(", ")})`,
+    [now - stateRetentionMs, now - stateRetentionMs, ...permanentStates],
   );
   await store.run("delete from series where not exists (select 1 from points where points.series = series.id)");
 }

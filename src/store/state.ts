@@ -3,6 +3,8 @@ import type { ClusterStore, SnapshotStore } from "../core/run/services.ts";
 import type { RunResults } from "../core/run/run-results.ts";
 import type { Secret } from "../core/util/secret.ts";
 import type { MonitorReader } from "../core/monitoring/monitoring.ts";
+import type { AvailabilityHistory } from "../core/monitoring/availability.ts";
+import { createAvailabilityHistory } from "./availability.ts";
 import { createClusterStore, createMonitorReader, createSnapshotStore } from "./clusters.ts";
 import { readHomeId } from "./home.ts";
 import { readMasterKey } from "./key.ts";
@@ -25,6 +27,7 @@ export interface StorageLocation {
 export interface State {
   readonly clusters: ClusterStore;
   readonly snapshots: SnapshotStore;
+  readonly availability: AvailabilityHistory;
   readonly metricHistory: WritableMetricHistory;
   readonly monitor: MonitorReader;
   readonly runResults: RunResults;
@@ -62,6 +65,7 @@ export async function openState(
     return {
       clusters: withSealedHostKeys(stored, vault),
       snapshots: createSnapshotStore(store, now),
+      availability: createAvailabilityHistory(store),
       metricHistory: openMetricHistory(store, now),
       monitor: createMonitorReader(store),
       runResults: createRunResults(store),

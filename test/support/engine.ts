@@ -139,6 +139,7 @@ export async function openTestEngine(
       list: async () => [...new Set([...(await state.clusters.list()), ...clusters])].toSorted(),
     },
     snapshots: state.snapshots,
+    availability: state.availability,
     metricHistory: state.metricHistory,
     monitor: state.monitor,
     runResults: state.runResults,

@@ -5,7 +5,7 @@ import type { Probe } from "../cluster/outage.ts";
  * The data of a picture, as plain JSON without secrets. It is stored in the journal and rendered as a picture or as text
  * where it is shown. Times are milliseconds since 1970; pictures show UTC.
  */
-export type Drawing = TopologyDrawing | LagDrawing | TimelineDrawing | TrafficDrawing;
+export type Drawing = TopologyDrawing | LagDrawing | TimelineDrawing | TrafficDrawing | AvailabilityDrawing;
 
 /** Health of a node or role. `split`: two nodes are active where only one may be. What is unknown is never `fine`. */
 export type HealthState = "fine" | "degraded" | "split" | "unknown" | "down";
@@ -121,4 +121,24 @@ export interface TrafficDrawing {
   readonly to: number;
   readonly today: readonly TrafficPoint[];
   readonly yesterday: readonly TrafficPoint[];
+}
+
+/** Neighbouring columns of a bar that have the same state. */
+export interface AvailabilityMark {
+  readonly state: "up" | "down" | "paused" | "unknown";
+  readonly columns: number;
+}
+
+/** A bar for each site over a period. Its texts are formatted already, because a report has its own time zone. */
+export interface AvailabilityDrawing {
+  readonly kind: "availability";
+  readonly title: string;
+  readonly start: string;
+  readonly end: string;
+  readonly rows: readonly {
+    readonly site: string;
+    /** `99.982%`. */
+    readonly availability: string;
+    readonly marks: readonly AvailabilityMark[];
+  }[];
 }

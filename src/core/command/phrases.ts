@@ -95,6 +95,7 @@ export const phrases: Readonly<Record<string, readonly string[]>> = {
   "cluster list": ["clusters", "lock|freeze|unlock|unfreeze status", "locks"],
   "cluster plan": ["build plan"],
   "cluster rekey": ["rekey|change|reset|renew key|password|secret|credential"],
+  "cluster report": ["availability|sla|outages|downtime", "cluster availability|sla|outages|downtime"],
   "cluster scale": ["scale node"],
   "cluster scale role=web": ["add|remove web", "add|remove web #", "add|remove node web", "add|remove node"],
   "cluster status": [

@@ -43,9 +43,11 @@ export const stateMetrics = {
   holder: (role: PairRole): string => `holder ${role}`,
   /** Of each database: `runs` or `stopped`. */
   replication: "replication",
+  /** Stored when monitoring resumes after a break: `FROM TO`, in milliseconds since 1970. */
+  monitoringBreak: "monitoring break",
 } as const;
 
-/** Reads the metrics of the last 30 days. `from` and `to` are milliseconds since 1970. */
+/** Reads the metrics of the last 30 days, and all changes of active nodes. `from` and `to` are milliseconds since 1970. */
 export interface MetricHistory {
   /** One series per node, aggregated to at most `maxPoints` points each. */
   read(cluster: string, metric: string, from: number, to: number, maxPoints: number): Promise<readonly MetricSeries[]>;

@@ -87,6 +87,15 @@ export interface Route {
   readonly calls: readonly Call[];
 }
 
+/** A channel that receives the monthly availability report. */
+export interface ReportChannel {
+  /** Its name in the configuration. */
+  readonly name: string;
+  readonly channelRefs: readonly ChannelRef[];
+  /** In which its months begin; by default, that of the bot. */
+  readonly timezone: string | undefined;
+}
+
 /** The fields that routes match. */
 export type RoutingKey = Pick<Notice, "topic" | "severity" | "cluster">;
 

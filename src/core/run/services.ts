@@ -7,6 +7,7 @@ import type { Lock } from "../cards/run-queue-position.ts";
 import type { Secret } from "../util/secret.ts";
 import type { ClusterSecrets, FencingAccess, KeyPair } from "../cluster/secrets.ts";
 import type { SiteCertificates } from "../cluster/site-certificates.ts";
+import type { AvailabilityHistory } from "../monitoring/availability.ts";
 import type { MetricHistory } from "../monitoring/metric-history.ts";
 import type { Target } from "../cluster/target.ts";
 import type { MonitorReader } from "../monitoring/monitoring.ts";
@@ -171,6 +172,7 @@ export interface Services {
   connect(cluster: string, node: Reachable): Target;
   readonly clusters: ClusterStore;
   readonly snapshots: SnapshotStore;
+  readonly availability: AvailabilityHistory;
   readonly metricHistory: MetricHistory;
   readonly monitor: MonitorReader;
   readonly runResults: RunResults;

@@ -8,6 +8,7 @@ import { listClosedChannels } from "./closed-channels.ts";
 import { noticeFromRow, findNotice, selectNotices } from "./notice-row.ts";
 import { markAcknowledged } from "./raise-notice.ts";
 import { reviewIdOf } from "./run-notices.ts";
+import { explainsOutages } from "../../store/availability.ts";
 import type { Store } from "../../store/sql/store.ts";
 
 /** Milliseconds a notice is kept that needs no acknowledgement any more. */
@@ -92,9 +93,15 @@ function notOpen(notice: Notice | undefined, id: string): OpsError {
   return new OpsError({ code: "not_open", message, hint });
 }
 
-/** Deletes old notices that need no acknowledgement any more. `now` in milliseconds since 1970. */
+/**
+ * Deletes old notices that need no acknowledgement any more, except those from which availability reports take the
+ * causes of outages. `now` in milliseconds since 1970.
+ */
 export async function deleteOldNotices(store: Store, now: number): Promise<void> {
   const limit = now - retentionMs;
-  await store.run("delete from notices where last_at < ? and (open = 0 or severity = 'info')", [limit]);
+  const isKept = `resolved_at is not null and ${explainsOutages}`;
+  await store.run(`delete from notices where last_at < ? and (open = 0 or severity = 'info') and not (${isKept})`, [
+    limit,
+  ]);
   await store.run("delete from held_notices where notice_id not in (select id from notices)");
 }

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { nameCommand } from "../../core/cards/run-queue-position.ts";
+import type { ChannelRef } from "../../core/command/channel-ref.ts";
 import { formatCommand } from "../../core/command/options.ts";
 import type { BotEngine } from "../../core/run/bot-engine.ts";
 import { OpsError } from "../../core/util/errors.ts";
@@ -11,17 +12,30 @@ import { findBuiltIn } from "../../core/command/built-in-names.ts";
 export interface RunStarter extends Pick<BotEngine, "start" | "repeat"> {
   /** What runs of this playbook of Nonet are called: an extension may have its name. */
   getBuiltInName(playbook: string): string;
+  /** `start` for a playbook that only reads. Does nothing if a run with this key was ever started. */
+  startOnce<I extends object>(
+    key: string,
+    playbook: Playbook<I>,
+    input: I,
+    actor: string,
+    channelRefs: readonly ChannelRef[],
+  ): Promise<void>;
 }
 
 export function createRunStarter(runs: Runs, playbooks: readonly Playbook[]): RunStarter {
+  // A run finds its code by name, and an extension may have the one that a playbook of Nonet is declared with.
+  const findRegistered = (declared: Playbook): Playbook => {
+    const builtIn = findBuiltIn(playbooks, declared.name);
+    return builtIn?.run === declared.run ? { ...declared, name: builtIn.name } : declared;
+  };
   return {
     getBuiltInName: (name) => findBuiltIn(playbooks, name)?.name ?? name,
     start: async (declared, input, actor, channelRefs = []) => {
-      // A run finds its code by name, and an extension may have the one that a playbook of Nonet is declared with.
-      const builtIn = findBuiltIn(playbooks, declared.name);
-      const playbook = builtIn?.run === declared.run ? { ...declared, name: builtIn.name } : declared;
+      const playbook = findRegistered(declared);
       return runs.admit(toRequest(playbook, input, actor, null), channelRefs, playbook);
     },
+    startOnce: async (key, declared, input, actor, channelRefs) =>
+      runs.admitOnce(key, toRequest(findRegistered(declared), input, actor, null), channelRefs),
     repeat: async (view, actor, isResume, channelRefs = []) => {
       const playbook = playbooks.find(({ name }) => name === view.playbook);
       if (playbook === undefined) throw noSuchPlaybook(view.playbook);

@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { Started, CancelTiming } from "../../core/run/bot-engine.ts";
+import { sha256 } from "../../core/util/hash.ts";
 import { canonicalJson, type Json } from "../../core/util/json.ts";
 import type { Playbook } from "../../core/run/playbook.ts";
 import type { RunOrigin, TypicalDurations } from "../../core/run/run-events.ts";
@@ -62,16 +63,29 @@ export class Runs {
   }
 
   /** Runs that only read start without a queue. */
-  async #admitRead(request: RunRequest, channelRefs: readonly ChannelRef[]): Started {
+  async #admitRead(request: RunRequest, channelRefs: readonly ChannelRef[], ownId?: string): Started {
     const { journal, submit, now } = this.#options;
     const at = new Date(now()).toISOString();
     const runId = await journal.transaction(async (transaction) => {
-      const id = await insertRun(transaction, request, { queue: null, ticket: null, at, startedAt: at });
+      const id = await insertRun(transaction, request, { queue: null, ticket: null, at, startedAt: at }, ownId);
       for (const channelRef of channelRefs) await transaction.showCard(id, channelRef);
       return id;
     });
     await submit(runId);
     return { runId, joined: false };
+  }
+
+  /** Stores and starts a run that only reads, unless one with this key was ever stored, by whichever instance. */
+  async admitOnce(key: string, request: RunRequest, channelRefs: readonly ChannelRef[]): Promise<void> {
+    const id = sha256(key).replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, "$1-$2-$3-$4-$5");
+    const exists = async () => (await this.#options.store.get("select id from runs where id = ?", [id])) !== undefined;
+    if (await exists()) return;
+    try {
+      await this.#admitRead(request, channelRefs, id);
+    } catch (error) {
+      // The primary key lets only one of two instances store it.
+      if (!(await exists())) throw error;
+    }
   }
 
   /** Ids of unfinished runs that are not queued, oldest first. */
@@ -190,10 +204,10 @@ async function insertRun(
   transaction: JournalTransaction,
   request: RunRequest,
   entry: { queue: string | null; ticket: number | null; at: string; startedAt: string | null },
+  id: string = randomUUID(),
 ): Promise<string> {
   const { playbook, version, cluster, risk, actor, resumes } = request;
   const { queue, ticket, at, startedAt } = entry;
-  const id = randomUUID();
   await transaction.run(
     `insert into runs (id, playbook, version, cluster, input, risk, actor, resumes, line, place, created_at, begun_at)
      values (?,?,?,?,?,?,?,?,?,?,?,?)`,

@@ -1,3 +1,4 @@
+import { availabilityAltText, availabilitySvg } from "./availability.ts";
 import { trafficSvg, trafficAltText } from "./traffic.ts";
 import { renderAsync } from "@resvg/resvg-js";
 import type { Card } from "../../core/cards/card.ts";
@@ -26,6 +27,8 @@ export function renderSvg(drawing: Drawing, theme: ThemeName = "light"): string 
       return timelineSvg(drawing, themes[theme]);
     case "traffic":
       return trafficSvg(drawing, themes[theme]);
+    case "availability":
+      return availabilitySvg(drawing, themes[theme]);
   }
 }
 
@@ -54,6 +57,8 @@ function describeDrawing(drawing: Drawing): string[] {
       return timelineAltText(drawing);
     case "traffic":
       return trafficAltText(drawing);
+    case "availability":
+      return availabilityAltText(drawing);
   }
 }
 

@@ -139,6 +139,11 @@ const migrations: readonly string[] = [
    create trigger audit_no_replace ${replacesAudit} begin select raise(abort, 'append-only'); end;`,
   // The blueprint in the configuration when it was read last; before, only its number of web servers was kept.
   `alter table configured add column json text;`,
+  // What the admin node has measured of each site.
+  `create table availability_spans (cluster text not null, id text not null, site text not null,
+     began_at integer not null, ended_at integer not null, state text not null, detail text not null,
+     interval_ms integer not null, primary key (cluster, id)) strict, without rowid;
+   create index availability_by_end on availability_spans (cluster, ended_at);`,
 ];
 
 /** Translates a migration for PostgreSQL, whose `integer` and `real` are smaller than SQLite's. */

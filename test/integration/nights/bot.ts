@@ -44,6 +44,7 @@ export async function openNightBot({ stateDir, world, chat, access, onNotice, on
   const { snapshots, metricHistory, vault } = state;
   const clusters = rememberClusters(state.clusters);
   const services: Services = {
+    availability: state.availability,
     runResults: state.runResults,
     ...{ clusters, snapshots, metricHistory, vault, clock, monitor: state.monitor },
     ...{ cloud: simulateCloud(world), connect: connectTo(world, clusters), portScanner: { scan: async () => null } },

@@ -34,3 +34,17 @@ export function stateSamples(observation: ClusterObservation): StateSample[] {
   });
   return [...holders, ...replication];
 }
+
+/** Longer than the time between two rounds of a bot that runs. */
+const minBreakMs = 60_000;
+
+/**
+ * Notes that nobody has looked at a cluster for a while, so that a failover in that time is not dated to its end.
+ * @param askedAt when each node was last queried; empty if monitoring has just begun
+ */
+export function sampleMonitoringBreak(askedAt: readonly number[], now: number): StateSample[] {
+  const since = Math.max(0, ...askedAt);
+  return now - since < minBreakMs
+    ? []
+    : [{ node: null, metric: stateMetrics.monitoringBreak, text: `${since} ${now}` }];
+}

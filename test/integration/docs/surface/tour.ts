@@ -15,6 +15,7 @@ const build = `
 /cluster list
 /cluster export demo
 /cluster status demo
+/cluster report demo
 /inspect all demo
 /inspect drbd demo
 /inspect failover demo db

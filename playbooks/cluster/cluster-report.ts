@@ -1,0 +1,49 @@
+import { z } from "zod";
+import { observeValue } from "../../src/cluster/checks/collect/query-node.ts";
+import { severalWords } from "../../src/core/command/option.ts";
+import { playbook, type HelpfulResult } from "../../src/core/run/playbook.ts";
+import { Timezone } from "../../src/core/util/hours.ts";
+import { ownZone } from "../../src/core/util/moment.ts";
+import { copySpans } from "../../src/features/hosting/availability/copy-spans.ts";
+import { findPeriod } from "../../src/features/hosting/availability/period.ts";
+import { buildReport } from "../../src/features/hosting/availability/report.ts";
+import { clusterInput } from "../inspect/steps/inspection.ts";
+import { loadCluster } from "../steps/load-cluster.ts";
+import { createReportResult } from "./steps/report-result.ts";
+
+const PeriodText = z
+  .string()
+  .max(200, "a period can have at most 200 characters")
+  .meta({ ...severalWords, examples: ["last month"], suggestions: ["last month", "this year", "yesterday", "30d"] });
+
+/** How available each site was, as the admin node saw it from the other region. */
+export const clusterReport = playbook({
+  name: "cluster report",
+  summary: "Show the availability of each site, with outages and failovers",
+  access: "viewer",
+  input: clusterInput.extend({
+    period: PeriodText.default("this month").describe("such as last month, 2026-11, 30d, or 2026-11-03 to 2026-11-09"),
+    timezone: Timezone.optional()
+      .describe("in which days and months begin; by default, that of the bot")
+      .meta({ examples: ["Europe/Berlin"] }),
+  }),
+  risk: "read",
+
+  async checkInput({ clock }, { period, timezone }) {
+    findPeriod(period, clock.now(), timezone ?? ownZone());
+  },
+
+  async run(run, { cluster: name, period: typed, timezone }) {
+    const cluster = await loadCluster(run.services, name);
+    const step = { name: "report", title: "Read the measurements of admin1", value: z.custom<HelpfulResult>() };
+    return run.step(step, async (context) => {
+      const now = context.services.clock.now();
+      const zone = timezone ?? ownZone();
+      const period = findPeriod(typed, now, zone);
+      const isInstalled = await observeValue(context, () => copySpans(context, cluster));
+      const { report, timelines } = await buildReport(context.services, cluster, period);
+      const value = createReportResult({ cluster: name, period, zone, now, report, timelines, isInstalled });
+      return { sentence: isInstalled.known ? "Done." : "admin1 does not answer.", value };
+    });
+  },
+});

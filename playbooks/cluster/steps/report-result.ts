@@ -1,0 +1,128 @@
+import { describeFailoverProofs } from "../../../src/cluster/checks/failover-proofs.ts";
+import type { AvailabilityDrawing } from "../../../src/core/cards/drawing.ts";
+import type { Table } from "../../../src/core/cards/table.ts";
+import type { Observed } from "../../../src/core/cluster/fact.ts";
+import type { HelpfulResult } from "../../../src/core/run/playbook.ts";
+import { endSentence, formatDuration, pluralize } from "../../../src/core/util/format.ts";
+import type { NamedPeriod } from "../../../src/features/hosting/availability/period.ts";
+import type { AvailabilityReport, SiteReport } from "../../../src/features/hosting/availability/report.ts";
+import type { SiteTimeline } from "../../../src/features/hosting/availability/timeline.ts";
+import { listMarks } from "./report-drawing.ts";
+import { createTimeFormat, formatAvailability, formatLength, listEvents, type FormatTime } from "./report-text.ts";
+
+interface ReportInput {
+  readonly cluster: string;
+  readonly period: NamedPeriod;
+  readonly zone: string;
+  readonly now: number;
+  readonly report: AvailabilityReport;
+  readonly timelines: readonly SiteTimeline[];
+  /** Whether the admin node is set up to measure; unknown if it did not answer. */
+  readonly isInstalled: Observed<boolean>;
+}
+
+/** Sites on the card and in the picture; the details have all. */
+const maxShownSites = 8;
+
+/** Outages of the past are no problem of the present, so only a cluster that does not measure is not ok. */
+export function createReportResult(input: ReportInput): HelpfulResult {
+  const { cluster, period, zone, now, report, isInstalled } = input;
+  const formatTime = createTimeFormat(zone);
+  const title = period.name ?? `${formatTime(report.from)} to ${formatTime(report.to)}`;
+  const shown = report.sites.toSorted(compareSites).slice(0, maxShownSites);
+  const verdict = `${title}: ${summarize(report, period)}`;
+  const lines = [
+    ...listWarnings(input),
+    describeFailoverProofs(report.failoverProofs, now),
+    ...listEvents(report, formatTime),
+  ];
+  const result = {
+    table: createTable(report.sites),
+    text: lines.join("\n"),
+    data: { ...report, timezone: zone },
+    ...(report.intervalMs !== null && { drawing: createDrawing(input, shown, formatTime) }),
+  };
+
+  if (isInstalled.known && !isInstalled.value) {
+    return {
+      ...result,
+      ok: false,
+      verdict: `admin1 does not measure availability yet; run /cluster build ${cluster} to start it. ${verdict}`,
+      next: [{ command: `/cluster build ${cluster}`, label: "Start measuring" }],
+    };
+  }
+  const next = isInstalled.known ? [] : [{ command: `/cluster status ${cluster}`, label: "Show status" }];
+  return { ...result, ok: true, verdict, brief: { verdict, table: createCardTable(report.sites, shown) }, next };
+}
+
+/** The least available first; sites without a measurement last. */
+const compareSites = (a: SiteReport, b: SiteReport): number => (a.availability ?? 2) - (b.availability ?? 2);
+
+function summarize({ availability, sites, outages, failovers }: AvailabilityReport, { from, to }: NamedPeriod): string {
+  const events = `${pluralize(outages.length, "outage")}, ${pluralize(failovers.length, "failover")}`;
+  if (availability === null) return `availability unknown, ${pluralize(failovers.length, "failover")}.`;
+
+  const unknownMs = Math.min(...sites.map((site) => site.unknownMs));
+  const measured = unknownMs > (to - from) / 100 ? ` in the ${formatLength(to - from - unknownMs)} measured` : "";
+  return `${formatAvailability(availability)} available${measured}, ${events}.`;
+}
+
+function listWarnings({ report, isInstalled, period, now }: ReportInput): string[] {
+  const { sites, intervalMs } = report;
+  const neverUp = sites.filter((site) => site.neverUp !== null && !site.removed);
+  const hasStopped = isInstalled.known && isInstalled.value && intervalMs === null && period.to === now;
+  return [
+    ...(isInstalled.known ? [] : [`The latest checks are missing. admin1: ${endSentence(isInstalled.why)}`]),
+    ...(hasStopped ? ["admin1 has recorded no check in this period."] : []),
+    ...neverUp.map(({ site, neverUp: detail }) => `${site} has never passed its health check: ${detail}.`),
+    ...(intervalMs === null ? [] : [`Checked from admin1 every ${formatDuration(intervalMs)}.`]),
+  ];
+}
+
+const formatTotal = (milliseconds: number): string => (milliseconds === 0 ? "–" : formatLength(milliseconds));
+
+const nameSite = ({ site, removed }: SiteReport): string => (removed ? `${site} (removed)` : site);
+
+const createTable = (sites: readonly SiteReport[]): Table => ({
+  columns: ["site", "available", "outages", "down", "paused", "unknown"],
+  rows: sites.map((site) => [
+    nameSite(site),
+    formatAvailability(site.availability),
+    String(site.outages),
+    ...[site.downMs, site.pausedMs, site.unknownMs].map(formatTotal),
+  ]),
+});
+
+/** Narrow enough for a phone. */
+function createCardTable(sites: readonly SiteReport[], shown: readonly SiteReport[]): Table {
+  const formatRoughly = (milliseconds: number) => formatTotal(milliseconds).split(" ").slice(0, 2).join(" ");
+  const rows = shown.map((site) => [
+    nameSite(site),
+    formatAvailability(site.availability),
+    ...[site.downMs, site.unknownMs].map(formatRoughly),
+  ]);
+  const hidden = sites.length - shown.length;
+  return {
+    columns: ["site", "up", "down", "unknown"],
+    rows: hidden === 0 ? rows : [...rows, [`${hidden} more`, "", "", ""]],
+  };
+}
+
+function createDrawing(
+  { cluster, period, report, timelines }: ReportInput,
+  shown: readonly SiteReport[],
+  formatTime: FormatTime,
+): AvailabilityDrawing {
+  const spansBySite = new Map(timelines.map(({ site, spans }) => [site, spans]));
+  return {
+    kind: "availability",
+    title: `Availability of ${cluster}${period.name === null ? "" : `, ${period.name}`}`,
+    start: formatTime(report.from),
+    end: formatTime(report.to),
+    rows: shown.map(({ site, availability }) => ({
+      site,
+      availability: formatAvailability(availability),
+      marks: listMarks(spansBySite.get(site) ?? [], period),
+    })),
+  };
+}

@@ -1,0 +1,101 @@
+import { badTime, readSaidMoment } from "../../../core/command/said-moment.ts";
+import type { Period } from "../../../core/monitoring/availability.ts";
+import { attempt } from "../../../core/util/attempt.ts";
+import { Duration } from "../../../core/util/duration.ts";
+import { findMoment } from "../../../core/util/moment.ts";
+import { toZoned } from "../../../core/util/time-zone.ts";
+
+type PlainDate = ReturnType<ReturnType<typeof toZoned>["toPlainDate"]>;
+
+export interface NamedPeriod extends Period {
+  /** `December 2026`; `null` for a period that is no month, day or year of the calendar. */
+  readonly name: string | null;
+}
+
+const examples =
+  "Use a period such as last month, november, 2026-11, 2026, yesterday, 30d, or 2026-11-03 to 2026-11-09 18:00.";
+
+const monthNames = "January February March April May June July August September October November December".split(" ");
+
+/**
+ * The period that people mean, in a time zone. It ends now at the latest. A single moment means the time since then.
+ * @throws OpsError `bad_time`
+ */
+export function findPeriod(typed: string, now: number, zone: string): NamedPeriod {
+  const [first = "", last, ...more] = typed.trim().split(/\s+(?:to|until)\s+|\s*\.\.\s*/i);
+  if (more.length > 0) throw badTime(`“${typed}” is not a valid period.`, examples);
+
+  const start = readPart(first.replace(/^(?:from|since)\s+/i, ""), now, zone);
+  const isOpen = start.name === null || /^since\s/i.test(first);
+  const ownEnd = isOpen ? now : start.to;
+  const to = Math.min(now, last === undefined ? ownEnd : readPart(last, now, zone).to);
+  if (start.from > now) throw badTime(`“${typed}” is in the future.`, examples);
+  if (start.from > to || (start.from === to && last !== undefined)) {
+    throw badTime(`“${typed}” does not end after it begins.`, examples);
+  }
+  return { from: start.from, to, name: last === undefined && !isOpen ? start.name : null };
+}
+
+/** A unit of the calendar, or a moment, which is a period without length. */
+function readPart(typed: string, now: number, zone: string): NamedPeriod {
+  const text = typed.toLowerCase().replaceAll(/\s+/g, " ");
+  const unit = attempt(() => findCalendarUnit(text, toZoned(now, zone).toPlainDate()));
+  if (unit !== undefined) return toPeriod(unit, zone);
+
+  const agoMs = text === "now" ? 0 : Duration.safeParse(text).data;
+  const at = agoMs === undefined ? readMoment(typed, now, zone) : now - agoMs;
+  return { from: at, to: at, name: null };
+}
+
+function readMoment(typed: string, now: number, zone: string): number {
+  const said = attempt(() => readSaidMoment(typed));
+  if (said === undefined || said.kind === "release") throw badTime(`“${typed}” is not a valid period.`, examples);
+  return findMoment(said, now, zone).at;
+}
+
+interface CalendarUnit {
+  readonly unit: "days" | "months" | "years";
+  /** Any day in it. */
+  readonly day: PlainDate;
+}
+
+/** @throws RangeError for a date that does not exist */
+function findCalendarUnit(text: string, today: PlainDate): CalendarUnit | undefined {
+  if (text === "today") return { unit: "days", day: today };
+  if (text === "yesterday") return { unit: "days", day: today.subtract({ days: 1 }) };
+
+  const [, which, name] = /^(this|last)[ -](month|year)$/.exec(text) ?? [];
+  if (which !== undefined) {
+    const unit = name === "month" ? "months" : "years";
+    return { unit, day: today.subtract({ [unit]: which === "last" ? 1 : 0 }) };
+  }
+
+  const [, year, month, day] = /^(2\d{3})(?:-(\d\d?)(?:-(\d\d?))?)?$/.exec(text) ?? [];
+  if (year !== undefined) {
+    const date = { year: Number(year), month: Number(month ?? 1), day: Number(day ?? 1) };
+    const unit = day === undefined ? (month === undefined ? "years" : "months") : "days";
+    return { unit, day: today.with(date, { overflow: "reject" }) };
+  }
+  return findNamedMonth(text, today);
+}
+
+/** `november` is the last one that has begun. */
+function findNamedMonth(text: string, today: PlainDate): CalendarUnit | undefined {
+  const [, word = "?", year] = /^([a-z]{3,})(?: (2\d{3}))?$/.exec(text) ?? [];
+  const month = monthNames.findIndex((name) => name.toLowerCase().startsWith(word)) + 1;
+  if (month === 0) return undefined;
+
+  const lastYear = month > today.month ? today.year - 1 : today.year;
+  return { unit: "months", day: today.with({ year: Number(year ?? lastYear), month, day: 1 }) };
+}
+
+function toPeriod({ unit, day }: CalendarUnit, zone: string): NamedPeriod {
+  const first = { days: day, months: day.with({ day: 1 }), years: day.with({ month: 1, day: 1 }) }[unit];
+  const month = `${monthNames[first.month - 1]} ${first.year}`;
+  const { timeZoneId } = toZoned(0, zone);
+  return {
+    from: first.toZonedDateTime(timeZoneId).epochMilliseconds,
+    to: first.add({ [unit]: 1 }).toZonedDateTime(timeZoneId).epochMilliseconds,
+    name: { days: `${first.day} ${month}`, months: month, years: String(first.year) }[unit],
+  };
+}

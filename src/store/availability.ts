@@ -1,0 +1,131 @@
+import { commandLineOf } from "../core/cards/run-queue-position.ts";
+import { unqualifyName } from "../core/command/built-in-names.ts";
+import type {
+  AvailabilityHistory,
+  PastAlert,
+  PastRun,
+  Period,
+  Span,
+  SpanState,
+} from "../core/monitoring/availability.ts";
+import { alertNoticeKey } from "../core/monitoring/monitoring.ts";
+import type { Result } from "../core/run/playbook.ts";
+import type { Json } from "../core/util/json.ts";
+import type { Row, Store } from "./sql/store.ts";
+
+/** Rows written by one statement: 8 values each, of at most 32,766 that SQLite accepts. */
+const batchSize = 500;
+
+/** Condition for the notices of alerts that can explain an outage. */
+export const explainsOutages = `(topic = 'watch' and (key like 'watch:% node %' or key like 'watch:% reach'
+  or key like 'watch:% oom %' or key like 'watch:% disk % read-only'))`;
+
+/** Not always the last event of a run: the review of a break-glass approval comes later. */
+const selectEnd = (column: string, runId: string): string =>
+  `select ${column} from events where run_id = ${runId} and json like '{"kind":"run.finished"%' order by seq desc limit 1`;
+
+export function createAvailabilityHistory(store: Store): AvailabilityHistory {
+  return {
+    addSpans: (cluster, spans) => addSpans(store, cluster, spans),
+    async listSpans(cluster, { from, to }) {
+      const rows = await store.all(
+        `select id, site, began_at, ended_at, state, detail, interval_ms from availability_spans
+           where cluster = ? and ended_at > ? and began_at < ?`,
+        [cluster, from, to],
+      );
+      return rows.map(toSpan);
+    },
+    async wasUpBefore(cluster, site, at) {
+      const row = await store.get(
+        "select id from availability_spans where cluster = ? and site = ? and state = 'up' and began_at < ? limit 1",
+        [cluster, site, at],
+      );
+      return row !== undefined;
+    },
+    listRuns: (cluster, period) => listRuns(store, cluster, period),
+    async readResult(runId) {
+      const row = await store.get(selectEnd("json", "?"), [runId]);
+      return row === undefined ? null : (JSON.parse(String(row["json"])) as { readonly result: Result | null }).result;
+    },
+    async listAlerts(cluster, { from, to }) {
+      const rows = await store.all(
+        `select key, title, first_at, resolved_at from notices
+           where cluster = ? and first_at >= ? and first_at < ? and ${explainsOutages} order by first_at`,
+        [cluster, from, to],
+      );
+      return rows.map((row) => toAlert(cluster, row));
+    },
+  };
+}
+
+async function addSpans(store: Store, cluster: string, spans: readonly Span[]): Promise<void> {
+  // One statement can write each row only once. The order keeps two writers from locking each other out.
+  const shortestFirst = spans.toSorted((a, b) => a.to - a.from - (b.to - b.from));
+  const longest = [...new Map(shortestFirst.map((span) => [span.id, span])).values()];
+  const rows = longest
+    .toSorted((a, b) => (a.id < b.id ? -1 : 1))
+    .map(({ id, site, from, to, state, detail, intervalMs }) => [
+      cluster,
+      id,
+      site,
+      from,
+      to,
+      state,
+      detail,
+      intervalMs,
+    ]);
+
+  for (let start = 0; start < rows.length; start += batchSize) {
+    const batch = rows.slice(start, start + batchSize);
+    await store.run(
+      `insert into availability_spans values ${batch.map(() => "(?, ?, ?, ?, ?, ?, ?, ?)").join(", ")}
+       on conflict (cluster, id) do update set began_at = excluded.began_at, ended_at = excluded.ended_at
+         where excluded.ended_at - excluded.began_at > availability_spans.ended_at - availability_spans.began_at`,
+      batch.flat(),
+    );
+  }
+}
+
+const toSpan = (row: Row): Span => ({
+  id: String(row["id"]),
+  site: String(row["site"]),
+  from: Number(row["began_at"]),
+  to: Number(row["ended_at"]),
+  state: String(row["state"]) as SpanState,
+  detail: String(row["detail"]),
+  intervalMs: Number(row["interval_ms"]),
+});
+
+/** Only one run changes a cluster at a time, so of those that began before the period, only the last can overlap it. */
+async function listRuns(store: Store, cluster: string, period: Period): Promise<PastRun[]> {
+  const from = new Date(period.from).toISOString();
+  const to = new Date(period.to).toISOString();
+  const hasChanged = "line = ? and (outcome is null or outcome = 'failed' or changed > 0)";
+  const rows = await store.all(
+    `select id, playbook, input, begun_at, (${selectEnd("at", "runs.id")}) as ended_at from runs
+       where ${hasChanged} and begun_at < ?
+         and begun_at >= coalesce((select max(begun_at) from runs where ${hasChanged} and begun_at <= ?), '')
+       order by begun_at`,
+    [cluster, to, cluster, from],
+  );
+  return rows.map((row) => toRun(cluster, row)).filter((run) => run.to >= period.from);
+}
+
+function toRun(cluster: string, row: Row): PastRun {
+  const input = JSON.parse(String(row["input"])) as Readonly<Record<string, Json>>;
+  const { site } = input;
+  return {
+    id: String(row["id"]),
+    command: commandLineOf({ playbook: unqualifyName(String(row["playbook"])), cluster, input }),
+    site: typeof site === "string" ? site : null,
+    from: Date.parse(String(row["begun_at"])),
+    to: row["ended_at"] === null ? Infinity : Date.parse(String(row["ended_at"])),
+  };
+}
+
+const toAlert = (cluster: string, row: Row): PastAlert => ({
+  key: String(row["key"]).slice(alertNoticeKey(cluster, "").length),
+  title: String(row["title"]).replace(`${cluster}: `, ""),
+  raisedAt: Number(row["first_at"]),
+  resolvedAt: row["resolved_at"] === null ? null : Number(row["resolved_at"]),
+});
