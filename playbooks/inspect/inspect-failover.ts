@@ -32,7 +32,8 @@ export const inspectFailover = inspection({
   },
 });
 
-async function failoverReport(
+/** @param chosen the node that dies; without it, the active one */
+export async function failoverReport(
   context: PlanContext,
   cluster: Cluster,
   role: PairRole,

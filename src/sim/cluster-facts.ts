@@ -16,7 +16,7 @@ import { fenceDevice, isFencingEnabled, ownToken } from "../cluster/desired/fenc
 import { isBgpRouted, vip } from "../cluster/desired/floating.ts";
 import { activeNodeOf, isRunning, statesOf, textOf, type SimulatedCluster } from "./cluster-state.ts";
 import { syncGuardUnit, syncGuardUnitPath, syncState } from "../cluster/ops/facts/sync-state.ts";
-import { replicationStopOf } from "./faults.ts";
+import { fencingHistoryOf, replicationStopOf } from "./faults.ts";
 import { formatPosition, transactionsOf } from "./transactions.ts";
 
 /** Computes the value of a fact from the states of a simulated cluster. */
@@ -105,7 +105,7 @@ export const clusterFacts = [
     failures: [],
     fencing: devices(simulated, node).length > 0,
     maintenance: false,
-    fenced: [],
+    fenced: fencingHistoryOf(simulated, node.role),
   })),
   answer(isPacemakerIdle([]), () => true),
   answer(fenceTrial("", ""), (simulated, node) => (hasOwnToken(simulated, node) ? null : askService(simulated))),

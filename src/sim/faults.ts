@@ -1,8 +1,9 @@
 import { movableResources } from "../cluster/checks/movable-resources.ts";
-import { nodesWith, type PairRole } from "../core/cluster/cluster.ts";
+import { nodesWith, pairRoles, type PairRole, type Role } from "../core/cluster/cluster.ts";
 import type { SqlError } from "../cluster/ops/facts/database.ts";
 import type { Placement } from "../cluster/ops/placement.ts";
-import { activeNodeOf, setState, statesOf, type SimulatedCluster } from "./cluster-state.ts";
+import type { FencingEvent } from "../cluster/ops/facts/pacemaker-status.ts";
+import { activeNodeOf, setState, statesOf, statesOfRole, type SimulatedCluster } from "./cluster-state.ts";
 import { transactionsOf, type Transactions } from "./transactions.ts";
 
 // What happens to simulated nodes without Nonet. Each changes only their state; checks find it as on real nodes.
@@ -15,6 +16,23 @@ export function takeOver(simulated: SimulatedCluster, role: PairRole): void {
   const moved: Placement = { ...movableResources[role], from, node: peer.name, pinned: false };
   setState(simulated, first.name, "placement", moved.resource, moved);
 }
+
+/** Has the peer of a node take over, if the node is the active one of a pair. */
+export function takeOverFrom(simulated: SimulatedCluster, node: string): void {
+  const role = pairRoles.find((one) => activeNodeOf(simulated, one) === node);
+  if (role !== undefined) takeOver(simulated, role);
+}
+
+/** Fences a node: its peer takes over and remembers the event. The node is back at once. */
+export function fenceNode(simulated: SimulatedCluster, node: string, by: string): void {
+  takeOverFrom(simulated, node);
+  const event: FencingEvent = { target: node, action: "reboot", status: "success", at: new Date().toISOString(), by };
+  setState(simulated, by, "fencing event", node, event);
+}
+
+/** The last fencing of each node of a pair. */
+export const fencingHistoryOf = (simulated: SimulatedCluster, role: Role): FencingEvent[] =>
+  statesOfRole(simulated, role, "fencing event") as unknown as FencingEvent[];
 
 /** Puts an IPv4 rule before all others, as `iptables -I` does. @param rule as iptables-save prints it */
 export function insertFirewallRule(simulated: SimulatedCluster, node: string, rule: string): void {

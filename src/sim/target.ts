@@ -5,6 +5,8 @@ import { requireFencingToken, rejectStaleToken } from "../core/run/fencing-token
 import type { FencingToken, Target } from "../core/cluster/target.ts";
 import { newMachineAnswers, simulatedAnswers } from "./answers.ts";
 import { grownStorage, stateName, type NodeState, type SimulatedCluster } from "./cluster-state.ts";
+import { fenceNode } from "./faults.ts";
+import { fencedPeer } from "../cluster/ops/fenced-peer.ts";
 import { docsPath } from "../core/command/command-line.ts";
 
 /** Duration of a simulated round trip in milliseconds: slow enough to follow the checklist. */
@@ -61,6 +63,8 @@ export function simulatedTarget(
       await trip(signal);
       claim(given);
       for (const { item } of differences) states.set(stateName(item.operation.name, item.key), item.want);
+      const fencing = differences.find(({ item }) => item.operation.name === fencedPeer.name);
+      if (fencing !== undefined) fenceNode(await getCluster(), fencing.item.key, node.name);
     },
     // Simulated nodes have no data to stream.
     async *stream(_script, { signal }) {

@@ -2,6 +2,7 @@ import { createCluster, nodePlan, roles, type Blueprint, type NodePlan } from ".
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { Services } from "../../../src/core/run/services.ts";
 import type { Target } from "../../../src/core/cluster/target.ts";
+import { takeOverFrom } from "../../../src/sim/faults.ts";
 import { scanPorts } from "../../../src/sim/ports.ts";
 import { trialName } from "../../../src/roles/trial-machine.ts";
 import { simulatedTarget } from "../../../src/sim/target.ts";
@@ -55,7 +56,7 @@ export const simulateNodes =
     const machines = given ?? createMachines();
     const statesOf = (id: number) => statesOfMachine(machines, id);
     const isOff = (id: number) => machines.off.has(id);
-    const follow = followMachines(machines, statesOf);
+    const follow = followMachines(machines, statesOf, (id) => handOverBalancer(state.clusters, machines, id));
     const clusterStateOf = async (name: string): Promise<SimulatedCluster> => {
       const simulated = await findSimulatedCluster(state.clusters, machines, name);
       if (simulated === undefined) throw new Error(`the simulated cluster ${name} is not built yet`);
@@ -86,6 +87,19 @@ export const simulateNodes =
     return Promise.resolve({ connect, portScanner, cloud: follow(cloud), close: () => undefined });
   };
 
+/** An active load balancer that shuts down leaves its address to its peer, which needs no fencing for that. */
+async function handOverBalancer(
+  clusters: Services["clusters"],
+  machines: SimulatedMachines,
+  id: number,
+): Promise<void> {
+  for (const name of await clusters.list()) {
+    const simulated = await findSimulatedCluster(clusters, machines, name);
+    const balancer = simulated?.cluster.nodes.find(({ role, linodeId }) => role === "lb" && linodeId === id);
+    if (simulated !== undefined && balancer !== undefined) takeOverFrom(simulated, balancer.name);
+  }
+}
+
 const switchedOffError = (node: string): OpsError =>
   new OpsError({ code: "unreachable", node, message: "It does not answer, because it is switched off." });
 
@@ -113,9 +127,13 @@ function planOf(blueprint: Blueprint, name: string): NodePlan {
 
 /**
  * Applies what happens to machines at the provider to simulated nodes: a machine that is off does not answer, and a rebuilt
- * one is empty. `statesOf` takes the id of a machine.
+ * one is empty. `statesOf` and `beforeOff` take the id of a machine.
  */
-function followMachines({ off, replaced }: SimulatedMachines, statesOf: (id: number) => NodeState) {
+function followMachines(
+  { off, replaced }: SimulatedMachines,
+  statesOf: (id: number) => NodeState,
+  beforeOff: (id: number) => Promise<void>,
+) {
   const empty = (id: number): void => {
     const states = statesOf(id);
     const left = [...stateKeptByPeers(states)];
@@ -131,6 +149,7 @@ function followMachines({ off, replaced }: SimulatedMachines, statesOf: (id: num
     },
     async shutdown(id, context) {
       await cloud.shutdown(id, context);
+      await beforeOff(id);
       off.add(id);
     },
     async boot(id, context) {

@@ -72,7 +72,7 @@ async function describePeer(context: PlanContext, cluster: Cluster, node: Node):
 }
 
 /** Longest time for a machine to be off, and for its peer to take over, in milliseconds. */
-const takeoverMs = 300_000;
+export const takeoverMs = 300_000;
 
 /** Restarts a machine that does not answer by its power, lets its peer take over meanwhile, and returns it to service. */
 export function restartByPower(run: Run, cluster: Cluster, node: Node): Promise<HelpfulResult> {
@@ -105,7 +105,8 @@ async function checkTakeover(context: PlanContext, cluster: Cluster, node: Node,
   return { ok: true, sentence: `${peer.name} waits for ${node.name}, which has the only good copy.` };
 }
 
-async function checkActive(context: PlanContext, cluster: Cluster, node: Node): Promise<Condition> {
+/** Whether a node reports that it is the active one of its pair. */
+export async function checkActive(context: PlanContext, cluster: Cluster, node: Node): Promise<Condition> {
   const status = await queryFact(context, cluster, node, pairStatus);
   if (!status.known) return { ok: false, sentence: `${node.name} does not answer.` };
   const ok = currentHolder(status.value) === node.name;

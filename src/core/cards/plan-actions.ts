@@ -54,12 +54,13 @@ function describeBackupPlace(change: Change, kind: string): string {
 const forCluster: Readonly<Record<string, Describe>> = {
   placement: ({ have, want }) =>
     `Fail over the ${activeRoles[want.replace(/\d+$/, "")] ?? "role"} from ${have} to ${want}`,
-  machine: ({ field }, { node }) =>
+  machine: ({ field, want }, { node }) =>
     ({
       boot: `Reboot ${node}`,
       runs: `Reboot ${node} to use its updates`,
       disks: `Erase the disks of ${node} and reinstall it`,
       power: `Power-cycle ${node}, which does not answer`,
+      takeover: `Cut the power of ${node}, so that ${want} takes over`,
     })[field],
   blueprint: (change, { key }) => `Save the new ${change.field} of the ${key} nodes: ${formatChange(change)}`,
   site: (change, { key }) => describeSiteChange(change, key),

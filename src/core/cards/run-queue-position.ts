@@ -54,7 +54,10 @@ export function commandLineOf(run: RunSubject): string {
   const { cluster, input } = run;
   const command = nameCommand(run);
   const named: Record<string, unknown> = typeof input === "object" && input !== null ? { ...input } : {};
-  return ["/" + command, cluster, named["node"], named["site"]].filter((word) => typeof word === "string").join(" ");
+  // A hard drill powers nodes off, which people and monitoring must be able to tell.
+  const mode = named["mode"] === "hard" ? "hard" : undefined;
+  const words = ["/" + command, cluster, named["node"], named["site"], mode];
+  return words.filter((word) => typeof word === "string").join(" ");
 }
 
 const suffixes = { zero: "th", one: "st", two: "nd", few: "rd", many: "th", other: "th" };

@@ -95,7 +95,8 @@ export function describeDisruption({ probes, rows, doubts }: Outage): string {
   ].join(" ");
 }
 
-function countRequests(probes: readonly Probe[]) {
+/** The requests of all probes together. */
+export function countRequests(probes: readonly Probe[]) {
   const sum = (count: (probe: Probe) => number) => probes.reduce((total, probe) => total + count(probe), 0);
   return { failed: sum(({ failed }) => failed), asked: sum(({ asked }) => asked) };
 }

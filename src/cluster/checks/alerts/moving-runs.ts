@@ -4,7 +4,8 @@ import type { ChangingRun } from "../../../core/monitoring/monitoring.ts";
 /** Commands that leave every role where it is. One that is not named, such as that of an extension, may move any. */
 const leavesRoles = /^\/(site|repair|install|backup|weekly backup) |^\/cluster (delete-copies|grow) |^\/(mail|nights) /;
 /** Commands that switch machines off, or deal with one that is. */
-const switchesOff = /^\/node (reboot|replace|confirm-dead) |^\/cluster (upgrade|scale|destroy) /;
+const switchesOff =
+  /^\/node (reboot|replace|confirm-dead) |^\/cluster (upgrade|scale|destroy) |^\/cluster drill \S+ hard$/;
 
 /** Whether a run can move the active role of a pair: `/failover db prod` only that of the databases. */
 export function canMoveRole({ command }: ChangingRun, { nodes }: Cluster, role: PairRole): boolean {

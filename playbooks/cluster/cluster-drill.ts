@@ -1,0 +1,66 @@
+import { z } from "zod";
+import { Drill, drillPlaybook, findLastDrill } from "../../src/cluster/checks/drill-results.ts";
+import { pairRoles, type Cluster } from "../../src/core/cluster/cluster.ts";
+import { OpsError, toFailure } from "../../src/core/util/errors.ts";
+import { joinWithAnd } from "../../src/core/util/format.ts";
+import { playbook, type HelpfulResult, type Run } from "../../src/core/run/playbook.ts";
+import { clusterInput } from "../inspect/steps/inspection.ts";
+import { joinSentences } from "../steps/join-text.ts";
+import { loadCluster } from "../steps/load-cluster.ts";
+import { measureMove, type MeasuredMove } from "./steps/drill-move.ts";
+import { findHomes, Homes, listMoves, planDrill } from "./steps/drill-plan.ts";
+import { createDrillResult } from "./steps/drill-result.ts";
+import { readDrillState, verifyRestored } from "./steps/drill-state.ts";
+
+/** Proves that each pair can fail over: moves its role to the standby and back, and measures what users notice. */
+export const clusterDrill = playbook({
+  name: drillPlaybook,
+  summary: "Fail each pair over and back, and measure what users notice",
+  access: "operator",
+  input: clusterInput.extend({
+    mode: z.enum(["hard"]).optional().describe("hard cuts the power of each active node instead of moving its role"),
+  }),
+  risk: "outage",
+
+  async plan(context, { cluster, mode }) {
+    return planDrill(context, await loadCluster(context.services, cluster), mode === "hard");
+  },
+
+  async run(run, { cluster, mode }) {
+    return runDrill(run, await loadCluster(run.services, cluster), mode === "hard");
+  },
+});
+
+async function runDrill(run: Run, cluster: Cluster, hard: boolean): Promise<HelpfulResult> {
+  const { homes, last } = await prepareDrill(run, cluster, hard);
+  const measured: MeasuredMove[] = [];
+  try {
+    for (const move of listMoves(cluster, homes, hard)) {
+      const outcome = await measureMove(run, cluster, move);
+      measured.push(outcome);
+      if (outcome.surprise !== null) break;
+    }
+  } catch (error) {
+    const failure = toFailure(error);
+    if (failure.code !== "cancelled") throw error;
+    const { sentences, commands } = await readDrillState(run, cluster, homes);
+    const wayBack = commands.map(({ command }) => command).join(", then ");
+    const state = joinSentences(...sentences, wayBack !== "" && `To restore the cluster: ${wayBack}.`);
+    throw new OpsError({ ...failure, state });
+  }
+  const hasStopped = measured.some(({ surprise }) => surprise !== null);
+  const state = await (hasStopped ? readDrillState : verifyRestored)(run, cluster, homes);
+  return createDrillResult({ cluster, hard, measured, last, state });
+}
+
+const Preparation = z.object({ homes: Homes, last: Drill.nullable() });
+
+/** In a step of its own, because other nodes are active when the run continues after an interruption. */
+function prepareDrill(run: Run, cluster: Cluster, hard: boolean): Promise<z.infer<typeof Preparation>> {
+  return run.step({ name: "find", title: "Find the active nodes", value: Preparation }, async (context) => {
+    const homes = await findHomes(context, cluster);
+    const last = await findLastDrill(run.services.runResults, cluster.blueprint.name, hard);
+    const sentence = `${joinWithAnd(pairRoles.map((role) => homes[role]))} are active.`;
+    return { sentence, value: { homes, last } };
+  });
+}

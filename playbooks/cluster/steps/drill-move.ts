@@ -1,0 +1,85 @@
+import type { DrillMove } from "../../../src/cluster/checks/drill-results.ts";
+import type { Cluster } from "../../../src/core/cluster/cluster.ts";
+import { countRequests, probeLabels, type Outage } from "../../../src/core/cluster/outage.ts";
+import type { Run } from "../../../src/core/run/playbook.ts";
+import { OpsError, toFailure, type Failure } from "../../../src/core/util/errors.ts";
+import { joinWithAnd } from "../../../src/core/util/format.ts";
+import { switchRole } from "../../failover/steps/switch-over.ts";
+import { readOutageProbes, startOutageProbes } from "../../node/steps/measure-outage.ts";
+import { joinSentences } from "../../steps/join-text.ts";
+import type { PlannedDrillMove } from "./drill-plan.ts";
+import { failOverByPowerCut } from "./drill-power-cut.ts";
+
+/** A failover of a drill, and what came of it. */
+export interface MeasuredMove {
+  readonly figures: DrillMove;
+  readonly outage: Outage;
+  /** Why the drill must stop here. */
+  readonly surprise: Failure | null;
+}
+
+/** Failures that say nothing about the cluster. The engine deals with them. */
+const engineCodes = ["cancelled", "internal", "store_away", "store_full", "superseded"];
+
+/** Fails a pair over under measurement. A failure of the cluster is returned as a surprise, with what was measured. */
+export async function measureMove(run: Run, cluster: Cluster, move: PlannedDrillMove): Promise<MeasuredMove> {
+  const { role, from, to, hard } = move;
+  await startOutageProbes(run, cluster, from);
+  let failure: Failure | null = null;
+  try {
+    await (hard ? failOverByPowerCut(run, cluster, move) : switchRole(run, cluster, role, to));
+  } catch (error) {
+    if (!(error instanceof OpsError) || engineCodes.includes(error.code)) throw error;
+    failure = toFailure(error);
+  }
+  const outage = await readOutageProbes(run, cluster, from);
+  const surprise = failure ?? findSurprise(cluster, outage);
+  return { figures: toFigures(move, outage, surprise === null, run.services.clock.now()), outage, surprise };
+}
+
+const isComplete = ({ probes }: Outage): boolean => probes.length === Object.keys(probeLabels).length;
+
+/** What a measurement must not show, although all checks of the failover have passed. */
+function findSurprise({ blueprint }: Cluster, outage: Outage): Failure | null {
+  const { probes, rows, doubts } = outage;
+  const lost = rows?.lost ?? null;
+  const duplicated = rows?.duplicated ?? null;
+  if ((lost ?? 0) > 0 || (duplicated ?? 0) > 0) {
+    return {
+      code: "lost_writes",
+      message: `Of ${rows?.acknowledged} acknowledged test writes, ${lost} were lost and ${duplicated} duplicated.`,
+      hint: `Writes of the sites may be affected, too. Compare the databases: /inspect replication ${blueprint.name}.`,
+    };
+  }
+  const failing = probes.filter(({ isOpen }) => isOpen).map(({ name }) => probeLabels[name]);
+  if (failing.length > 0) {
+    return { code: "not_recovered", message: `Requests still failed after the failover: ${joinWithAnd(failing)}.` };
+  }
+  if (!isComplete(outage) || lost === null) {
+    const message = joinSentences("The measurement is incomplete, so the failover proves nothing.", ...doubts);
+    return { code: "not_measured", message };
+  }
+  return null;
+}
+
+/** @param now stands in for the times of a measurement that is missing */
+function toFigures(move: PlannedDrillMove, outage: Outage, ok: boolean, now: number): DrillMove {
+  const { probes, rows } = outage;
+  const { asked, failed } = countRequests(probes);
+  const times = probes.length === 0 ? [now] : probes.flatMap(({ from, to }) => [from, to]);
+  return {
+    role: move.role,
+    direction: move.direction,
+    from: move.from.name,
+    to: move.to.name,
+    hard: move.hard,
+    at: new Date(Math.min(...times)).toISOString(),
+    until: new Date(Math.max(...times)).toISOString(),
+    ok,
+    gapMs: isComplete(outage) ? Math.max(...probes.map(({ longestGapMs }) => longestGapMs)) : null,
+    requests: asked,
+    failedRequests: isComplete(outage) ? failed : null,
+    acknowledgedWrites: rows?.acknowledged ?? null,
+    lostWrites: rows?.lost ?? null,
+  };
+}

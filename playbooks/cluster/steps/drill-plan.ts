@@ -1,0 +1,106 @@
+import { z } from "zod";
+import { observePatiently } from "../../../src/cluster/checks/collect/observe-cluster.ts";
+import { clusterConsistency } from "../../../src/cluster/checks/consistency/rows.ts";
+import type { DrillMove } from "../../../src/cluster/checks/drill-results.ts";
+import { isFine, summarizeFindings } from "../../../src/cluster/checks/finding.ts";
+import { movableResources } from "../../../src/cluster/checks/movable-resources.ts";
+import type { PlannedRoleMove } from "../../../src/cluster/checks/move-preconditions.ts";
+import { isFencingEnabled } from "../../../src/cluster/desired/fencing.ts";
+import { pairRoles, type Cluster } from "../../../src/core/cluster/cluster.ts";
+import type { PlanDetails, PlannedChange } from "../../../src/core/run/plan.ts";
+import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.ts";
+import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
+import { findMove, moveToNode, planMove } from "../../failover/steps/check-move.ts";
+import { roleMoves } from "../../failover/steps/switch-over.ts";
+import { failoverReport } from "../../inspect/inspect-failover.ts";
+import { joinSentences } from "../../steps/join-text.ts";
+
+/** The node of each pair that is active before a drill, and after it. */
+export const Homes = z.record(z.enum(pairRoles), z.string());
+export type Homes = z.infer<typeof Homes>;
+
+/** One failover of a drill. */
+export type PlannedDrillMove = PlannedRoleMove & Pick<DrillMove, "direction" | "hard">;
+
+/** @throws OpsError `no_holder` when it is unknown which node of a pair is active */
+export async function findHomes(context: PlanContext, cluster: Cluster): Promise<Homes> {
+  const moves = await runInParallel(pairRoles, (role) => findMove(context, cluster, role, undefined));
+  return Homes.parse(Object.fromEntries(moves.map(({ role, from }) => [role, from.name])));
+}
+
+/** The failovers of a drill, in their order. The way back is always a planned failover. */
+export function listMoves(cluster: Cluster, homes: Homes, hard: boolean): PlannedDrillMove[] {
+  return pairRoles.flatMap((role): PlannedDrillMove[] => {
+    const { from: standby, to: home } = moveToNode(cluster, role, homes[role]);
+    return [
+      { role, from: home, to: standby, direction: "over", hard },
+      { role, from: standby, to: home, direction: "back", hard: false },
+    ];
+  });
+}
+
+/** @throws OpsError why a standby cannot take over, or `not_whole` when the cluster has another problem */
+export async function planDrill(context: PlanContext, cluster: Cluster, hard: boolean): Promise<PlanDetails> {
+  const { name } = cluster.blueprint;
+  const moves = listMoves(cluster, await findHomes(context, cluster), hard);
+  const takeovers = moves.filter(({ direction }) => direction === "over");
+  await runInParallel(takeovers, (move) => requireTakeover(context, cluster, move));
+  await requireHealth(context, cluster);
+  const action = hard
+    ? `Cuts the power of each active node of ${name} in turn, brings it back and makes it active again.`
+    : `Fails each pair of ${name} over and back, one after the other.`;
+  const isUnfenced = hard && !isFencingEnabled(cluster.blueprint, "lb");
+  return {
+    summary: joinSentences(
+      action,
+      "All checks passed. The drill stops at the first surprise.",
+      isUnfenced && "The load balancers have no fencing, so Nonet powers the active one off through Linode.",
+    ),
+    impact: hard
+      ? "Pages, then the database, then files stop until the standby has taken over, and briefly on the way back. Each pair has no standby until its node is back. Acknowledged writes are kept."
+      : "Pages, then the database, then files pause twice, for up to some seconds. Open connections close. Acknowledged writes are kept.",
+    changes: moves.map(toPlannedChange),
+  };
+}
+
+function toPlannedChange({ role, from, to, hard }: PlannedDrillMove): PlannedChange {
+  if (hard) {
+    const change = { field: "takeover", have: from.name, want: to.name };
+    return { node: from.name, operation: "machine", key: from.name, changes: [change] };
+  }
+  const change = { field: "runs on", have: from.name, want: to.name };
+  return { node: to.name, operation: "placement", key: movableResources[role].resource, changes: [change] };
+}
+
+/**
+ * Checks all that a failover checks, and has Pacemaker's scheduler simulate the loss of the active node.
+ * @throws OpsError why the standby cannot take over
+ */
+export async function requireTakeover(context: PlanContext, cluster: Cluster, move: PlannedRoleMove): Promise<void> {
+  const { role, from, to } = move;
+  const refusal = `${to.name} cannot take over from ${from.name}.`;
+  await planMove(context, cluster, move, roleMoves[role].checks).catch((error: unknown) => {
+    context.signal.throwIfAborted();
+    if (!(error instanceof OpsError)) throw error;
+    throw new OpsError({ ...toFailure(error), message: `${refusal} ${error.message}` });
+  });
+  const { findings } = await failoverReport(context, cluster, role, from.name);
+  if (isFine(findings)) return;
+  const { name } = cluster.blueprint;
+  throw new OpsError({
+    code: "no_takeover",
+    message: `${refusal} Pacemaker's simulation says: ${summarizeFindings(findings)}.`,
+    hint: `See /inspect failover ${name} ${role}; /cluster build ${name} restores the configuration of Pacemaker.`,
+  });
+}
+
+/** A drill takes redundancy away, and its probes need admin1 and a web server. */
+async function requireHealth(context: PlanContext, cluster: Cluster): Promise<void> {
+  const findings = clusterConsistency(await observePatiently(context, cluster)).flatMap((row) => row.findings);
+  if (isFine(findings)) return;
+  throw new OpsError({
+    code: "not_whole",
+    message: `A drill needs a healthy cluster, but it is ${summarizeFindings(findings)}.`,
+    hint: `See /cluster status ${cluster.blueprint.name}; run the drill again once it is healthy.`,
+  });
+}
