@@ -30,6 +30,9 @@ const build = `
 const changes = `
 /failover lb demo
 /failover nfs demo
+/cluster drill demo
+/cluster drill demo
+/cluster status demo
 /repair firewall demo
 /cluster grow demo 3
 /cluster scale demo web 2

@@ -14,6 +14,7 @@ import { network } from "../../../../src/cluster/ops/network.ts";
 import { absent, createdFolder, directory } from "../../../../src/cluster/ops/paths.ts";
 import { sshd } from "../../../../src/cluster/ops/sshd.ts";
 import { confirmedDead } from "../../../../src/cluster/ops/confirmed-dead.ts";
+import { fencedPeer } from "../../../../src/cluster/ops/fenced-peer.ts";
 import { databaseMemory, phpWorkers } from "../../../../src/cluster/ops/memory-settings.ts";
 import { drbdPing } from "../../../../src/cluster/ops/drbd-ping.ts";
 import { drbdSecret } from "../../../../src/cluster/ops/drbd-secret.ts";
@@ -63,6 +64,7 @@ export const operations: Readonly<Record<string, Operation<object>>> = {
   databaseMemory,
   phpWorkers,
   confirmedDead,
+  fencedPeer,
   keyFile,
   meter: outageProbe,
   filesystem,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { canMoveRole } from "../../../../../src/cluster/checks/alerts/moving-runs.ts";
+import { canMoveRole, canSwitchOff } from "../../../../../src/cluster/checks/alerts/moving-runs.ts";
 import { commandLineOf } from "../../../../../src/core/cards/run-queue-position.ts";
 import { openRegistry } from "../../../../../src/config/registry/registry.ts";
 import { cluster, now } from "./evaluate.ts";
@@ -19,6 +19,7 @@ test("of all commands, these can be why another database is active", async () =>
   ).toEqual([
     "/cluster build demo",
     "/cluster destroy demo",
+    "/cluster drill demo",
     "/cluster rekey demo",
     "/cluster restore demo",
     "/cluster scale demo",
@@ -29,4 +30,13 @@ test("of all commands, these can be why another database is active", async () =>
     "/node rejoin demo",
     "/node replace demo",
   ]);
+});
+
+test.each([
+  [{ cluster: "demo", mode: "hard" }, true],
+  [{ cluster: "demo" }, false],
+  [{ cluster: "hard" }, false],
+])("a drill with %j can be why a node is off: %s", (input, expected) => {
+  const command = commandLineOf({ playbook: "cluster drill", cluster: input.cluster, input });
+  expect(canSwitchOff({ command, beganAt: now, endedAt: null }, "db1")).toBe(expected);
 });
