@@ -9,6 +9,7 @@ import { fleet } from "./fleet.ts";
 import { importArchives } from "./import.ts";
 import { inspect } from "./inspect.ts";
 import { keepResult, load, type Line } from "./results.ts";
+import { report } from "./report.ts";
 import { resume } from "./resume.ts";
 import { scale } from "./scale.ts";
 import { startup } from "./startup.ts";
@@ -31,6 +32,7 @@ const benchmarks: Record<string, (part: string) => AsyncGenerator<object>> = {
   fleet,
   import: importArchives,
   inspect,
+  report,
   resume,
   scale,
   startup,

@@ -19,7 +19,7 @@ const noCloud = new Proxy({} as Cloud, {
 });
 
 /** A clock that advances only by `pass`. */
-class FakeClock implements Clock {
+export class FakeClock implements Clock {
   #now = Date.parse("2026-01-01T00:00:00Z");
   readonly #sleepers = new Set<{ until: number; wake: () => void }>();
 

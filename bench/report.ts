@@ -1,0 +1,93 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createMachines, simulateNodes } from "../packages/demo/src/simulated-access.ts";
+import type { Span } from "../src/core/monitoring/availability.ts";
+import { dayMs, minuteMs } from "../src/core/util/time-units.ts";
+import type { AvailabilityReport } from "../src/features/hosting/availability/report.ts";
+import { openState } from "../src/store/state.ts";
+import { openQuickEnvironment } from "../test/support/quick-environment.ts";
+import { openBotIn, type SimulatedBot } from "../test/support/simulated-bot.ts";
+import { ageStore } from "./aged-store.ts";
+import { median, timed } from "./timed.ts";
+
+const days = 365;
+const times = 21;
+const roundTripMs = 20;
+const siteNames = Array.from({ length: 50 }, (_, index) => `site${index + 1}`);
+
+/** `/cluster report` of a year with 50 sites, beside `/cluster status` of the same simulated cluster. */
+export async function* report(): AsyncGenerator<object> {
+  const stateDir = await mkdtemp(join(tmpdir(), "nonet-report-"));
+  const environment = await openQuickEnvironment();
+  const machines = createMachines();
+  const sites = siteNames.map((name) => ({ name, domains: [`${name}.example.org`] }));
+  const withBot = async <T>(delayMs: number, work: (bot: SimulatedBot) => Promise<T>): Promise<T> => {
+    const bot = await openBotIn({ ...environment, access: simulateNodes(delayMs, machines) }, stateDir, { sites });
+    return work(bot).finally(bot.close);
+  };
+  try {
+    await withBot(0, async ({ type }) => {
+      for (const line of ["/cluster build demo", "/cluster status demo"]) await type(line);
+    });
+    const spans = await addYear(stateDir);
+    await withBot(0, async ({ type }) => {
+      for (let month = 0; month < 12; month += 1) await type("/cluster drill demo");
+    });
+    yield { bench: "report", sites: sites.length, days, spans, ...(await withBot(roundTripMs, compare)) };
+  } finally {
+    await environment.remove();
+    await rm(stateDir, { recursive: true, force: true });
+  }
+}
+
+/** The two commands take turns, so that both meet the same load. */
+async function compare({ type }: SimulatedBot) {
+  const command = `/cluster report demo ${days}d`;
+  const { outages, failovers } = (await type(command)).data as AvailabilityReport;
+  const statusMs: number[] = [];
+  const reportMs: number[] = [];
+  for (let time = 0; time < times; time += 1) {
+    statusMs.push(await timed(() => type("/cluster status demo")));
+    reportMs.push(await timed(() => type(command)));
+  }
+  return {
+    outages: outages.length,
+    failovers: failovers.length,
+    status_ms: Math.round(median(statusMs)),
+    report_ms: Math.round(median(reportMs)),
+    ratio: Math.round((median(reportMs) / median(statusMs)) * 100) / 100,
+  };
+}
+
+/** Adds a year of runs and measurements to the store. Returns the number of spans. */
+async function addYear(stateDir: string): Promise<number> {
+  const state = await openState({ stateDir, databaseUrl: null }, process.env);
+  const now = Date.now();
+  await ageStore(state.store, days, now);
+  const spans = siteNames.flatMap((site, index) => listSpans(site, index, now - days * dayMs));
+  await state.availability.addSpans("demo", spans);
+  await state.close();
+  return spans.length;
+}
+
+/** Each month, all sites are down once and admin1 restarts once; each site is also down alone once in a quarter. */
+function listSpans(site: string, index: number, start: number): Span[] {
+  const spans: Span[] = [];
+  const add = (state: Span["state"], from: number, to: number) => {
+    const detail = state === "down" ? "status 502" : "";
+    spans.push({ id: crypto.randomUUID().slice(-12), site, from, to, state, detail, intervalMs: 30_000 });
+  };
+  let upSince = start;
+  for (let day = 1; day < days; day += 1) {
+    const isDown = day % 30 === 10 || day % 91 === index + 1;
+    if (!isDown && day % 30 !== 20) continue;
+
+    const at = start + day * dayMs + index * 600;
+    add("up", upSince, at);
+    upSince = at + 2 * minuteMs;
+    if (isDown) add("down", at, upSince);
+  }
+  add("up", upSince, start + days * dayMs);
+  return spans;
+}
