@@ -56,7 +56,15 @@ export const simulateNodes =
     const machines = given ?? createMachines();
     const statesOf = (id: number) => statesOfMachine(machines, id);
     const isOff = (id: number) => machines.off.has(id);
-    const follow = followMachines(machines, statesOf, (id) => handOverBalancer(state.clusters, machines, id));
+    // An active load balancer that shuts down leaves its address to its peer, which needs no fencing for that.
+    const handOverBalancer = async (id: number): Promise<void> => {
+      for (const { name } of current().clusters) {
+        const simulated = await findSimulatedCluster(state.clusters, machines, name);
+        const balancer = simulated?.cluster.nodes.find(({ role, linodeId }) => role === "lb" && linodeId === id);
+        if (simulated !== undefined && balancer !== undefined) takeOverFrom(simulated, balancer.name);
+      }
+    };
+    const follow = followMachines(machines, statesOf, handOverBalancer);
     const clusterStateOf = async (name: string): Promise<SimulatedCluster> => {
       const simulated = await findSimulatedCluster(state.clusters, machines, name);
       if (simulated === undefined) throw new Error(`the simulated cluster ${name} is not built yet`);
@@ -86,19 +94,6 @@ export const simulateNodes =
     };
     return Promise.resolve({ connect, portScanner, cloud: follow(cloud), close: () => undefined });
   };
-
-/** An active load balancer that shuts down leaves its address to its peer, which needs no fencing for that. */
-async function handOverBalancer(
-  clusters: Services["clusters"],
-  machines: SimulatedMachines,
-  id: number,
-): Promise<void> {
-  for (const name of await clusters.list()) {
-    const simulated = await findSimulatedCluster(clusters, machines, name);
-    const balancer = simulated?.cluster.nodes.find(({ role, linodeId }) => role === "lb" && linodeId === id);
-    if (simulated !== undefined && balancer !== undefined) takeOverFrom(simulated, balancer.name);
-  }
-}
 
 const switchedOffError = (node: string): OpsError =>
   new OpsError({ code: "unreachable", node, message: "It does not answer, because it is switched off." });

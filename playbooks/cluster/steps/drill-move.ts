@@ -1,6 +1,7 @@
 import type { DrillMove } from "../../../src/cluster/checks/drill-results.ts";
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import { countRequests, probeLabels, type Outage } from "../../../src/core/cluster/outage.ts";
+import type { SuggestedCommand } from "../../../src/core/command/action.ts";
 import type { Run } from "../../../src/core/run/playbook.ts";
 import { OpsError, toFailure, type Failure } from "../../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
@@ -15,8 +16,11 @@ export interface MeasuredMove {
   readonly figures: DrillMove;
   readonly outage: Outage;
   /** Why the drill must stop here. */
-  readonly surprise: Failure | null;
+  readonly surprise: Surprise | null;
 }
+
+/** `first` is what to do before the cluster is restored. */
+export type Surprise = Failure & { readonly first?: SuggestedCommand };
 
 /** Failures that say nothing about the cluster. The engine deals with them. */
 const engineCodes = ["cancelled", "internal", "store_away", "store_full", "superseded"];
@@ -40,7 +44,7 @@ export async function measureMove(run: Run, cluster: Cluster, move: PlannedDrill
 const isComplete = ({ probes }: Outage): boolean => probes.length === Object.keys(probeLabels).length;
 
 /** What a measurement must not show, although all checks of the failover have passed. */
-function findSurprise({ blueprint }: Cluster, outage: Outage): Failure | null {
+function findSurprise({ blueprint }: Cluster, outage: Outage): Surprise | null {
   const { probes, rows, doubts } = outage;
   const lost = rows?.lost ?? null;
   const duplicated = rows?.duplicated ?? null;
@@ -48,7 +52,8 @@ function findSurprise({ blueprint }: Cluster, outage: Outage): Failure | null {
     return {
       code: "lost_writes",
       message: `Of ${rows?.acknowledged} acknowledged test writes, ${lost} were lost and ${duplicated} duplicated.`,
-      hint: `Writes of the sites may be affected, too. Compare the databases: /inspect replication ${blueprint.name}.`,
+      hint: "Writes of the sites may be affected, too.",
+      first: { command: `/inspect replication ${blueprint.name}`, label: "Compare the databases" },
     };
   }
   const failing = probes.filter(({ isOpen }) => isOpen).map(({ name }) => probeLabels[name]);

@@ -5,7 +5,6 @@ import type { DrillMove } from "../../../src/cluster/checks/drill-results.ts";
 import { isFine, summarizeFindings } from "../../../src/cluster/checks/finding.ts";
 import { movableResources } from "../../../src/cluster/checks/movable-resources.ts";
 import type { PlannedRoleMove } from "../../../src/cluster/checks/move-preconditions.ts";
-import { isFencingEnabled } from "../../../src/cluster/desired/fencing.ts";
 import { pairRoles, type Cluster } from "../../../src/core/cluster/cluster.ts";
 import type { PlanDetails, PlannedChange } from "../../../src/core/run/plan.ts";
 import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.ts";
@@ -13,7 +12,6 @@ import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { findMove, moveToNode, planMove } from "../../failover/steps/check-move.ts";
 import { roleMoves } from "../../failover/steps/switch-over.ts";
 import { failoverReport } from "../../inspect/inspect-failover.ts";
-import { joinSentences } from "../../steps/join-text.ts";
 
 /** The node of each pair that is active before a drill, and after it. */
 export const Homes = z.record(z.enum(pairRoles), z.string());
@@ -47,18 +45,13 @@ export async function planDrill(context: PlanContext, cluster: Cluster, hard: bo
   await runInParallel(takeovers, (move) => requireTakeover(context, cluster, move));
   await requireHealth(context, cluster);
   const action = hard
-    ? `Cuts the power of each active node of ${name} in turn, brings it back and makes it active again.`
+    ? `Cuts the power of each pair's active node in ${name}, and brings it back.`
     : `Fails each pair of ${name} over and back, one after the other.`;
-  const isUnfenced = hard && !isFencingEnabled(cluster.blueprint, "lb");
   return {
-    summary: joinSentences(
-      action,
-      "All checks passed. The drill stops at the first surprise.",
-      isUnfenced && "The load balancers have no fencing, so Nonet powers the active one off through Linode.",
-    ),
+    summary: `${action} All checks passed. It stops at the first surprise.`,
     impact: hard
-      ? "Pages, then the database, then files stop until the standby has taken over, and briefly on the way back. Each pair has no standby until its node is back. Acknowledged writes are kept."
-      : "Pages, then the database, then files pause twice, for up to some seconds. Open connections close. Acknowledged writes are kept.",
+      ? "Pages, database and files each stop until the standby has taken over. Acknowledged writes are kept."
+      : "Pages, database and files each pause twice, and open connections close. Acknowledged writes are kept.",
     changes: moves.map(toPlannedChange),
   };
 }

@@ -35,7 +35,8 @@ export function createDrillResult({ cluster, hard, measured, last, state }: Dril
   if (surprise === null && state.isRestored) {
     return { ...figures, ok: true, verdict: describeSuccess(name, moves, hard), text: joinLines(...notes) };
   }
-  const [first = { command: `/inspect all ${name}`, label: "Investigate" }, ...later] = state.commands;
+  const commands = surprise?.first === undefined ? state.commands : [surprise.first, ...state.commands];
+  const [first = { command: `/inspect all ${name}`, label: "Investigate" }, ...later] = commands;
   return {
     ...figures,
     ok: false,

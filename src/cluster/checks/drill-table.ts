@@ -1,4 +1,5 @@
 import type { Table } from "../../core/cards/table.ts";
+import { formatGap } from "../../core/cluster/outage.ts";
 import type { DrillMove } from "./drill-results.ts";
 
 /** `db over`, `db back`, or `db cut` for a power cut. */
@@ -6,11 +7,8 @@ export const nameMove = ({ role, direction, hard }: DrillMove): string => `${rol
 
 const unknown = "?";
 
-/** Seconds without their unit, which the heading has, so that two figures fit beside each other on a phone. */
-const formatSeconds = (milliseconds: number): string => (milliseconds / 1000).toFixed(milliseconds < 99_950 ? 1 : 0);
-
 function formatFigures({ gapMs, failedRequests, lostWrites }: DrillMove): string[] {
-  const gap = gapMs === null ? unknown : formatSeconds(gapMs);
+  const gap = gapMs === null ? unknown : formatGap(gapMs);
   return [gap, String(failedRequests ?? unknown), String(lostWrites ?? unknown)];
 }
 
@@ -21,15 +19,15 @@ export function drillTable(moves: readonly DrillMove[], lastMoves: readonly Dril
     return { name: nameMove(move), now: formatFigures(move), before: last && formatFigures(last) };
   });
   return {
-    columns: ["move", "gap, s", "failed requests", "lost writes", "last gap, s", "last failed", "last lost"],
-    keys: ["move", "gap", "failedRequests", "lostWrites", "lastGap", "lastFailedRequests", "lastLostWrites"],
+    columns: ["move", "gap", "failed requests", "lost writes", "last gap", "last failed requests", "last lost writes"],
     rows: compared.map(({ name, now, before = ["", "", ""] }) => [name, ...now, ...before]),
+    // A phone shows 30 characters of a line, so the last drill gets rows of its own.
     card: {
-      columns: ["move", "gap, s", "failed", "lost"],
-      rows: compared.map(({ name, now, before }) => [
-        name,
-        ...now.map((figure, column) => (before === undefined ? figure : `${figure} (${before[column]})`)),
-      ]),
+      columns: ["move", "gap", "failed", "lost"],
+      rows: compared.flatMap(({ name, now, before }) => {
+        const row = [name, ...now];
+        return before === undefined ? [row] : [row, ["last", ...before].map((cell) => `(${cell})`)];
+      }),
     },
   };
 }

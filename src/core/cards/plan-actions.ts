@@ -60,7 +60,7 @@ const forCluster: Readonly<Record<string, Describe>> = {
       runs: `Reboot ${node} to use its updates`,
       disks: `Erase the disks of ${node} and reinstall it`,
       power: `Power-cycle ${node}, which does not answer`,
-      takeover: `Cut the power of ${node}, so that ${want} takes over`,
+      takeover: `Power off ${node}; ${want} takes over`,
     })[field],
   blueprint: (change, { key }) => `Save the new ${change.field} of the ${key} nodes: ${formatChange(change)}`,
   site: (change, { key }) => describeSiteChange(change, key),

@@ -91,6 +91,7 @@ export const phrases: Readonly<Record<string, readonly string[]>> = {
   // Backups are made all the time, so there is nothing to start.
   "backup status": ["backup", "backup now|run|add|take|site|db|cluster", "restore list|point"],
   "cluster build": ["cluster deploy!|up|start|rebuild"],
+  "cluster drill": ["drill", "failover drill"],
   "cluster export": ["blueprint", "cluster show config|configuration", "show config|configuration"],
   "cluster list": ["clusters", "lock|freeze|unlock|unfreeze status", "locks"],
   "cluster plan": ["build plan"],
@@ -115,7 +116,7 @@ export const phrases: Readonly<Record<string, readonly string[]>> = {
     ...["disk space|usage|full", "inspect disk space|usage|full"],
   ],
   "inspect drbd": ["drbd"],
-  "inspect failover": ["failover test|simulate|plan|drill", "simulate"],
+  "inspect failover": ["failover test|simulate|plan", "simulate"],
   "inspect iptables": ["iptables", "iptables plan"],
   "inspect logs": ["logs node", "logs cluster", "logs"],
   "inspect nagios": ["nagios"],

@@ -55,7 +55,8 @@ it("stops when a write is lost, says what to type, and counts only the pair befo
     verdict:
       "The drill stopped at the failover from db1 to db2. Of 20 acknowledged test writes, 2 were lost and 0 duplicated.",
     text: expect.stringContaining("db2 is the active database; it was db1.\nNot drilled: nfs."),
-    next: [{ command: "/failover db demo to db1" }],
+    next: [{ command: "/inspect replication demo" }],
+    manualStep: "/failover db demo to db1",
   });
   expect(listMoves(result)).toEqual(["lb1 to lb2", "lb2 to lb1", "db1 to db2 failed"]);
   expect(listDisruptions()).toHaveLength(3);
@@ -83,16 +84,18 @@ it("moves each pair over and back to the node that was active, after one approva
   expect(listMoves(result).join()).toBe("lb1 to lb2,lb2 to lb1,db1 to db2,db2 to db1,nfs2 to nfs1,nfs1 to nfs2");
   expect(listDisruptions()).toHaveLength(6);
   // The last drill got no further than the load balancers.
-  expect(result.table?.card?.rows.slice(1, 3)).toEqual([
-    ["lb back", "1.2 (0.0)", "7 (0)", "0 (0)"],
-    ["db over", "1.2", "7", "0"],
+  expect(result.table?.card?.rows.slice(2, 6)).toEqual([
+    ["lb back", "1.2 s", "7", "0"],
+    ["(last)", "(0 ms)", "(0)", "(0)"],
+    ["db over", "1.2 s", "7", "0"],
+    ["db back", "1.2 s", "7", "0"],
   ]);
   expect(await readStatus()).toMatchObject({ ok: true, text: expect.stringContaining("and nfs just now (drill).") });
 });
 
 it("cuts the power of each active node in a hard drill, brings it back, and compares with no other kind", async () => {
   const { result, asked } = await harness.type("/cluster drill hard");
-  expect(JSON.stringify(asked)).toContain("Cut the power of db1, so that db2 takes over");
+  expect(JSON.stringify(asked)).toContain("Power off db1; db2 takes over");
   expect(result).toMatchObject({ ok: true, text: "No earlier hard drill to compare with." });
   expect(listDisruptions()).toEqual([
     "lb1 off",

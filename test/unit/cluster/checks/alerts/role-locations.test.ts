@@ -139,6 +139,8 @@ describe("what moved", () => {
     ["a restart by power", "/node reboot demo db1", fence("2025-12-31 23:59:50Z"), true],
     ["another Linode plan", "/cluster scale demo", switchOff, true],
     ["a node that a person called dead", "/node confirm-dead demo db1", switchOff, true],
+    ["a hard drill", "/cluster drill demo hard", fence("2025-12-31 23:59:50Z"), true],
+    ["a drill whose old node was fenced", "/cluster drill demo", fence("2025-12-31 23:59:50Z"), false],
   ] as const)("after %s", async (_, command, fail, isPlanned) => {
     const nodes = watchedNodes(cluster);
     faults["moved db"]?.(nodes);
