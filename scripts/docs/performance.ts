@@ -53,6 +53,12 @@ const goals: readonly { what: string; value: number; most: number; words: (value
     ...{ value: numberIn(linesOf("inspect").at(-1), "p95_ms"), most: 700, words: inSeconds },
   },
   {
+    what: "`/cluster report` of a year with 50 sites, over `status`",
+    value: numberIn(linesOf("report")[0], "ratio"),
+    most: 2,
+    words: (ratio) => `${ratio.toFixed(1)} ×`,
+  },
+  {
     what: "configuring nine new nodes; goal: half of Ansible's time",
     value: 1000 * numberIn(linesOf("build")[0], "nonet_s"),
     ...{ most: 500 * numberIn(linesOf("build")[0], "ansible_s"), words: inSeconds },

@@ -49,13 +49,16 @@ function createChecker(simulated: SimulatedCluster, requestStatus: (url: string)
   const flags = statesOf(simulated, activeNodeOf(simulated, "lb") ?? "", "gate");
   const activeFlags = new Set(flags.filter(({ until }) => Number(until) * 1000 > now).map(({ name }) => name));
   const paused = listServedSites(blueprint).filter(({ key }) => activeFlags.has(flagNames.pause(key)));
+  const hasReleases = new Set(blueprint.sites.flatMap(({ source, domains }) => (source === undefined ? [] : domains)));
 
   return (domain: string): CheckResult => {
     if (clusterStatus === 0) return { state: "down", detail: "no connection" };
     if (paused.some(({ domains }) => domains.includes(domain))) return { state: "paused", detail: "" };
 
     const request = { domain, path: "/", at: { address: floating.lb.address } };
-    const { status } = releaseAnswer(simulated, request, () => clusterStatus);
+    const { status } = hasReleases.has(domain)
+      ? releaseAnswer(simulated, request, () => clusterStatus)
+      : { status: clusterStatus };
     return status < 400 ? { state: "up", detail: "" } : { state: "down", detail: `status ${status}` };
   };
 }

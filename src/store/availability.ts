@@ -20,9 +20,12 @@ const batchSize = 500;
 export const explainsOutages = `(topic = 'watch' and (key like 'watch:% node %' or key like 'watch:% reach'
   or key like 'watch:% oom %' or key like 'watch:% disk % read-only'))`;
 
-/** Not always the last event of a run: the review of a break-glass approval comes later. */
-const selectEnd = (column: string, runId: string): string =>
-  `select ${column} from events where run_id = ${runId} and json like '{"kind":"run.finished"%' order by seq desc limit 1`;
+const findEnd = `json like '{"kind":"run.finished"%' order by seq desc limit 1`;
+
+/** The last event is the end of a run, unless a break-glass approval was reviewed later. Reading its JSON is slow. */
+const selectEndTime = `case when outcome is null then null
+  when id in (select run_id from reviews) then (select at from events where run_id = runs.id and ${findEnd})
+  else (select at from events where run_id = runs.id and seq = runs.last_seq) end`;
 
 export function createAvailabilityHistory(store: Store): AvailabilityHistory {
   return {
@@ -44,7 +47,7 @@ export function createAvailabilityHistory(store: Store): AvailabilityHistory {
     },
     listRuns: (cluster, period) => listRuns(store, cluster, period),
     async readResult(runId) {
-      const row = await store.get(selectEnd("json", "?"), [runId]);
+      const row = await store.get(`select json from events where run_id = ? and ${findEnd}`, [runId]);
       return row === undefined ? null : (JSON.parse(String(row["json"])) as { readonly result: Result | null }).result;
     },
     async listAlerts(cluster, { from, to }) {
@@ -102,7 +105,7 @@ async function listRuns(store: Store, cluster: string, period: Period): Promise<
   const to = new Date(period.to).toISOString();
   const hasChanged = "line = ? and (outcome is null or outcome = 'failed' or changed > 0)";
   const rows = await store.all(
-    `select id, playbook, input, begun_at, (${selectEnd("at", "runs.id")}) as ended_at from runs
+    `select id, playbook, input, begun_at, ${selectEndTime} as ended_at from runs
        where ${hasChanged} and begun_at < ?
          and begun_at >= coalesce((select max(begun_at) from runs where ${hasChanged} and begun_at <= ?), '')
        order by begun_at`,

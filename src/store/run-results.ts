@@ -6,9 +6,10 @@ import type { Store } from "./sql/store.ts";
 /** Most readers stop at the first result. */
 const pageSize = 5;
 
+/** `|| ''` keeps SQLite from using the index of clusters, by which it would read every run that a cluster ever had. */
 const selectPage = `select id, created_at, at, json
   from (select id, created_at from runs
-    where playbook in (?, ?) and outcome = 'done' and cluster = ? and changed > 0 and created_at < ?
+    where playbook in (?, ?) and outcome = 'done' and cluster || '' = ? and changed > 0 and created_at < ?
       and created_at > coalesce(
         (select max(created_at) from runs where playbook = 'destroy' and outcome = 'done' and cluster = ?), '')
     order by created_at desc limit ${pageSize}) as page

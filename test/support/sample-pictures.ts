@@ -1,4 +1,5 @@
 import type {
+  AvailabilityDrawing,
   Drawing,
   LagDrawing,
   LagSample,
@@ -153,5 +154,33 @@ const traffic: TrafficDrawing = {
   })),
 };
 
+/** A month with an outage of all sites, a day without admin1, and a site that was paused. */
+const availability: AvailabilityDrawing = {
+  kind: "availability",
+  title: "Availability of prod, November 2026",
+  start: "2026-11-01 00:00 CET",
+  end: "2026-12-01 00:00 CET",
+  rows: (["paused", "up"] as const).map((state, index) => ({
+    site: index === 0 ? "shop" : "blog",
+    availability: "99.998%",
+    marks: [
+      { state: "up", columns: 8 },
+      { state: "down", columns: 1 },
+      { state: "up", columns: 30 },
+      { state: "unknown", columns: 3 },
+      { state: "up", columns: 24 },
+      { state, columns: 2 },
+      { state: "up", columns: 22 },
+    ],
+  })),
+};
+
 /** A picture of each kind and state. */
-export const drawings: Readonly<Record<string, Drawing>> = { ...clusters, wide: wide(8), lag, timeline, traffic };
+export const drawings: Readonly<Record<string, Drawing>> = {
+  ...clusters,
+  wide: wide(8),
+  lag,
+  timeline,
+  traffic,
+  availability,
+};

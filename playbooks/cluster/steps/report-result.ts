@@ -4,6 +4,8 @@ import type { Table } from "../../../src/core/cards/table.ts";
 import type { Observed } from "../../../src/core/cluster/fact.ts";
 import type { HelpfulResult } from "../../../src/core/run/playbook.ts";
 import { endSentence, formatDuration, pluralize } from "../../../src/core/util/format.ts";
+import { minuteMs } from "../../../src/core/util/time-units.ts";
+import { availabilityUnit } from "../../../src/features/hosting/availability/desired/availability.ts";
 import type { NamedPeriod } from "../../../src/features/hosting/availability/period.ts";
 import type { AvailabilityReport, SiteReport } from "../../../src/features/hosting/availability/report.ts";
 import type { SiteTimeline } from "../../../src/features/hosting/availability/timeline.ts";
@@ -31,8 +33,10 @@ export function createReportResult(input: ReportInput): HelpfulResult {
   const title = period.name ?? `${formatTime(report.from)} to ${formatTime(report.to)}`;
   const shown = report.sites.toSorted(compareSites).slice(0, maxShownSites);
   const verdict = `${title}: ${summarize(report, period)}`;
+  const problems = listProblems(input, formatTime);
   const lines = [
-    ...listWarnings(input),
+    ...problems,
+    ...listNotes(report),
     describeFailoverProofs(report.failoverProofs, now),
     ...listEvents(report, formatTime),
   ];
@@ -51,7 +55,7 @@ export function createReportResult(input: ReportInput): HelpfulResult {
       next: [{ command: `/cluster build ${cluster}`, label: "Start measuring" }],
     };
   }
-  const next = isInstalled.known ? [] : [{ command: `/cluster status ${cluster}`, label: "Show status" }];
+  const next = problems.length === 0 ? [] : [{ command: `/cluster status ${cluster}`, label: "Show status" }];
   return { ...result, ok: true, verdict, brief: { verdict, table: createCardTable(report.sites, shown) }, next };
 }
 
@@ -63,18 +67,30 @@ function summarize({ availability, sites, outages, failovers }: AvailabilityRepo
   if (availability === null) return `availability unknown, ${pluralize(failovers.length, "failover")}.`;
 
   const unknownMs = Math.min(...sites.map((site) => site.unknownMs));
-  const measured = unknownMs > (to - from) / 100 ? ` in the ${formatLength(to - from - unknownMs)} measured` : "";
-  return `${formatAvailability(availability)} available${measured}, ${events}.`;
+  const unknown = unknownMs > (to - from) / 100 ? `; ${formatLength(unknownMs)} not measured` : "";
+  return `${formatAvailability(availability)} available, ${events}${unknown}.`;
 }
 
-function listWarnings({ report, isInstalled, period, now }: ReportInput): string[] {
-  const { sites, intervalMs } = report;
+/** Longer than a restart of the service and its first checks. */
+const maxSilenceMs = 2 * minuteMs;
+
+/** What is wrong now, as opposed to what was. */
+function listProblems({ report, timelines, isInstalled, period, now }: ReportInput, formatTime: FormatTime): string[] {
+  if (!isInstalled.known) return [`The latest checks are missing. admin1: ${endSentence(isInstalled.why)}`];
+  if (!isInstalled.value || period.to < now) return [];
+
+  const lastCheck = Math.max(period.from, ...timelines.map(({ spans }) => spans.at(-1)?.to ?? 0));
+  if (now - lastCheck > maxSilenceMs) {
+    const since = formatTime(new Date(lastCheck).toISOString());
+    return [`admin1 has recorded no check since ${since}: its network or ${availabilityUnit} does not work.`];
+  }
+  return report.outages.some(({ end }) => end === "ongoing") ? ["An outage is not over yet."] : [];
+}
+
+function listNotes({ sites, intervalMs }: AvailabilityReport): string[] {
   const neverUp = sites.filter((site) => site.neverUp !== null && !site.removed);
-  const hasStopped = isInstalled.known && isInstalled.value && intervalMs === null && period.to === now;
   return [
-    ...(isInstalled.known ? [] : [`The latest checks are missing. admin1: ${endSentence(isInstalled.why)}`]),
-    ...(hasStopped ? ["admin1 has recorded no check in this period."] : []),
-    ...neverUp.map(({ site, neverUp: detail }) => `${site} has never passed its health check: ${detail}.`),
+    ...neverUp.map(({ site, neverUp: detail }) => `${site} had not passed its health check yet: ${detail}.`),
     ...(intervalMs === null ? [] : [`Checked from admin1 every ${formatDuration(intervalMs)}.`]),
   ];
 }
@@ -95,17 +111,13 @@ const createTable = (sites: readonly SiteReport[]): Table => ({
 
 /** Narrow enough for a phone. */
 function createCardTable(sites: readonly SiteReport[], shown: readonly SiteReport[]): Table {
-  const formatRoughly = (milliseconds: number) => formatTotal(milliseconds).split(" ").slice(0, 2).join(" ");
   const rows = shown.map((site) => [
     nameSite(site),
     formatAvailability(site.availability),
-    ...[site.downMs, site.unknownMs].map(formatRoughly),
+    formatTotal(site.unknownMs),
   ]);
   const hidden = sites.length - shown.length;
-  return {
-    columns: ["site", "up", "down", "unknown"],
-    rows: hidden === 0 ? rows : [...rows, [`${hidden} more`, "", "", ""]],
-  };
+  return { columns: ["site", "up", "unknown"], rows: hidden === 0 ? rows : [...rows, [`${hidden} more`, "", ""]] };
 }
 
 function createDrawing(

@@ -111,6 +111,17 @@ onBothStores((store) => {
     snapshot: { at: "2026-12-20T01:45:34.267Z", facts: { since: { db1: "" } } },
   };
 
+  test("format 17: the store keeps its data, and takes measurements of availability", async () => {
+    const location = await store.location();
+    await writeStore(location, 17, `insert into snapshots values ('demo', 'kind', '2026-01-01', '1')`);
+    const state = await openState(location, env);
+    const span = { id: "a", site: "shop", from: 1.8e12, to: 1.9e12, state: "up", detail: "", intervalMs: 1 } as const;
+    await state.availability.addSpans("demo", [span]);
+    expect(await state.availability.listSpans("demo", span)).toEqual([span]);
+    expect(await state.snapshots.last("demo", "kind")).toEqual({ at: "2026-01-01", facts: 1 });
+    await state.close();
+  });
+
   test("format 12: snapshots and the state of monitoring are kept under their new names", async () => {
     const location = await store.location();
     await writeStore(location, 12, format12);

@@ -6,6 +6,7 @@ import type { Interruption } from "./interruptions.ts";
 
 /** What happened to a cluster besides its outages. */
 export interface ClusterEvents {
+  /** Oldest first. */
   readonly runs: readonly PastRun[];
   readonly alerts: readonly PastAlert[];
   readonly failovers: readonly Failover[];
@@ -28,8 +29,18 @@ const listMoments = (seenAt: number, { intervalMs }: Interruption): Period => ({
 
 const isWithin = (at: number | null, { from, to }: Period): boolean => at !== null && from <= at && at <= to;
 
-const findRunsDuring = (runs: readonly PastRun[], { from, to }: Period): PastRun[] =>
-  runs.filter((run) => run.from <= to && run.to >= from);
+/** Runs follow one another, so a binary search finds the first that has not ended before a period. */
+function findRunsDuring(runs: readonly PastRun[], { from, to }: Period): readonly PastRun[] {
+  let first = 0;
+  let end = runs.length;
+  while (first < end) {
+    const middle = (first + end) >> 1;
+    if ((runs[middle]?.to ?? Infinity) < from) first = middle + 1;
+    else end = middle;
+  }
+  while ((runs[end]?.from ?? Infinity) <= to) end += 1;
+  return runs.slice(first, end);
+}
 
 /** The run that changed the cluster then. One that is about a single site explains nothing about others. */
 function findRun(outage: Interruption, seenAt: number, { runs }: ClusterEvents): PastRun | undefined {

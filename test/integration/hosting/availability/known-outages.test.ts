@@ -161,5 +161,6 @@ test("what an earlier machine has measured outlives it", async () => {
 
   replaceAdminNode();
   expect(before.outages).toHaveLength(1);
+  expect((await report("2025-12 to now")).text).toMatch(/^admin1 has recorded no check since 2025-12-0/);
   expect(await report("2025-12")).toMatchObject({ sites: before.sites, outages: before.outages });
 });

@@ -1,6 +1,6 @@
 // @module-tag full
 import { once } from "node:events";
-import { readdirSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer as createHttpsServer } from "node:https";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import { join } from "node:path";
@@ -70,6 +70,19 @@ test("a silent balancer is an outage only while admin1 reaches something else", 
   admin.configure({ ...shortTimes, references: [(await listen(createServer())).endpoint] });
   admin.start();
   await vi.waitFor(async () => expect(await listResults(admin)).toContain("status-page down no connection"), patience);
+});
+
+test("a torn last line does not swallow the span that was open at the power cut", async () => {
+  const { endpoint } = await listen(createServer());
+  const admin = createAdminNode(aCluster(), { balancer: endpoint, references: [] });
+  admin.configure(shortTimes);
+  const open = join(admin.folder, "open");
+  writeFileSync(join(admin.folder, "000001-aa.log"), '["a","shop",1,2,"up","",10000]\n["b","shop",2,\0\0\0');
+  writeFileSync(open, '["b","shop",2,3,"down","status 502",10000]\n');
+  admin.start();
+
+  await vi.waitFor(() => expect(readFileSync(open, "utf8")).toBe(""), patience);
+  expect(await listResults(admin)).toEqual(["shop up", "shop down status 502"]);
 });
 
 test("a long log is read in parts, each line once, and from its start on another machine", async () => {
