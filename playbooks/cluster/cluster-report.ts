@@ -4,6 +4,7 @@ import { severalWords } from "../../src/core/command/option.ts";
 import { playbook, type HelpfulResult } from "../../src/core/run/playbook.ts";
 import { Timezone } from "../../src/core/util/hours.ts";
 import { ownZone } from "../../src/core/util/moment.ts";
+import { findZone } from "../../src/core/util/time-zone.ts";
 import { copySpans } from "../../src/features/hosting/availability/copy-spans.ts";
 import { findPeriod } from "../../src/features/hosting/availability/period.ts";
 import { buildReport } from "../../src/features/hosting/availability/report.ts";
@@ -11,10 +12,19 @@ import { clusterInput } from "../inspect/steps/inspection.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
 import { createReportResult } from "./steps/report-result.ts";
 
+const defaultPeriod = "this month";
+
 const PeriodText = z
   .string()
   .max(200, "a period can have at most 200 characters")
   .meta({ ...severalWords, examples: ["last month"], suggestions: ["last month", "this year", "yesterday", "30d"] });
+
+/** A period takes all remaining words, so a time zone that is typed without its option's name is the last of them. */
+function splitZone(text: string, given: string | undefined): { readonly typed: string; readonly zone: string } {
+  const [, rest = "", last = ""] = /^(.*?)\s*(\S+\/\S+|\butc)$/i.exec(text) ?? [];
+  const zone = given === undefined && last !== "" ? findZone(last) : undefined;
+  return zone === undefined ? { typed: text, zone: given ?? ownZone() } : { typed: rest || defaultPeriod, zone };
+}
 
 /** How available each site was, as the admin node saw it from the other region. */
 export const clusterReport = playbook({
@@ -22,7 +32,7 @@ export const clusterReport = playbook({
   summary: "Show the availability of each site, with outages and failovers",
   access: "viewer",
   input: clusterInput.extend({
-    period: PeriodText.default("this month").describe("such as last month, 2026-11, 30d, or 2026-11-03 to 2026-11-09"),
+    period: PeriodText.default(defaultPeriod).describe("such as last month, 2026-11, 30d, or 2026-11-03 to 2026-11-09"),
     timezone: Timezone.optional()
       .describe("in which days and months begin; by default, that of the bot")
       .meta({ examples: ["Europe/Berlin"] }),
@@ -30,15 +40,16 @@ export const clusterReport = playbook({
   risk: "read",
 
   async checkInput({ clock }, { period, timezone }) {
-    findPeriod(period, clock.now(), timezone ?? ownZone());
+    const { typed, zone } = splitZone(period, timezone);
+    findPeriod(typed, clock.now(), zone);
   },
 
-  async run(run, { cluster: name, period: typed, timezone }) {
+  async run(run, { cluster: name, period: text, timezone }) {
+    const { typed, zone } = splitZone(text, timezone);
     const cluster = await loadCluster(run.services, name);
     const step = { name: "report", title: "Read the measurements of admin1", value: z.custom<HelpfulResult>() };
     return run.step(step, async (context) => {
       const now = context.services.clock.now();
-      const zone = timezone ?? ownZone();
       const period = findPeriod(typed, now, zone);
       const isInstalled = await observeValue(context, () => copySpans(context, cluster));
       const { report, timelines } = await buildReport(context.services, cluster, period);

@@ -23,5 +23,5 @@ export function listMeasuredSites({ blueprint, floating }: Cluster): MeasuredSit
   return sites.length > 0 ? sites : [{ name: statusPageName, domain: floating.lb.address, path: "/" }];
 }
 
-/** Milliseconds between two checks of a site. Each check runs PHP, so many sites are checked only as often as by Nagios. */
+/** Milliseconds between two checks of a site. Each check runs PHP, so many sites are checked less often. */
 export const chooseCheckInterval = (siteCount: number): number => (siteCount <= 10 ? 10_000 : 30_000);

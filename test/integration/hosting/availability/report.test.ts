@@ -79,6 +79,10 @@ test("a cluster that an earlier version has built is unknown, and needs a build"
   expect(verdict).toContain("February 2024: availability unknown");
 });
 
+test.each(["feb 2024 Asia/Tokyo", "2024-02 timezone=Asia/Tokyo"])("%s begins in that zone", async (options) => {
+  expect((await report(options)).data).toMatchObject({ from: "2024-01-31T15:00:00.000Z", timezone: "Asia/Tokyo" });
+});
+
 test.each([
   ["2999", "“2999” is in the future."],
   ["soon", "“soon” is not a valid period."],

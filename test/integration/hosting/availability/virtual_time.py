@@ -1,4 +1,4 @@
-"""Runs an asyncio program on a virtual clock, which stands still while a socket is open and otherwise skips all waiting.
+"""Runs an asyncio program on a virtual clock, which stands still while a socket is open and skips all other waiting.
 
 Arguments: a plan as JSON, the program, its arguments. Times are seconds since 1970.
 """

@@ -10,7 +10,7 @@ import { findPeriod } from "../period.ts";
 import { computeRatio, readTimelines, sumTimes } from "../timeline.ts";
 import { createMonthlyReporter } from "./monthly-report.ts";
 
-/** Copies the admin node's measurements to the store, updates the metrics, and posts the monthly report when it is due. */
+/** Copies the admin node's measurements to the store, updates the metrics, and posts due monthly reports. */
 export function createAvailabilityJob(context: FeatureContext): (cluster: Cluster) => Promise<void> {
   const { services, publishAvailability } = context;
   const postDueReports = createMonthlyReporter(context);

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """Measures the availability of sites from the admin node: check_sites.py SETTINGS FOLDER. Written by Nonet.
 
-Requests the health check of each site at the cluster's public address, once per interval; the requests of different sites
-are spread over the interval. A check that says nothing about the site is not recorded, so its time counts as unknown.
+Requests the health check of each site at the cluster's public address, once per interval, one site after the other.
+A check that says nothing about the site is not recorded, so its time counts as unknown.
 """
 import asyncio
 import json

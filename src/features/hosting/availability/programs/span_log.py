@@ -1,7 +1,7 @@
 """Durable record of the periods in which a site's checks had the same result. Written by Nonet.
 
-A span is one line of JSON: [id, site, from, to, state, detail, interval], with times in milliseconds since 1970. Finished
-spans are appended to numbered `.log` files. The file `open` holds the others as of the last save, so time after a power
+A span is one line of JSON: [id, site, from, to, state, detail, interval], with times in milliseconds since 1970.
+Ended spans are appended to `.log` files. The file `open` holds the others as of the last save, so time after a power
 cut is covered by no span, and counts as unknown. A span may appear several times; its longest version is the valid one.
 
 Lengths come from the monotonic clock, so they stay right when the wall clock is set.
