@@ -19,12 +19,18 @@ export interface Transition {
 export function simulateNodeFailure(node: string, quorate: boolean): Fact<Transition> {
   return {
     name: "transition",
-    script: sh`crm_simulate --live-check --simulate --quorum=${quorate ? "true" : "false"} --node-fail=${node} --output-as=xml`,
+    // In two calls, because the XML of Pacemaker 3.0.0 lacks everything that follows an injected failure.
+    script: sh`(
+input=$(mktemp) || exit
+trap 'rm -f "$input"' EXIT
+crm_simulate --live-check --quorum=${quorate ? "true" : "false"} --node-fail=${node} --save-input="$input" --output-as=xml &&
+  crm_simulate --xml-file="$input" --simulate --output-as=xml
+)`,
     parse(output) {
-      const root = parseElements(output).find(({ tag }) => tag === "pacemaker-result");
-      const [now] = findElements(root, "cluster_status");
-      const [then] = findElements(root, "revised_cluster_status");
-      const [transition] = findElements(root, "transition");
+      const results = output.split(/(?=<pacemaker-result )/).flatMap((document) => parseElements(document));
+      const [now] = findElements(results[0], "cluster_status");
+      const [then] = findElements(results.at(-1), "revised_cluster_status");
+      const [transition] = findElements(results.at(-1), "transition");
       if (now === undefined || then === undefined || transition === undefined) {
         throw unreadableFactError("crm_simulate did not print a transition as XML.");
       }
@@ -34,7 +40,7 @@ export function simulateNodeFailure(node: string, quorate: boolean): Fact<Transi
         steps: transition.children.flatMap(({ tag, attributes: { resource, op, node: on, task, action, target } }) => {
           if (tag === "rsc_action" && op !== "monitor") return [`${op ?? task} ${resource} on ${on}`];
           if (tag === "cluster_action") return [`${task} ${on}`];
-          return tag === "fencing_action" ? [`fence ${target} (${action})`] : [];
+          return tag === "fencing_action" ? [`fence ${target} (${action ?? op})`] : [];
         }),
       };
     },

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { defaultRegions } from "../../../../packages/lab/src/api/catalog.ts";
 import { pacemakerConfig, pacemaker, waitForPacemakerLeader } from "../../../../src/cluster/ops/pacemaker.ts";
+import { simulateNodeFailure } from "../../../../src/cluster/ops/facts/simulated-failover.ts";
 import { lbCib } from "../../../../src/roles/lb.ts";
 import { routeServers } from "../../../../src/cluster/desired/route-servers.ts";
 import { aCluster, secrets } from "../../../fixtures/cluster.ts";
@@ -104,5 +105,13 @@ describe.runIf(present("crm_simulate"))("the public address", { tags: "full" }, 
     told("lb1", 0);
     told("lb2", 0);
     expect(settle()).toBe("lb2");
+  });
+
+  test("moves to the other node in the simulation of a failure", () => {
+    const holder = settle();
+    const fact = simulateNodeFailure(holder, true);
+    const { before, after } = fact.parse(validate("sh", ["-c", fact.script], { CIB_file: file }));
+    expect(before["vip"]).toEqual([{ node: holder, role: "Started" }]);
+    expect(after["vip"]).toEqual([{ node: holder === "lb1" ? "lb2" : "lb1", role: "Started" }]);
   });
 });

@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { interfaces } from "../../../../../src/cluster/ops/facts/address.ts";
 import { isPacemakerIdle } from "../../../../../src/cluster/ops/facts/pacemaker-idle.ts";
@@ -8,6 +9,7 @@ import { listeningPorts } from "../../../../../src/cluster/ops/facts/listening-p
 import { reachableCorosyncPeers } from "../../../../../src/cluster/ops/facts/corosync-peers.ts";
 import { fenceTrial } from "../../../../../src/cluster/ops/facts/fence-trial.ts";
 import { quorumState } from "../../../../../src/cluster/ops/facts/quorum.ts";
+import { simulateNodeFailure } from "../../../../../src/cluster/ops/facts/simulated-failover.ts";
 import { smallFiles } from "../../../../../src/cluster/ops/facts/small-files.ts";
 import { parseScan } from "../../../../../src/cluster/ops/facts/scan.ts";
 import { unitStates } from "../../../../../src/cluster/ops/facts/units.ts";
@@ -119,6 +121,15 @@ describe("whether Pacemaker has something under way", () => {
   it("is not known while one does not answer", () => {
     expect(() => idle.parse(told("S_IDLE"))).toThrow("both controllers");
     expect(idle.script).toContain("crmadmin --status=lb2");
+  });
+});
+
+it("reads the simulation of a failure as Pacemaker 3.0.0 prints it", () => {
+  const output = readFileSync(new URL("../../../../fixtures/pacemaker-3-transition.txt", import.meta.url), "utf8");
+  expect(simulateNodeFailure("nfs2", true).parse(output)).toMatchObject({
+    before: { vip: [{ node: "nfs2" }] },
+    after: { vip: [{ node: "nfs1" }], drbd: [{ node: "nfs1", role: "Promoted" }] },
+    steps: expect.arrayContaining(["fence nfs2 (reboot)", "start vip on nfs1"]),
   });
 });
 
