@@ -191,7 +191,9 @@ async function waitForTransactions(run: Run, pair: ReturningNode, name: string, 
     run,
     { name, title: `${node.name} catches up` },
     async (context) => {
-      const { own, writer } = await readStates(context, pair);
+      // In this order, so that what is written between the two reads does not look missing.
+      const writer = await readFact(context, cluster, from, databaseState);
+      const own = await readFact(context, cluster, node, databaseState);
       if (own === null || writer === null) return { ok: false, sentence: "MariaDB does not answer." };
       const { ok, missing, done } = check(own, writer);
       if (ok) return { ok, sentence: done };

@@ -41,6 +41,19 @@ describe("/node rejoin", () => {
     expect(harness.play().changes).not.toContain("db2 takes a copy");
   });
 
+  it("sees that a database has caught up while the active one keeps getting writes", async () => {
+    await harness.switchOff("db2");
+    let writes = 0;
+    // Each write is on both databases at once, and there is another one before each read.
+    const withTraffic = (state: DatabaseState | null) => {
+      const position = `1-1-${(writes += 1)}`;
+      return state && { ...state, written: position, applied: position };
+    };
+    for (const node of ["db1", "db2"]) harness.play().told.set(`${node} database state`, withTraffic);
+    const { result } = await harness.type("/node rejoin demo db2");
+    expect(result.verdict).toContain("db2 caught up with db1");
+  });
+
   describe("with data that only this node has", () => {
     beforeEach(async () => {
       await harness.switchOff("db2");
