@@ -101,7 +101,7 @@ async function tryRefusals() {
   const inStandby = await drillWithBrokenStandby(db, [...standby, "--update", "on"], [...standby, "--delete"]);
   await harness.type(`/node rejoin demo ${db}`);
   const after = await listActiveNodes();
-  const isRefused = banned.includes(`${lb} cannot take over`) && inStandby.includes(`${db} cannot take over`);
+  const isRefused = banned.includes("no node would have the lb address") && inStandby.includes(`${db} is in standby`);
   return { ok: isRefused && isDeepStrictEqual(before, after), banned, inStandby, before, after };
 }
 

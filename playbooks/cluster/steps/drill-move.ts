@@ -27,18 +27,28 @@ const engineCodes = ["cancelled", "internal", "store_away", "store_full", "super
 
 /** Fails a pair over under measurement. A failure of the cluster is returned as a surprise, with what was measured. */
 export async function measureMove(run: Run, cluster: Cluster, move: PlannedDrillMove): Promise<MeasuredMove> {
-  const { role, from, to, hard } = move;
-  await startOutageProbes(run, cluster, from);
-  let failure: Failure | null = null;
-  try {
-    await (hard ? failOverByPowerCut(run, cluster, move) : switchRole(run, cluster, role, to));
-  } catch (error) {
-    if (!(error instanceof OpsError) || engineCodes.includes(error.code)) throw error;
-    failure = toFailure(error);
-  }
+  const { from } = move;
+  const unstarted = await startOutageProbes(run, cluster, from);
+  const failure =
+    unstarted.length === 0
+      ? await tryMove(run, cluster, move)
+      : {
+          code: "not_measured",
+          message: joinSentences("It was not begun, because it cannot be measured.", ...unstarted),
+        };
   const outage = await readOutageProbes(run, cluster, from);
   const surprise = failure ?? findSurprise(cluster, outage);
   return { figures: toFigures(move, outage, surprise === null, run.services.clock.now()), outage, surprise };
+}
+
+async function tryMove(run: Run, cluster: Cluster, move: PlannedDrillMove): Promise<Failure | null> {
+  try {
+    await (move.hard ? failOverByPowerCut(run, cluster, move) : switchRole(run, cluster, move.role, move.to));
+    return null;
+  } catch (error) {
+    if (!(error instanceof OpsError) || engineCodes.includes(error.code)) throw error;
+    return toFailure(error);
+  }
 }
 
 const isComplete = ({ probes }: Outage): boolean => probes.length === Object.keys(probeLabels).length;

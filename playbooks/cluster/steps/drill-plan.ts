@@ -9,6 +9,7 @@ import { pairRoles, type Cluster } from "../../../src/core/cluster/cluster.ts";
 import type { PlanDetails, PlannedChange } from "../../../src/core/run/plan.ts";
 import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.ts";
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
+import { endSentence } from "../../../src/core/util/format.ts";
 import { findMove, moveToNode, planMove } from "../../failover/steps/check-move.ts";
 import { roleMoves } from "../../failover/steps/switch-over.ts";
 import { failoverReport } from "../../inspect/inspect-failover.ts";
@@ -80,9 +81,17 @@ export async function requireTakeover(context: PlanContext, cluster: Cluster, mo
   const { findings } = await failoverReport(context, cluster, role, from.name);
   if (isFine(findings)) return;
   const { name } = cluster.blueprint;
+  const causes = endSentence(findings.map(({ message }) => message).join("; "));
+  if (findings.some(({ level }) => level === "unknown")) {
+    throw new OpsError({
+      code: "not_known",
+      message: `Unknown whether ${to.name} can take over from ${from.name}: ${causes}`,
+      hint: "Run the command again. If this repeats, check the load of that node.",
+    });
+  }
   throw new OpsError({
     code: "no_takeover",
-    message: `${refusal} Pacemaker's simulation says: ${summarizeFindings(findings)}.`,
+    message: `${refusal} In Pacemaker's simulation, ${causes}`,
     hint: `See /inspect failover ${name} ${role}; /cluster build ${name} restores the configuration of Pacemaker.`,
   });
 }

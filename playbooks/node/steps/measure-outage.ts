@@ -1,3 +1,4 @@
+import { z } from "zod";
 import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { shortId } from "../../../src/core/cards/run-summary.ts";
@@ -30,10 +31,16 @@ const probeStep = (name: string, title: string, maintained: Node | undefined): S
  * Starts probes on admin and on a web server that measure what users notice. A probe that cannot start is reported and stops
  * nothing. Probes end after half an hour if they are not read.
  * @param maintained the node under maintenance; it runs no probes
+ * @returns why probes that no other node could take on did not start
  */
-export async function startOutageProbes(run: Run, cluster: Cluster, maintained?: Node): Promise<void> {
-  await run.step(probeStep("start meter", "Start outage probes", maintained), async (context) => {
-    const sentences = await Promise.all(
+export function startOutageProbes(run: Run, cluster: Cluster, maintained?: Node): Promise<string[]> {
+  // Runs of earlier versions stored no value.
+  const step = {
+    ...probeStep("start meter", "Start outage probes", maintained),
+    value: z.array(z.string()).default([]),
+  };
+  return run.step(step, async (context) => {
+    const attempts = await Promise.all(
       proberCandidates(run, cluster, maintained).map(async (row) => {
         const failures: string[] = [];
         for (const prober of row) {
@@ -42,13 +49,16 @@ export async function startOutageProbes(run: Run, cluster: Cluster, maintained?:
           const started = await observeValue(context, () =>
             convergeNode(context, cluster, prober.node, stages, deadlineMs),
           );
-          if (started.known) return [...failures, `${name} probes ${describeProbes(prober)} every 50 ms.`];
+          if (started.known) return { failures, success: `${name} probes ${describeProbes(prober)} every 50 ms.` };
           failures.push(`${name} cannot run probes: ${started.why}`);
         }
-        return failures;
+        return { failures, success: null };
       }),
     );
-    return { sentence: sentences.flat().join(" ") };
+    return {
+      sentence: joinSentences(...attempts.flatMap(({ failures, success }) => [...failures, success])),
+      value: attempts.flatMap(({ failures, success }) => (success === null ? failures : [])),
+    };
   });
 }
 

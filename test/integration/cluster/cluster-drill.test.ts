@@ -155,6 +155,15 @@ it.each<[string, () => void, string]>([
   expect((await harness.type(result.next?.[0]?.command ?? "")).result.verdict).toContain("lb1 is now the active");
 });
 
+it("cuts no power when its probes do not start", async () => {
+  // A program that stays absent however often it is written.
+  harness.play().held.set("admin1 file", {});
+  harness.play().changed = () => void harness.play().held.set("admin1 file", {});
+  const { result } = await harness.type("/cluster drill demo hard");
+  expect(result.verdict).toContain("It was not begun, because it cannot be measured. admin1 cannot run probes");
+  expect(listDisruptions()).toEqual([]);
+});
+
 it("cuts no power when the standby has broken since the approval", async () => {
   afterMoveOf("lb", () => tell<DatabaseState>("db2", "database state", (state) => ({ ...state, source: null })));
   const { result } = await harness.type("/cluster drill demo hard");
