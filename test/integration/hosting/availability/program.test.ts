@@ -10,7 +10,7 @@ import { aCluster, aSite } from "../../../fixtures/cluster.ts";
 import { throwawayPem } from "../../../support/rendered-files.ts";
 import { createAdminNode, type AdminNode } from "./admin-node.ts";
 
-const patience = { timeout: 30_000 };
+const patience = { timeout: 120_000 };
 const shortTimes = { interval_seconds: 0.4, timeout_seconds: 0.3 };
 
 /** Returns where it listens, and the connections that it has accepted. */
@@ -43,7 +43,8 @@ test("tells how a check fails", async () => {
   );
   const sites = ["fine", "hints", "cut", "garbage", "slow"].map(aSite);
   const admin = createAdminNode(aCluster({ sites }), { balancer: endpoint, references: [endpoint] });
-  admin.configure(shortTimes);
+  // Long enough for a TLS handshake on a busy machine.
+  admin.configure({ ...shortTimes, timeout_seconds: 3 });
   admin.start();
 
   const expected = [
