@@ -24,7 +24,11 @@ export async function* report(): AsyncGenerator<object> {
   const sites = siteNames.map((name) => ({ name, domains: [`${name}.example.org`] }));
   const withBot = async <T>(delayMs: number, work: (bot: SimulatedBot) => Promise<T>): Promise<T> => {
     const bot = await openBotIn({ ...environment, access: simulateNodes(delayMs, machines) }, stateDir, { sites });
-    return work(bot).finally(bot.close);
+    try {
+      return await work(bot);
+    } finally {
+      await bot.close();
+    }
   };
   try {
     await withBot(0, async ({ type }) => {

@@ -2,7 +2,7 @@ import type { Cluster } from "../../../core/cluster/cluster.ts";
 import { listServedSites } from "../../../core/settings/served-site.ts";
 
 /** What the admin node requests to measure a site's availability. */
-export interface MeasuredSite {
+interface MeasuredSite {
   readonly name: string;
   readonly domain: string;
   readonly path: string;

@@ -29,7 +29,7 @@ test("checks pass the page cache of the real nginx, see a pause, and are no visi
   });
   const port = await freePort();
   await once(web.listen(port, "127.0.0.1"), "listening");
-  onTestFinished(() => void web.close().closeAllConnections());
+  onTestFinished(() => web.close().closeAllConnections());
   const balancer = await startBalancer(cluster, [port, port], { authority });
   let closed: Promise<void> | undefined;
   const closeBalancer = () => (closed ??= balancer.close());

@@ -33,7 +33,7 @@ function clockAt(time: string): FakeClock {
 }
 
 async function open(location: StorageLocation, clock: FakeClock) {
-  const opened = await openTestEngine([build, clusterReport as never], { location, clock, clusters: [name] });
+  const opened = await openTestEngine([build, clusterReport], { location, clock, clusters: [name] });
   let closed: Promise<void> | undefined;
   const close = () => (closed ??= opened.close());
   onTestFinished(close);
@@ -66,7 +66,7 @@ const postDueReports = ({ services, engine }: Opened) =>
   createMonthlyReporter({
     services,
     engine,
-    listReportChannels: (of, at) => listReportChannels(settings as never, of, at),
+    listReportChannels: (of, at) => listReportChannels(settings, of, at),
   })(name);
 
 async function listPosts({ state }: Opened): Promise<string[]> {

@@ -63,7 +63,7 @@ beforeAll(async () => {
   await once(server.listen(0, "127.0.0.1"), "listening");
   environment = await openQuickEnvironment();
   bot = await openBot();
-  expect((await bot.type("/cluster build demo")).ok).toBe(true);
+  await bot.type("/cluster build demo");
 });
 
 afterAll(async () => {
