@@ -111,19 +111,33 @@ async function listRuns(store: Store, cluster: string, period: Period): Promise<
        order by begun_at`,
     [cluster, to, cluster, from],
   );
-  return rows.map((row) => toRun(cluster, row)).filter((run) => run.to >= period.from);
+
+  // Most runs repeat a few commands, so each is parsed once.
+  const subjects = new Map<string, RunSubject>();
+  const runs = rows.map((row): PastRun => {
+    const playbook = String(row["playbook"]);
+    const input = String(row["input"]);
+    const key = `${playbook} ${input}`;
+    const subject = subjects.get(key) ?? describeRun(cluster, playbook, input);
+    subjects.set(key, subject);
+    return {
+      id: String(row["id"]),
+      command: subject.command,
+      site: subject.site,
+      from: Date.parse(String(row["begun_at"])),
+      to: row["ended_at"] === null ? Infinity : Date.parse(String(row["ended_at"])),
+    };
+  });
+  return runs.filter((run) => run.to >= period.from);
 }
 
-function toRun(cluster: string, row: Row): PastRun {
-  const input = JSON.parse(String(row["input"])) as Readonly<Record<string, Json>>;
+type RunSubject = Pick<PastRun, "command" | "site">;
+
+function describeRun(cluster: string, playbook: string, json: string): RunSubject {
+  const input = JSON.parse(json) as Readonly<Record<string, Json>>;
   const { site } = input;
-  return {
-    id: String(row["id"]),
-    command: commandLineOf({ playbook: unqualifyName(String(row["playbook"])), cluster, input }),
-    site: typeof site === "string" ? site : null,
-    from: Date.parse(String(row["begun_at"])),
-    to: row["ended_at"] === null ? Infinity : Date.parse(String(row["ended_at"])),
-  };
+  const command = commandLineOf({ playbook: unqualifyName(playbook), cluster, input });
+  return { command, site: typeof site === "string" ? site : null };
 }
 
 const toAlert = (cluster: string, row: Row): PastAlert => ({

@@ -1,4 +1,5 @@
-import type { Result } from "../run/playbook.ts";
+import type { Outage } from "../cluster/outage.ts";
+import type { Json } from "../util/json.ts";
 
 export const spanStates = ["up", "down", "paused"] as const;
 export type SpanState = (typeof spanStates)[number];
@@ -71,7 +72,7 @@ export interface AvailabilityHistory {
   /** The runs that overlap a period, oldest first. */
   listRuns(cluster: string, period: Period): Promise<PastRun[]>;
   /** `null` for a run that has not completed. */
-  readResult(runId: string): Promise<Result | null>;
+  readResult(runId: string): Promise<{ readonly data?: Json; readonly outage?: Outage } | null>;
   /** Alerts about lost nodes, stopped services, full memory and read-only disks that were raised in a period. */
   listAlerts(cluster: string, period: Period): Promise<PastAlert[]>;
 }

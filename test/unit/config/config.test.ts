@@ -130,7 +130,7 @@ it.each([
   [
     "no such topic",
     "notify: [{ channel: ops, on: [fialed] }]",
-    "line 1: `notify.on` must be ended, failed, glass, audit, or watch; it is fialed",
+    "line 1: `notify.on` must be ended, failed, glass, audit, watch, or report; it is fialed",
   ],
   [
     "no time of day",

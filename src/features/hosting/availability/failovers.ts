@@ -41,7 +41,8 @@ export async function findFailovers(
   period: Period,
   runs: readonly PastRun[],
 ): Promise<Failover[]> {
-  const ofRuns = (await Promise.all(runs.map((run) => readFailoversOfRun(services, cluster, run)))).flat();
+  const movingRuns = runs.filter((run) => isDrill(run) || run.command.startsWith("/failover "));
+  const ofRuns = (await Promise.all(movingRuns.map((run) => readFailoversOfRun(services, cluster, run)))).flat();
   const isKnown = (change: Failover) =>
     ofRuns.some(({ role, to, window }) => role === change.role && to === change.to && touches(window, change.window));
 
@@ -51,14 +52,13 @@ export async function findFailovers(
   return [...ofRuns, ...probed].toSorted((a, b) => a.at - b.at);
 }
 
+const isDrill = ({ command }: PastRun): boolean => command.startsWith(`/${drillPlaybook} `);
+
 const touches = (a: Period, b: Period): boolean => a.from <= b.to && b.from <= a.to;
 
 async function readFailoversOfRun({ availability }: Services, cluster: Cluster, run: PastRun): Promise<Failover[]> {
-  const isDrill = run.command.startsWith(`/${drillPlaybook} `);
-  if (!isDrill && !run.command.startsWith("/failover ")) return [];
-
   const result = await availability.readResult(run.id);
-  if (isDrill) {
+  if (isDrill(run)) {
     // After a surprise the role may not have moved; if it has, monitoring saw it.
     const moves = DrillMoves.safeParse(result?.data).data?.moves.filter(({ ok }) => ok) ?? [];
     return moves.map(({ role, from, to, at, until, gapMs }) => {
