@@ -22,7 +22,9 @@ const monthNames = "January February March April May June July August September 
  * @throws OpsError `bad_time`
  */
 export function findPeriod(typed: string, now: number, zone: string): NamedPeriod {
-  const [first = "", last, ...more] = typed.trim().split(/\s+(?:to|until)\s+|\s*\.\.\s*/i);
+  // The parser of commands drops a last word “now”.
+  const text = typed.trim().replace(/\s(?:to|until)$/i, "$& now");
+  const [first = "", last, ...more] = text.split(/\s+(?:to|until)\s+|\s*\.\.\s*/i);
   if (more.length > 0) throw badTime(`“${typed}” is not a valid period.`, examples);
 
   const start = readPart(first.replace(/^(?:from|since)\s+/i, ""), now, zone);
