@@ -51,8 +51,9 @@ export const clusterReport = playbook({
     return run.step(step, async (context) => {
       const now = context.services.clock.now();
       const period = findPeriod(typed, now, zone);
-      const isInstalled = await observeValue(context, () => copySpans(context, cluster));
-      const { report, timelines } = await buildReport(context.services, cluster, period);
+      const copying = observeValue(context, () => copySpans(context, cluster));
+      const { report, timelines } = await buildReport(context.services, cluster, period, copying);
+      const isInstalled = await copying;
       const value = createReportResult({ cluster: name, period, zone, now, report, timelines, isInstalled });
       return { sentence: isInstalled.known ? "Done." : "admin1 does not answer.", value };
     });

@@ -114,5 +114,14 @@ async function nextSeq(sql: Transaction, runId: string, lease: RunLease | undefi
 
 /** The same data with `scrub` applied to every text in it. */
 export function scrubDeep<T>(value: T, scrub: (text: string) => string): T {
-  return JSON.parse(JSON.stringify(value), (_key, part: unknown) => (typeof part === "string" ? scrub(part) : part));
+  // Long lists repeat their texts, and each is searched for every secret.
+  const scrubbed = new Map<string, string>();
+  const scrubOnce = (text: string): string => {
+    const clean = scrubbed.get(text) ?? scrub(text);
+    scrubbed.set(text, clean);
+    return clean;
+  };
+  return JSON.parse(JSON.stringify(value), (_key, part: unknown) =>
+    typeof part === "string" ? scrubOnce(part) : part,
+  );
 }

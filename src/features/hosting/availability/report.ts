@@ -2,6 +2,7 @@ import { findFailoverProofs, type FailoverProofs } from "../../../cluster/checks
 import type { Cluster, PairRole } from "../../../core/cluster/cluster.ts";
 import type { Period } from "../../../core/monitoring/availability.ts";
 import type { Services } from "../../../core/run/services.ts";
+import { yieldToEventLoop } from "../../../core/util/event-loop.ts";
 import { confirmationMs, explainPause, findCause, findEnding, isEndedBy, type ClusterEvents } from "./explanations.ts";
 import { findFailovers, type Failover } from "./failovers.ts";
 import { findInterruptions, type Interruption } from "./interruptions.ts";
@@ -71,23 +72,31 @@ export type AvailabilityReport = {
   readonly failoverProofs: FailoverProofs;
 };
 
-/** Computes the report of a period from the store; asks no node. */
+/**
+ * Computes the report of a period from the store; asks no node.
+ * @param spansCopied settles when the store has the latest measurements; runs and alerts are read meanwhile
+ */
 export async function buildReport(
   services: Services,
   cluster: Cluster,
   period: Period,
+  spansCopied?: Promise<unknown>,
 ): Promise<{ readonly report: AvailabilityReport; readonly timelines: readonly SiteTimeline[] }> {
   const { name } = cluster.blueprint;
+  const readEventsSince = (from: number) =>
+    readEvents(services, cluster, { from: from - confirmationMs, to: period.to + confirmationMs });
+  const [eventsOfPeriod] = await Promise.all([
+    yieldToEventLoop().then(() => readEventsSince(period.from)),
+    spansCopied,
+  ]);
+
   const currentSites = listMeasuredSites(cluster).map((site) => site.name);
   const timelines = await readTimelines(services.availability, name, currentSites, period);
   const outages = findInterruptions(timelines, "down");
   const pauses = findInterruptions(timelines, "paused");
 
   const earliest = Math.min(period.from, outages[0]?.from ?? Infinity, pauses[0]?.from ?? Infinity);
-  const events = await readEvents(services, cluster, {
-    from: earliest - confirmationMs,
-    to: period.to + confirmationMs,
-  });
+  const events = earliest < period.from ? await readEventsSince(earliest) : eventsOfPeriod;
   const failovers = events.failovers.filter(({ at }) => period.from <= at && at < period.to);
 
   const sites = timelines.map((timeline) => reportSite(timeline, period, outages, currentSites));
