@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { onNode } from "../../bench/on-nodes.ts";
+import { prefer } from "../../bench/prefer.ts";
 import { followNotices, submit, type ProgressHandler } from "../../src/chat/console/client.ts";
 import { commands } from "../../src/config/registry/registry.ts";
 import { machineOwner } from "../../src/config/state-dir.ts";
@@ -15,7 +16,11 @@ import { openTrialLab, report, runParts } from "../trial-lab.ts";
  * `npm run trial -- drill [planned|hard|refusal|cards …]`: drills a cluster in the lab, which is built only if there is
  * none. Prints the cards, and a line of JSON for each part.
  */
-const lab = await openTrialLab({ keepsCluster: true });
+const lab = await openTrialLab({
+  keepsCluster: true,
+  // Monitoring must see the drill, but at its usual pace it takes a third of an emulated node's time.
+  settings: { watch: { interval: 60, off: [] } },
+});
 const { harness } = lab;
 
 function printCard(card: Card): void {
@@ -115,11 +120,14 @@ async function printProofs() {
 
 const parts = { planned: () => tryDrill(false), hard: () => tryDrill(true), refusal: tryRefusals, cards: printProofs };
 const stopFollowing = await followNotices(harness.socket, machineOwner, (line) => report(`Notice: ${line}`));
-const endPreference = await shareProcessor(harness);
+const endSharing = await shareProcessor(harness);
+// Under the probes, checks on an emulated storage node run out of time unless it goes first.
+const endPreference = await prefer(harness.stateDir, harness.names("nfs"));
 try {
   await runParts("drill", parts, process.argv.slice(2));
 } finally {
   stopFollowing();
   await endPreference();
+  await endSharing();
   await lab.close();
 }

@@ -16,16 +16,16 @@ function formatFigures({ gapMs, failedRequests, lostWrites }: DrillMove): string
 export function drillTable(moves: readonly DrillMove[], lastMoves: readonly DrillMove[]): Table {
   const compared = moves.map((move) => {
     const last = lastMoves.find(({ role, direction, ok }) => ok && role === move.role && direction === move.direction);
-    return { name: nameMove(move), now: formatFigures(move), before: last && formatFigures(last) };
+    return { move, now: formatFigures(move), before: last && formatFigures(last) };
   });
   return {
     columns: ["move", "gap", "failed requests", "lost writes", "last gap", "last failed requests", "last lost writes"],
-    rows: compared.map(({ name, now, before = ["", "", ""] }) => [name, ...now, ...before]),
+    rows: compared.map(({ move, now, before = ["", "", ""] }) => [nameMove(move), ...now, ...before]),
     // A phone shows 30 characters of a line, so the last drill gets rows of its own.
     card: {
       columns: ["move", "gap", "failed", "lost"],
-      rows: compared.flatMap(({ name, now, before }) => {
-        const row = [name, ...now];
+      rows: compared.flatMap(({ move, now, before }) => {
+        const row = [move.ok ? nameMove(move) : `✗ ${move.role}`, ...now];
         return before === undefined ? [row] : [row, ["last", ...before].map((cell) => `(${cell})`)];
       }),
     },

@@ -59,6 +59,7 @@ it("stops when a write is lost, says what to type, and counts only the pair befo
     manualStep: "/failover db demo to db1",
   });
   expect(listMoves(result)).toEqual(["lb1 to lb2", "lb2 to lb1", "db1 to db2 failed"]);
+  expect(result.table?.card?.rows.at(-1)).toEqual(["✗ db", "0 ms", "0", "2"]);
   expect(listDisruptions()).toHaveLength(3);
   expect((await readStatus()).text).toContain("Last proven failover: lb just now (drill); db and nfs never.");
 });
