@@ -8,7 +8,7 @@ import { clusterInput } from "../inspect/steps/inspection.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
 import { measureMove, type MeasuredMove } from "./steps/drill-move.ts";
-import { findHomes, Homes, listMoves, planDrill } from "./steps/drill-plan.ts";
+import { findOriginalActives, OriginalActives, listMoves, planDrill } from "./steps/drill-plan.ts";
 import { createDrillResult } from "./steps/drill-result.ts";
 import { readDrillState, verifyRestored } from "./steps/drill-state.ts";
 
@@ -32,10 +32,10 @@ export const clusterDrill = playbook({
 });
 
 async function runDrill(run: Run, cluster: Cluster, hard: boolean): Promise<HelpfulResult> {
-  const { homes, last } = await prepareDrill(run, cluster, hard);
+  const { originals, last } = await prepareDrill(run, cluster, hard);
   const measured: MeasuredMove[] = [];
   try {
-    for (const move of listMoves(cluster, homes, hard)) {
+    for (const move of listMoves(cluster, originals, hard)) {
       const outcome = await measureMove(run, cluster, move);
       measured.push(outcome);
       if (outcome.surprise !== null) break;
@@ -43,24 +43,24 @@ async function runDrill(run: Run, cluster: Cluster, hard: boolean): Promise<Help
   } catch (error) {
     const failure = toFailure(error);
     if (failure.code !== "cancelled") throw error;
-    const { sentences, commands } = await readDrillState(run, cluster, homes);
+    const { sentences, commands } = await readDrillState(run, cluster, originals);
     const wayBack = commands.map(({ command }) => command).join(", then ");
     const state = joinSentences(...sentences, wayBack !== "" && `To restore the cluster: ${wayBack}.`);
     throw new OpsError({ ...failure, state });
   }
   const hasStopped = measured.some(({ surprise }) => surprise !== null);
-  const state = await (hasStopped ? readDrillState : verifyRestored)(run, cluster, homes);
+  const state = await (hasStopped ? readDrillState : verifyRestored)(run, cluster, originals);
   return createDrillResult({ cluster, hard, measured, last, state });
 }
 
-const Preparation = z.object({ homes: Homes, last: Drill.nullable() });
+const Preparation = z.object({ originals: OriginalActives, last: Drill.nullable() });
 
 /** In a step of its own, because other nodes are active when the run continues after an interruption. */
 function prepareDrill(run: Run, cluster: Cluster, hard: boolean): Promise<z.infer<typeof Preparation>> {
   return run.step({ name: "find", title: "Find the active nodes", value: Preparation }, async (context) => {
-    const homes = await findHomes(context, cluster);
+    const originals = await findOriginalActives(context, cluster);
     const last = await findLastDrill(run.services.runResults, cluster.blueprint.name, hard);
-    const sentence = `${joinWithAnd(pairRoles.map((role) => homes[role]))} are active.`;
-    return { sentence, value: { homes, last } };
+    const sentence = `${joinWithAnd(pairRoles.map((role) => originals[role]))} are active.`;
+    return { sentence, value: { originals, last } };
   });
 }

@@ -20,7 +20,7 @@ export interface MeasuredMove {
 }
 
 /** `first` is what to do before the cluster is restored. */
-export type Surprise = Failure & { readonly first?: SuggestedCommand };
+type Surprise = Failure & { readonly first?: SuggestedCommand };
 
 /** Failures that say nothing about the cluster. The engine deals with them. */
 const engineCodes = ["cancelled", "internal", "store_away", "store_full", "superseded"];

@@ -15,25 +15,25 @@ import { roleMoves } from "../../failover/steps/switch-over.ts";
 import { failoverReport } from "../../inspect/inspect-failover.ts";
 
 /** The node of each pair that is active before a drill, and after it. */
-export const Homes = z.record(z.enum(pairRoles), z.string());
-export type Homes = z.infer<typeof Homes>;
+export const OriginalActives = z.record(z.enum(pairRoles), z.string());
+export type OriginalActives = z.infer<typeof OriginalActives>;
 
 /** One failover of a drill. */
 export type PlannedDrillMove = PlannedRoleMove & Pick<DrillMove, "direction" | "hard">;
 
 /** @throws OpsError `no_holder` when it is unknown which node of a pair is active */
-export async function findHomes(context: PlanContext, cluster: Cluster): Promise<Homes> {
+export async function findOriginalActives(context: PlanContext, cluster: Cluster): Promise<OriginalActives> {
   const moves = await runInParallel(pairRoles, (role) => findMove(context, cluster, role, undefined));
-  return Homes.parse(Object.fromEntries(moves.map(({ role, from }) => [role, from.name])));
+  return OriginalActives.parse(Object.fromEntries(moves.map(({ role, from }) => [role, from.name])));
 }
 
 /** The failovers of a drill, in their order. The way back is always a planned failover. */
-export function listMoves(cluster: Cluster, homes: Homes, hard: boolean): PlannedDrillMove[] {
+export function listMoves(cluster: Cluster, originals: OriginalActives, hard: boolean): PlannedDrillMove[] {
   return pairRoles.flatMap((role): PlannedDrillMove[] => {
-    const { from: standby, to: home } = moveToNode(cluster, role, homes[role]);
+    const { from: standby, to: original } = moveToNode(cluster, role, originals[role]);
     return [
-      { role, from: home, to: standby, direction: "over", hard },
-      { role, from: standby, to: home, direction: "back", hard: false },
+      { role, from: original, to: standby, direction: "over", hard },
+      { role, from: standby, to: original, direction: "back", hard: false },
     ];
   });
 }
@@ -41,7 +41,7 @@ export function listMoves(cluster: Cluster, homes: Homes, hard: boolean): Planne
 /** @throws OpsError why a standby cannot take over, or `not_whole` when the cluster has another problem */
 export async function planDrill(context: PlanContext, cluster: Cluster, hard: boolean): Promise<PlanDetails> {
   const { name } = cluster.blueprint;
-  const moves = listMoves(cluster, await findHomes(context, cluster), hard);
+  const moves = listMoves(cluster, await findOriginalActives(context, cluster), hard);
   const takeovers = moves.filter(({ direction }) => direction === "over");
   await runInParallel(takeovers, (move) => requireTakeover(context, cluster, move));
   await requireHealth(context, cluster);

@@ -1,11 +1,12 @@
-import type { Result } from "./playbook.ts";
+import type { Outage } from "../cluster/outage.ts";
+import type { Json } from "../util/json.ts";
 
 /** The result of a completed run, which may have been unsuccessful. */
 export interface StoredResult {
   readonly runId: string;
   /** Milliseconds since 1970. */
   readonly endedAt: number;
-  readonly result: Result;
+  readonly result: { readonly ok: boolean; readonly verdict: string; readonly data?: Json; readonly outage?: Outage };
 }
 
 /** Results of earlier runs. */
