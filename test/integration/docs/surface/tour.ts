@@ -15,6 +15,7 @@ const build = `
 /cluster list
 /cluster export demo
 /cluster status demo
+/cluster report demo
 /inspect all demo
 /inspect drbd demo
 /inspect failover demo db
@@ -30,6 +31,9 @@ const build = `
 const changes = `
 /failover lb demo
 /failover nfs demo
+/cluster drill demo
+/cluster drill demo
+/cluster status demo
 /repair firewall demo
 /cluster grow demo 3
 /cluster scale demo web 2

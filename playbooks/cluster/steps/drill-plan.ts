@@ -1,0 +1,108 @@
+import { z } from "zod";
+import { observePatiently } from "../../../src/cluster/checks/collect/observe-cluster.ts";
+import { clusterConsistency } from "../../../src/cluster/checks/consistency/rows.ts";
+import type { DrillMove } from "../../../src/cluster/checks/drill-results.ts";
+import { isFine, summarizeFindings } from "../../../src/cluster/checks/finding.ts";
+import { movableResources } from "../../../src/cluster/checks/movable-resources.ts";
+import type { PlannedRoleMove } from "../../../src/cluster/checks/move-preconditions.ts";
+import { pairRoles, type Cluster } from "../../../src/core/cluster/cluster.ts";
+import type { PlanDetails, PlannedChange } from "../../../src/core/run/plan.ts";
+import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.ts";
+import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
+import { endSentence } from "../../../src/core/util/format.ts";
+import { findMove, moveToNode, planMove } from "../../failover/steps/check-move.ts";
+import { roleMoves } from "../../failover/steps/switch-over.ts";
+import { failoverReport } from "../../inspect/inspect-failover.ts";
+
+/** The node of each pair that is active before a drill, and after it. */
+export const OriginalActives = z.record(z.enum(pairRoles), z.string());
+export type OriginalActives = z.infer<typeof OriginalActives>;
+
+/** One failover of a drill. */
+export type PlannedDrillMove = PlannedRoleMove & Pick<DrillMove, "direction" | "hard">;
+
+/** @throws OpsError `no_holder` when it is unknown which node of a pair is active */
+export async function findOriginalActives(context: PlanContext, cluster: Cluster): Promise<OriginalActives> {
+  const moves = await runInParallel(pairRoles, (role) => findMove(context, cluster, role, undefined));
+  return OriginalActives.parse(Object.fromEntries(moves.map(({ role, from }) => [role, from.name])));
+}
+
+/** The failovers of a drill, in their order. The way back is always a planned failover. */
+export function listMoves(cluster: Cluster, originals: OriginalActives, hard: boolean): PlannedDrillMove[] {
+  return pairRoles.flatMap((role): PlannedDrillMove[] => {
+    const { from: standby, to: original } = moveToNode(cluster, role, originals[role]);
+    return [
+      { role, from: original, to: standby, direction: "over", hard },
+      { role, from: standby, to: original, direction: "back", hard: false },
+    ];
+  });
+}
+
+/** @throws OpsError why a standby cannot take over, or `not_whole` when the cluster has another problem */
+export async function planDrill(context: PlanContext, cluster: Cluster, hard: boolean): Promise<PlanDetails> {
+  const { name } = cluster.blueprint;
+  const moves = listMoves(cluster, await findOriginalActives(context, cluster), hard);
+  const takeovers = moves.filter(({ direction }) => direction === "over");
+  await runInParallel(takeovers, (move) => requireTakeover(context, cluster, move));
+  await requireHealth(context, cluster);
+  const action = hard
+    ? `Cuts the power of each pair's active node in ${name}, and brings it back.`
+    : `Fails each pair of ${name} over and back, one after the other.`;
+  return {
+    summary: `${action} All checks passed. It stops at the first surprise.`,
+    impact: hard
+      ? "Pages, database and files each stop until the standby has taken over. Acknowledged writes are kept."
+      : "Pages, database and files each pause twice, and open connections close. Acknowledged writes are kept.",
+    changes: moves.map(toPlannedChange),
+  };
+}
+
+function toPlannedChange({ role, from, to, hard }: PlannedDrillMove): PlannedChange {
+  if (hard) {
+    const change = { field: "takeover", have: from.name, want: to.name };
+    return { node: from.name, operation: "machine", key: from.name, changes: [change] };
+  }
+  const change = { field: "runs on", have: from.name, want: to.name };
+  return { node: to.name, operation: "placement", key: movableResources[role].resource, changes: [change] };
+}
+
+/**
+ * Checks all that a failover checks, and has Pacemaker's scheduler simulate the loss of the active node.
+ * @throws OpsError why the standby cannot take over
+ */
+export async function requireTakeover(context: PlanContext, cluster: Cluster, move: PlannedRoleMove): Promise<void> {
+  const { role, from, to } = move;
+  const refusal = `${to.name} cannot take over from ${from.name}.`;
+  await planMove(context, cluster, move, roleMoves[role].checks).catch((error: unknown) => {
+    context.signal.throwIfAborted();
+    if (!(error instanceof OpsError)) throw error;
+    throw new OpsError({ ...toFailure(error), message: `${refusal} ${error.message}` });
+  });
+  const { findings } = await failoverReport(context, cluster, role, from.name);
+  if (isFine(findings)) return;
+  const { name } = cluster.blueprint;
+  const causes = endSentence(findings.map(({ message }) => message).join("; "));
+  if (findings.some(({ level }) => level === "unknown")) {
+    throw new OpsError({
+      code: "not_known",
+      message: `Unknown whether ${to.name} can take over from ${from.name}: ${causes}`,
+      hint: "Run the command again. If this repeats, check the load of that node.",
+    });
+  }
+  throw new OpsError({
+    code: "no_takeover",
+    message: `${refusal} In Pacemaker's simulation, ${causes}`,
+    hint: `See /inspect failover ${name} ${role}; /cluster build ${name} restores the configuration of Pacemaker.`,
+  });
+}
+
+/** A drill takes redundancy away, and its probes need admin1 and a web server. */
+async function requireHealth(context: PlanContext, cluster: Cluster): Promise<void> {
+  const findings = clusterConsistency(await observePatiently(context, cluster)).flatMap((row) => row.findings);
+  if (isFine(findings)) return;
+  throw new OpsError({
+    code: "not_whole",
+    message: `A drill needs a healthy cluster, but it is ${summarizeFindings(findings)}.`,
+    hint: `See /cluster status ${cluster.blueprint.name}; run the drill again once it is healthy.`,
+  });
+}
