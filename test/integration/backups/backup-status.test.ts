@@ -60,7 +60,7 @@ test("sites without backups are a quiet notice, and each status says what to do"
   });
   expect(await shop.result("/cluster status demo")).toMatchObject({
     ok: true,
-    text: "Backups: none. /backup enable demo enables them.",
+    text: "Backups: none. /backup enable demo enables them.\nLast proven failover: lb, db, and nfs never.",
   });
   const undelete = await shop.result("/backup undelete demo");
   expect(undelete).toMatchObject({ ok: true, verdict: "Nobody has deleted backups of demo" });
