@@ -105,7 +105,7 @@ async function listRuns(store: Store, cluster: string, period: Period): Promise<
   const to = new Date(period.to).toISOString();
   const hasChanged = "line = ? and (outcome is null or outcome = 'failed' or changed > 0)";
   const rows = await store.all(
-    `select id, playbook, input, begun_at, ${selectEndTime} as ended_at from runs
+    `select id, playbook, input, outcome, changed, begun_at, ${selectEndTime} as ended_at from runs
        where ${hasChanged} and begun_at < ?
          and begun_at >= coalesce((select max(begun_at) from runs where ${hasChanged} and begun_at <= ?), '')
        order by begun_at`,
@@ -124,6 +124,7 @@ async function listRuns(store: Store, cluster: string, period: Period): Promise<
       id: String(row["id"]),
       command: subject.command,
       site: subject.site,
+      failedWithoutChange: row["outcome"] === "failed" && Number(row["changed"]) === 0,
       from: Date.parse(String(row["begun_at"])),
       to: row["ended_at"] === null ? Infinity : Date.parse(String(row["ended_at"])),
     };

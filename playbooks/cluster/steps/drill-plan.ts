@@ -49,7 +49,7 @@ export async function planDrill(context: PlanContext, cluster: Cluster, hard: bo
     ? `Cuts the power of each pair's active node in ${name}, and brings it back.`
     : `Fails each pair of ${name} over and back, one after the other.`;
   return {
-    summary: `${action} All checks passed. It stops at the first surprise.`,
+    summary: `${action} All checks passed. It stops at the first problem.`,
     impact: hard
       ? "Pages, database and files each stop until the standby has taken over. Acknowledged writes are kept."
       : "Pages, database and files each pause twice, and open connections close. Acknowledged writes are kept.",

@@ -20,6 +20,9 @@ interface DrillOutcome {
   readonly state: DrillState;
 }
 
+/** The headings on the card are short, to fit a phone. */
+const columnLegend = "Gap: longest time without an answer. Failed: test requests. Lost: acknowledged test writes.";
+
 /** The result of a drill. Later drills, `/cluster status` and `/cluster report` read its `data`. */
 export function createDrillResult({ cluster, hard, measured, last, state }: DrillOutcome): HelpfulResult {
   const { name } = cluster.blueprint;
@@ -29,7 +32,7 @@ export function createDrillResult({ cluster, hard, measured, last, state }: Dril
     outage: joinOutages(measured.map(({ figures: { from }, outage }) => ({ maintained: from, outage }))),
     data: { hard, moves, last: last && { ...last, moves: [...last.moves] } },
   };
-  const notes = [describeLastDrill(last, hard), describeDoubts(measured)];
+  const notes = [columnLegend, describeLastDrill(last, hard), describeDoubts(measured)];
   const stop = measured.at(-1);
   const surprise = stop?.surprise ?? null;
   if (surprise === null && state.isRestored) {

@@ -117,7 +117,7 @@ function createCardTable(sites: readonly SiteReport[], shown: readonly SiteRepor
     formatTotal(site.unknownMs),
   ]);
   const hidden = sites.length - shown.length;
-  return { columns: ["site", "up", "unknown"], rows: hidden === 0 ? rows : [...rows, [`${hidden} more`, "", ""]] };
+  return { columns: ["site", "uptime", "no data"], rows: hidden === 0 ? rows : [...rows, [`${hidden} more`, "", ""]] };
 }
 
 function createDrawing(

@@ -37,6 +37,8 @@ export interface PastRun extends Period {
   readonly command: string;
   /** The only site that it is about. */
   readonly site: string | null;
+  /** It failed before it had completed any change, as a refused command does. */
+  readonly failedWithoutChange: boolean;
 }
 
 /** An alert that can explain an outage. Times are milliseconds since 1970. */

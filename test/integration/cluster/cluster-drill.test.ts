@@ -97,7 +97,7 @@ it("moves each pair over and back to the node that was active, after one approva
 it("cuts the power of each active node in a hard drill, brings it back, and compares with no other kind", async () => {
   const { result, asked } = await harness.type("/cluster drill hard");
   expect(JSON.stringify(asked)).toContain("Power off db1; db2 takes over");
-  expect(result).toMatchObject({ ok: true, text: "No earlier hard drill to compare with." });
+  expect(result).toMatchObject({ ok: true, text: expect.stringMatching(/\nNo earlier hard drill to compare with\.$/) });
   expect(listDisruptions()).toEqual([
     "lb1 off",
     "lb1 placement vip",

@@ -79,7 +79,9 @@ export function isEndedBy(outage: Interruption, { window, isTimeKnown }: Failove
 export function findEnding(outage: Interruption, events: ClusterEvents): string | null {
   if (!outage.isEndSeen) return null;
 
-  const run = findRun(outage, outage.to, events);
+  const lastRun = findRun(outage, outage.to, events);
+  // People try commands during an outage, and one that is refused has not ended it.
+  const run = lastRun?.failedWithoutChange === true ? undefined : lastRun;
   if (run?.site != null) return run.command;
 
   const successors = new Set(events.failovers.filter((failover) => isEndedBy(outage, failover)).map(({ to }) => to));

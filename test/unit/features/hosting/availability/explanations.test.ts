@@ -30,6 +30,7 @@ const run = (command: string, from: number, to: number, site: string | null = nu
   id: command,
   command,
   site,
+  failedWithoutChange: false,
   from: from * 1000,
   to: to * 1000,
 });
@@ -58,6 +59,7 @@ const reboot = "/node reboot prod web1";
 
 test.each<[string, Partial<ClusterEvents>, string | null, string | null]>([
   ["nothing", {}, null, null],
+  ["a refused command", { runs: [{ ...run(reboot, 1290, 1300), failedWithoutChange: true }] }, null, null],
   [
     "a lost node",
     { alerts: [lost("db1", 1020, 5000)], failovers: [failover(1305)] },
