@@ -7,7 +7,7 @@ import {
   listRecordNames,
   findMissingRecords,
 } from "../../../../../../src/features/hosting/mail/checks/sender-records.ts";
-import { services } from "../../../../../../packages/fake-relay/src/services.ts";
+import { mailServices } from "../../../../../../packages/fake-relay/src/services.ts";
 import { MailSettings, parseRelay } from "../../../../../../src/core/settings/mail.ts";
 import { expect, test } from "vitest";
 
@@ -60,7 +60,7 @@ test.for([
   ["smtp.gmail.com.example.net", 2525, "generic"],
 ] as const)("the relay %s is reached on port %i", ([relay, port, service]) => {
   expect(parseRelay({ relay }).port).toBe(port);
-  expect(services[service].ports).toContain(port);
+  expect(mailServices[service].ports).toContain(port);
 });
 
 test.for([
