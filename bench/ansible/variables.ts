@@ -9,6 +9,7 @@ import { ban } from "../../src/cluster/ops/ban.ts";
 import { confirmedDead } from "../../src/cluster/ops/confirmed-dead.ts";
 import { databaseMemory, phpWorkers } from "../../src/cluster/ops/memory-settings.ts";
 import { downtime } from "../../src/cluster/ops/downtime.ts";
+import { fencedPeer } from "../../src/cluster/ops/fenced-peer.ts";
 import { drbdLink, fenceConstraint } from "../../src/cluster/ops/drbd-link.ts";
 import { acceptedLoss } from "../../src/cluster/ops/accepted-loss.ts";
 import { drbdPing } from "../../src/cluster/ops/drbd-ping.ts";
@@ -199,7 +200,7 @@ export const kinds: ReadonlyMap<Operation<object>, Kind> = new Map<Operation<obj
   ...leaves("containers have no modules of a kernel of their own", drbdResource, filesystem, storageSize, statusRow),
   ...leaves("containers have no DRBD", drbdPing, drbdSecret),
   ...leaves("belongs to upgrades", aptUpgrade, packageLists, restart, reboot, standby, downtime),
-  ...leaves("moves or measures a cluster that is built", placement, outageProbe),
+  ...leaves("moves or measures a cluster that is built", placement, outageProbe, fencedPeer),
   ...leaves("brings a node back that was off", acceptedLoss, ban, confirmedDead, drbdLink, fenceConstraint),
   ...leaves("hosts sites", closedFolder, builtRelease, deletedRelease, unpackedRelease, followedRelease),
   ...leaves("hosts sites", siteCopy, copiedFiles, removedSite, siteTask, droppedDatabase),

@@ -46,7 +46,7 @@ function mapHopKinds({ blueprint }: Cluster): string {
 
 /** Addresses that no visitor has, and that sites tend to trust. `geo` reads what is no address as 255.255.255.255. */
 function listReservedNetworks({ blueprint, nodes, floating }: Cluster): string[] {
-  const local = ["0.0.0.0/8", "127.0.0.0/8", "240.0.0.0/4", "::/127"];
+  const local = ["0.0.0.0/8", "127.0.0.0/8", "224.0.0.0/3", "::/127"];
   const ofNodes = nodes.flatMap(({ ipv4, ipv6 }) => (ipv6 === null ? [ipv4.address] : [ipv4.address, ipv6.address]));
   const networks = [...local, `${blueprint.network.vlan}.0/24`, floating.lb.address, ...ofNodes];
   return [...new Set(networks.map((network) => parseCidr(network).text))];
