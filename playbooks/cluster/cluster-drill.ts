@@ -38,7 +38,7 @@ async function runDrill(run: Run, cluster: Cluster, hard: boolean): Promise<Help
     for (const move of listMoves(cluster, originals, hard)) {
       const outcome = await measureMove(run, cluster, move);
       measured.push(outcome);
-      if (outcome.surprise !== null) break;
+      if (outcome.stopReason !== null) break;
     }
   } catch (error) {
     const failure = toFailure(error);
@@ -48,7 +48,7 @@ async function runDrill(run: Run, cluster: Cluster, hard: boolean): Promise<Help
     const state = joinSentences(...sentences, wayBack !== "" && `To restore the cluster: ${wayBack}.`);
     throw new OpsError({ ...failure, state });
   }
-  const hasStopped = measured.some(({ surprise }) => surprise !== null);
+  const hasStopped = measured.some(({ stopReason }) => stopReason !== null);
   const state = await (hasStopped ? readDrillState : verifyRestored)(run, cluster, originals);
   return createDrillResult({ cluster, hard, measured, last, state });
 }

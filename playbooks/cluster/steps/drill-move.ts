@@ -16,16 +16,16 @@ export interface MeasuredMove {
   readonly figures: DrillMove;
   readonly outage: Outage;
   /** Why the drill must stop here. */
-  readonly surprise: Surprise | null;
+  readonly stopReason: StopReason | null;
 }
 
 /** `first` is what to do before the cluster is restored. */
-type Surprise = Failure & { readonly first?: SuggestedCommand };
+type StopReason = Failure & { readonly first?: SuggestedCommand };
 
 /** Failures that say nothing about the cluster. The engine deals with them. */
 const engineCodes = ["cancelled", "internal", "store_away", "store_full", "superseded"];
 
-/** Fails a pair over under measurement. A failure of the cluster is returned as a surprise, with what was measured. */
+/** Fails a pair over under measurement. A failure of the cluster is returned as `stopReason`, not thrown. */
 export async function measureMove(run: Run, cluster: Cluster, move: PlannedDrillMove): Promise<MeasuredMove> {
   const { from } = move;
   const unstarted = await startOutageProbes(run, cluster, from);
@@ -37,8 +37,8 @@ export async function measureMove(run: Run, cluster: Cluster, move: PlannedDrill
           message: joinSentences("It was not begun, because it cannot be measured.", ...unstarted),
         };
   const outage = await readOutageProbes(run, cluster, from);
-  const surprise = failure ?? findSurprise(cluster, outage);
-  return { figures: toFigures(move, outage, surprise === null, run.services.clock.now()), outage, surprise };
+  const stopReason = failure ?? findStopReason(cluster, outage);
+  return { figures: toFigures(move, outage, stopReason === null, run.services.clock.now()), outage, stopReason };
 }
 
 async function tryMove(run: Run, cluster: Cluster, move: PlannedDrillMove): Promise<Failure | null> {
@@ -54,7 +54,7 @@ async function tryMove(run: Run, cluster: Cluster, move: PlannedDrillMove): Prom
 const isComplete = ({ probes }: Outage): boolean => probes.length === Object.keys(probeLabels).length;
 
 /** What a measurement must not show, although all checks of the failover have passed. */
-function findSurprise({ blueprint }: Cluster, outage: Outage): Surprise | null {
+function findStopReason({ blueprint }: Cluster, outage: Outage): StopReason | null {
   const { probes, rows, doubts } = outage;
   const lost = rows?.lost ?? null;
   const duplicated = rows?.duplicated ?? null;

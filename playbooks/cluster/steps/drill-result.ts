@@ -13,7 +13,7 @@ import type { DrillState } from "./drill-state.ts";
 interface DrillOutcome {
   readonly cluster: Cluster;
   readonly hard: boolean;
-  /** Only the last one can have a surprise. */
+  /** Only the last one can have a reason to stop. */
   readonly measured: readonly MeasuredMove[];
   /** The last drill of the same kind. */
   readonly last: Drill | null;
@@ -34,20 +34,20 @@ export function createDrillResult({ cluster, hard, measured, last, state }: Dril
   };
   const notes = [columnLegend, describeLastDrill(last, hard), describeDoubts(measured)];
   const stop = measured.at(-1);
-  const surprise = stop?.surprise ?? null;
-  if (surprise === null && state.isRestored) {
+  const stopReason = stop?.stopReason ?? null;
+  if (stopReason === null && state.isRestored) {
     return { ...figures, ok: true, verdict: describeSuccess(name, moves, hard), text: joinLines(...notes) };
   }
-  const commands = surprise?.first === undefined ? state.commands : [surprise.first, ...state.commands];
+  const commands = stopReason?.first === undefined ? state.commands : [stopReason.first, ...state.commands];
   const [first = { command: `/inspect all ${name}`, label: "Investigate" }, ...later] = commands;
   return {
     ...figures,
     ok: false,
     verdict:
-      stop === undefined || surprise === null
+      stop === undefined || stopReason === null
         ? `Each pair of ${name} failed over and back, but the cluster is not as it was before.`
-        : describeSurprise(stop.figures, surprise),
-    text: joinLines(...state.sentences, describeSkipped(moves), surprise?.hint, surprise?.output, ...notes),
+        : describeStopReason(stop.figures, stopReason),
+    text: joinLines(...state.sentences, describeSkipped(moves), stopReason?.hint, stopReason?.output, ...notes),
     next: [first],
     ...(later.length > 0 && { manualStep: later.map(({ command }) => command).join(", then ") }),
   };
@@ -59,9 +59,9 @@ function describeSuccess(name: string, moves: readonly DrillMove[], hard: boolea
   return `Each pair of ${name} ${done}. No write was lost, and the longest gap was ${longestGap}.`;
 }
 
-function describeSurprise({ from, to, hard }: DrillMove, surprise: Failure): string {
+function describeStopReason({ from, to, hard }: DrillMove, stopReason: Failure): string {
   const where = hard ? `the power cut of ${from}` : `the failover from ${from} to ${to}`;
-  return `The drill stopped at ${where}. ${summarizeFailure(surprise)}`;
+  return `The drill stopped at ${where}. ${summarizeFailure(stopReason)}`;
 }
 
 function describeSkipped(moves: readonly DrillMove[]): string | null {

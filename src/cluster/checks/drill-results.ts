@@ -16,7 +16,7 @@ export const DrillMove = z.object({
   /** When its measurement began and ended, in ISO 8601. */
   at: z.string(),
   until: z.string(),
-  /** Whether all checks passed, and the measurement showed no surprise. If not, the role may not have moved. */
+  /** Whether all checks passed, and the measurement showed no problem. If not, the role may not have moved. */
   ok: z.boolean(),
   /** The longest gap of any probe. */
   gapMs: z.number().nullable(),

@@ -59,7 +59,7 @@ const touches = (a: Period, b: Period): boolean => a.from <= b.to && b.from <= a
 async function readFailoversOfRun({ availability }: Services, cluster: Cluster, run: PastRun): Promise<Failover[]> {
   const result = await availability.readResult(run.id);
   if (isDrill(run)) {
-    // After a surprise the role may not have moved; if it has, monitoring saw it.
+    // Where a drill stopped, the role may not have moved; if it has, monitoring saw it.
     const moves = DrillMoves.safeParse(result?.data).data?.moves.filter(({ ok }) => ok) ?? [];
     return moves.map(({ role, from, to, at, until, gapMs }) => {
       const window = { from: Date.parse(at), to: Date.parse(until) };
