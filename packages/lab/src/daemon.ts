@@ -26,6 +26,7 @@ export async function startLab(settings: Settings, abilities: HostAbilities): Pr
   const plan: Lab = {
     id: randomBytes(2).toString("hex"),
     net: settings.net,
+    isSmall: settings.nodes === "container",
     bootId: bootId(),
     daemon: processRef(process.pid),
     apiUrl: null,

@@ -76,14 +76,14 @@ export async function announceMaintenance(
 export async function faultPowerOff(stateDir: string, lab: Lab, record: MachineRecord): Promise<void> {
   const { id } = record.machine;
   await change(stateDir, ({ poweredOff }) => ({ poweredOff: [...new Set([...poweredOff, id])] }));
-  await cutPower(lab.id, record);
+  await cutPower(stateDir, lab.id, record);
 }
 
 /** Takes the host of a machine down: its power is cut, and the API neither boots nor shuts it down until `heal`. */
 export async function faultHost(stateDir: string, lab: Lab, record: MachineRecord): Promise<void> {
   const { id } = record.machine;
   await change(stateDir, ({ stopped }) => ({ stopped: [...new Set([...stopped, id])] }));
-  await cutPower(lab.id, record);
+  await cutPower(stateDir, lab.id, record);
 }
 
 /** Pulls all network cables of a machine, also after it is booted again, until `heal`. */

@@ -50,8 +50,9 @@ export interface HostAbilities {
   readonly storage: boolean;
 }
 
-/** Looks at what the kernel has, and really starts a virtual machine to see whether KVM works; once per boot. */
+/** Looks at what the kernel has, and really starts a virtual machine to see whether KVM works; once per boot. The small lab uses none of it. */
 export async function probeAbilities(settings: Settings, image: Image, progress: Progress): Promise<HostAbilities> {
+  if (settings.nodes === "container") return { accelerator: "tcg", nfsClient: false, storage: false };
   const file = join(settings.cacheDir, "host.json");
   const known = await readFile(file, "utf8").catch(() => "null");
   const cached = JSON.parse(known) as { bootId: string; abilities: HostAbilities } | null;

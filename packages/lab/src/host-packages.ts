@@ -10,6 +10,8 @@ const labCommands: ReadonlyMap<string, string> = new Map([
   ["dnsmasq", "dnsmasq-base"],
   // For mmdebstrap's hook eatmydata.
   ["dpkg-architecture", "dpkg-dev"],
+  // For the small lab's stand-in of DRBD; this package brings the compiler along.
+  ["gcc", "build-essential"],
   ["ip", "iproute2"],
   ["ip6tables", "iptables"],
   ["losetup", "mount"],

@@ -1,18 +1,18 @@
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { mkdir, readdir, rename, rm, symlink } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { isAlive, processRef, withLock } from "./process.ts";
 import { recipe, type Recipe, type SystemId } from "./recipe.ts";
 import type { Settings } from "./settings.ts";
 import { attempt, LabError, lastLines, run } from "./shell.ts";
 
-/** A finished image in the cache; nothing in it is ever written to again. */
+/** A finished image in the cache; nothing in it is ever changed. */
 export interface Image {
   readonly key: string;
   /** Tree of the operating system, lower layer of every container. */
   readonly tree: string;
-  /** The same as an ext4 file system, backing file of every virtual machine. */
+  /** The same as an ext4 file system, backing file of every virtual machine; `ensureDisk` makes it. */
   readonly disk: string;
   readonly kernel: string;
   readonly initrd: string;
@@ -40,7 +40,7 @@ export async function ensureImage(settings: Settings, system: SystemId, progress
     const suffix = `${String(process.pid)}-${owner?.startTime ?? "0"}-${randomUUID().slice(0, 4)}`;
     const building = join(settings.cacheDir, `building-${suffix}`);
     try {
-      await build(wanted, settings, building, progress);
+      await build(wanted, building, progress);
       await rename(building, dir);
     } finally {
       await rm(building, { recursive: true, force: true });
@@ -72,16 +72,16 @@ async function removeAbandoned(cacheDir: string): Promise<void> {
   }
 }
 
-async function build(wanted: Recipe, settings: Settings, dir: string, progress: Progress): Promise<void> {
+async function build(wanted: Recipe, dir: string, progress: Progress): Promise<void> {
   const started = Date.now();
   const since = (): string => `${String(Math.round((Date.now() - started) / 1000))} s`;
   const count = String(wanted.install.length);
   progress(`Building the machine image (${wanted.key}): ${wanted.name} with ${count} packages and what they need.`);
   await mkdir(join(dir, "packages", "pool"), { recursive: true });
   await bootstrap(wanted, dir, progress);
-  progress(`Debian is installed (${since()}). Making the disk image and the package mirror.`);
-  await Promise.all([makeDisk(dir, settings.rootDiskMb), indexPackages(join(dir, "packages"))]);
-  progress(`The image is ready (${since()}); later starts take it from ${settings.cacheDir}.`);
+  progress(`Debian is installed (${since()}). Making the package mirror.`);
+  await Promise.all([linkKernel(dir), indexPackages(join(dir, "packages"))]);
+  progress(`The image is ready (${since()}); later starts take it from ${dirname(dir)}.`);
 }
 
 const steps: ReadonlyMap<string, string> = new Map([
@@ -150,13 +150,22 @@ export async function aptProxy(): Promise<string> {
   return /^proxy='(.*)'$/m.exec(outcome.stdout)?.[1] ?? "";
 }
 
-async function makeDisk(dir: string, sizeMb: number): Promise<void> {
-  const tree = join(dir, "tree");
-  const boot = await readdir(join(tree, "boot"));
+async function linkKernel(dir: string): Promise<void> {
+  const boot = await readdir(join(dir, "tree", "boot"));
   const kernel = boot.find((name) => name.startsWith("vmlinuz-"));
   if (kernel === undefined) throw new LabError("The new image came out without a kernel.");
   await symlink(join("tree", "boot", kernel), join(dir, "vmlinuz"));
-  await run("mke2fs", ["-q", "-t", "ext4", "-d", tree, join(dir, "root.img"), `${String(sizeMb)}M`]);
+}
+
+/** Makes the disk of an image when the first virtual machine needs it; the small lab never does. */
+export async function ensureDisk({ tree, disk }: Image, sizeMb: number): Promise<void> {
+  const makeDisk = async (): Promise<void> => {
+    if (existsSync(disk)) return;
+    await rm(`${disk}.new`, { force: true });
+    await run("mke2fs", ["-q", "-t", "ext4", "-d", tree, `${disk}.new`, `${String(sizeMb)}M`]);
+    await rename(`${disk}.new`, disk);
+  };
+  await withLock(`${disk}.lock`, () => undefined, makeDisk);
 }
 
 async function indexPackages(dir: string): Promise<void> {

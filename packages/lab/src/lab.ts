@@ -10,6 +10,8 @@ export interface Lab {
   /** Part of the name of every namespace, link and control group of this lab. */
   readonly id: string;
   readonly net: Settings["net"];
+  /** All machines are containers, with a stand-in for DRBD and NFS. */
+  readonly isSmall: boolean;
   readonly bootId: string;
   /** Serves the API; null until it does. */
   readonly daemon: ProcessRef | null;
@@ -45,6 +47,8 @@ export const paths = {
   machines: (stateDir: string): string => join(stateDir, "machines"),
   machine: (stateDir: string, id: number): string => join(stateDir, "machines", String(id)),
   disk: (stateDir: string, id: number): string => join(stateDir, "disks", String(id)),
+  /** What the web servers and storage nodes of a VLAN share in the small lab. */
+  sharedDisk: (stateDir: string, vlan: string): string => join(stateDir, "disks", `shared-${vlan}`),
 };
 
 /** Names in the kernel, all made from the lab's id; links have at most 15 characters. */

@@ -1,6 +1,7 @@
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { askToPowerOff, releaseDisk, startContainer, stopOverlay } from "./container.ts";
+import { askToPowerOff, startContainer, stopOverlay } from "./container.ts";
+import { releaseDisk } from "./disks.ts";
 import { offerAddress } from "./dnsmasq.ts";
 import { applyPortFaults } from "./faults.ts";
 import type { Hypervisor, Machine } from "./hypervisor.ts";
@@ -109,7 +110,7 @@ async function shutdown(room: MachineHost, id: number, graceMs: number): Promise
 
 async function powerOff(room: MachineHost, id: number): Promise<void> {
   const record = await readMachine(room.settings.stateDir, id);
-  if (record !== null) await cutPower(room.lab.id, record);
+  if (record !== null) await cutPower(room.settings.stateDir, room.lab.id, record);
   await stopOverlay(room.settings.stateDir, id);
 }
 

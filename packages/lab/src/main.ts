@@ -28,6 +28,7 @@ import { labForeground, labUp, serveLab, type LabAccess } from "./up.ts";
 
 const usage = `Usage: npm run lab -- COMMAND
   up [--foreground] [--json]    start the lab; the first time builds the machine image
+  up --small                    start it with containers only, and a stand-in for DRBD and NFS
   down                          remove the lab with all its machines
   list [--json]                 the machines
   console NODE                  what it has printed on its console since it was last booted
@@ -87,7 +88,7 @@ function announce(settings: Settings, json: boolean): (access: LabAccess) => voi
     if (json)
       return say(JSON.stringify({ ok: true, id: lab.id, ...access, stateDir: settings.stateDir, operator, stranger }));
     return say(`
-The lab is up.
+The lab is up.${lab.isSmall ? " It is the small one: DRBD and NFS are stand-ins." : ""}
   API      ${access.apiUrl}/v4
   token    in ${access.tokenFile}
   fencing  admin1 reaches the API at ${access.fenceUrl}; its token is in ${access.fenceTokenFile}
@@ -96,8 +97,10 @@ Next: npm run demo builds a cluster in it; npm run lab -- list shows its machine
   };
 }
 
-async function up(settings: Settings, args: string[]): Promise<number> {
-  const { values } = parseArgs({ args, options: { foreground: { type: "boolean" }, json: { type: "boolean" } } });
+async function up(given: Settings, args: string[]): Promise<number> {
+  const flag = { type: "boolean" } as const;
+  const { values } = parseArgs({ args, options: { foreground: flag, json: flag, small: flag } });
+  const settings: Settings = values.small === true ? { ...given, nodes: "container" } : given;
   const json = values.json === true;
   const progress = (line: string): void => console.error(line);
   const ready = announce(settings, json);

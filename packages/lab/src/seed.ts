@@ -7,19 +7,24 @@ import { mirrorName } from "./dnsmasq.ts";
 import { imageNetworkFiles } from "./network-helper.ts";
 import { diskLink } from "./disk-link.ts";
 import { run } from "./shell.ts";
+import { listStandInFiles } from "./storage-stand-in/stand-in.ts";
 import { readUserData, type CloudConfig } from "./userdata.ts";
 
-interface SeedFile {
+/** A file of a new system; `path` has no slash at its beginning. */
+export interface SeedFile {
   readonly path: string;
   readonly content: string | Buffer;
   readonly mode: number;
 }
 
+/** `small`: a container of the small lab. */
+type MachineKind = "container" | "small" | "vm";
+
 /**
  * Writes to `file` a tar archive of what a fresh system is given before its first boot, as Linode's deployment of an
  * image and cloud-init would: names, keys, the source of packages.
  */
-export async function packSeed(file: string, machine: Machine, kind: "container" | "vm", image: Image): Promise<void> {
+export async function packSeed(file: string, machine: Machine, kind: MachineKind, image: Image): Promise<void> {
   const config = readUserData(machine.userData);
   const folder = await mkdtemp(`${file}.`);
   try {
@@ -27,6 +32,7 @@ export async function packSeed(file: string, machine: Machine, kind: "container"
       ...identity(machine, config),
       ...(await logins(machine, config, image, folder)),
       ...platform(machine, kind, image),
+      ...(kind === "small" ? await listStandInFiles(machine, folder) : []),
       ...config.write_files.map(toSeedFile),
     ];
     for (const { path, content, mode } of files) {
@@ -117,7 +123,7 @@ ExecStart=-udevadm trigger --action=add ${["block", "input", "net", "virtio-port
 `;
 
 /** What belongs to the place the machine stands in. */
-function platform(machine: Machine, kind: "container" | "vm", image: Image): SeedFile[] {
+function platform(machine: Machine, kind: MachineKind, image: Image): SeedFile[] {
   const fstab = machine.disks.flatMap(({ content, slot }) => {
     const disk = diskLink(slot.charCodeAt(2) - "a".charCodeAt(0));
     if (content === "swap") return [`${disk} none swap sw,nofail 0 0`];

@@ -4,7 +4,7 @@ import { LabError } from "./shell.ts";
 /** Whether nodes come with the packages of every role, or bare with the packages on the lab's own mirror. */
 export type PackagesMode = "image" | "mirror";
 
-/** How machines are made; `auto` takes what the host allows and the machine needs. */
+/** How machines are made; `auto` takes what the host allows and the machine needs, and `container` is the small lab. */
 export type NodesMode = "auto" | "container" | "vm";
 
 /** All switches of the lab, read from the environment once. */

@@ -45,7 +45,7 @@ export async function teardown(stateDir: string, options: { keepDaemon?: boolean
       if (!(await ended(lab.daemon, 5000))) signal(lab.daemon, "SIGKILL");
       await ended(lab.daemon, 5000);
     }
-    await Promise.all((await readMachines(stateDir)).map((record) => cutPower(lab.id, record)));
+    await Promise.all((await readMachines(stateDir)).map((record) => cutPower(stateDir, lab.id, record)));
     await removeCgroup(names.cgroup(lab.id));
     await removeRouteServers(lab.id);
     await removeNetworks(lab.id);

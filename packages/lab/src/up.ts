@@ -95,6 +95,7 @@ async function startBackground(settings: Settings): Promise<LabAccess> {
   const output = await open(log, "a");
   const child = spawn(process.execPath, [programPath("main"), "serve"], {
     detached: true,
+    env: { ...process.env, LAB_NODES: settings.nodes },
     stdio: ["ignore", output.fd, output.fd],
   });
   await new Promise((resolve, reject) => child.once("spawn", resolve).once("error", reject));

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { chmod, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Machine, MachineDisk } from "./hypervisor.ts";
-import type { Image } from "./images.ts";
+import { ensureDisk, type Image } from "./images.ts";
 import { names, paths, type Lab } from "./lab.ts";
 import { diskLink, driveName } from "./disk-link.ts";
 import { runNetworkHelper } from "./network-helper.ts";
@@ -148,6 +148,7 @@ async function prepareDisk(settings: Settings, disk: MachineDisk, image: Image):
   await mkdir(dir, { recursive: true });
   if (disk.content === "image") {
     const file = join(dir, "root.qcow2");
+    await ensureDisk(image, settings.rootDiskMb);
     if (!existsSync(file)) await run("qemu-img", ["create", "-q", "-f", "qcow2", "-b", image.disk, "-F", "raw", file]);
     return { file, format: "qcow2", isForData: false };
   }

@@ -1,0 +1,79 @@
+/**
+ * What the small lab has in the place of DRBD and NFS, which need a kernel of their own. Storage nodes and web servers mount one
+ * and the same disk, and a few scripts answer as DRBD and the NFS server would when all is well. Pacemaker, the sync guard and all
+ * other programs of Nonet run unchanged. Nothing is replicated or sent over the network, so it proves nothing about storage.
+ */
+import { mkdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { diskLink } from "../disk-link.ts";
+import { attachLoopDevice } from "../disks.ts";
+import type { Machine } from "../hypervisor.ts";
+import { paths } from "../lab.ts";
+import { withLock } from "../process.ts";
+import type { SeedFile } from "../seed.ts";
+import { run } from "../shell.ts";
+
+const library = "/usr/local/lib/lab-proc-files.so";
+const sharedDiskMb = 4096;
+const units = "etc/systemd/system";
+
+const hasRole = ({ tags }: Machine, role: "nfs" | "web"): boolean => tags.includes(`ha:role=${role}`);
+
+const toTextFile = (path: string, content: string): SeedFile => ({ path, content, mode: 0o644 });
+const toProgram = (path: string, content: string | Buffer): SeedFile => ({ path, content, mode: 0o755 });
+const readProgram = async (path: string, source: string): Promise<SeedFile> =>
+  toProgram(path, await readFile(join(import.meta.dirname, source)));
+
+async function compileLibrary(folder: string): Promise<SeedFile> {
+  const output = join(folder, "proc-files.so");
+  const source = join(import.meta.dirname, "proc-files.c");
+  await run("gcc", ["-shared", "-fPIC", "-Wall", "-Wextra", "-Werror", "-o", output, source]);
+  return toProgram(library.slice(1), await readFile(output));
+}
+
+const listWebFiles = async (): Promise<SeedFile[]> => [
+  await readProgram("usr/sbin/mount.nfs4", "mount.nfs4.sh"),
+  // Only the check of Nagios asks for the type of the mount.
+  toTextFile(`${units}/nagios-nrpe-server.service.d/lab.conf`, `[Service]\nEnvironment=LD_PRELOAD=${library}\n`),
+];
+
+const listStorageFiles = async (): Promise<SeedFile[]> => [
+  toTextFile("etc/ld.so.preload", `${library}\n`),
+  await readProgram("usr/sbin/drbdadm", "drbdadm.sh"),
+  await readProgram("usr/lib/ocf/resource.d/linbit/drbd", "drbd-agent.sh"),
+  await readProgram("usr/sbin/rpc.nfsd", "rpc.nfsd.sh"),
+  await readProgram("usr/sbin/exportfs", "exportfs.sh"),
+  ...["drbdsetup", "modprobe"].map((name) => toProgram(`usr/sbin/${name}`, "#!/bin/sh\n")),
+  toTextFile(`${units}/systemd-modules-load.service`, "[Service]\nRemainAfterExit=yes\nExecStart=/bin/true\n"),
+  toTextFile(
+    `${units}/nfs-server.service`,
+    "[Unit]\nWants=nfsdcld.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/usr/sbin/rpc.nfsd\n",
+  ),
+  // It starts and stops with the server, so it is what listens on the server's port.
+  toTextFile(
+    `${units}/nfsdcld.service`,
+    "[Service]\nExecStart=/usr/bin/systemd-socket-activate --listen 2049 --accept /bin/true\nStandardError=null\n",
+  ),
+];
+
+/**
+ * The files that a new container gets; none unless it is a web server or a storage node.
+ * @param folder for temporary files
+ */
+export async function listStandInFiles(machine: Machine, folder: string): Promise<SeedFile[]> {
+  if (!hasRole(machine, "web") && !hasRole(machine, "nfs")) return [];
+  return [await compileLibrary(folder), ...(await (hasRole(machine, "web") ? listWebFiles() : listStorageFiles()))];
+}
+
+/** What a container gets of this computer, as `SOURCE:TARGET`. All machines of a VLAN share one disk, until the lab is taken down. */
+export async function listStandInMounts(stateDir: string, machine: Machine): Promise<string[]> {
+  const vlan = machine.interfaces.find((card) => card.purpose === "vlan");
+  if (vlan === undefined || (!hasRole(machine, "web") && !hasRole(machine, "nfs"))) return [];
+  const folder = paths.sharedDisk(stateDir, vlan.label);
+  const state = join(folder, "state");
+  await mkdir(state, { recursive: true, mode: 0o755 });
+  const attach = () => attachLoopDevice(join(folder, "raw.img"), sharedDiskMb);
+  const device = await withLock(join(folder, "lock"), () => undefined, attach);
+  if (hasRole(machine, "web")) return [`${device}:/dev/lab-storage`];
+  return [`${device}:/dev/drbd0`, `${device}:${diskLink(2)}`, `${state}:/var/lib/lab-storage`];
+}
