@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
-import { fullFiles, fullTag, quickFiles } from "./scripts/test-files.ts";
+import { selectTests } from "./scripts/test-files.ts";
 import { TotalsReporter } from "./scripts/totals-reporter.ts";
-import { compileCache } from "./test/support/compile-cache.ts";
+import { compileCache } from "./harness/compile-cache.ts";
 
 // Workers and all that they start inherit it.
 Object.assign(process.env, compileCache);
@@ -30,7 +30,7 @@ const machines = ["test/system/lab/**/*.test.ts", "packages/lab/test/machines/**
 const unit = {
   test: {
     name: "unit",
-    include: ["test/unit/**/*.test.ts", "bench/**/*.test.ts"],
+    include: ["test/unit/**/*.test.ts", "{bench,trials}/**/*.test.ts"],
     // A test takes a moment; this is for computers with much else to do.
     testTimeout: 60_000,
     hookTimeout: 60_000,
@@ -79,19 +79,13 @@ const lab = {
   },
 };
 
-/** The two parts into which `--mode` divides the tests. Without it, all run. */
-const parts: Readonly<Record<string, { tagsFilter: string[]; exclude: string[] }>> = {
-  quick: { tagsFilter: [`!${fullTag}`], exclude: fullFiles },
-  rest: { tagsFilter: [fullTag], exclude: quickFiles },
-};
-
 export default defineConfig(({ mode }) => ({
   test: {
-    ...parts[mode],
-    tags: [{ name: fullTag }],
+    ...selectTests(mode),
+    tags: [{ name: "ci" }, { name: "full" }],
     // Fewer garbage collections, for 200 MB more in each worker.
     execArgv: ["--min-semi-space-size=64"],
-    globalSetup: ["test/support/own-settings.ts", "test/support/temporary-folder.ts"],
+    globalSetup: ["harness/own-settings.ts", "harness/temporary-folder.ts"],
     reporters: [["minimal", { summary: true }], new TotalsReporter(mode)],
     projects: [unit, integration, { test: { ...withServers, name: "isolated", include: isolated } }, chaos, lab],
   },

@@ -1,11 +1,11 @@
 import { configure } from "../playbooks/cluster/steps/configure.ts";
 import type { Cluster } from "../src/core/cluster/cluster.ts";
-import { faultSlow } from "../packages/lab/src/faults.ts";
-import { readMachines } from "../packages/lab/src/lab.ts";
+import { parseFault } from "../harness/lab/faults/fault.ts";
+import { injectFault } from "../harness/lab/faults/inject.ts";
 import { ansibleFor, whyNoComparison, type Ansible } from "./ansible/ansible.ts";
 import { floorFor, type Floor } from "./floor.ts";
-import { nineNodes, type NineNodes, type Way } from "./nine-nodes.ts";
-import { setUp } from "./set-up.ts";
+import { nineNodes, type NineNodes, type Way } from "../harness/lab/nine-nodes.ts";
+import { setUp } from "../harness/lab/set-up.ts";
 import { median, timed } from "./timed.ts";
 
 const times = 15;
@@ -98,10 +98,11 @@ async function playedOf(ansible: Ansible): Promise<number> {
 }
 
 /** Makes every packet take longer, half of it each way. */
-async function delay({ settings, lab }: NineNodes, ms: number): Promise<void> {
+async function delay(nodes: NineNodes, ms: number): Promise<void> {
   if (ms === 0) return;
-  const records = await readMachines(settings.stateDir);
-  for (const record of records) await faultSlow(settings.stateDir, lab, record, { ms: ms / 2, loss: 0 });
+  const place = { stateDir: nodes.settings.stateDir, lab: nodes.lab };
+  for (const { name } of (await nodes.cluster()).nodes)
+    await injectFault(place, parseFault(`${name}:slow:${ms / 2}ms`));
 }
 
 const round = (value: number): number => Math.round(value * 10) / 10;

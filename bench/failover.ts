@@ -1,11 +1,11 @@
 import type { PairRole } from "../src/core/cluster/cluster.ts";
 import type { ProbeName } from "../src/core/cluster/outage.ts";
 import type { Result } from "../src/core/run/playbook.ts";
-import { runningDemo } from "./demo.ts";
-import { killedAtEachStep } from "./failover-killed.ts";
-import { openHarness, type Harness } from "./failover-harness.ts";
-import { observe, withGaps, type Gaps } from "./observe.ts";
-import { countFailed } from "./visitors.ts";
+import { runningDemo } from "../harness/lab/demo.ts";
+import { killedAtEachStep } from "../harness/lab/killed-bot.ts";
+import { openHarness, type Harness } from "../harness/lab/cluster.ts";
+import { observe, withGaps, type Gaps } from "../harness/lab/observe.ts";
+import { countFailed } from "../harness/lab/visitors.ts";
 
 /** Something that happens to the cluster while people use it. */
 interface Scenario {
@@ -35,14 +35,14 @@ const from = ({ names }: Harness, role: PairRole): [string, ("page" | "database"
     : [names("web").at(-1) ?? "", [role === "db" ? "database" : "content"]];
 
 /** The node that is active loses its power or its network, and rejoins afterwards. */
-const unplanned = (role: PairRole, name: string, fault: "poweroff" | "isolate"): Scenario => ({
+const unplanned = (role: PairRole, name: string, fault: "power" | "isolate"): Scenario => ({
   name,
   role,
   isPreferred: true,
   act: (harness) =>
     withGaps(harness, ...from(harness, role), async () => {
       const node = await harness.active(role);
-      await harness[fault](node);
+      await harness.inject(`${node.name}:${fault}`);
       await harness.takenOver(role, node);
       await harness.rejoin(node);
     }),
@@ -52,16 +52,16 @@ const scenarios: readonly Scenario[] = [
   planned("db"),
   planned("lb"),
   planned("nfs"),
-  unplanned("db", "db power cut", "poweroff"),
-  unplanned("lb", "lb power cut", "poweroff"),
-  unplanned("nfs", "nfs power cut", "poweroff"),
+  unplanned("db", "db power cut", "power"),
+  unplanned("lb", "lb power cut", "power"),
+  unplanned("nfs", "nfs power cut", "power"),
   unplanned("db", "db isolated", "isolate"),
 ];
 
 /** Whose longest gap counts. */
 const probeOf: Readonly<Record<PairRole, ProbeName>> = { db: "write", lb: "page", nfs: "file" };
-/** On each web server. What moves the storage is itself much work for translated machines. */
-const writers: Readonly<Record<PairRole, number>> = { db: 2, lb: 1, nfs: 0 };
+/** What moves the storage is itself much work for translated machines. */
+const rowsPerSecond: Readonly<Record<PairRole, number>> = { db: 20, lb: 10, nfs: 1 };
 
 /**
  * What people notice of moves that are planned and of failures that are not, in a demo that runs in the lab (`npm run
@@ -92,7 +92,7 @@ async function measured(harness: Harness, { name, role, isPreferred, act }: Scen
   const { names } = harness;
   const activity = {
     preferred: isPreferred ? [...names("web"), ...names(role)] : [],
-    writers: isPreferred ? writers[role] : 1,
+    rowsPerSecond: isPreferred ? rowsPerSecond[role] : 10,
   };
   const { result, error, seconds, visits, written, samples } = await observe(harness, activity, () => act(harness));
   return {

@@ -7,8 +7,8 @@ import { reachableCorosyncPeers } from "../src/cluster/ops/facts/corosync-peers.
 import { hostState } from "../src/cluster/ops/facts/host.ts";
 import { batchFacts } from "../src/cluster/ops/facts/batch.ts";
 import { listPeriodicChecks } from "../src/monitor/periodic-checks.ts";
-import { framed, recordings } from "../test/fixtures/recorded.ts";
-import { features } from "../src/main/features.ts";
+import { framed, recordings } from "../harness/fixtures/recorded.ts";
+import { features } from "../src/bot/features.ts";
 
 const periodicChecks = listPeriodicChecks(features);
 

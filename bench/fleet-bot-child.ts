@@ -8,10 +8,10 @@ import { createFleet, type Fleet } from "../src/ssh/fleet.ts";
 import { openMetrics } from "../src/telemetry/metrics.ts";
 import { createMonitorMetrics } from "../src/telemetry/monitor-metrics.ts";
 import { Monitor } from "../src/monitor/monitor.ts";
-import { never, openTestEngine } from "../test/support/engine.ts";
-import { watchedNodes } from "../test/support/monitored-nodes.ts";
-import { recordedCluster } from "../test/fixtures/recorded.ts";
-import { features } from "../src/main/features.ts";
+import { never, openTestEngine } from "../harness/engine.ts";
+import { watchedNodes } from "../harness/monitored-nodes.ts";
+import { recordedCluster } from "../harness/fixtures/recorded.ts";
+import { features } from "../src/bot/features.ts";
 
 /** What a bot of the benchmark works with. */
 export interface BotSettings {

@@ -6,11 +6,11 @@ import { join } from "node:path";
 import { newKeyPair } from "../src/store/login-keys.ts";
 import { listPeriodicChecks } from "../src/monitor/periodic-checks.ts";
 import { repository } from "./results.ts";
-import { freshDir } from "../test/support/engine.ts";
-import { noPostgres, postgresServer, stopPostgres } from "../test/support/postgres.ts";
+import { freshDir } from "../harness/engine.ts";
+import { noPostgres, postgresServer, stopPostgres } from "../harness/postgres.ts";
 import type { BotRound, BotSettings } from "./fleet-bot-child.ts";
 import type { NodeSettings } from "./fleet-nodes-child.ts";
-import { features } from "../src/main/features.ts";
+import { features } from "../src/bot/features.ts";
 
 const periodicChecks = listPeriodicChecks(features);
 

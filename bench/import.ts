@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { randomFillSync } from "node:crypto";
 import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { openPair, type Pair } from "../test/integration/failover/database/pair.ts";
+import { openPair, type Pair } from "../harness/mariadb-pair.ts";
 
 /** Megabytes of the archives. */
 const sizes = [20, 200, 2000];

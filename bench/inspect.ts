@@ -11,13 +11,13 @@ import { readLab, type Lab } from "../packages/lab/src/lab.ts";
 import { uplink } from "../packages/lab/src/network.ts";
 import { readSettings, type Settings } from "../packages/lab/src/settings.ts";
 import { accessTo } from "../packages/lab/src/up.ts";
-import { openBot } from "../src/main/bot.ts";
+import { openBot } from "../src/bot/bot.ts";
 import { machineOwner, socketPath } from "../src/config/state-dir.ts";
 import { commands } from "../src/config/registry/registry.ts";
 import { liveConfig } from "../src/config/reload.ts";
-import { runningDemo } from "./demo.ts";
-import { nineNodes } from "./nine-nodes.ts";
-import { setUp } from "./set-up.ts";
+import { runningDemo } from "../harness/lab/demo.ts";
+import { nineNodes } from "../harness/lab/nine-nodes.ts";
+import { setUp } from "../harness/lab/set-up.ts";
 
 const times = 30;
 /** Milliseconds between two looks: people wait for an answer before they ask again, and translated machines need a rest. */

@@ -13,7 +13,7 @@ import { report } from "./report.ts";
 import { resume } from "./resume.ts";
 import { scale } from "./scale.ts";
 import { startup } from "./startup.ts";
-import createTemporaryFolder from "../test/support/temporary-folder.ts";
+import createTemporaryFolder from "../harness/temporary-folder.ts";
 
 /**
  * Benchmarks by name; each yields one object per line of output. `part` is what follows the name on the command line: the

@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { extname, join, relative } from "node:path";
+import { commitFile, readCommit } from "../src/bot/version.ts";
 import { bundle } from "./bundle.ts";
 
 /**
@@ -27,6 +28,8 @@ const libraries = [
   ...(await bundle("dist")).map((folder) => relative(".", folder)),
   ...Object.keys(readFiles).map((library) => join("node_modules", library)),
 ];
+const commit = readCommit();
+if (commit !== null) writeFileSync(commitFile, `${commit}\n`);
 writeFileSync("dist/THIRD-PARTY-LICENSES.txt", libraries.map(readLicense).join("\n\n"));
 writeFileSync("dist/sbom.cdx.json", `${JSON.stringify(listParts(libraries), null, 2)}\n`);
 

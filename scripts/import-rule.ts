@@ -4,8 +4,6 @@ const core = "src/core";
 const cluster = [core, "src/cluster/ops", "src/cluster/desired", "src/cluster/checks"];
 const features = [...cluster, "src/features/hosting", "src/features/backups", "src/features/nights"];
 const bot = ["auth", "app", "render", "chat", "store", "engine", "monitor", "cloud", "ssh", "telemetry"].map(inSource);
-/** Where features meet the running bot: their `feature.ts`, and their folders `background`. */
-const wiring = "src/features.*/(feature\\.ts|background)";
 
 /**
  * The import rule of the architecture: what each layer may import beside itself. A layer may name only layers that are
@@ -52,9 +50,9 @@ const layers: Readonly<Record<string, readonly string[]>> = {
 
   // What puts it together.
   "src/config": [...features, "src/auth", "src/chat", "src/store", "src/deprecated-members.ts"],
-  [wiring]: [...features, "playbooks", "src/store", "src/engine", "src/monitor", "src/telemetry"],
-  "src/main": [core, ...bot, "src/config", wiring],
-  "src/cli": [...features, "playbooks", ...bot, "src/config", "src/main"],
+  "src/background": [...features, "playbooks", "src/store", "src/engine", "src/monitor", "src/telemetry"],
+  "src/bot": [core, ...bot, "src/config", "src/background"],
+  "src/cli": [...features, "playbooks", ...bot, "src/config", "src/bot"],
   "packages/fake-authority": ["src/store"],
   // Only the demo knows the lab and the stand-ins.
   "packages/demo": [
@@ -62,7 +60,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     ...["roles", "render", "chat", "sim", "config", "main", "cli"].map(inSource),
     ...["lab", "fake-slack", "fake-discord", "fake-authority"].map((name) => `packages/${name}`),
   ],
-  "src/main.ts": [core, "src/config", "src/main", "src/cli", "packages/demo"],
+  "src/main.ts": [core, "src/config", "src/bot", "src/cli", "packages/demo"],
 };
 
 function inSource(folder: string): string {
@@ -93,31 +91,26 @@ const homes: Readonly<Record<string, string>> = {
 /** A pattern for everything in some layers; a layer may be a single file. */
 const within = (names: readonly string[]): string => `^(${names.join("|")})(/|$)`;
 
-const ownCode = within(["src", "commands", "playbooks", "packages", "scripts", "test", "bench"]);
+const ownCode = within(["src", "commands", "playbooks", "packages", "scripts", "harness", "test", "trials", "bench"]);
 
-function listLayerRules(layer: string, allowed: readonly string[]): IForbiddenRuleType[] {
+function toLayerRule(layer: string, allowed: readonly string[]): IForbiddenRuleType {
   const names = Object.keys(layers);
   const later = allowed.filter((other) => !names.slice(0, names.indexOf(layer)).includes(other));
   if (later.length > 0) throw new Error(`${layer} may import only layers before it, not ${later.join(", ")}`);
-
-  // The wiring lies inside the folders of features, but is a layer of its own.
-  const from = layer === wiring ? { path: within([layer]) } : { path: within([layer]), pathNot: within([wiring]) };
-  const name = `${layer} imports only ${allowed.join(", ") || "itself"}`;
-  const rules: IForbiddenRuleType[] = [
-    { name, severity: "error", from, to: { path: ownCode, pathNot: within([layer, ...allowed]) } },
-  ];
-  if (layer !== wiring && !allowed.includes(wiring)) {
-    rules.push({ name: "only src/main connects features", severity: "error", from, to: { path: within([wiring]) } });
-  }
-  return rules;
+  return {
+    name: `${layer} imports only ${allowed.join(", ") || "itself"}`,
+    severity: "error",
+    from: { path: within([layer]) },
+    to: { path: ownCode, pathNot: within([layer, ...allowed]) },
+  };
 }
 
 const forbidden: IForbiddenRuleType[] = [
-  ...Object.entries(layers).flatMap(([layer, allowed]) => listLayerRules(layer, allowed)),
+  ...Object.entries(layers).map(([layer, allowed]) => toLayerRule(layer, allowed)),
   {
     name: "core, cluster, features, roles, playbooks and commands use no module of Node.js",
     severity: "error",
-    from: { path: within(pureLayers), pathNot: within([wiring, computingFiles]) },
+    from: { path: within(pureLayers), pathNot: within([computingFiles]) },
     to: { dependencyTypes: ["core"] },
   },
   // In packages and the web page, two files may know each other's types; the linter finds all other cycles there.

@@ -1,19 +1,42 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** Tests with this tag need more than Node, or take long. `npm test` leaves them to `npm run test:full`. */
-export const fullTag = "full";
+/**
+ * Each test is in the first run that has it, by its tag: none for `npm test`, `ci` for `.ci/run`, `full` for `npm run test:full`.
+ */
+export const tiers = ["quick", "ci", "full"] as const;
+export type Tier = (typeof tiers)[number];
+
+/** What `vitest --mode` selects. In any other mode, all tests run. */
+const modes: Readonly<Record<string, readonly Tier[]>> = { quick: ["quick"], ci: ["ci"], rest: ["ci", "full"] };
+
+export const listTiers = (mode: string): readonly Tier[] => modes[mode] ?? tiers;
+
+export const findTier = (tags: readonly string[]): Tier => tiers.findLast((tier) => tags.includes(tier)) ?? "quick";
 
 const repository = join(import.meta.dirname, "..");
-const files = globSync(["{test,bench}/**/*.test.ts", "packages/*/test/**/*.test.ts"], { cwd: repository });
-const contains = (file: string, pattern: RegExp): boolean => pattern.test(readFileSync(join(repository, file), "utf8"));
 
-// Vitest loads a file before it filters by tags, and loading many of these starts a server or builds a cluster.
+/** The tiers that the tests of a file may have. The two helpers give tests on PostgreSQL the tag `ci`. */
+export function listTiersOfFile(file: string): Tier[] {
+  const text = readFileSync(join(repository, file), "utf8");
+  const lowest = findTier([/^\/\/ @module-tag (\w+)$/m.exec(text)?.[1] ?? ""]);
+  const isNamed = {
+    quick: false,
+    ci: /tags: "ci"|onBothStores|onPostgres/.test(text),
+    full: text.includes('tags: "full"'),
+  };
+  return tiers.slice(tiers.indexOf(lowest)).filter((tier) => tier === lowest || isNamed[tier]);
+}
 
-/** Files in which all tests have the tag. */
-export const fullFiles = files.filter((file) => contains(file, /^\/\/ @module-tag full$/m));
-
-/** Files in which no test has the tag. The two helpers give it to tests on PostgreSQL. */
-export const quickFiles = files.filter(
-  (file) => !contains(file, /@module-tag full|tags: "full"|onBothStores|onPostgres/),
-);
+/** The options of Vitest that select the tests of a mode. */
+export function selectTests(mode: string): { tagsFilter?: string[]; exclude?: string[] } {
+  const selected = listTiers(mode);
+  if (selected === tiers) return {};
+  const filters = { quick: "(!ci && !full)", ci: "(ci && !full)", full: "full" };
+  const files = globSync(["{test,bench,trials}/**/*.test.ts", "packages/*/test/**/*.test.ts"], { cwd: repository });
+  return {
+    tagsFilter: [selected.map((tier) => filters[tier]).join(" || ")],
+    // Vitest loads a file before it filters by tags, and loading many of them starts a server or builds a cluster.
+    exclude: files.filter((file) => !listTiersOfFile(file).some((tier) => selected.includes(tier))),
+  };
+}

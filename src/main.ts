@@ -8,9 +8,9 @@ import { removeControls } from "./core/util/format.ts";
 import { isBuiltIn } from "./config/registry/built-in.ts";
 import { loadEnvFile } from "./config/env-file.ts";
 import { checkArguments, describeProgram, describePrograms } from "./cli/program-help.ts";
-import { readVersion } from "./main/version.ts";
+import { describeVersion } from "./bot/version.ts";
 import { programs, type Programs } from "./cli/programs.ts";
-import { useProxy } from "./main/proxy.ts";
+import { useProxy } from "./bot/proxy.ts";
 
 /** The code of each program, which is loaded when it is wanted. */
 const loaders: Readonly<
@@ -46,7 +46,7 @@ try {
 
 /** `nonet NAME …`; without a name, `nonet start`. `nonet cluster status` is `nonet run`. Returns the exit code. */
 async function runProgram([name = "start", ...args]: readonly string[]): Promise<number> {
-  if (["--version", "-v"].includes(name)) return print(readVersion());
+  if (["--version", "-v"].includes(name)) return print(describeVersion());
   if (["help", "--help", "-h"].includes(name)) return print(await explain(args));
   if (await isCommand(name, args[0])) return runProgram(["run", name, ...args]);
   const { asksForHelp, operands } = checkArguments(name, args);

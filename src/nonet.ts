@@ -1,4 +1,7 @@
-/** What commands and playbooks of your own are made of: `import { playbook } from "nonet"`. */
+/**
+ * What commands and playbooks of your own are made of: `import { playbook } from "nonet"`. Each name here is a promise to
+ * extensions, so they are listed one by one.
+ */
 export { z } from "zod";
 export { convergeStep } from "../playbooks/steps/converge-step.ts";
 export { loadCluster } from "../playbooks/steps/load-cluster.ts";
@@ -6,25 +9,128 @@ export { inspectAfter, inspectBefore } from "../playbooks/inspect/steps/compare-
 export { waitUntilServing } from "../playbooks/steps/wait-until-serving.ts";
 export { waitUntilTrue, type Condition } from "../playbooks/steps/wait-until-true.ts";
 export { convergeNode, readFact } from "./cluster/checks/collect/query-node.ts";
-export * from "./core/cluster/cluster.ts";
-export * from "./core/command/command.ts";
-export * from "./core/cluster/converge.ts";
-export * from "./core/util/errors.ts";
-export * from "./core/cluster/fact.ts";
-export * from "./core/util/format.ts";
-export * from "./core/cluster/operation.ts";
-export * from "./core/run/plan.ts";
-export * from "./core/run/playbook.ts";
+export {
+  Blueprint,
+  Cluster,
+  ClusterName,
+  Inventory,
+  InventoryNode,
+  Node,
+  NodePlan,
+  StorageMb,
+  WebCount,
+  clusterTag,
+  createCluster,
+  defaultSystem,
+  domainsOf,
+  joinInventory,
+  nodeLabel,
+  nodePlan,
+  nodesWith,
+  operatingSystems,
+  pairRoles,
+  peerOf,
+  plannedNodes,
+  privateFloating,
+  roles,
+  systemFor,
+  withChangedSite,
+  withMachineType,
+  withRegion,
+  withSite,
+  withStorageMb,
+  withWebCount,
+  type Floating,
+  type OperatingSystem,
+  type PairRole,
+  type Role,
+} from "./core/cluster/cluster.ts";
+export {
+  clusterOptions,
+  respond,
+  type Command,
+  type CommandResult,
+  type NoticeActions,
+  type OneTimeCodes,
+  type ReviewActions,
+  type SignInActions,
+} from "./core/command/command.ts";
+export { findDifferences, type ConvergeResult, type Stage } from "./core/cluster/converge.ts";
+export {
+  OpsError,
+  describeFailure,
+  isUnreachable,
+  summarizeFailure,
+  toFailure,
+  type Failure,
+  type OpsErrorOptions,
+} from "./core/util/errors.ts";
+export { notObserved, valueIfKnown, type Fact, type Observed } from "./core/cluster/fact.ts";
+export {
+  endSentence,
+  formatAgo,
+  formatDateTime,
+  formatDuration,
+  formatElapsed,
+  formatLatency,
+  formatSize,
+  formatUtcTime,
+  joinWithAnd,
+  joinWithOr,
+  pluralize,
+  removeControls,
+  toSingleLine,
+} from "./core/util/format.ts";
+export {
+  Change,
+  deepEqual,
+  desiredItem,
+  diffFields,
+  operation,
+  operationWithReader,
+  type DesiredItem,
+  type Operation,
+  type StateReader,
+} from "./core/cluster/operation.ts";
+export {
+  Plan,
+  completePlan,
+  isEmptyPlan,
+  planHash,
+  type PlanDetails,
+  type PlannedChange,
+  type Risk,
+} from "./core/run/plan.ts";
+export {
+  nodeStep,
+  runInParallel,
+  runInSequence,
+  type Access,
+  type Defaulted,
+  type HelpfulResult,
+  type Result,
+  type StepName,
+  type StepOutcome,
+} from "./core/run/playbook.ts";
 export { includeScript, runScript, sh, type Action, type Script } from "./core/cluster/shell.ts";
-export type * from "./core/cluster/target.ts";
+export {
+  unresponsiveMs,
+  type CallOptions,
+  type ChangeOptions,
+  type CheckOptions,
+  type Difference,
+  type FactValues,
+  type FencingToken,
+  type LastChange,
+} from "./core/cluster/target.ts";
 export { fileItem } from "./cluster/ops/file.ts";
 export { httpGet, type HttpAnswer } from "./cluster/ops/facts/http.ts";
 export { unitStates } from "./cluster/ops/facts/units.ts";
-export * from "./cluster/ops/restart.ts";
+export { describeStartTime, restart, restartedSince, unitStartTime } from "./cluster/ops/restart.ts";
 export { unitItem } from "./cluster/ops/systemd.ts";
 export { fact } from "./sim/fact.ts";
 export * from "./deprecated.ts";
-// In the place of those above: the same, and members can also be used by their old names.
+// The members of these can also be used by their old names.
 export {
   command,
   converge,

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { Operation } from "../../src/core/cluster/operation.ts";
 import { desiredState } from "../../src/roles/desired-state.ts";
-import { aCluster, secrets } from "../../test/fixtures/cluster.ts";
-import { isLeftOut } from "../left-out.ts";
+import { aCluster, secrets } from "../../harness/fixtures/cluster.ts";
+import { isLeftOut } from "../../harness/lab/left-out.ts";
 import { kinds, variablesOf } from "./variables.ts";
 
 const ops = join(import.meta.dirname, "../../src/cluster/ops");

@@ -23,8 +23,11 @@ const reservedNames: ReadonlySet<string> = new Set(
   ).split(" "),
 );
 
-/** Limits of Slack's manifest schema. */
-const limits = { commands: 50, name: 32, description: 2000, hint: 1000 } as const;
+/** Reached through `/nonet` alone: other apps have commands of these names, and slash commands are scarce. */
+const ofNonetItself: ReadonlySet<string> = new Set(["version"]);
+
+/** Limits of Slack's manifest schema. It allows 50 commands, but Slack has been seen to refuse more than 25. */
+const limits = { commands: 25, name: 32, description: 2000, hint: 1000 } as const;
 
 /**
  * The manifest from which Slack creates the app: one slash command for each first word, and `/nonet` for all commands.
@@ -34,7 +37,9 @@ export function slackManifest(commands: readonly Command[], reach: Reach): Manif
   const url = reach.kind === "http" ? { url: reach.url } : {};
   const request = reach.kind === "http" ? { request_url: reach.url } : {};
   const words = [...new Set(commands.map(({ name }) => name.split(" ", 1)[0] ?? name))];
-  const named = words.filter((word) => !reservedNames.has(word)).map((word) => slashCommand(word, commands));
+  const named = words
+    .filter((word) => !reservedNames.has(word) && !ofNonetItself.has(word))
+    .map((word) => slashCommand(word, commands));
   const all = {
     command: fallbackCommand,
     description: "Every command of Nonet",

@@ -24,6 +24,7 @@ export function createCommandContext(
     actor,
     via: caller.via,
     services,
+    release: context.release,
     audit: engine.audit,
     people: () => listPeople(context),
     reviews: createReviewActions(context, caller, actor),

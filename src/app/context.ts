@@ -5,6 +5,7 @@ import type { BotEngine } from "../core/run/bot-engine.ts";
 import type { Middleware } from "../core/command/request.ts";
 import type { Caller, Identity } from "../core/command/caller.ts";
 import type { Command } from "../core/command/command.ts";
+import type { Release } from "../core/command/release.ts";
 import { OpsError } from "../core/util/errors.ts";
 import { joinWithAnd } from "../core/util/format.ts";
 import { isId } from "../core/command/listed.ts";
@@ -22,6 +23,7 @@ export interface BotApiOptions {
   readonly services: Services;
   readonly engine: BotEngine;
   readonly authorizer: Authorizer;
+  readonly release: Release;
   /** Around every request that does something; the first one is outermost. */
   readonly middleware?: readonly Middleware[];
   /** Whether the chat of this account still lets the person in. */

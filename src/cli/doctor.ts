@@ -23,7 +23,7 @@ import { openHost } from "./service/open-host.ts";
 import { findServiceBot, readServiceVariables } from "./service/service-bot.ts";
 import { loadConfig, type Config } from "../config/config.ts";
 import { openRegistry } from "../config/registry/registry.ts";
-import { RecentExchanges } from "../main/recorder/exchanges.ts";
+import { RecentExchanges } from "../bot/recorder/exchanges.ts";
 import { writeReport } from "./report/write-report.ts";
 import { stateDirOf } from "../config/state-dir.ts";
 import { separateFirstWords } from "../config/registry/extension-names.ts";

@@ -14,7 +14,7 @@ export function describePrograms(): string {
 Usage: ${formatCommandLine("PROGRAM", "[OPTIONS]")}
 ${alignColumns(summaries)}
 
-${formatCommandLine("PROGRAM", "--help")} explains a program and shows examples. --version prints the version.
+${formatCommandLine("PROGRAM", "--help")} explains a program and shows examples. --version prints version and commit.
 A slash command can stand for the program: ${formatCommandLine("run", "'/cluster status prod'")}
 
 Exit codes: 0 all is well, 1 it failed or the result is not ok, 2 Nonet was called wrongly.

@@ -72,7 +72,7 @@ export async function withBot<T>(work: (socket: string, owner: string) => Promis
     return work(socket, serviceUser).catch(explainLoss);
   }
   // Imported only now: loading a bot takes longer than most commands of a running one.
-  const { openConfiguredBot } = await import("../main/bot.ts");
+  const { openConfiguredBot } = await import("../bot/bot.ts");
   const bot = await openConfiguredBot();
   try {
     return await work(socketPath(stateDir), machineOwner);

@@ -4,11 +4,11 @@ import { openPrompt } from "../chat/console/prompt.ts";
 import { describeFailure, toFailure } from "../core/util/errors.ts";
 import { logDestination } from "../telemetry/log.ts";
 import { showStartFailure } from "../telemetry/systemd.ts";
-import { openBot } from "../main/bot.ts";
+import { openBot } from "../bot/bot.ts";
 import { loadConfig } from "../config/config.ts";
 import { liveConfig } from "../config/reload.ts";
 import { refuseSecondBot } from "./service/service-bot.ts";
-import { shutDown, waitForStopSignal } from "../main/shutdown.ts";
+import { shutDown, waitForStopSignal } from "../bot/shutdown.ts";
 import { machineOwner, readLogin, socketPath } from "../config/state-dir.ts";
 
 /**

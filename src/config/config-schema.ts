@@ -63,7 +63,7 @@ export const ConfigFile = z.strictObject({
     .nullable()
     .default(null)
     .describe(
-      "[Health and metrics](operations.md) over HTTP, and [pushes](sites.md#deploy-on-push) of repositories; left out, nothing listens.",
+      "[Health and metrics](observability.md#health-and-metrics) over HTTP, and [pushes](sites.md#deploy-on-push) of repositories; left out, nothing listens.",
     ),
   ...Extensions.shape,
 });

@@ -45,7 +45,7 @@ const closeBeforeStop = "[Service]\nExecStop=-+/usr/lib/ocf/resource.d/nonet/db_
  * a restart it does not replicate before what it wrote was compared. It always confirms what it receives; only the active
  * database waits for that. A promotion overrides `wait_no_slave` and the timeout: a change here would restart both servers.
  */
-function mariadbConf(node: Node): string {
+export function mariadbConf(node: Pick<Node, "index" | "os">): string {
   return `[mariadbd]
 # The firewall decides who reaches it; the floating address comes and goes.
 bind-address = 0.0.0.0

@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Config } from "../../../src/config/config.ts";
-import { sshAccess, type NodeAccess } from "../../../src/main/bot.ts";
+import { sshAccess, type NodeAccess } from "../../../src/bot/bot.ts";
 import { simulateNodes } from "./simulated-access.ts";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";

@@ -8,7 +8,7 @@ import { renderPng } from "../../../src/render/pictures/draw.ts";
 import { terminalFont } from "../../../src/render/pictures/font.ts";
 import { terminalSvg } from "../../../src/render/terminal-svg.ts";
 import { cardLines } from "../../../src/render/terminal.ts";
-import { openBot } from "../../../src/main/bot.ts";
+import { openBot } from "../../../src/bot/bot.ts";
 import { machineOwner, socketPath, demoStateDir, stateDirOf } from "../../../src/config/state-dir.ts";
 import { demoConfigFor, openDemoEnvironment, type DemoEnvironment } from "./environment.ts";
 import { runCommand } from "../../../src/cli/run-command.ts";

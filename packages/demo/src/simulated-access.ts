@@ -7,7 +7,7 @@ import { scanPorts } from "../../../src/sim/ports.ts";
 import { trialName } from "../../../src/roles/trial-machine.ts";
 import { simulatedTarget } from "../../../src/sim/target.ts";
 import { stateKeptByPeers, type NodeState, type SimulatedCluster } from "../../../src/sim/cluster-state.ts";
-import type { NodeAccess } from "../../../src/main/bot.ts";
+import type { NodeAccess } from "../../../src/bot/bot.ts";
 import type { Cloud } from "../../../src/core/cluster/cloud.ts";
 
 /** What simulated machines remember. */

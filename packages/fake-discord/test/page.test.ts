@@ -52,21 +52,17 @@ test("tells the page at once when something changes", async () => {
 
 const browser = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"].find(existsSync);
 
-test.skipIf(browser === undefined)(
-  "a browser shows messages, and what the bot did wrong",
-  { tags: "full" },
-  async () => {
-    const discord = await discordFor();
-    await post(restFor(discord), { content: "the card" });
-    discord.problems.push("something that Discord drops");
-    await using chrome = await chromium.launch({ executablePath: browser ?? "", args: ["--no-sandbox"] });
-    const page = await chrome.newPage();
-    const errors: string[] = [];
-    page.on("pageerror", (error) => errors.push(error.message));
-    await page.goto(`${discord.url}/?as=${ids.alice}&in=${ids.ops}`);
-    await page.getByText("the card").waitFor();
-    await page.getByText("1 wrong").click();
-    await page.getByText("something that Discord drops").waitFor();
-    expect(errors).toEqual([]);
-  },
-);
+test.skipIf(browser === undefined)("a browser shows messages, and what the bot did wrong", { tags: "ci" }, async () => {
+  const discord = await discordFor();
+  await post(restFor(discord), { content: "the card" });
+  discord.problems.push("something that Discord drops");
+  await using chrome = await chromium.launch({ executablePath: browser ?? "", args: ["--no-sandbox"] });
+  const page = await chrome.newPage();
+  const errors: string[] = [];
+  page.on("pageerror", (error) => errors.push(error.message));
+  await page.goto(`${discord.url}/?as=${ids.alice}&in=${ids.ops}`);
+  await page.getByText("the card").waitFor();
+  await page.getByText("1 wrong").click();
+  await page.getByText("something that Discord drops").waitFor();
+  expect(errors).toEqual([]);
+});

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { execFile, execFileSync } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

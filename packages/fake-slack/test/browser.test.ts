@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { existsSync } from "node:fs";
 import { AxeBuilder } from "@axe-core/playwright";
 import { chromium } from "playwright-core";

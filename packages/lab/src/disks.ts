@@ -54,7 +54,9 @@ async function waitUntilReleased(file: string): Promise<void> {
   const until = Date.now() + 30_000;
   while ((await listLoopDevices(file)).length > 0) {
     if (Date.now() > until)
-      throw new LabError(`${file} is still in use, so it was not mounted again. End what has files open in that machine.`);
+      throw new LabError(
+        `${file} is still in use, so it was not mounted again. End what has files open in that machine.`,
+      );
     await wait(50);
   }
 }

@@ -1,11 +1,9 @@
-import { spawnSync } from "node:child_process";
-import { existsSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { arch, release, type } from "node:os";
-import { packagePath } from "../../core/command/command-line.ts";
 import { OpsError } from "../../core/util/errors.ts";
-import { readVersion } from "../../main/version.ts";
-import type { Exchange } from "../../main/recorder/exchanges.ts";
-import { lastExchanges, lastFailures, type FailedRun } from "../../main/recorder/records.ts";
+import { describeVersion } from "../../bot/version.ts";
+import type { Exchange } from "../../bot/recorder/exchanges.ts";
+import { lastExchanges, lastFailures, type FailedRun } from "../../bot/recorder/records.ts";
 
 /** What the doctor has found out itself. */
 export interface Examination {
@@ -58,23 +56,12 @@ const formatSection = (title: string, lines: readonly string[]): string =>
 
 function listVersions(exchanges: readonly Exchange[]): string[] {
   const api = new Set(exchanges.flatMap(({ apiVersion }) => apiVersion ?? []));
-  const commit = readCommit();
   return [
-    `Nonet ${readVersion()}${commit === null ? "" : `, commit ${commit}`}`,
+    `Nonet ${describeVersion()}`,
     `Node.js ${process.versions.node} on ${type()} ${release()} ${arch()}`,
     `Linode API ${[...api].join(", ") || "unknown"}`,
     `Written ${new Date().toISOString()}`,
   ];
-}
-
-/** Null unless this is a clone. */
-function readCommit(): string | null {
-  if (!existsSync(packagePath(".git"))) return null;
-  const { status, stdout } = spawnSync("git", ["rev-parse", "--short", "HEAD"], {
-    cwd: packagePath(""),
-    encoding: "utf8",
-  });
-  return status === 0 ? stdout.trim() : null;
 }
 
 function formatRun({ id, playbook, cluster, version, steps }: FailedRun): string {

@@ -9,6 +9,7 @@ import type { Caller } from "./caller.ts";
 import type { Services } from "../run/services.ts";
 import type { BreakGlassReview } from "../run/approval.ts";
 import type { Mute } from "../monitoring/monitoring.ts";
+import type { Release } from "./release.ts";
 
 export type { Access };
 export { clusterOptions } from "./option.ts";
@@ -47,6 +48,7 @@ export interface CommandContext {
   readonly runs: RunActions;
   /** The commands that the person can use here. */
   readonly commands: readonly Command[];
+  readonly release: Release;
 }
 
 /** Runs and locks. Every method checks the person's rights. */

@@ -115,3 +115,13 @@ export function readFormat(path: string): string {
     store.close();
   }
 }
+
+/** The number of a store's format, without migrating it. */
+export function readFormatNumber(path: string): number {
+  const store = openSource(path);
+  try {
+    return Number(store.prepare("pragma user_version").get()?.["user_version"]);
+  } finally {
+    store.close();
+  }
+}

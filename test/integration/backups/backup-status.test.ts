@@ -9,8 +9,8 @@ import {
 } from "../../../src/core/cluster/backup-access.ts";
 import { Secret } from "../../../src/core/util/secret.ts";
 import type { BackupNotes } from "../../../src/features/backups/ops/facts/backup-notes.ts";
-import { aSite } from "../../fixtures/cluster.ts";
-import { freshDir } from "../../support/engine.ts";
+import { aSite } from "../../../harness/fixtures/cluster.ts";
+import { freshDir } from "../../../harness/engine.ts";
 import { carol, openWatched } from "../monitor/monitored-bot.ts";
 
 const bucket = (name: string) => ({ bucket: name, accessKey: "key", secretKey: new Secret("secret"), keyId: 1 });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";
-import { storeBackups } from "../../support/backed-up-cluster.ts";
+import { storeBackups } from "../../../harness/backed-up-cluster.ts";
 import { builtStage } from "../main/cluster-harness.ts";
 
 const names = ["blog", "news", "shop", "wiki"];

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { beforeAll, expect, test } from "vitest";
-import { compileCache } from "../../support/compile-cache.ts";
+import { compileCache } from "../../../harness/compile-cache.ts";
 
 const repository = join(import.meta.dirname, "../../..");
 let folder: string;
@@ -56,11 +56,11 @@ test("bash completes", { timeout: 30_000 }, async () => {
   expect(await run("bash", "-c", press)).toBe("prod\n");
 });
 
-test.skipIf(!existsSync("/usr/bin/fish"))("fish completes", { tags: "full", timeout: 30_000 }, async () => {
+test.skipIf(!existsSync("/usr/bin/fish"))("fish completes", { tags: "ci", timeout: 30_000 }, async () => {
   expect(await run("fish", "-c", `source ./fish; complete -C "nonet cluster status "`)).toBe("prod\n");
 });
 
-test.skipIf(!existsSync("/usr/bin/zsh"))("zsh completes", { tags: "full", timeout: 60_000 }, async () => {
+test.skipIf(!existsSync("/usr/bin/zsh"))("zsh completes", { tags: "ci", timeout: 60_000 }, async () => {
   // Its completion works only while somebody types.
   const press = String.raw`
 zmodload zsh/zpty

@@ -1,11 +1,11 @@
-import { execFile } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { version } from "../../../package.json" with { type: "json" };
 import { commands } from "../../../src/config/registry/registry.ts";
-import { compileCache } from "../../support/compile-cache.ts";
+import { compileCache } from "../../../harness/compile-cache.ts";
 import { programs } from "../../../src/cli/programs.ts";
 import { openState } from "../../../src/store/state.ts";
 
@@ -39,8 +39,12 @@ test("all programs have help with examples", async () => {
   expect(await run(["help", "demo"])).toEqual(help);
 });
 
-test("the version is that of the package", async () => {
-  expect(await run(["--version"])).toEqual({ code: 0, out: `${version}\n`, err: "" });
+test("the version names that of the package and the commit, in the terminal and in chat", async () => {
+  const commit = execFileSync("git", ["rev-parse", "--short=8", "HEAD"], { cwd: repository, encoding: "utf8" }).trim();
+  const env = { PATH: process.env["PATH"] ?? "" };
+  expect(await run(["--version"], env)).toEqual({ code: 0, out: `${version} (commit ${commit})\n`, err: "" });
+  const { out } = await run(["run", "/nonet version", "--json"], env);
+  expect(JSON.parse(out)).toMatchObject({ ok: true, verdict: `Nonet ${version} (commit ${commit})`, version, commit });
 });
 
 test.each([

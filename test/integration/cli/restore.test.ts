@@ -7,14 +7,14 @@ import { botCopyName } from "../../../src/core/cluster/backup-access.ts";
 import { consoleCaller } from "../../../src/core/command/caller.ts";
 import { describeSheet } from "../../../src/core/cluster/recovery-sheet.ts";
 import type { DemoEnvironment } from "../../../packages/demo/src/environment.ts";
-import { packBot } from "../../../src/main/pack-bot.ts";
+import { packBot } from "../../../src/bot/pack-bot.ts";
 import { createMachines, simulateNodes } from "../../../packages/demo/src/simulated-access.ts";
 import { machineOwner } from "../../../src/config/state-dir.ts";
 import { openState } from "../../../src/store/state.ts";
-import { storeBackups } from "../../support/backed-up-cluster.ts";
-import { freshDir } from "../../support/engine.ts";
-import { openQuickEnvironment } from "../../support/quick-environment.ts";
-import { openBotIn } from "../../support/simulated-bot.ts";
+import { storeBackups } from "../../../harness/backed-up-cluster.ts";
+import { freshDir } from "../../../harness/engine.ts";
+import { openQuickEnvironment } from "../../../harness/quick-environment.ts";
+import { openBotIn } from "../../../harness/simulated-bot.ts";
 
 const program = resolve(import.meta.dirname, "../../../src/main.ts");
 

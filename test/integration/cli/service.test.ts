@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSy
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { listUpgradeNotices } from "../../../src/bot/upgrade-notices.ts";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";
 import { serviceError } from "../../../src/cli/service/host.ts";
 import { installService, uninstallService } from "../../../src/cli/service/service.ts";
@@ -9,7 +10,7 @@ import { describeOutput } from "../../../src/cli/service/open-host.ts";
 import { isServiceMeant } from "../../../src/cli/service/service-bot.ts";
 import { goBack, update } from "../../../src/cli/service/update.ts";
 import { openState } from "../../../src/store/state.ts";
-import { freshDir, key } from "../../support/engine.ts";
+import { freshDir, key } from "../../../harness/engine.ts";
 import {
   createFakeHost,
   type FakeHost,
@@ -17,7 +18,7 @@ import {
   settings,
   unit,
   writeInstallation,
-} from "../../support/service-host.ts";
+} from "../../../harness/service-host.ts";
 
 let root: string;
 let host: FakeHost;
@@ -155,6 +156,19 @@ describe("nonet update", () => {
     const kept = await openStore();
     expect(await kept.clusters.list()).toContain("new");
     await kept.close();
+  });
+
+  test("whoever may come from bd120ba0 is told how scripts keep their columns, once", async () => {
+    const stateDir = host.paths.state;
+    expect((await update(host, writeInstallation(freshDir(), "2.0.0"))).join()).not.toContain("NONET_JSON_LAYOUT");
+    expect(listUpgradeNotices(stateDir, {})).toEqual([]);
+    {
+      using store = new DatabaseSync(join(stateDir, "nonet.db"));
+      store.exec("pragma user_version = 17");
+    }
+    expect(listUpgradeNotices(stateDir, {})).toMatchObject([{ text: expect.stringContaining("NONET_JSON_LAYOUT=2") }]);
+    expect(listUpgradeNotices(stateDir, { NONET_JSON_LAYOUT: "2" })).toEqual([]);
+    expect((await update(host, writeInstallation(freshDir(), "3.0.0"))).join()).toContain("NONET_JSON_LAYOUT=2");
   });
 
   test("a broken package changes nothing, and the message says why in a line", async () => {

@@ -3,11 +3,11 @@ import { submit } from "../../../src/chat/console/client.ts";
 import { clusterTag } from "../../../src/core/cluster/cluster.ts";
 import type { Config } from "../../../src/config/config.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
-import { openBot, type Bot } from "../../../src/main/bot.ts";
+import { openBot, type Bot } from "../../../src/bot/bot.ts";
 import { machineOwner, socketPath } from "../../../src/config/state-dir.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { quickAccess } from "../../support/quick-environment.ts";
-import { benchConfig, openBench, type, type Bench } from "../../support/linode-process.ts";
+import { quickAccess } from "../../../harness/quick-environment.ts";
+import { benchConfig, openBench, type, type Bench } from "../../../harness/linode-process.ts";
 
 let bench: Bench;
 let bot: Bot;

@@ -1,11 +1,11 @@
-// @module-tag full
+// @module-tag ci
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { chromium, type Locator } from "playwright-core";
 import { expect, test } from "vitest";
-import { startDemo } from "../../support/demo/process.ts";
-import { visit, type Chat, type Visitor } from "../../support/demo/visitor.ts";
-import { browserPath } from "../../support/screenshots.ts";
+import { startDemo } from "../../../harness/demo/process.ts";
+import { visit, type Chat, type Visitor } from "../../../harness/demo/visitor.ts";
+import { browserPath } from "../../../harness/screenshots.ts";
 
 const readme = readFileSync(new URL("../../../README.md", import.meta.url), "utf8");
 const listCommands = (text: string) => [...text.matchAll(/`(\/[^`]+)`/g)].map(([, line = ""]) => line);

@@ -14,12 +14,12 @@ import type { Target } from "../../../src/core/cluster/target.ts";
 import { sweepIntervalMs } from "../../../src/engine/approvals/responses.ts";
 import { systemClock } from "../../../src/engine/clock.ts";
 import type { State } from "../../../src/store/state.ts";
-import { openBot, type Bot, type NodeAccess } from "../../../src/main/bot.ts";
+import { openBot, type Bot, type NodeAccess } from "../../../src/bot/bot.ts";
 import { machineOwner } from "../../../src/config/state-dir.ts";
 import { loadConfig } from "../../../src/config/config.ts";
 import type { DemoEnvironment } from "../../../packages/demo/src/environment.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { openQuickEnvironment } from "../../support/quick-environment.ts";
+import { openQuickEnvironment } from "../../../harness/quick-environment.ts";
 import { unitItem } from "../../../src/cluster/ops/systemd.ts";
 import { repository, writePage } from "../../../scripts/docs/page-files.ts";
 

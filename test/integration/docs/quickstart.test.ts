@@ -7,7 +7,7 @@ import type { Card } from "../../../src/core/cards/card.ts";
 import { demoConfigFor, openDemoEnvironment } from "../../../packages/demo/src/environment.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
 import { loadConfig } from "../../../src/config/config.ts";
-import { openBot } from "../../../src/main/bot.ts";
+import { openBot } from "../../../src/bot/bot.ts";
 import { simulatedAccess } from "../../../packages/demo/src/simulated-access.ts";
 import { machineOwner, socketPath } from "../../../src/config/state-dir.ts";
 import { cardLines } from "../../../src/render/terminal.ts";

@@ -33,8 +33,9 @@ beforeAll(async () => {
 test("nothing of the public surface is lost, and `npm run docs` has added what is new", async () => {
   const path = join(repository, "docs/public-surface.txt");
   const shapes = [...answers].flatMap(([name, results]) => results.flatMap((result) => listShape(name, result)));
-  const entries = [...listDeclared(), ...listExports(repository), ...served, ...shapes, ...listErrorShape()];
-  await expect(updateSurface(await readFile(path, "utf8"), entries)).toMatchFileSnapshot(path);
+  const recorded = await readFile(path, "utf8");
+  const entries = [...listDeclared(recorded), ...listExports(repository), ...served, ...shapes, ...listErrorShape()];
+  await expect(updateSurface(recorded, entries)).toMatchFileSnapshot(path);
 });
 
 test("surface/tour.ts uses every command", () => {
@@ -55,6 +56,15 @@ test("an update adds entries, and refuses to drop one", () => {
   const recorded = updateSurface("", ["script test", "script demo"]);
   expect(updateSurface(recorded, ["script test", "script lab", "script demo"])).toContain("script demo\nscript lab\n");
   expect(() => updateSurface(recorded, ["script test", "script lab"])).toThrow(/lost .*:\nscript demo\n/);
+});
+
+test("a new npm script or a new export of a module is no promise by accident", async () => {
+  const scripts = listDeclared("script test\nscript gone\n").filter((entry) => entry.startsWith("script "));
+  expect(scripts).toEqual(["script test"]);
+  const sources = await Promise.all(
+    ["nonet", "deprecated"].map((name) => readFile(`${repository}/src/${name}.ts`, "utf8")),
+  );
+  expect(sources.join("").match(/^export (type )?\*.*/gm)).toEqual(['export * from "./deprecated.ts";']);
 });
 
 const matching = (pattern: RegExp): unknown => expect.stringMatching(pattern);

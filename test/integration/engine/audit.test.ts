@@ -7,9 +7,9 @@ import { expect, test } from "vitest";
 import type { AuditRecord } from "../../../src/core/run/audit.ts";
 import { canonicalJson, type Json } from "../../../src/core/util/json.ts";
 import { runCard } from "../../../src/core/cards/run-card.ts";
-import { freshDir, secondInstance, never, openTestEngine, testPlan, testPlaybook } from "../../support/engine.ts";
-import { dropTriggers, literal, openSecondConnection } from "../../support/second-connection.ts";
-import { onBothStores, onPostgres } from "../../support/stores.ts";
+import { freshDir, secondInstance, never, openTestEngine, testPlan, testPlaybook } from "../../../harness/engine.ts";
+import { dropTriggers, literal, openSecondConnection } from "../../../harness/second-connection.ts";
+import { onBothStores, onPostgres } from "../../../harness/stores.ts";
 
 const demo = { cluster: "demo" };
 const twoSteps = testPlaybook({
@@ -121,7 +121,7 @@ onBothStores(({ kind, location: newLocation }) => {
     await close();
   });
 
-  test("the documented check without Nonet agrees, whatever people type", { tags: "full" }, async () => {
+  test("the documented check without Nonet agrees, whatever people type", { tags: "ci" }, async () => {
     const { engine, close } = await openTestEngine([], { location: await newLocation() });
     const texts = [
       "the site is down",
@@ -133,7 +133,7 @@ onBothStores(({ kind, location: newLocation }) => {
     const exported = join(freshDir(), "export.json");
     writeFileSync(exported, JSON.stringify({ records: await engine.audit.records() }));
     await close();
-    const manual = readFileSync(join(import.meta.dirname, "../../../docs/operations.md"), "utf8");
+    const manual = readFileSync(join(import.meta.dirname, "../../../docs/observability.md"), "utf8");
     const script = /```sh\n(nonet run '\/audit export' --json \|[^]*?)```/.exec(manual)?.[1] ?? "";
     const check = script.replace("nonet run '/audit export' --json", `cat ${exported}`);
     expect(execFileSync("bash", ["-c", check], { encoding: "utf8" })).toBe("4 records read\n");

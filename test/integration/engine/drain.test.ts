@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
-import { eventOf, never, openTestEngine, testPlan, testPlaybook, workflowTable } from "../../support/engine.ts";
-import { onBothStores } from "../../support/stores.ts";
+import { eventOf, never, openTestEngine, testPlan, testPlaybook, workflowTable } from "../../../harness/engine.ts";
+import { onBothStores } from "../../../harness/stores.ts";
 
 const demo = { cluster: "demo" };
 const ok = { ok: true, verdict: "consistent" };

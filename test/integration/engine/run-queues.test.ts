@@ -9,9 +9,9 @@ import {
   testPlaybook,
   type Input,
   type TestEngine,
-} from "../../support/engine.ts";
-import { demo, held, ok, quick, describeTurn } from "../../support/queued-runs.ts";
-import { onBothStores, onPostgres } from "../../support/stores.ts";
+} from "../../../harness/engine.ts";
+import { demo, held, ok, quick, describeTurn } from "../../../harness/queued-runs.ts";
+import { onBothStores, onPostgres } from "../../../harness/stores.ts";
 
 const opened: TestEngine[] = [];
 afterEach(async () => {

@@ -3,7 +3,7 @@ import { OpsError } from "../../../src/core/util/errors.ts";
 import type { DatabaseState } from "../../../src/cluster/ops/facts/database.ts";
 import type { DrbdState } from "../../../src/cluster/ops/facts/drbd.ts";
 import type { SyncState } from "../../../src/cluster/ops/facts/sync-state.ts";
-import { aloneSince, createReport } from "../../fixtures/sync-state.ts";
+import { aloneSince, createReport } from "../../../harness/fixtures/sync-state.ts";
 import { buildSyncStage } from "./sync-harness.ts";
 
 const harness = await buildSyncStage();

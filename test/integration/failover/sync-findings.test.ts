@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { checkConsistency } from "../../../src/cluster/checks/alerts/consistency.ts";
 import { followsFromLoss, trackLosses, weighAlerts } from "../../../src/cluster/checks/alerts/lost-nodes.ts";
-import { aloneSince, createReport } from "../../fixtures/sync-state.ts";
+import { aloneSince, createReport } from "../../../harness/fixtures/sync-state.ts";
 import { buildSyncStage } from "./sync-harness.ts";
 
 const harness = await buildSyncStage();

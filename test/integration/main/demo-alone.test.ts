@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { chromium } from "playwright-core";
 import { expect, test } from "vitest";
-import { compileCache } from "../../support/compile-cache.ts";
-import { visit } from "../../support/demo/visitor.ts";
-import { browserPath } from "../../support/screenshots.ts";
-import { noPty, openPty, type Pty } from "../../support/terminal.ts";
+import { compileCache } from "../../../harness/compile-cache.ts";
+import { visit } from "../../../harness/demo/visitor.ts";
+import { browserPath } from "../../../harness/screenshots.ts";
+import { noPty, openPty, type Pty } from "../../../harness/terminal.ts";
 
 const main = join(import.meta.dirname, "../../../src/main.ts");
 
@@ -38,7 +38,7 @@ async function failOverAtPrompt(prompt: Pty, active: string): Promise<void> {
 
 test.skipIf(browserPath === undefined || noPty !== null)(
   "one person builds the cluster on the narrowest page, and carries a failover to its end at the prompt",
-  { tags: "full", timeout: 240_000 },
+  { tags: "ci", timeout: 240_000 },
   async () => {
     await using prompt = openDemo([], {});
     let url = "";

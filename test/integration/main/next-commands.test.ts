@@ -3,8 +3,8 @@ import { findCommand, readOptions } from "../../../src/core/command/parser.ts";
 import { leftOut } from "../../../src/cluster/ops/facts/left-out.ts";
 import type { Updates } from "../../../src/cluster/ops/facts/updates.ts";
 import { openRegistry } from "../../../src/config/registry/registry.ts";
-import { freshDir } from "../../support/engine.ts";
-import type { WatchedNodes } from "../../support/monitored-nodes.ts";
+import { freshDir } from "../../../harness/engine.ts";
+import type { WatchedNodes } from "../../../harness/monitored-nodes.ts";
 import { faults } from "../../unit/cluster/checks/alerts/evaluate.ts";
 import { openWatched } from "../monitor/monitored-bot.ts";
 

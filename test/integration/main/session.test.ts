@@ -6,7 +6,7 @@ import { AccessConfig } from "../../../src/auth/access-config.ts";
 import { submit, type CommandOutcome } from "../../../src/chat/console/client.ts";
 import { readConfig } from "../../../src/config/config.ts";
 import type { Card } from "../../../src/core/cards/card.ts";
-import { openBot, type Bot } from "../../../src/main/bot.ts";
+import { openBot, type Bot } from "../../../src/bot/bot.ts";
 import { machineOwner, socketPath } from "../../../src/config/state-dir.ts";
 import { openDemoEnvironment, type DemoEnvironment, demoConfigFor } from "../../../packages/demo/src/environment.ts";
 import { commands } from "../../../src/config/registry/registry.ts";

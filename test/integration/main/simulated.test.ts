@@ -9,13 +9,13 @@ import { clusterTag } from "../../../src/core/cluster/cluster.ts";
 import type { Card } from "../../../src/core/cards/card.ts";
 import type { BotApi } from "../../../src/core/command/bot-api.ts";
 import type { Result } from "../../../src/core/run/playbook.ts";
-import { openBot, type Bot } from "../../../src/main/bot.ts";
+import { openBot, type Bot } from "../../../src/bot/bot.ts";
 import { machineOwner } from "../../../src/config/state-dir.ts";
 import { type DemoEnvironment, demoConfigFor } from "../../../packages/demo/src/environment.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
 import { toJson } from "../../../src/cli/run-command.ts";
-import { openQuickEnvironment } from "../../support/quick-environment.ts";
+import { openQuickEnvironment } from "../../../harness/quick-environment.ts";
 import { cardLines } from "../../../src/render/terminal.ts";
 
 let environment: DemoEnvironment;

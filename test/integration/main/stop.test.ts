@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { Hypervisor } from "../../../packages/lab/src/hypervisor.ts";
 import { simulatedHypervisor } from "../../../packages/lab/src/simulated.ts";
-import { openBot } from "../../../src/main/bot.ts";
+import { openBot } from "../../../src/bot/bot.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { quickAccess } from "../../support/quick-environment.ts";
-import { benchConfig, logOf, openBench, type, type Bench } from "../../support/linode-process.ts";
-import { maskEnvFile } from "../../support/own-settings.ts";
+import { quickAccess } from "../../../harness/quick-environment.ts";
+import { benchConfig, logOf, openBench, type, type Bench } from "../../../harness/linode-process.ts";
+import { maskEnvFile } from "../../../harness/own-settings.ts";
 
 let bench: Bench;
 let child: ChildProcess | undefined;

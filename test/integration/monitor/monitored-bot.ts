@@ -2,6 +2,7 @@ import { onTestFinished } from "vitest";
 import { openAuthorizer } from "../../../src/auth/authorize.ts";
 import { AccessConfig } from "../../../src/auth/access-config.ts";
 import { createBotApi } from "../../../src/app/bot-api.ts";
+import { release } from "../../../harness/fixtures/release.ts";
 import { openRegistry } from "../../../src/config/registry/registry.ts";
 import type { Caller } from "../../../src/core/command/caller.ts";
 import type { Playbook, Result } from "../../../src/core/run/playbook.ts";
@@ -10,12 +11,12 @@ import type { StorageLocation } from "../../../src/store/state.ts";
 import type { DatabaseState } from "../../../src/cluster/ops/facts/database.ts";
 import type { PairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
 import { Monitor } from "../../../src/monitor/monitor.ts";
-import { slack } from "../../support/people.ts";
-import { routeTopics, never, openTestEngine, testPlaybook } from "../../support/engine.ts";
-import { FakeNotifier } from "../../support/fake-notifier.ts";
-import { watchedNodes, type WatchedNodes } from "../../support/monitored-nodes.ts";
-import { aCluster } from "../../fixtures/cluster.ts";
-import { features } from "../../../src/main/features.ts";
+import { slack } from "../../../harness/people.ts";
+import { routeTopics, never, openTestEngine, testPlaybook } from "../../../harness/engine.ts";
+import { FakeNotifier } from "../../../harness/fake-notifier.ts";
+import { watchedNodes, type WatchedNodes } from "../../../harness/monitored-nodes.ts";
+import { aCluster } from "../../../harness/fixtures/cluster.ts";
+import { features } from "../../../src/bot/features.ts";
 
 const { commands, playbooks: known } = await openRegistry(null);
 const accessConfig = AccessConfig.parse({
@@ -93,7 +94,7 @@ export async function openWatched(
   };
   const monitor = new Monitor(parts, never);
   const authorizer = openAuthorizer({ current: () => accessConfig, owner: "root", commands });
-  const api = createBotApi({ commands, services, engine, authorizer });
+  const api = createBotApi({ commands, release, services, engine, authorizer });
   let isOpen = true;
   const close = async () => {
     if (isOpen) await world.close();

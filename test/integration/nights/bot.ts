@@ -1,4 +1,5 @@
 import { createBotApi } from "../../../src/app/bot-api.ts";
+import { release } from "../../../harness/fixtures/release.ts";
 import type { AccessConfig } from "../../../src/auth/access-config.ts";
 import { createApprovalPolicy, openAuthorizer } from "../../../src/auth/authorize.ts";
 import { NotifyConfig, routesFor } from "../../../src/chat/notification-routes.ts";
@@ -10,14 +11,14 @@ import { openEngine } from "../../../src/engine/engine.ts";
 import { openRegistry } from "../../../src/config/registry/registry.ts";
 import { serviceUser } from "../../../src/cli/service/host.ts";
 import { Monitor } from "../../../src/monitor/monitor.ts";
-import { createNightJob } from "../../../src/features/nights/background/job.ts";
+import { createNightJob } from "../../../src/background/nights/job.ts";
 import { openState } from "../../../src/store/state.ts";
-import { key } from "../../support/engine.ts";
-import type { FakeNotifier } from "../../support/fake-notifier.ts";
+import { key } from "../../../harness/engine.ts";
+import type { FakeNotifier } from "../../../harness/fake-notifier.ts";
 import { simulateCloud } from "./cloud.ts";
 import { connectTo, rememberClusters } from "./nodes.ts";
 import type { World } from "./world.ts";
-import { features } from "../../../src/main/features.ts";
+import { features } from "../../../src/bot/features.ts";
 
 const { commands, playbooks } = await openRegistry(null);
 
@@ -71,7 +72,7 @@ export async function openNightBot({ stateDir, world, chat, access, onNotice, on
   );
   return {
     ...{ state, services, engine, monitor },
-    api: createBotApi({ commands, services, engine, authorizer }),
+    api: createBotApi({ commands, release, services, engine, authorizer }),
     visit: createNightJob({ services, engine, rules: authorizer, hasChat: () => true, signal }),
     async close() {
       stopping.abort();

@@ -18,12 +18,12 @@ import { systemClock } from "../../../src/engine/clock.ts";
 import { stateMetrics } from "../../../src/core/monitoring/metric-history.ts";
 import { writeStateSamples } from "../../../src/store/metric-history.ts";
 import type { State } from "../../../src/store/state.ts";
-import { openBot, type NodeAccess } from "../../../src/main/bot.ts";
+import { openBot, type NodeAccess } from "../../../src/bot/bot.ts";
 import { machineOwner } from "../../../src/config/state-dir.ts";
 import { demoConfigFor } from "../../../packages/demo/src/environment.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { openQuickEnvironment } from "../../support/quick-environment.ts";
+import { openQuickEnvironment } from "../../../harness/quick-environment.ts";
 import type { ArpReplies } from "../../../src/cluster/ops/facts/arp.ts";
 import type { BatchQuery } from "../../../src/cluster/ops/facts/batch.ts";
 

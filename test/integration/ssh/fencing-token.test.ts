@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
@@ -8,7 +8,7 @@ import type { RoundTrip } from "../../../src/ssh/connection.ts";
 import { createFleet } from "../../../src/ssh/fleet.ts";
 import type { SshTarget } from "../../../src/ssh/target.ts";
 import { doing, failure, fencingToken } from "./helpers.ts";
-import { createSshd, noSshd, type Sshd } from "../../support/sshd.ts";
+import { createSshd, noSshd, type Sshd } from "../../../harness/sshd.ts";
 
 const { signal } = new AbortController();
 const nothing = doing(runScript(sh`true`));

@@ -1,10 +1,10 @@
-// @module-tag full
+// @module-tag ci
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { sh } from "../../../src/core/cluster/shell.ts";
 import { createFleet } from "../../../src/ssh/fleet.ts";
 import { cableTo } from "./proxy.ts";
 import { failure } from "./helpers.ts";
-import { createSshd, freePort, noSshd, type Sshd } from "../../support/sshd.ts";
+import { createSshd, freePort, noSshd, type Sshd } from "../../../harness/sshd.ts";
 
 const { signal } = new AbortController();
 const reading = (script: ReturnType<typeof sh>) => [{ name: "it", script, parse: (output: string) => output.trim() }];

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
@@ -6,7 +6,7 @@ import { sh, type Script } from "../../../src/core/cluster/shell.ts";
 import { createFleet } from "../../../src/ssh/fleet.ts";
 import type { SshTarget } from "../../../src/ssh/target.ts";
 import { failure } from "./helpers.ts";
-import { createSshd, noSshd, type Sshd } from "../../support/sshd.ts";
+import { createSshd, noSshd, type Sshd } from "../../../harness/sshd.ts";
 
 const { signal } = new AbortController();
 

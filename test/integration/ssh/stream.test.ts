@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -7,7 +7,7 @@ import { sh } from "../../../src/core/cluster/shell.ts";
 import { createFleet, type Fleet } from "../../../src/ssh/fleet.ts";
 import type { SshTarget } from "../../../src/ssh/target.ts";
 import { failure, fencingToken } from "./helpers.ts";
-import { createSshd, noSshd, type Sshd } from "../../support/sshd.ts";
+import { createSshd, noSshd, type Sshd } from "../../../harness/sshd.ts";
 
 const { signal } = new AbortController();
 const options = { signal, deadlineMs: 60_000 };

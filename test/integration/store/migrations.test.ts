@@ -7,9 +7,9 @@ import type { MonitorState } from "../../../src/monitor/monitor-state.ts";
 import { pendingMigrations, toPostgres } from "../../../src/store/sql/migrations.ts";
 import { upgradeSqlite } from "../../../src/store/sql/upgrade-sqlite.ts";
 import { openState, type StorageLocation } from "../../../src/store/state.ts";
-import { key } from "../../support/engine.ts";
-import { literal, openSecondConnection } from "../../support/second-connection.ts";
-import { onBothStores } from "../../support/stores.ts";
+import { key } from "../../../harness/engine.ts";
+import { literal, openSecondConnection } from "../../../harness/second-connection.ts";
+import { onBothStores } from "../../../harness/stores.ts";
 
 const env = { NONET_KEY: key };
 

@@ -6,13 +6,13 @@ import type { Card } from "../../../src/core/cards/card.ts";
 import type { Result } from "../../../src/core/run/playbook.ts";
 import { clusterTag, nodeLabel, nodePlan } from "../../../src/core/cluster/cluster.ts";
 import type { Services } from "../../../src/core/run/services.ts";
-import { openBot, type NodeAccess } from "../../../src/main/bot.ts";
+import { openBot, type NodeAccess } from "../../../src/bot/bot.ts";
 import { demoConfigFor, type DemoEnvironment } from "../../../packages/demo/src/environment.ts";
 import { loadConfig } from "../../../src/config/config.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { openQuickEnvironment } from "../../support/quick-environment.ts";
+import { openQuickEnvironment } from "../../../harness/quick-environment.ts";
 import type { State } from "../../../src/store/state.ts";
-import { openSecondConnection } from "../../support/second-connection.ts";
+import { openSecondConnection } from "../../../harness/second-connection.ts";
 import { copyRelease } from "./releases.ts";
 
 /** People of the configuration. */

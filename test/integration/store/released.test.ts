@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { alice, bob, finishRun, openReleased, start } from "./released-bot.ts";
 import { noReleases } from "./releases.ts";

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { execFile } from "node:child_process";
 import { cpSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { submit } from "../../../src/chat/console/client.ts";
 import type { Inventory } from "../../../src/core/cluster/cluster.ts";
-import { openBot } from "../../../src/main/bot.ts";
+import { openBot } from "../../../src/bot/bot.ts";
 import { loadConfig } from "../../../src/config/config.ts";
 import { loadEnvFile } from "../../../src/config/env-file.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
@@ -17,7 +17,7 @@ import { cardLines } from "../../../src/render/terminal.ts";
 import { readMasterKey } from "../../../src/store/key.ts";
 import { openSecretRows } from "../../../src/store/secret-rows.ts";
 import { openState } from "../../../src/store/state.ts";
-import { openSecondConnection } from "../../support/second-connection.ts";
+import { openSecondConnection } from "../../../harness/second-connection.ts";
 import { copyRelease, noReleases, readPromises, releases } from "./releases.ts";
 
 const repository = join(import.meta.dirname, "../../..");

@@ -9,7 +9,7 @@ import { Blueprint, type Inventory } from "../../../src/core/cluster/cluster.ts"
 import { Secret } from "../../../src/core/util/secret.ts";
 import { newKeyPair } from "../../../src/store/login-keys.ts";
 import { openState, type StorageLocation } from "../../../src/store/state.ts";
-import { freshDir } from "../../support/engine.ts";
+import { freshDir } from "../../../harness/engine.ts";
 
 const sshKeygen = "ssh-keygen";
 const mode = (path: string) => (statSync(path).mode & 0o777).toString(8);
@@ -90,7 +90,7 @@ test("certificates have the names that Corosync checks and are signed by the clu
   await state.close();
 });
 
-test("OpenSSH and ssh2 can read the SSH keys", { tags: "full" }, (context) => {
+test("OpenSSH and ssh2 can read the SSH keys", { tags: "ci" }, (context) => {
   const { publicKey, privateKey } = newKeyPair();
   const parsed = ssh2.utils.parseKey(privateKey.reveal());
   if (parsed instanceof Error) throw parsed;

@@ -6,10 +6,10 @@ import { plannedNodes } from "../../../src/core/cluster/cluster.ts";
 import type { Result } from "../../../src/core/run/playbook.ts";
 import { Secret } from "../../../src/core/util/secret.ts";
 import { openState } from "../../../src/store/state.ts";
-import { openBot } from "../../../src/main/bot.ts";
+import { openBot } from "../../../src/bot/bot.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { quickAccess } from "../../support/quick-environment.ts";
-import { benchConfig, fenceToken, logOf, openBench, type, type Bench } from "../../support/linode-process.ts";
+import { quickAccess } from "../../../harness/quick-environment.ts";
+import { benchConfig, fenceToken, logOf, openBench, type, type Bench } from "../../../harness/linode-process.ts";
 
 let bench: Bench;
 let metrics: Response;

@@ -8,8 +8,8 @@ import { credentials } from "../../../src/config/config-schema.ts";
 import type { HealthReport } from "../../../src/telemetry/health.ts";
 import { openLog } from "../../../src/telemetry/log.ts";
 import { createServiceManager } from "../../../src/telemetry/systemd.ts";
-import { compileCache } from "../../support/compile-cache.ts";
-import { freshDir } from "../../support/engine.ts";
+import { compileCache } from "../../../harness/compile-cache.ts";
+import { freshDir } from "../../../harness/engine.ts";
 
 const missing = (program: string) =>
   spawnSync(program, ["--version"], { stdio: "ignore" }).error === undefined ? null : `${program} is not installed`;
@@ -50,7 +50,7 @@ test("the service cannot take all memory of its machine", () => {
   expect(readFileSync(unit, "utf8")).toMatch(/^MemoryMax=\d+[MG]$/m);
 });
 
-describe.skipIf(noAnalyze !== null)(`the unit file${skipped(noAnalyze)}`, { tags: "full" }, () => {
+describe.skipIf(noAnalyze !== null)(`the unit file${skipped(noAnalyze)}`, { tags: "ci" }, () => {
   test("is valid, and all files that it names exist", () => {
     const folder = mkdtempSync(join(tmpdir(), "nonet-unit-"));
     const installed = join(folder, "nonet.service");
@@ -69,7 +69,7 @@ describe.skipIf(noAnalyze !== null)(`the unit file${skipped(noAnalyze)}`, { tags
   });
 });
 
-describe.skipIf(noNotify !== null)(`systemd's socket${skipped(noNotify)}`, { tags: "full" }, () => {
+describe.skipIf(noNotify !== null)(`systemd's socket${skipped(noNotify)}`, { tags: "ci" }, () => {
   const processes: ChildProcess[] = [];
   afterEach(() => processes.splice(0).forEach((one) => one.kill()));
 

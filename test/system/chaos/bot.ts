@@ -5,13 +5,13 @@ import { readConfig, type Config } from "../../../src/config/config.ts";
 import { consoleCaller } from "../../../src/core/command/caller.ts";
 import type { BotApi } from "../../../src/core/command/bot-api.ts";
 import { Secret } from "../../../src/core/util/secret.ts";
-import { openBot } from "../../../src/main/bot.ts";
+import { openBot } from "../../../src/bot/bot.ts";
 import { machineOwner } from "../../../src/config/state-dir.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { nodeServerAccess } from "../../support/node-servers/access.ts";
+import { nodeServerAccess } from "../../../harness/node-servers/access.ts";
 import { blueprint } from "./blueprint.ts";
-import { reportMoments, type Moment } from "./crash-moments.ts";
+import { reportMoments, type Moment } from "../../../harness/update/crash-moments.ts";
 
 /** The options of a bot process, as JSON on its command line. */
 const BotOptions = z.object({

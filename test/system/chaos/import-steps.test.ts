@@ -1,10 +1,10 @@
-// @module-tag full
+// @module-tag ci
 // Needs only Node, but starts so many bots that it takes 20 s of processor time.
 import { expect, test } from "vitest";
 import { z } from "zod";
 import { withSite, type Site } from "./build.ts";
 import type { Ending } from "./bot-process.ts";
-import { crashPoints, sample } from "./crash-points.ts";
+import { crashPoints, sample } from "../../../harness/update/crash-points.ts";
 import { prepareStores } from "./prepared-stores.ts";
 
 /** All points with `NONET_CHAOS=all`, else a few. */

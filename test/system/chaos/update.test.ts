@@ -1,15 +1,15 @@
-// @module-tag full
+// @module-tag ci
 import { execFile, execFileSync } from "node:child_process";
 import { basename, join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { openRegistry } from "../../../src/config/registry/registry.ts";
-import { hasCommit, release } from "./update/old-version.ts";
-import { playbookOf, scenarios } from "./update/scenarios.ts";
+import { hasCommit, release } from "../../../harness/update/old-version.ts";
+import { playbookOf, scenarios } from "../../../harness/update/scenarios.ts";
 import { builtInFiles } from "../../../src/config/registry/built-in.ts";
 
 const root = join(import.meta.dirname, "../../..");
-const trial = join(root, "scripts/trials/update.ts");
+const trial = join(root, "trials/update.ts");
 const obstacle = hasCommit(release) ? "" : `: the history of this clone does not have ${release}`;
 
 /** Names of playbooks in files that the released version does not have: nobody has begun one of them with it. */

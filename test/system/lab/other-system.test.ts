@@ -2,9 +2,9 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { nineNodes, type NineNodes } from "../../../bench/nine-nodes.ts";
-import { onNode } from "../../../bench/on-nodes.ts";
-import { setUp } from "../../../bench/set-up.ts";
+import { nineNodes, type NineNodes } from "../../../harness/lab/nine-nodes.ts";
+import { onNode } from "../../../harness/lab/on-nodes.ts";
+import { setUp } from "../../../harness/lab/set-up.ts";
 import { findLabObstacle } from "../../../packages/lab/src/host-check.ts";
 import { Blueprint, defaultSystem, operatingSystems } from "../../../src/core/cluster/cluster.ts";
 import { findDifferences } from "../../../src/core/cluster/converge.ts";

@@ -12,7 +12,7 @@ import { realMachines } from "../../../packages/lab/src/machines.ts";
 import { usualSystem } from "../../../packages/lab/src/recipe.ts";
 import type { Settings } from "../../../packages/lab/src/settings.ts";
 import { teardown } from "../../../packages/lab/src/teardown.ts";
-import { host, keyPair, machine, ownSettings, sshdAnswers } from "../../../packages/lab/test/machines/support.ts";
+import { host, keyPair, machine, ownSettings, sshdAnswers } from "../../../harness/lab/own-lab.ts";
 
 const reason = await findLabObstacle();
 if (reason !== null) console.log(`lab tests are skipped: ${reason}`);
@@ -89,7 +89,9 @@ describe.skipIf(reason !== null)("nonet service", () => {
     expect(await inside("cd / && nonet doctor | sed 1q")).toContain("1 cluster, people: 0; store in /var/lib/nonet");
 
     await changeVersion("99.0.0");
-    expect(await inside("nonet update /srv/nonet && nonet --version")).toMatch(/runs 99.0.0[^]*\n99.0.0\nexit code 0$/);
+    expect(await inside("nonet update /srv/nonet && nonet --version")).toMatch(
+      /runs 99.0.0[^]*\n99.0.0 \(commit [0-9a-f]{8}\)\nexit code 0$/,
+    );
     await changeVersion("99.1.0");
     const start = join(root, "srv/nonet/node_modules/nonet/dist/chunks/start.js");
     await writeFile(start, `throw new Error("broken on purpose");\n${await readFile(start, "utf8")}`);

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { typeLine } from "../../support/typed-commands.ts";
+import { typeLine } from "../../../harness/typed-commands.ts";
 
 /**
  * What people guess on the cluster prod with the sites shop and blog, and the right command. It must run, or be a button of

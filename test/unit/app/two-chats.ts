@@ -11,6 +11,7 @@ import runsShow from "../../../commands/runs-show.ts";
 import { createApprovalPolicy, openAuthorizer } from "../../../src/auth/authorize.ts";
 import { AccessConfig } from "../../../src/auth/access-config.ts";
 import { createBotApi } from "../../../src/app/bot-api.ts";
+import { release } from "../../../harness/fixtures/release.ts";
 import type { Caller } from "../../../src/core/command/caller.ts";
 import type { Card } from "../../../src/core/cards/card.ts";
 import { ClusterName } from "../../../src/core/cluster/cluster.ts";
@@ -18,9 +19,9 @@ import { command } from "../../../src/core/command/command.ts";
 import type { BotApi, MessageRef } from "../../../src/core/command/bot-api.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { playbook } from "../../../src/core/run/playbook.ts";
-import { slack } from "../../support/people.ts";
-import { freshDir, routeTopics, openTestEngine, testPlan, type TestEngine } from "../../support/engine.ts";
-import { FakeNotifier } from "../../support/fake-notifier.ts";
+import { slack } from "../../../harness/people.ts";
+import { freshDir, routeTopics, openTestEngine, testPlan, type TestEngine } from "../../../harness/engine.ts";
+import { FakeNotifier } from "../../../harness/fake-notifier.ts";
 
 const long = Array.from({ length: 40 }, (_, at) => `/etc/file${at}`);
 const input = z.object({ name: ClusterName, size: z.coerce.number().int().max(9).optional() });
@@ -124,7 +125,7 @@ export function withTwoChats(): void {
       routesFor: routeTopics({ failed: ["slack:C2"], glass: ["slack:C2"] }),
     });
     const { engine, services } = world;
-    api = createBotApi({ commands, services, engine, authorizer });
+    api = createBotApi({ commands, release, services, engine, authorizer });
   });
   afterEach(() => world.close());
 }

@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
-import { Recorder } from "../../../src/main/recorder/recorder.ts";
-import { lastExchanges, lastFailures } from "../../../src/main/recorder/records.ts";
+import { Recorder } from "../../../src/bot/recorder/recorder.ts";
+import { lastExchanges, lastFailures } from "../../../src/bot/recorder/records.ts";
 import { writeReport } from "../../../src/cli/report/write-report.ts";
-import { freshDir } from "../../support/engine.ts";
+import { freshDir } from "../../../harness/engine.ts";
 
 function openRecorder(stateDir = freshDir()) {
   const warn = vi.fn<() => void>();

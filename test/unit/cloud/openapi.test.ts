@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { expect, test } from "vitest";
 import { defaultFirewall } from "../../../packages/lab/src/api/routes/firewalls.ts";
 import { startBench } from "../../../packages/lab/test/api/harness.ts";

@@ -89,7 +89,7 @@ test("a key whose secret got lost is revoked, and no other of that name", async 
   expect(JSON.stringify(body)).not.toContain(first.secretKey.reveal());
 });
 
-test.skipIf(missingSpec !== null)(`keys are as documented ${missingSpec ?? ""}`, { tags: "full" }, async () => {
+test.skipIf(missingSpec !== null)(`keys are as documented ${missingSpec ?? ""}`, { tags: "ci" }, async () => {
   const key = await createStorageKey(client, { ...spec, buckets: ["backups"] });
   await revokeStorageKey(client, key.id);
   const openApi = new OpenApi();

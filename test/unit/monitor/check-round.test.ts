@@ -6,10 +6,10 @@ import { listPeriodicChecks } from "../../../src/monitor/periodic-checks.ts";
 import { createProviderCache } from "../../../src/monitor/provider-cache.ts";
 import { initialMonitorState, type MonitorState } from "../../../src/monitor/monitor-state.ts";
 import { runCheckRound } from "../../../src/monitor/check-round.ts";
-import { watchedNodes } from "../../support/monitored-nodes.ts";
-import { aCluster } from "../../fixtures/cluster.ts";
+import { watchedNodes } from "../../../harness/monitored-nodes.ts";
+import { aCluster } from "../../../harness/fixtures/cluster.ts";
 import type { FirewallState } from "../../../src/cluster/ops/facts/firewall.ts";
-import { features } from "../../../src/main/features.ts";
+import { features } from "../../../src/bot/features.ts";
 
 const periodicChecks = listPeriodicChecks(features);
 

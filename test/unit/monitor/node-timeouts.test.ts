@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { nodesToSkip, backOff, timeoutsFor } from "../../../src/monitor/node-timeouts.ts";
-import { aCluster } from "../../fixtures/cluster.ts";
+import { aCluster } from "../../../harness/fixtures/cluster.ts";
 
 it("a slow node is given the time it takes, and one that became slow is given more and more", () => {
   expect(timeoutsFor(2500, false).deadlineMs).toBe(7500);

@@ -23,16 +23,18 @@ it.each([
   ["src/core/cards/card.ts", "src/features/backups/retention.ts"],
   ["src/cluster/desired/base.ts", "src/features/hosting/sites/ops/site-folders.ts"],
   ["src/features/hosting/sites/checks/site.ts", "src/features/backups/retention.ts"],
-  ["src/features/backups/retention.ts", "src/features/backups/background/job.ts"],
-  ["playbooks/backups/backup-test.ts", "src/features/backups/feature.ts"],
+  ["src/features/backups/retention.ts", "src/background/backups/job.ts"],
+  ["src/features/backups/retention.ts", "playbooks/backups/backup-test.ts"],
+  ["src/bot/bot.ts", "src/cli/start.ts"],
+  ["playbooks/backups/backup-test.ts", "src/background/backups/feature.ts"],
 ])("refuses that %s imports %s", async (from, to) => {
   expect(await checkImport(from, to)).toEqual([expect.stringContaining(`${from} -> ${to}`)]);
 });
 
 it.each([
   ["src/features/backups/retention.ts", "src/features/hosting/sites/ops/site-folders.ts"],
-  ["src/features/backups/background/job.ts", "src/engine/engine.ts"],
-  ["src/main/features.ts", "src/features/backups/feature.ts"],
+  ["src/background/backups/job.ts", "src/engine/engine.ts"],
+  ["src/bot/features.ts", "src/background/backups/feature.ts"],
 ])("allows that %s imports %s", async (from, to) => {
   expect(await checkImport(from, to)).toEqual([]);
 });

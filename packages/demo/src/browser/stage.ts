@@ -4,7 +4,7 @@ import type { Cloud } from "../../../../src/core/cluster/cloud.ts";
 import { joinInventory, plannedNodes, type NodePlan } from "../../../../src/core/cluster/cluster.ts";
 import type { ActiveAlert } from "../../../../src/core/monitoring/monitoring.ts";
 import type { RunView } from "../../../../src/core/run/run-events.ts";
-import { openBot, type Bot, type NodeAccess } from "../../../../src/main/bot.ts";
+import { openBot, type Bot, type NodeAccess } from "../../../../src/bot/bot.ts";
 import type { Config } from "../../../../src/config/config.ts";
 import { liveConfig } from "../../../../src/config/reload.ts";
 import { machineOwner } from "../../../../src/config/state-dir.ts";

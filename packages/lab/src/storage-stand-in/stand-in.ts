@@ -34,7 +34,12 @@ async function compileLibrary(folder: string): Promise<SeedFile> {
 const listWebFiles = async (): Promise<SeedFile[]> => [
   await readProgram("usr/sbin/mount.nfs4", "mount.nfs4.sh"),
   // Only the check of Nagios asks for the type of the mount.
-  toTextFile(`${units}/nagios-nrpe-server.service.d/lab.conf`, `[Service]\nEnvironment=LD_PRELOAD=${library}\n`),
+  toTextFile("etc/ld.so.preload", ""),
+  toTextFile("etc/lab.preload", `${library}\n`),
+  toTextFile(
+    `${units}/nagios-nrpe-server.service.d/lab.conf`,
+    "[Service]\nBindReadOnlyPaths=/etc/lab.preload:/etc/ld.so.preload\n",
+  ),
 ];
 
 const listStorageFiles = async (): Promise<SeedFile[]> => [

@@ -1,6 +1,6 @@
-// @module-tag full
+// @module-tag ci
 import { expect, test } from "vitest";
-import { hasOutsideData } from "../../../../test/support/outside-data.ts";
+import { hasOutsideData } from "../../../../harness/outside-data.ts";
 import { startBench } from "./harness.ts";
 import { OpenApi } from "./openapi.ts";
 import { redirect, walkThrough } from "./scenario.ts";

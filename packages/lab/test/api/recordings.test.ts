@@ -1,6 +1,6 @@
-// @module-tag full
+// @module-tag ci
 import { beforeAll, describe, expect, test } from "vitest";
-import { hasOutsideData } from "../../../../test/support/outside-data.ts";
+import { hasOutsideData } from "../../../../harness/outside-data.ts";
 import { startBench } from "./harness.ts";
 import type { Bench } from "./harness.ts";
 import { compareShapes, emptyShape, endpointOf, entities, kindOf, learn, readRecordings } from "./recorded.ts";

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { execFile } from "node:child_process";
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { readLab } from "../../src/lab.ts";
 import { findLabObstacle } from "../../src/host-check.ts";
 import { ended, signal } from "../../src/process.ts";
-import { host } from "./support.ts";
+import { host } from "../../../../harness/lab/own-lab.ts";
 
 const reason = await findLabObstacle();
 if (reason !== null) console.log(`lab tests are skipped: ${reason}`);

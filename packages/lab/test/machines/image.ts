@@ -1,21 +1,11 @@
-import { ensureImage } from "../../src/images.ts";
 import { findLabObstacle } from "../../src/host-check.ts";
-import { systemById, systems, usualSystem } from "../../src/recipe.ts";
+import { ensureImage } from "../../src/images.ts";
+import { usualSystem } from "../../src/recipe.ts";
 import { readSettings } from "../../src/settings.ts";
 
-/**
- * Builds the machines' images while other tests run, that of most tests first: for minutes they keep one core busy. Whoever
- * needs one waits for it.
- */
+/** Builds the image of most machines while other tests run: it keeps one core busy for a minute. Whoever needs it waits for it. */
 export default async function setup(): Promise<(() => Promise<unknown>) | undefined> {
   if ((await findLabObstacle()) !== null) return undefined;
-  const built = Promise.allSettled([buildAll()]);
+  const built = Promise.allSettled([ensureImage(readSettings(process.env), usualSystem, console.log)]);
   return () => built;
-}
-
-async function buildAll(): Promise<void> {
-  const settings = readSettings(process.env);
-  for (const id of new Set([usualSystem, ...Object.keys(systems)])) {
-    await ensureImage(settings, systemById(id), console.log);
-  }
 }

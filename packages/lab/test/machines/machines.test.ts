@@ -1,5 +1,5 @@
-import { once } from "node:events";
 // @module-tag full
+import { once } from "node:events";
 import { readdir, rm } from "node:fs/promises";
 import { connect } from "node:net";
 import { getPriority } from "node:os";
@@ -19,7 +19,15 @@ import { ensureHostPackages } from "../../src/host-packages.ts";
 import type { Settings } from "../../src/settings.ts";
 import type { Outcome } from "../../src/shell.ts";
 import { teardown } from "../../src/teardown.ts";
-import { host, keyPair, machine, overSsh, ownSettings, sshdAnswers, type KeyPair } from "./support.ts";
+import {
+  host,
+  keyPair,
+  machine,
+  overSsh,
+  ownSettings,
+  sshdAnswers,
+  type KeyPair,
+} from "../../../../harness/lab/own-lab.ts";
 
 const reason = await findLabObstacle();
 if (reason !== null) console.log(`lab tests are skipped: ${reason}`);
@@ -195,7 +203,7 @@ describe.skipIf(reason !== null)("real machines", () => {
   });
 
   it("keeps disks over a power cut and a shutdown, and notices a machine that ends by itself", async () => {
-    await inside(container, "sh", "-c", "echo kept >/root/kept");
+    await inside(container, "sh", "-c", "echo kept >/root/kept; sync /root/kept /root");
     const connection = connect(22, address(container)).resume();
     await once(connection, "data");
     await faultPowerOff(settings.stateDir, running.lab, await record(container));

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";

@@ -12,10 +12,10 @@ import {
   type RestoredDatabases,
 } from "../../../../src/features/backups/ops/restored-databases.ts";
 import { expect, onTestFinished } from "vitest";
-import { openBackupRepository } from "../../../support/backup-repository.ts";
-import { scriptOf, statesIn } from "../../../support/read-state.ts";
-import { present } from "../../../support/rendered-files.ts";
-import { makePair, type Index } from "../../cluster/programs/db-writer/pair.ts";
+import { openBackupRepository } from "../../../../harness/backup-repository.ts";
+import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
+import { present } from "../../../../harness/rendered-files.ts";
+import { startPair, type Index } from "../../../../harness/mariadb-pair.ts";
 import { exactDumpFolder } from "../../../../src/features/hosting/sites/ops/exact-dump.ts";
 
 export const hasDatabasePrograms = ["restic", "mariadbd", "mariadb-backup", "mbstream"].every((name) => present(name));
@@ -28,14 +28,8 @@ interface Snapshot {
 
 /** Two servers of which each replicates from the other; the first one accepts writes. */
 export async function startReplicatingPair() {
-  const pair = makePair();
-  await Promise.all([pair.start(1), pair.start(2)]);
-
-  function sql(index: Index, statements: string): string {
-    const done = pair.onNode(index, "mariadb --batch --skip-column-names", statements);
-    if (done.code !== 0) throw new Error(done.said);
-    return done.output.trim();
-  }
+  const pair = await startPair();
+  const { sql } = pair;
   for (const index of [1, 2] as const) {
     const master = `MASTER_HOST='${pair.address(3 - index)}', MASTER_PORT=${pair.port}, MASTER_USER='replication', MASTER_PASSWORD='secret-r'`;
     sql(
@@ -49,7 +43,6 @@ export async function startReplicatingPair() {
 
   return {
     ...pair,
-    sql,
     /** Makes a database as Nonet does: on each server by itself, and in no log. */
     addSite(database: string): void {
       for (const index of [1, 2] as const) sql(index, `SET sql_log_bin=0; CREATE DATABASE ${database}`);

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { dumpRestoredDatabase } from "../../../../src/features/backups/ops/restored-databases.ts";
 import {

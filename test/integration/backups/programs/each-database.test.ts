@@ -1,8 +1,8 @@
-// @module-tag full
+// @module-tag ci
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { backupSettings } from "../../../../src/features/backups/ops/backup-files.ts";
-import { describeEvents, parseStatuses, selectStatuses } from "../../../support/scheduled-events.ts";
-import { hasCommit } from "../../../system/chaos/update/old-version.ts";
+import { describeEvents, parseStatuses, selectStatuses } from "../../../../harness/scheduled-events.ts";
+import { hasCommit } from "../../../../harness/update/old-version.ts";
 import {
   backupRelease,
   extractPrograms,
@@ -61,7 +61,7 @@ describe.runIf(hasDatabasePrograms)("a restore of all databases", { timeout: 600
     await restore(1, { moment, id: "run-2", skipsDamaged: true });
     // A table of site_b has lost its data file.
     await restored(1, "FLUSH TABLES");
-    pair.onNode(1, "rm /var/lib/mysql.restored/site_b/t.MYD");
+    pair.on(1, "rm /var/lib/mysql.restored/site_b/t.MYD");
     expect(await load(1, "run-2")).toMatchObject([
       { name: "site_a", isEqual: false, message: "Its log in the backups cannot be applied (MariaDB error 1032)." },
       { name: "site_b", isEqual: false, message: expect.stringContaining("t.MYD") },

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { execFileSync } from "node:child_process";
 import { lstatSync, readdirSync, readFileSync, readlinkSync, rmSync } from "node:fs";
 import { join } from "node:path";

@@ -15,10 +15,10 @@ import { contentPath } from "../../../../src/cluster/desired/content.ts";
 import { siteFolders } from "../../../../src/features/hosting/sites/desired/hosted-sites.ts";
 import { backupSettings, backupTools } from "../../../../src/features/backups/ops/backup-files.ts";
 import { BackupNote } from "../../../../src/features/backups/ops/facts/backup-notes.ts";
-import { aCluster, aSite } from "../../../fixtures/cluster.ts";
-import { present } from "../../../support/rendered-files.ts";
-import { scriptOf, statesIn } from "../../../support/read-state.ts";
-import { createRepository } from "../../../support/restic-repository.ts";
+import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
+import { present } from "../../../../harness/rendered-files.ts";
+import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
+import { createRepository } from "../../../../harness/restic-repository.ts";
 
 const run = promisify(execFile);
 const programs = fileURLToPath(new URL("../../../../src/features/backups/programs", import.meta.url));

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import {
   existsSync,
   lutimesSync,

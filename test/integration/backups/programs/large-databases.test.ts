@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { describe, expect, onTestFinished, test } from "vitest";
 import { hasDatabasePrograms, openDatabaseBackups, startReplicatingPair } from "./database-backups.ts";
 import { compareRestoreSpeed } from "./restore-speed.ts";

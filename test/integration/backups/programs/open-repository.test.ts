@@ -1,10 +1,10 @@
-// @module-tag full
+// @module-tag ci
 import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { openBackupRepository } from "../../../support/backup-repository.ts";
+import { openBackupRepository } from "../../../../harness/backup-repository.ts";
 
 const program = join(import.meta.dirname, "../../../../src/features/backups/programs/open_repository.py");
 

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import fc from "fast-check";
 import { afterAll, describe, expect, test } from "vitest";
 import type { StoredSnapshot } from "../../../../src/features/backups/retention.ts";

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { execFileSync } from "node:child_process";
 import { chmodSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,10 +8,10 @@ import { backupSettings } from "../../../../src/features/backups/ops/backup-file
 import { newestBackups } from "../../../../src/features/backups/ops/facts/newest-backups.ts";
 import { loadedDatabases } from "../../../../src/features/backups/ops/loaded-databases.ts";
 import { restoredStorage } from "../../../../src/features/backups/ops/restored-files.ts";
-import { aCluster } from "../../../fixtures/cluster.ts";
-import { scriptOf, statesIn } from "../../../support/read-state.ts";
-import { present } from "../../../support/rendered-files.ts";
-import { startPools, startWeb } from "../../../support/web-server.ts";
+import { aCluster } from "../../../../harness/fixtures/cluster.ts";
+import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
+import { present } from "../../../../harness/rendered-files.ts";
+import { startPools, startWeb } from "../../../../harness/web-server.ts";
 import { hasDatabasePrograms, openDatabaseBackups, startReplicatingPair } from "./database-backups.ts";
 import { blog, canStore, StorageNode } from "./files-harness.ts";
 

@@ -1,11 +1,11 @@
-// @module-tag full
+// @module-tag ci
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { loadedDatabases } from "../../../../src/features/backups/ops/loaded-databases.ts";
-import { present } from "../../../support/rendered-files.ts";
+import { present } from "../../../../harness/rendered-files.ts";
 import {
   hasDatabasePrograms,
   openDatabaseBackups,

@@ -6,7 +6,7 @@ import { toSlackTextMessage } from "../../../../src/chat/slack/text-message.ts";
 import { sanitizeLine } from "../../../../src/render/message/text.ts";
 import type { Card } from "../../../../src/core/cards/card.ts";
 import { wrongInView } from "../../../../packages/fake-slack/src/blocks/check.ts";
-import { hostileCard, hugeCards, isTruncated, listQuestionParts, text } from "../../../support/hostile-cards.ts";
+import { hostileCard, hugeCards, isTruncated, listQuestionParts, text } from "../../../../harness/hostile-cards.ts";
 import { faultsOf, faultsOfFallback, textsIn } from "./assertions.ts";
 
 const now = 50_000;
@@ -20,7 +20,7 @@ it("renders any card within Slack's limits, without markup or mentions", () => {
   fc.assert(fc.property(hostileCard, pictureId, expectValid), { numRuns: 1000 * rounds });
 });
 
-it("renders cards of any size", { tags: "full", timeout: 300_000 }, () => {
+it("renders cards of any size", { tags: "ci", timeout: 300_000 }, () => {
   for (const card of hugeCards()) {
     expectValid(card, undefined);
     const modal = resultModal(card, now);

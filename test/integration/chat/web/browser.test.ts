@@ -1,13 +1,19 @@
-// @module-tag full
+// @module-tag ci
 import { AxeBuilder } from "@axe-core/playwright";
 import fc from "fast-check";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { webCaller } from "../../../../src/core/command/caller.ts";
-import { hostileCard } from "../../../support/hostile-cards.ts";
-import { browserPath } from "../../../support/screenshots.ts";
-import { openHarness, type Harness } from "../../../support/web/harness.ts";
-import { buildByKeyboard, visitPages, openBrowsing, tabTo, type Browsing } from "../../../support/web/walkthrough.ts";
+import { hostileCard } from "../../../../harness/hostile-cards.ts";
+import { browserPath } from "../../../../harness/screenshots.ts";
+import { openHarness, type Harness } from "../../../../harness/web/harness.ts";
+import {
+  buildByKeyboard,
+  visitPages,
+  openBrowsing,
+  tabTo,
+  type Browsing,
+} from "../../../../harness/web/walkthrough.ts";
 
 const why = browserPath === undefined ? ": there is no Chromium on this machine" : "";
 

@@ -3,10 +3,10 @@ import type { BotApi } from "../../../../src/core/command/bot-api.ts";
 import type { SignIns } from "../../../../src/core/command/sign-in.ts";
 import { openWeb } from "../../../../src/chat/web/web.ts";
 import { WebConfig } from "../../../../src/chat/web/settings.ts";
-import { serveWeb } from "../../../../src/main/web.ts";
+import { serveWeb } from "../../../../src/bot/web.ts";
 import type { Log } from "../../../../src/telemetry/log.ts";
 import { listen } from "../../../../src/telemetry/http.ts";
-import { Visitor } from "../../../support/web/client.ts";
+import { Visitor } from "../../../../harness/web/client.ts";
 
 const log = { info: () => undefined, warn: () => undefined, error: () => undefined };
 const api = {

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { consoleCaller } from "../../../../src/core/command/caller.ts";
 import type { ActionResult, RunSummary, PageState } from "../../../../src/core/command/web-protocol.ts";
-import { openHarness, type Harness } from "../../../support/web/harness.ts";
-import { Visitor, type Answer } from "../../../support/web/client.ts";
+import { openHarness, type Harness } from "../../../../harness/web/harness.ts";
+import { Visitor, type Answer } from "../../../../harness/web/client.ts";
 
 let harness: Harness;
 beforeAll(async () => {

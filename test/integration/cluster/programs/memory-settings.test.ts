@@ -1,12 +1,12 @@
-// @module-tag full
+// @module-tag ci
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { reveal } from "../../../../src/core/util/secret.ts";
 import { databaseMemory } from "../../../../src/cluster/ops/memory-settings.ts";
-import { scriptOf, statesIn } from "../../../support/read-state.ts";
-import { present, validate } from "../../../support/rendered-files.ts";
+import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
+import { present, validate } from "../../../../harness/rendered-files.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "nonet-memory-"));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
@@ -9,9 +9,9 @@ import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { phpWorkers } from "../../../../src/cluster/ops/memory-settings.ts";
 import { reveal } from "../../../../src/core/util/secret.ts";
-import { aCluster, aSite } from "../../../fixtures/cluster.ts";
-import { scriptOf, statesIn } from "../../../support/read-state.ts";
-import { present, renderedFiles, validate } from "../../../support/rendered-files.ts";
+import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
+import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
+import { present, renderedFiles, validate } from "../../../../harness/rendered-files.ts";
 
 const folder = "/etc/php/8.2/fpm";
 const files = renderedFiles(aCluster(), "web1");

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,7 +12,7 @@ import { lbCib } from "../../../../src/roles/lb.ts";
 import { nfsCib } from "../../../../src/roles/nfs.ts";
 import { movableResources } from "../../../../src/cluster/checks/movable-resources.ts";
 import { roleItem } from "../../../../playbooks/failover/steps/move-role.ts";
-import { aCluster, aSite, secrets, theNode } from "../../../fixtures/cluster.ts";
+import { aCluster, aSite, secrets, theNode } from "../../../../harness/fixtures/cluster.ts";
 import {
   present,
   putBelow,
@@ -20,8 +20,8 @@ import {
   serviceStages,
   throwawayPem,
   validate,
-} from "../../../support/rendered-files.ts";
-import { scriptOf, statesIn } from "../../../support/read-state.ts";
+} from "../../../../harness/rendered-files.ts";
+import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
 
 const cluster = aCluster({ site: { domains: ["example.org"] }, sites: [aSite("shop")] });
 const folder = mkdtempSync(join(tmpdir(), "nonet-policy-"));

@@ -1,9 +1,9 @@
-// @module-tag full
+// @module-tag ci
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { desiredItem } from "../../../../src/core/cluster/operation.ts";
 import { timeZones } from "../../../../src/cluster/ops/time-zones.ts";
-import { present } from "../../../support/rendered-files.ts";
-import { openPair, type Pair } from "../../failover/database/pair.ts";
+import { present } from "../../../../harness/rendered-files.ts";
+import { openPair, type Pair } from "../../../../harness/mariadb-pair.ts";
 
 describe.runIf(["mariadbd", "mariadb-tzinfo-to-sql"].every(present))("a database", () => {
   let pair: Pair;

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
@@ -8,10 +8,10 @@ import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { contentStages } from "../../../../src/roles/web.ts";
 import { releaseCheckEndpoint } from "../../../../src/features/hosting/sites/ops/site-release.ts";
-import { aCluster, aSite, secrets, theNode } from "../../../fixtures/cluster.ts";
-import { present, renderedFiles } from "../../../support/rendered-files.ts";
-import { freePort } from "../../../support/sshd.ts";
-import { startFpm, startWeb } from "../../../support/web-server.ts";
+import { aCluster, aSite, secrets, theNode } from "../../../../harness/fixtures/cluster.ts";
+import { present, renderedFiles } from "../../../../harness/rendered-files.ts";
+import { freePort } from "../../../../harness/sshd.ts";
+import { startFpm, startWeb } from "../../../../harness/web-server.ts";
 
 const run = promisify(execFile);
 const cluster = aCluster({

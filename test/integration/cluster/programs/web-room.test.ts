@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { execFile, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
@@ -11,9 +11,9 @@ import { nodesWith, type Node } from "../../../../src/core/cluster/cluster.ts";
 import { readNodeProgram } from "../../../../src/core/cluster/node-program.ts";
 import { firewallRules } from "../../../../src/cluster/desired/firewall.ts";
 import { createWebCertificate, generateSecrets } from "../../../../src/store/generate.ts";
-import { aCluster, theNode } from "../../../fixtures/cluster.ts";
-import { startBalancer } from "../../../support/balancer.ts";
-import { present } from "../../../support/rendered-files.ts";
+import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
+import { startBalancer } from "../../../../harness/balancer.ts";
+import { present } from "../../../../harness/rendered-files.ts";
 
 const run = promisify(execFile);
 const cluster = aCluster({ nodes: { web: { count: 3 } } });

@@ -5,13 +5,18 @@ import { fieldsOf, schemaOf, type Schema } from "../../../../src/config/settings
 import { programs } from "../../../../src/cli/programs.ts";
 import { commands } from "../../../../src/config/registry/registry.ts";
 
-/** The entries that are known without a running bot. */
-export const listDeclared = (): string[] => [
+/**
+ * The entries that are known without a running bot. Most npm scripts are for working on Nonet, so one is public only if somebody
+ * has put its line into the `recorded` text.
+ */
+export const listDeclared = (recorded: string): string[] => [
   ...listCommands(),
   ...listKeys(schemaOf(ConfigFile), "config "),
   ...listKeys(schemaOf(Environment), "variable "),
   ...Object.keys(credentials).map((name) => `credential ${name}`),
-  ...Object.keys(manifest.scripts).map((name) => `script ${name}`),
+  ...Object.keys(manifest.scripts)
+    .map((name) => `script ${name}`)
+    .filter((entry) => recorded.split("\n").includes(entry)),
   ...listPrograms(),
 ];
 

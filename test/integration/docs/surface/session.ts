@@ -7,14 +7,14 @@ import { consoleCaller } from "../../../../src/core/command/caller.ts";
 import { findCommand } from "../../../../src/core/command/parser.ts";
 import type { Result } from "../../../../src/core/run/playbook.ts";
 import { systemClock } from "../../../../src/engine/clock.ts";
-import type { Bot } from "../../../../src/main/bot.ts";
+import type { Bot } from "../../../../src/bot/bot.ts";
 import { readConfig } from "../../../../src/config/config.ts";
 import { commands } from "../../../../src/config/registry/registry.ts";
 import { Secret } from "../../../../src/core/util/secret.ts";
 import * as mail from "../../../../src/features/hosting/mail/ops/mail.ts";
-import { storeBackups } from "../../../support/backed-up-cluster.ts";
-import { openQuickEnvironment } from "../../../support/quick-environment.ts";
-import { openBotIn } from "../../../support/simulated-bot.ts";
+import { storeBackups } from "../../../../harness/backed-up-cluster.ts";
+import { openQuickEnvironment } from "../../../../harness/quick-environment.ts";
+import { openBotIn } from "../../../../harness/simulated-bot.ts";
 
 /** A bot with all features on simulated nodes, used by the admins alice and bob. */
 export interface Session {

@@ -7,6 +7,7 @@ import type { Session } from "./session.ts";
 
 const build = `
 /audit head
+/version
 /audit export
 /audit verify
 /cluster plan demo

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -12,8 +12,8 @@ import {
 } from "../../../../src/cluster/ops/database-copy.ts";
 import { copyPosition } from "../../../../src/cluster/ops/facts/database-size.ts";
 import { keptCopies, receiveUntried, sendUntried, tryCopy } from "../../../../src/cluster/ops/kept-copies.ts";
-import { present } from "../../../support/rendered-files.ts";
-import { openPair, type Pair } from "./pair.ts";
+import { present } from "../../../../harness/rendered-files.ts";
+import { openPair, type Pair } from "../../../../harness/mariadb-pair.ts";
 
 const here = ["mariadbd", "mariadb-install-db", "mariadb-backup", "mariadb-upgrade"].every(present);
 

@@ -1,12 +1,12 @@
-// @module-tag full
+// @module-tag ci
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { desiredItem } from "../../../../src/core/cluster/operation.ts";
 import { accountStage } from "../../../../src/cluster/desired/db-accounts.ts";
 import { sitePassword } from "../../../../src/core/cluster/secrets.ts";
 import { droppedDatabase } from "../../../../src/cluster/ops/mariadb.ts";
-import { aCluster, aSite, secrets } from "../../../fixtures/cluster.ts";
-import { present } from "../../../support/rendered-files.ts";
-import { address, openPair, type Pair } from "./pair.ts";
+import { aCluster, aSite, secrets } from "../../../../harness/fixtures/cluster.ts";
+import { present } from "../../../../harness/rendered-files.ts";
+import { address, openPair, type Pair } from "../../../../harness/mariadb-pair.ts";
 
 describe.runIf(["mariadbd", "mariadb-install-db"].every(present))("the database of a site that was removed", () => {
   let pair: Pair;

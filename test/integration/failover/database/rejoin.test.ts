@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -21,8 +21,8 @@ import {
   sendCopy,
 } from "../../../../src/cluster/ops/database-copy.ts";
 import { divergence, locateOrphans, type ReplicaHistory } from "../../../../src/cluster/checks/divergence.ts";
-import { present } from "../../../support/rendered-files.ts";
-import { openPair, type Pair } from "./pair.ts";
+import { present } from "../../../../harness/rendered-files.ts";
+import { openPair, type Pair } from "../../../../harness/mariadb-pair.ts";
 
 const here = present("mariadbd") && present("mariadb-install-db");
 const copies = present("mariadb-backup") && present("mbstream");

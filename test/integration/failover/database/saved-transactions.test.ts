@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
@@ -10,8 +10,8 @@ import { databaseSize } from "../../../../src/cluster/ops/facts/database-size.ts
 import { databaseState } from "../../../../src/cluster/ops/facts/database.ts";
 import { decodeBinlog, writePrivateFile } from "../../../../src/cluster/ops/facts/orphaned-transactions.ts";
 import { formatGtidRange } from "../../../../src/cluster/ops/gtid.ts";
-import { present } from "../../../support/rendered-files.ts";
-import { openPair, type Pair } from "./pair.ts";
+import { present } from "../../../../harness/rendered-files.ts";
+import { openPair, type Pair } from "../../../../harness/mariadb-pair.ts";
 
 let pair: Pair;
 

@@ -1,11 +1,11 @@
-// @module-tag full
+// @module-tag ci
 import { execFile } from "node:child_process";
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
-import { present } from "../../../support/rendered-files.ts";
+import { present } from "../../../../harness/rendered-files.ts";
 
 const model = readFileSync(join(import.meta.dirname, "takeover.pml"), "utf8");
 const guards = [...new Set(model.match(/\bNO_[A-Z_]+/g))];

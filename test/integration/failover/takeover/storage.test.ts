@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { existsSync } from "node:fs";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { startBench, token, type Bench } from "../../../../packages/lab/test/api/harness.ts";

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { once } from "node:events";
 import { readdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
@@ -7,9 +7,9 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { recordedSpans } from "../../../../src/features/hosting/availability/ops/facts/recorded-spans.ts";
 import { flagNames } from "../../../../src/features/hosting/traffic/ops/flag-files.ts";
 import { createWebCertificate, generateSecrets } from "../../../../src/store/generate.ts";
-import { aCluster, aSite } from "../../../fixtures/cluster.ts";
-import { startBalancer } from "../../../support/balancer.ts";
-import { freePort } from "../../../support/sshd.ts";
+import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
+import { startBalancer } from "../../../../harness/balancer.ts";
+import { freePort } from "../../../../harness/sshd.ts";
 import { createAdminNode } from "./admin-node.ts";
 
 test("checks pass the page cache of the real nginx, see a pause, and are no visits of the site", async () => {

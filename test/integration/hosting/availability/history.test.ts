@@ -7,13 +7,13 @@ import { stateMetrics } from "../../../../src/core/monitoring/metric-history.ts"
 import { alertNoticeKey } from "../../../../src/core/monitoring/monitoring.ts";
 import { dayMs, hourMs, minuteMs } from "../../../../src/core/util/time-units.ts";
 import { deleteOldNotices } from "../../../../src/engine/notices/notices.ts";
-import { createMonthlyReporter } from "../../../../src/features/hosting/availability/background/monthly-report.ts";
+import { createMonthlyReporter } from "../../../../src/background/availability/monthly-report.ts";
 import { buildReport } from "../../../../src/features/hosting/availability/report.ts";
 import { deleteOldMetrics, writeStateSamples } from "../../../../src/store/metric-history.ts";
 import type { StorageLocation } from "../../../../src/store/state.ts";
-import { aCluster, aSite } from "../../../fixtures/cluster.ts";
-import { FakeClock, never, openTestEngine, secondInstance, testPlaybook } from "../../../support/engine.ts";
-import { onBothStores, onPostgres } from "../../../support/stores.ts";
+import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
+import { FakeClock, never, openTestEngine, secondInstance, testPlaybook } from "../../../../harness/engine.ts";
+import { onBothStores, onPostgres } from "../../../../harness/stores.ts";
 
 const cluster = aCluster({ sites: [aSite("shop"), aSite("fresh")] });
 const { name } = cluster.blueprint;

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { once } from "node:events";
 import { appendFileSync, readdirSync, readFileSync } from "node:fs";
 import { createServer } from "node:https";
@@ -9,12 +9,12 @@ import type { DemoEnvironment } from "../../../../packages/demo/src/environment.
 import { createMachines, simulateNodes } from "../../../../packages/demo/src/simulated-access.ts";
 import type { Target } from "../../../../src/core/cluster/target.ts";
 import type { AvailabilityReport } from "../../../../src/features/hosting/availability/report.ts";
-import type { NodeAccess } from "../../../../src/main/bot.ts";
-import { aCluster, aSite } from "../../../fixtures/cluster.ts";
-import { freshDir } from "../../../support/engine.ts";
-import { openQuickEnvironment } from "../../../support/quick-environment.ts";
-import { throwawayPem } from "../../../support/rendered-files.ts";
-import { openBotIn, type SimulatedBot } from "../../../support/simulated-bot.ts";
+import type { NodeAccess } from "../../../../src/bot/bot.ts";
+import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
+import { freshDir } from "../../../../harness/engine.ts";
+import { openQuickEnvironment } from "../../../../harness/quick-environment.ts";
+import { throwawayPem } from "../../../../harness/rendered-files.ts";
+import { openBotIn, type SimulatedBot } from "../../../../harness/simulated-bot.ts";
 import { createAdminNode, type AdminNode } from "./admin-node.ts";
 
 // The real program checks a real HTTPS server at its real interval, on a virtual clock. A whole bot reads its files.

@@ -1,12 +1,12 @@
-// @module-tag full
+// @module-tag ci
 import { X509Certificate } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { createAccountKey } from "../../../../src/features/hosting/certificates/background/acme/account-key.ts";
-import { deactivateAccount } from "../../../../src/features/hosting/certificates/background/acme/deactivation.ts";
-import { findRenewal } from "../../../../src/features/hosting/certificates/background/acme/renewal.ts";
-import { startAcmeClient } from "../../../support/acme-client.ts";
+import { createAccountKey } from "../../../../src/background/hosting/certificates/acme/account-key.ts";
+import { deactivateAccount } from "../../../../src/background/hosting/certificates/acme/deactivation.ts";
+import { findRenewal } from "../../../../src/background/hosting/certificates/acme/renewal.ts";
+import { startAcmeClient } from "../../../../harness/acme-client.ts";
 import { createProblem } from "../../../../packages/fake-authority/src/refusals.ts";
-import { present } from "../../../support/rendered-files.ts";
+import { present } from "../../../../harness/rendered-files.ts";
 
 const { signal } = new AbortController();
 const serialOf = (certificate: string): string => new X509Certificate(certificate).serialNumber;

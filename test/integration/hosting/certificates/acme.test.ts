@@ -1,10 +1,10 @@
-// @module-tag full
+// @module-tag ci
 import { X509Certificate } from "node:crypto";
 import tls from "node:tls";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { createAccountKey } from "../../../../src/features/hosting/certificates/background/acme/account-key.ts";
-import { startAcmeClient } from "../../../support/acme-client.ts";
-import { present } from "../../../support/rendered-files.ts";
+import { createAccountKey } from "../../../../src/background/hosting/certificates/acme/account-key.ts";
+import { startAcmeClient } from "../../../../harness/acme-client.ts";
+import { present } from "../../../../harness/rendered-files.ts";
 
 const domains = ["shop.example.org", "www.shop.example.org"];
 

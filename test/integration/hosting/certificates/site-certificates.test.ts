@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { get, type IncomingMessage } from "node:http";
@@ -8,22 +8,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import tls from "node:tls";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import {
-  createAccountKey,
-  thumbprintOf,
-} from "../../../../src/features/hosting/certificates/background/acme/account-key.ts";
-import { deactivateAccount } from "../../../../src/features/hosting/certificates/background/acme/deactivation.ts";
-import { maintainCertificates } from "../../../../src/features/hosting/certificates/background/acme/job.ts";
-import { orderCertificate } from "../../../../src/features/hosting/certificates/background/acme/order.ts";
-import { findRenewal } from "../../../../src/features/hosting/certificates/background/acme/renewal.ts";
+import { createAccountKey, thumbprintOf } from "../../../../src/background/hosting/certificates/acme/account-key.ts";
+import { deactivateAccount } from "../../../../src/background/hosting/certificates/acme/deactivation.ts";
+import { maintainCertificates } from "../../../../src/background/hosting/certificates/acme/job.ts";
+import { orderCertificate } from "../../../../src/background/hosting/certificates/acme/order.ts";
+import { findRenewal } from "../../../../src/background/hosting/certificates/acme/renewal.ts";
 import type { PublicCertificate } from "../../../../src/core/cluster/site-certificates.ts";
 import { createWebCertificate, generateSecrets } from "../../../../src/store/generate.ts";
 import { createCertificateRequest, readSignedCertificate } from "../../../../src/store/pki.ts";
-import { aCluster, aSite } from "../../../fixtures/cluster.ts";
+import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
 import { startAuthority, type Authority } from "../../../../packages/fake-authority/src/authority.ts";
-import { startBalancer, type Balancer } from "../../../support/balancer.ts";
-import { openMemory } from "../../../support/certificate-memory.ts";
-import { present } from "../../../support/rendered-files.ts";
+import { startBalancer, type Balancer } from "../../../../harness/balancer.ts";
+import { openMemory } from "../../../../harness/certificate-memory.ts";
+import { present } from "../../../../harness/rendered-files.ts";
 
 /** Sites of a cluster, the nginx of its balancer, and a real ACME authority whose certificates last twelve seconds. */
 describe.runIf(present("pebble") && present("nginx"))("the certificates of sites", () => {

@@ -22,7 +22,7 @@ import type { Script } from "../../../../src/core/cluster/shell.ts";
 import type { FactValues, Target } from "../../../../src/core/cluster/target.ts";
 import { exactDumpFolder } from "../../../../src/features/hosting/sites/ops/exact-dump.ts";
 import { locateSiteProgram, siteProgramFiles } from "../../../../src/features/hosting/sites/ops/site-folders.ts";
-import { scriptOf, statesIn } from "../../../support/read-state.ts";
+import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
 
 /** When the machine loses its power: before its programs start the one with this number, counted from 1, or while that one works. */
 export interface PowerCut {

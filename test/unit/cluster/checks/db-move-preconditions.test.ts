@@ -8,8 +8,8 @@ import {
   lastWritten,
   type WriterObservation,
 } from "../../../../src/cluster/checks/db-move-preconditions.ts";
-import { recordedCluster, recordings } from "../../../fixtures/recorded.ts";
-import { theNode } from "../../../fixtures/cluster.ts";
+import { recordedCluster, recordings } from "../../../../harness/fixtures/recorded.ts";
+import { theNode } from "../../../../harness/fixtures/cluster.ts";
 
 const cluster = recordedCluster();
 const move = { role: "db", from: theNode(cluster, "db1"), to: theNode(cluster, "db2") } as const;

@@ -4,7 +4,7 @@ import { notObserved, type Observed } from "../../../../src/core/cluster/fact.ts
 import type { PairStatus } from "../../../../src/cluster/ops/facts/pacemaker-status.ts";
 import type { QuorumState } from "../../../../src/cluster/ops/facts/quorum.ts";
 import { checkMovePreconditions, type PairObservation } from "../../../../src/cluster/checks/move-preconditions.ts";
-import { aCluster, theNode } from "../../../fixtures/cluster.ts";
+import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
 
 const cluster = aCluster();
 const known = <T>(value: T): Observed<T> => ({ known: true, value });

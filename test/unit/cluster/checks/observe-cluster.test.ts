@@ -4,8 +4,8 @@ import { clusterConsistency } from "../../../../src/cluster/checks/consistency/r
 import type { StepContext } from "../../../../src/core/run/playbook.ts";
 import type { Services } from "../../../../src/core/run/services.ts";
 import { pairStatus } from "../../../../src/cluster/ops/facts/pacemaker-status.ts";
-import { aCluster } from "../../../fixtures/cluster.ts";
-import { watchedNodes } from "../../../support/monitored-nodes.ts";
+import { aCluster } from "../../../../harness/fixtures/cluster.ts";
+import { watchedNodes } from "../../../../harness/monitored-nodes.ts";
 
 const context = { signal: new AbortController().signal } as StepContext;
 

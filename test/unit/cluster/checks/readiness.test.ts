@@ -3,7 +3,7 @@ import { drbdState } from "../../../../src/cluster/ops/facts/drbd.ts";
 import { pairStatus } from "../../../../src/cluster/ops/facts/pacemaker-status.ts";
 import { pairNotReady } from "../../../../src/cluster/checks/pairs.ts";
 import { addressNotReady, drbdNotReady } from "../../../../src/cluster/checks/readiness.ts";
-import { aCluster, theNode } from "../../../fixtures/cluster.ts";
+import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
 
 const resource = (id: string, role: string, node: string, active = "true") =>
   `<resource id="${id}" role="${role}" active="${active}" failed="false">${node && `<node name="${node}" id="1" cached="true"/>`}</resource>`;

@@ -4,9 +4,9 @@ import { findDiskProblems } from "../../../../src/cluster/checks/disks.ts";
 import { isFine } from "../../../../src/cluster/checks/finding.ts";
 import { checkPairLeave } from "../../../../src/cluster/checks/leave-preconditions.ts";
 import { checkMovePreconditions } from "../../../../src/cluster/checks/move-preconditions.ts";
-import { aCluster } from "../../../fixtures/cluster.ts";
-import earlier from "../../../fixtures/earlier-refusals.json" with { type: "json" };
-import { pairScenes, type PairFacts } from "../../../fixtures/pair-scenes.ts";
+import { aCluster } from "../../../../harness/fixtures/cluster.ts";
+import earlier from "../../../../harness/fixtures/earlier-refusals.json" with { type: "json" };
+import { pairScenes, type PairFacts } from "../../../../harness/fixtures/pair-scenes.ts";
 
 const cluster = aCluster();
 

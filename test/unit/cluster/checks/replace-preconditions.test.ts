@@ -9,7 +9,7 @@ import {
   assessDiskLoss,
   assessNodeLoss,
 } from "../../../../src/cluster/checks/replace-preconditions.ts";
-import { aCluster } from "../../../fixtures/cluster.ts";
+import { aCluster } from "../../../../harness/fixtures/cluster.ts";
 
 const cluster = aCluster();
 const named = (name: string): Node => {

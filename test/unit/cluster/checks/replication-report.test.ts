@@ -11,7 +11,7 @@ import {
   type ReplicationSnapshot,
 } from "../../../../src/cluster/checks/replication-report.ts";
 import { findDatabaseProblems, type DatabaseObservation } from "../../../../src/cluster/checks/databases.ts";
-import { recordedCluster, recordings, type Scene } from "../../../fixtures/recorded.ts";
+import { recordedCluster, recordings, type Scene } from "../../../../harness/fixtures/recorded.ts";
 
 const cluster = recordedCluster();
 const all = recordings(cluster).filter(({ kind }) => kind === "database");

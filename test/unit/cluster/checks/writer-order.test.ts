@@ -1,12 +1,12 @@
-// @module-tag full
+// @module-tag ci
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { pacemakerConfig, pacemaker, waitForPacemakerLeader } from "../../../../src/cluster/ops/pacemaker.ts";
 import { dbCib } from "../../../../src/roles/db.ts";
-import { aCluster, secrets } from "../../../fixtures/cluster.ts";
-import { present, validate } from "../../../support/rendered-files.ts";
+import { aCluster, secrets } from "../../../../harness/fixtures/cluster.ts";
+import { present, validate } from "../../../../harness/rendered-files.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "nonet-order-"));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -7,8 +7,8 @@ import { pacemakerConfig, pacemaker, waitForPacemakerLeader } from "../../../../
 import { simulateNodeFailure } from "../../../../src/cluster/ops/facts/simulated-failover.ts";
 import { lbCib } from "../../../../src/roles/lb.ts";
 import { routeServers } from "../../../../src/cluster/desired/route-servers.ts";
-import { aCluster, secrets } from "../../../fixtures/cluster.ts";
-import { present, putBelow, renderedFiles, validate } from "../../../support/rendered-files.ts";
+import { aCluster, secrets } from "../../../../harness/fixtures/cluster.ts";
+import { present, putBelow, renderedFiles, validate } from "../../../../harness/rendered-files.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "nonet-bgp-"));
 const cluster = aCluster();
@@ -41,7 +41,7 @@ describe("the route servers", () => {
   });
 });
 
-describe.runIf(present("vtysh"))("what FRR is told", { tags: "full" }, () => {
+describe.runIf(present("vtysh"))("what FRR is told", { tags: "ci" }, () => {
   const check = () => validate("vtysh", ["-C", "--config_dir", join(folder, "etc/frr")]);
   test("is a configuration", () => {
     expect(check()).toBe("");
@@ -55,7 +55,7 @@ describe.runIf(present("vtysh"))("what FRR is told", { tags: "full" }, () => {
   });
 });
 
-test.runIf(present("xmllint"))("the agent that counts sessions describes itself in XML", { tags: "full" }, () => {
+test.runIf(present("xmllint"))("the agent that counts sessions describes itself in XML", { tags: "ci" }, () => {
   const [, xml = ""] =
     /<<'END'\n([\s\S]*?)\nEND\n/.exec(
       readFileSync(join(folder, "usr/lib/ocf/resource.d/nonet/bgp_sessions"), "utf8"),
@@ -64,7 +64,7 @@ test.runIf(present("xmllint"))("the agent that counts sessions describes itself 
   validate("xmllint", ["--noout", join(folder, "agent.xml")]);
 });
 
-describe.runIf(present("crm_simulate"))("the public address", { tags: "full" }, () => {
+describe.runIf(present("crm_simulate"))("the public address", { tags: "ci" }, () => {
   const file = join(folder, "cib.xml");
   const nodes = ["-u", "lb1", "-u", "lb2"];
   const told = (name: string, sessions: number) =>

@@ -5,7 +5,7 @@ import { normalizeRules } from "../../../../src/cluster/ops/facts/firewall.ts";
 import { firewallRules } from "../../../../src/cluster/desired/firewall.ts";
 import { flowMatrix } from "../../../../src/cluster/desired/flows.ts";
 import { evaluatePacket, parsePacketFilter } from "../../../../src/cluster/checks/packet-filter.ts";
-import { aCluster, aSite } from "../../../fixtures/cluster.ts";
+import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
 import { nodeNamed, sampleCluster } from "./sample.ts";
 
 const cluster = sampleCluster();
@@ -30,7 +30,7 @@ describe.each(names)("%s", (name) => {
 
   test.skipIf(why !== "").each(families)(
     `a kernel prints IP%s rules exactly as written${why}`,
-    { tags: "full" },
+    { tags: "ci" },
     (family, tool) => {
       const loaded = netns(
         `t=$(mktemp); trap 'rm -f "$t"' EXIT; cat >"$t"; ${tool}-restore --test "$t"; ${tool}-restore "$t"; ${tool}-save -t filter`,

@@ -1,11 +1,11 @@
-// @module-tag full
+// @module-tag ci
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { floatingAddressAgent } from "../../../../src/cluster/desired/floating.ts";
-import { present } from "../../../support/rendered-files.ts";
+import { present } from "../../../../harness/rendered-files.ts";
 
 const canTry = process.getuid?.() === 0 && ["unshare", "ip", "python3"].every((program) => present(program));
 

@@ -6,7 +6,10 @@ import { expect, onTestFinished, test } from "vitest";
 import { readNodeProgram } from "../../../../src/core/cluster/node-program.ts";
 
 /** What `crm_mon` printed on a balancer of the lab. */
-const printed = readFileSync(join(import.meta.dirname, "../../../fixtures/recorded/healthy/lb1.pair.txt"), "utf8");
+const printed = readFileSync(
+  join(import.meta.dirname, "../../../../harness/fixtures/recorded/healthy/lb1.pair.txt"),
+  "utf8",
+);
 const vip = /<resource id="vip"[^>]*>[^]*?<\/resource>/;
 const node = /^ *<node name="lb1" id="1" cached="true"\/>\n/m;
 

@@ -5,8 +5,8 @@ import { reveal, type MaybeSecret } from "../../../../src/core/util/secret.ts";
 import { trialCluster, trialNode, trialRules, trialStages } from "../../../../src/roles/trial-machine.ts";
 import { servedContentStages } from "../../../../src/roles/web.ts";
 import { backupSettings } from "../../../../src/features/backups/ops/backup-files.ts";
-import { aCluster, aSite, secrets, theNode } from "../../../fixtures/cluster.ts";
-import { aBackupAccess } from "../../../support/backup-access.ts";
+import { aCluster, aSite, secrets, theNode } from "../../../../harness/fixtures/cluster.ts";
+import { aBackupAccess } from "../../../../harness/backup-access.ts";
 
 const living = aCluster({ sites: [aSite("shop")] });
 const node = trialNode(living.blueprint, theNode(living, "admin1"));
@@ -20,7 +20,7 @@ const why = netns("iptables-save -t filter >/dev/null", "").status === 0 ? "" : 
 test.skipIf(why !== "").each([
   ["v4", "iptables"],
   ["v6", "ip6tables"],
-] as const)(`a kernel prints the rules of IP%s as they are written${why}`, { tags: "full" }, (family, tool) => {
+] as const)(`a kernel prints the rules of IP%s as they are written${why}`, { tags: "ci" }, (family, tool) => {
   const loaded = netns(`${tool}-restore; ${tool}-save -t filter`, rules[family]);
   expect(loaded.stderr).toBe("");
   expect(normalizeRules(loaded.stdout)).toBe(rules[family]);
@@ -59,7 +59,7 @@ for user, kind, port in [(0, "tcp", 443), (42, "tcp", 80), (0, "tcp", 25), (33, 
     print(user, kind, port, "leaves" if sent() > before else "stays")
 END`;
 
-test.skipIf(why !== "")(`nothing that belongs to a site gets out${why}`, { tags: "full" }, () => {
+test.skipIf(why !== "")(`nothing that belongs to a site gets out${why}`, { tags: "ci" }, () => {
   const { stdout, stderr } = netns(tryWaysOut, rules.v4);
   expect(stderr).toBe("");
   expect(stdout.trim().split("\n")).toEqual([

@@ -1,9 +1,9 @@
-// @module-tag full
+// @module-tag ci
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { quote } from "../../../../src/core/cluster/shell.ts";
 import { apt } from "../../../../src/cluster/ops/apt.ts";
-import { scriptOf, statesIn } from "../../../support/read-state.ts";
+import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
 
 const want = { packages: ["nginx", "libc6"] };
 /** Files of dpkg that nobody else sees. */

@@ -5,9 +5,9 @@ import { spawnSync } from "node:child_process";
 import { afterAll, expect, test } from "vitest";
 import { Secret } from "../../../../src/core/util/secret.ts";
 import { drbdSecret } from "../../../../src/cluster/ops/drbd-secret.ts";
-import { aCluster } from "../../../fixtures/cluster.ts";
-import { present, renderedFiles, validate } from "../../../support/rendered-files.ts";
-import { scriptOf, statesIn } from "../../../support/read-state.ts";
+import { aCluster } from "../../../../harness/fixtures/cluster.ts";
+import { present, renderedFiles, validate } from "../../../../harness/rendered-files.ts";
+import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "nonet-drbd-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -45,7 +45,7 @@ test.each([
 
 test.runIf(present("drbdadm-84"))(
   "DRBD takes the new secret as an option of the connection that it has",
-  { tags: "full" },
+  { tags: "ci" },
   () => {
     const files = renderedFiles(aCluster(), "nfs1");
     writeFileSync(join(folder, "r0.conf"), files.get("/etc/drbd.d/r0.res") ?? "");

@@ -44,7 +44,7 @@ const after = (...scripts: string[]) => {
   return { v4: normalizeRules(v4), v6: normalizeRules(v6), saved, stderr, status };
 };
 
-describe.skipIf(why !== "")(`firewall${why}`, { tags: "full" }, () => {
+describe.skipIf(why !== "")(`firewall${why}`, { tags: "ci" }, () => {
   const before = perform(actions.slice(0, proof));
   const confirmed = perform(actions.slice(proof));
   const old = rules("");

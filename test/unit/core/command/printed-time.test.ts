@@ -183,7 +183,7 @@ it.each(Object.entries(withoutOffset))("reads the time of %s, or offers both in 
   ),
 );
 
-it("reads what date and systemd print with the abbreviation of a zone", { tags: "full" }, () => {
+it("reads what date and systemd print with the abbreviation of a zone", { tags: "ci" }, () => {
   const formats = ["+%a %b %e %H:%M:%S %Z %Y", "+%a %d %b %Y %r %Z", "+%a %F %T %Z"];
   // The tz databases of the system and of Node may differ in zones whose rules are new.
   const settled = printings.filter(({ zone }) => oddZones.includes(zone));

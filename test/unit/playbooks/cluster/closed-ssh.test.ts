@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { describeClosedSsh } from "../../../../playbooks/cluster/steps/closed-ssh.ts";
 import { firewallRules } from "../../../../src/cluster/desired/firewall.ts";
-import { aCluster, theNode } from "../../../fixtures/cluster.ts";
+import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
 
 const rulesOf = (node: string, more: Record<string, unknown> = {}) => {
   const cluster = aCluster(more);

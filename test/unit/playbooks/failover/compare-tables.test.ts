@@ -4,7 +4,7 @@ import type { Json } from "../../../../src/core/util/json.ts";
 import type { Checksums } from "../../../../src/cluster/ops/facts/checksums.ts";
 import { compareTables } from "../../../../playbooks/failover/steps/compare-tables.ts";
 import type { PlanContext } from "../../../../src/core/run/playbook.ts";
-import { recordedCluster } from "../../../fixtures/recorded.ts";
+import { recordedCluster } from "../../../../harness/fixtures/recorded.ts";
 
 const minute = 60_000;
 

@@ -10,9 +10,9 @@ import { attempt, run } from "../../../../../packages/lab/src/shell.ts";
 import { startInLab } from "../../../../../packages/lab/src/start.ts";
 import { firewallRules } from "../../../../../src/cluster/desired/firewall.ts";
 import { floatingAddress, floatingAddressAgent } from "../../../../../src/cluster/desired/floating.ts";
-import { aCluster, theNode } from "../../../../fixtures/cluster.ts";
+import { aCluster, theNode } from "../../../../../harness/fixtures/cluster.ts";
 import { until } from "../../../../../packages/lab/test/api/harness.ts";
-import { putBelow, renderedFiles } from "../../../../support/rendered-files.ts";
+import { putBelow, renderedFiles } from "../../../../../harness/rendered-files.ts";
 
 /** A data centre in namespaces of its own: a router with the lab's route servers, and balancers with real FRR. */
 export interface Wires {
@@ -46,7 +46,14 @@ const balancers = ["lb1", "lb2"] as const;
 
 /** Lays the wires and waits until every balancer has its four sessions. */
 export async function layWires(): Promise<Wires> {
-  const lab: Lab = { id: `t${String(process.pid)}`, net: "198.18", bootId: bootId(), daemon: null, apiUrl: null };
+  const lab: Lab = {
+    id: `t${String(process.pid)}`,
+    net: "198.18",
+    bootId: bootId(),
+    isSmall: false,
+    daemon: null,
+    apiUrl: null,
+  };
   const stateDir = mkdtempSync(join(tmpdir(), "nonet-bgp-"));
   const usual = aCluster();
   const cluster = { ...usual, floating: { ...usual.floating, lb: { ...usual.floating.lb, address } } };

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { once } from "node:events";
 import { connect } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -9,17 +9,17 @@ import { openTransactions } from "../../../../../src/cluster/ops/facts/open-tran
 import { hasApplied } from "../../../../../src/cluster/ops/facts/applied-position.ts";
 import { database, databaseUser } from "../../../../../src/cluster/ops/mariadb.ts";
 import { replication } from "../../../../../src/cluster/ops/replication.ts";
-import { present } from "../../../../support/rendered-files.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
 import { startGuardedPair, type GuardedPair } from "./guarded-pair.ts";
-import type { Index } from "./pair.ts";
+import type { Index } from "../../../../../harness/mariadb-pair.ts";
 
 const here = ["mariadbd", "mariadb-install-db", "crm_attribute", "cibadmin"].every((program) => present(program));
 
 describe.runIf(here)("two real servers", { timeout: 60_000 }, () => {
   let pair: GuardedPair;
   const agent = (index: Index, action: "start" | "stop" | "monitor") => pair.agent(index, action);
-  const sql = (index: Index, text: string) => pair.sql(index, text);
-  const state = (index: Index) => databaseState.parse(pair.onNode(index, databaseState.script).output);
+  const sql = (index: Index, text: string) => pair.trySql(index, text);
+  const state = (index: Index) => databaseState.parse(pair.on(index, databaseState.script).output);
   const items = (index: Index): DesiredItem[] => [
     desiredItem(database, { name: "site" }),
     desiredItem(databaseUser, {
@@ -45,7 +45,7 @@ describe.runIf(here)("two real servers", { timeout: 60_000 }, () => {
   ];
   /** What the last transaction of a server must have done on the other one. */
   const follows = (index: Index, position: string) =>
-    expect(hasApplied(position, 10).parse(pair.onNode(index, hasApplied(position, 10).script).output)).toBe(true);
+    expect(hasApplied(position, 10).parse(pair.on(index, hasApplied(position, 10).script).output)).toBe(true);
 
   beforeAll(async () => {
     pair = await startGuardedPair();
@@ -60,7 +60,7 @@ describe.runIf(here)("two real servers", { timeout: 60_000 }, () => {
   });
 
   test("a server that does not tell is not taken for one that is closed", () => {
-    pair.onNode(1, 'mkdir "$HOME/nobody"; sed s/root/nobody/ "$HOME/.my.cnf" >"$HOME/nobody/.my.cnf"');
+    pair.on(1, 'mkdir "$HOME/nobody"; sed s/root/nobody/ "$HOME/.my.cnf" >"$HOME/nobody/.my.cnf"');
     const done = pair.agent(1, "monitor", "HOME=$HOME/nobody");
     expect(done.code).toBe(1);
     expect(done.said).toContain("MariaDB does not tell whether it accepts writes");
@@ -73,7 +73,7 @@ describe.runIf(here)("two real servers", { timeout: 60_000 }, () => {
     for (const index of [1, 2] as const) {
       const [, , , item] = items(index);
       if (item !== undefined) expect(pair.converge(index, item)).toBeGreaterThan(0);
-      pair.onNode(index, `mariadb -e "STOP SLAVE; CHANGE MASTER TO MASTER_PORT=${pair.port}; START SLAVE"`);
+      pair.on(index, `mariadb -e "STOP SLAVE; CHANGE MASTER TO MASTER_PORT=${pair.port}; START SLAVE"`);
       for (const again of items(index)) expect(pair.converge(index, again)).toBe(0);
     }
   });
@@ -99,7 +99,7 @@ describe.runIf(here)("two real servers", { timeout: 60_000 }, () => {
     const account = ["-u", "site", "-pit's \\ odd"];
     const locked = await pair.client(1, "LOCK TABLES site.t WRITE; SELECT 'locked'; SELECT SLEEP(600)");
     const idle = await pair.client(1, "SELECT 'here'; SELECT SLEEP(600)", account);
-    const work = openTransactions.parse(pair.onNode(1, openTransactions.script).output);
+    const work = openTransactions.parse(pair.on(1, openTransactions.script).output);
     expect(work).toMatchObject([{ kind: "table lock", user: "root", table: "site.t" }]);
     expect(agent(1, "stop").code).toBe(0);
     await Promise.all([locked.ended, idle.ended]);
@@ -169,7 +169,7 @@ describe.runIf(here)("two real servers", { timeout: 60_000 }, () => {
     expect(agent(1, "stop").code).toBe(0);
     await using _ = await pair.silence(2);
     sql(1, "START SLAVE");
-    await expect.poll(() => pair.onNode(1, `ss -H state syn-sent dst ${pair.address(2)}`).output).not.toBe("");
+    await expect.poll(() => pair.on(1, `ss -H state syn-sent dst ${pair.address(2)}`).output).not.toBe("");
     // MariaDB 10.11 gives its own attempt up by itself, unlike 11.8, so another one shows that the agent ends them.
     const attempt = connect(pair.port, pair.address(2));
     const ended = once(attempt, "error", { signal: AbortSignal.timeout(45_000) });

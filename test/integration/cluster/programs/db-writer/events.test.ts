@@ -1,12 +1,12 @@
-// @module-tag full
+// @module-tag ci
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { present } from "../../../../support/rendered-files.ts";
-import { describeEvents, parseStatuses, selectStatuses } from "../../../../support/scheduled-events.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
+import { describeEvents, parseStatuses, selectStatuses } from "../../../../../harness/scheduled-events.ts";
 import { eventually } from "../../../failover/takeover/guards.ts";
 import { startGuardedPair, type GuardedPair } from "./guarded-pair.ts";
-import type { Index } from "./pair.ts";
+import type { Index } from "../../../../../harness/mariadb-pair.ts";
 
 const here = ["mariadbd", "mariadb-install-db", "crm_attribute", "cibadmin"].every((program) => present(program));
 
@@ -19,7 +19,7 @@ describe.runIf(here)("scheduled events", { timeout: 120_000 }, () => {
   let pair: GuardedPair;
 
   function sql(index: Index, statements: string): string {
-    const done = pair.onNode(index, "mariadb --batch --skip-column-names --comments", statements);
+    const done = pair.on(index, "mariadb --batch --skip-column-names --comments", statements);
     if (done.code !== 0) throw new Error(done.said);
     return done.output.trim();
   }

@@ -1,19 +1,21 @@
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { expect } from "vitest";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
 import { eventKeeperPrograms } from "../../../../../src/cluster/desired/event-keeper.ts";
 import { databaseState } from "../../../../../src/cluster/ops/facts/database.ts";
 import { eventually, startGuards } from "../../../failover/takeover/guards.ts";
-import { makePair, type Index } from "./pair.ts";
+import { startPair, type Index } from "../../../../../harness/mariadb-pair.ts";
+import { validate } from "../../../../../harness/rendered-files.ts";
 
 export type GuardedPair = Awaited<ReturnType<typeof startGuardedPair>>;
 
 /** Two real servers with their sync guards and admin1, and the agent as Pacemaker calls it. */
 export async function startGuardedPair() {
-  const pair = makePair();
+  const pair = await startPair();
+  writeFileSync(pair.cibFile, validate("cibadmin", ["--empty"]));
+  const query = pair.sql;
   const replica = { peer_account: pair.peerAccess };
-  await Promise.all([pair.start(1), pair.start(2)]);
   const guards = await startGuards({ role: "db", replica, environment: pair.environment });
   const pidFiles = new Map(([1, 2] as const).map((index) => [index, query(index, "SELECT @@pid_file")]));
   for (const [index, file] of pidFiles) guards.write(index, "bin/systemctl", `#!/bin/sh\nkill -KILL $(cat ${file})\n`);
@@ -24,19 +26,13 @@ export async function startGuardedPair() {
     guards.write(index, "bin/logger", `#!/bin/sh\n[ "$2" = db_writer ] || cat >>${guards.path(index, "syslog")}\n`);
   }
 
-  function query(index: Index, text: string): string {
-    const done = pair.sql(index, text);
-    if (done.code !== 0) throw new Error(done.said);
-    return done.output.trim();
-  }
-
   /** Starts replication again, as the timer on a node does. */
   const resume = (index: Index) =>
-    pair.onNode(index, `${guards.path(index, "resume_replication")} ${pair.address(3 - index)} ${pair.peerAccess}`);
+    pair.on(index, `${guards.path(index, "resume_replication")} ${pair.address(3 - index)} ${pair.peerAccess}`);
 
   /** What the threads of a server do that receive and apply. */
   function readThreads(index: Index): string {
-    const state = databaseState.parse(pair.onNode(index, databaseState.script).output);
+    const state = databaseState.parse(pair.on(index, databaseState.script).output);
     return `${state?.source?.receives} ${state?.source?.applies}`;
   }
 
@@ -49,7 +45,7 @@ export async function startGuardedPair() {
     /** Notes the status of events, as the timer on a node does. */
     keepEvents(index: Index) {
       const program = guards.path(index, "events/keep_events.py");
-      return pair.onNode(index, `python3 -BES ${program} ${pair.address(3 - index)} ${pair.peerAccess}`);
+      return pair.on(index, `python3 -BES ${program} ${pair.address(3 - index)} ${pair.peerAccess}`);
     },
     signal: (index: Index, name: "SIGSTOP" | "SIGCONT") =>
       process.kill(Number(readFileSync(pidFiles.get(index) ?? "", "utf8")), name),
@@ -57,7 +53,7 @@ export async function startGuardedPair() {
     agent(index: Index, action: "start" | "stop" | "monitor", more = "") {
       const parameters = `OCF_RESKEY_catch_up=10 OCF_RESKEY_defaults=${pair.peerAccess} OCF_RESKEY_servers=${pair.address(3 - index)}`;
       const tools = `PATH="${guards.path(index, "bin")}:$PATH"`;
-      return pair.onNode(index, `${more} ${tools} ${parameters} ${guards.path(index, "db_writer")} ${action}`);
+      return pair.on(index, `${more} ${tools} ${parameters} ${guards.path(index, "db_writer")} ${action}`);
     },
     /** Points both at each other, without starting replication. */
     setSources() {

@@ -1,9 +1,9 @@
-// @module-tag full
+// @module-tag ci
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { present } from "../../../../support/rendered-files.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
 import { eventually } from "../../../failover/takeover/guards.ts";
 import { startGuardedPair, type GuardedPair } from "./guarded-pair.ts";
-import type { Index } from "./pair.ts";
+import type { Index } from "../../../../../harness/mariadb-pair.ts";
 
 const here = ["mariadbd", "mariadb-install-db", "crm_attribute", "cibadmin"].every((program) => present(program));
 

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { spawn, type ChildProcess } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Machine } from "../../../../../packages/lab/src/hypervisor.ts";
 import { paths, writeMachine } from "../../../../../packages/lab/src/lab.ts";
 import { startBench, token, until, type Bench } from "../../../../../packages/lab/test/api/harness.ts";
-import { freePort } from "../../../../support/sshd.ts";
+import { freePort } from "../../../../../harness/sshd.ts";
 import { aLinode, installAgent, listens } from "./agent.ts";
 
 const stateDir = mkdtempSync(join(tmpdir(), "nonet-gate-"));

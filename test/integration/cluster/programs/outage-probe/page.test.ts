@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { rmSync, statSync } from "node:fs";

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
 import { settingsPhp } from "../../../../../src/cluster/desired/status-page.ts";
-import { present, validate } from "../../../../support/rendered-files.ts";
+import { present, validate } from "../../../../../harness/rendered-files.ts";
 import { killPrograms, startProgram } from "./meter.ts";
 
 const root = mkdtempSync(join(tmpdir(), "nonet-rows-"));

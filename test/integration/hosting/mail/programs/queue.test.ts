@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { mkdirSync, readdirSync, renameSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { mailPrograms, queuedMails } from "../../../../../src/features/hosting/mail/ops/mail.ts";

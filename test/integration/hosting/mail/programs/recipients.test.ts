@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import type { Relay } from "../../../../../packages/fake-relay/src/relay.ts";

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { describe, expect, test } from "vitest";
 import { selfSigned } from "../../../../../packages/fake-relay/src/certificate.ts";
 import { type MailService, mailServices } from "../../../../../packages/fake-relay/src/services.ts";

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { existsSync, readFileSync } from "node:fs";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { utimesSync } from "node:fs";
 import { expect, test } from "vitest";
 import { botStamp, botStampFile } from "../../../../../src/features/hosting/mail/ops/mail.ts";

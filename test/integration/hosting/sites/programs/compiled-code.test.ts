@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { execFile } from "node:child_process";
 import { chmodSync, chownSync, mkdirSync, readFileSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -7,9 +7,9 @@ import { expect, test } from "vitest";
 import { siteUser } from "../../../../../src/core/settings/hosted-site.ts";
 import { compiledCode, compilerPath } from "../../../../../src/features/hosting/sites/ops/facts/compiled-code.ts";
 import { previewCookie, versionFolder } from "../../../../../src/features/hosting/sites/ops/site-version.ts";
-import { aCluster, aSite } from "../../../../fixtures/cluster.ts";
-import { present } from "../../../../support/rendered-files.ts";
-import { startPools, startWeb } from "../../../../support/web-server.ts";
+import { aCluster, aSite } from "../../../../../harness/fixtures/cluster.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
+import { startPools, startWeb } from "../../../../../harness/web-server.ts";
 
 const { source: _, ...blog } = aSite("blog");
 const host = "blog.example.org";

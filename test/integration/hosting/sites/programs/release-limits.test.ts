@@ -1,10 +1,10 @@
-// @module-tag full
+// @module-tag ci
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
-import { present } from "../../../../support/rendered-files.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
 import { build, code, page, root, serve, setUpReleases, storage } from "./release-host.ts";
 
 describe.runIf(present("git"))("what a repository or its packages bring", () => {

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
 import { sftpProxy, sftpStages } from "../../../../../src/features/hosting/sites/desired/sftp.ts";
-import { aCluster, aSite, secrets, theNode } from "../../../../fixtures/cluster.ts";
-import { present } from "../../../../support/rendered-files.ts";
-import { freePort } from "../../../../support/sshd.ts";
+import { aCluster, aSite, secrets, theNode } from "../../../../../harness/fixtures/cluster.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
+import { freePort } from "../../../../../harness/sshd.ts";
 
 const run = (program: string, args: readonly string[], input = "") =>
   spawnSync(program, args, { encoding: "utf8", input, timeout: 20_000 });

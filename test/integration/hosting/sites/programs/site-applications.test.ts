@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { execFileSync } from "node:child_process";
 import { chmodSync, cpSync, readFileSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -7,9 +7,9 @@ import { HostedSite, siteUser, type siteApps } from "../../../../../src/core/set
 import { reveal, Secret } from "../../../../../src/core/util/secret.ts";
 import { completeSite } from "../../../../../src/core/settings/site-app.ts";
 import { builtRelease } from "../../../../../src/features/hosting/sites/ops/site-release.ts";
-import { aCluster, aSite } from "../../../../fixtures/cluster.ts";
-import { present } from "../../../../support/rendered-files.ts";
-import { programs, startPools, startWeb } from "../../../../support/web-server.ts";
+import { aCluster, aSite } from "../../../../../harness/fixtures/cluster.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
+import { programs, startPools, startWeb } from "../../../../../harness/web-server.ts";
 import { code, commit, git, repository, root, runProgram, serve, setUpReleases, storage } from "./release-host.ts";
 import { cleanUp, portOfDatabase, setUp } from "./site-import/old-host.ts";
 

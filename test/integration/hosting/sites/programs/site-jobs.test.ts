@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import {

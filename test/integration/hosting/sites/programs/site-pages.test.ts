@@ -1,13 +1,13 @@
-// @module-tag full
+// @module-tag ci
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import type { HostedSite } from "../../../../../src/core/settings/hosted-site.ts";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
-import { aCluster, aSite } from "../../../../fixtures/cluster.ts";
-import { present } from "../../../../support/rendered-files.ts";
-import { programs, startFpm, startWeb } from "../../../../support/web-server.ts";
+import { aCluster, aSite } from "../../../../../harness/fixtures/cluster.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
+import { programs, startFpm, startWeb } from "../../../../../harness/web-server.ts";
 
 const canServe = present("nginx") && present("php-fpm8.2");
 const say = (name: string) =>

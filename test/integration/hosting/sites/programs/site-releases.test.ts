@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { execFileSync } from "node:child_process";
 import {
   existsSync,
@@ -12,7 +12,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
-import { present } from "../../../../support/rendered-files.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
 import {
   build,
   code,

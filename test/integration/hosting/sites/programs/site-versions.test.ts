@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { spawnSync } from "node:child_process";
 import {
   chmodSync,
@@ -30,10 +30,10 @@ import {
   servedVersion,
   siteVersions,
 } from "../../../../../src/features/hosting/sites/ops/site-version.ts";
-import { aCluster, aSite } from "../../../../fixtures/cluster.ts";
-import { scriptOf, statesIn } from "../../../../support/read-state.ts";
-import { present } from "../../../../support/rendered-files.ts";
-import { startPools, startWeb } from "../../../../support/web-server.ts";
+import { aCluster, aSite } from "../../../../../harness/fixtures/cluster.ts";
+import { scriptOf, statesIn } from "../../../../../harness/read-state.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
+import { startPools, startWeb } from "../../../../../harness/web-server.ts";
 
 const { source: _, ...blog } = aSite("blog");
 const shop = { ...aSite("shop"), shared: ["storage"] };

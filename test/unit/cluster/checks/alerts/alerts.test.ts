@@ -10,7 +10,7 @@ import { checkDisks, hoursLeft } from "../../../../../src/cluster/checks/alerts/
 import { checkHost } from "../../../../../src/cluster/checks/alerts/hosts.ts";
 import { toFindings, type DetailedCheckResult } from "../../../../../src/cluster/checks/alerts/alert.ts";
 import { checkPendingRestarts, checkUpdates } from "../../../../../src/cluster/checks/alerts/updates.ts";
-import { aCluster } from "../../../../fixtures/cluster.ts";
+import { aCluster } from "../../../../../harness/fixtures/cluster.ts";
 
 const known = <T>(value: T): Observed<T> => ({ known: true, value });
 const said = ({ alerts }: DetailedCheckResult) => alerts.map(({ severity, title }) => `${severity}: ${title}`);

@@ -6,7 +6,7 @@ import type { DetailedCheckResult } from "../../../../../src/cluster/checks/aler
 import { checkApiTokens } from "../../../../../src/cluster/checks/alerts/api-tokens.ts";
 import { checkMaintenance } from "../../../../../src/cluster/checks/alerts/maintenance.ts";
 import { checkNagios } from "../../../../../src/cluster/checks/alerts/nagios.ts";
-import { recordedCluster } from "../../../../fixtures/recorded.ts";
+import { recordedCluster } from "../../../../../harness/fixtures/recorded.ts";
 
 const known = <T>(value: T): Observed<T> => ({ known: true, value });
 const said = ({ alerts }: DetailedCheckResult) => alerts.map(({ severity, title }) => `${severity}: ${title}`);

@@ -7,8 +7,8 @@ import type { QuorumState } from "../../../../../src/cluster/ops/facts/quorum.ts
 import { mergeResults, type CheckResult } from "../../../../../src/cluster/checks/alerts/alert.ts";
 import { checkRoleMoves, type RoleLocations } from "../../../../../src/cluster/checks/alerts/role-locations.ts";
 import { checkConsistency } from "../../../../../src/cluster/checks/alerts/consistency.ts";
-import { watchedNodes, type WatchedNodes } from "../../../../support/monitored-nodes.ts";
-import { aCluster } from "../../../../fixtures/cluster.ts";
+import { watchedNodes, type WatchedNodes } from "../../../../../harness/monitored-nodes.ts";
+import { aCluster } from "../../../../../harness/fixtures/cluster.ts";
 
 export const cluster = aCluster();
 const { signal } = new AbortController();

@@ -7,8 +7,8 @@ import { checkDisks } from "../../../../../src/cluster/checks/alerts/disks.ts";
 import type { DetailedCheckResult } from "../../../../../src/cluster/checks/alerts/alert.ts";
 import { checkNagios } from "../../../../../src/cluster/checks/alerts/nagios.ts";
 import { checkUpdates } from "../../../../../src/cluster/checks/alerts/updates.ts";
-import { mutation } from "../../../../fixtures/mutations.ts";
-import { framed, recordedCluster, recordings, toldBy } from "../../../../fixtures/recorded.ts";
+import { mutation } from "../../../../../harness/fixtures/mutations.ts";
+import { framed, recordedCluster, recordings, toldBy } from "../../../../../harness/fixtures/recorded.ts";
 
 const cluster = recordedCluster();
 const all = recordings(cluster).filter(({ scene }) => scene === "watched");

@@ -8,7 +8,7 @@ import {
   type RoleLocations,
 } from "../../../../../src/cluster/checks/alerts/role-locations.ts";
 import { checkConsistency } from "../../../../../src/cluster/checks/alerts/consistency.ts";
-import { watchedNodes, type WatchedNodes } from "../../../../support/monitored-nodes.ts";
+import { watchedNodes, type WatchedNodes } from "../../../../../harness/monitored-nodes.ts";
 
 import { cluster, faults, homes, now, seenAt } from "./evaluate.ts";
 

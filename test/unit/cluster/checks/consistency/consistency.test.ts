@@ -5,9 +5,17 @@ import type { PairStatus } from "../../../../../src/cluster/ops/facts/pacemaker-
 import { isFine, summarizeFindings, type Finding } from "../../../../../src/cluster/checks/finding.ts";
 import { clusterConsistency } from "../../../../../src/cluster/checks/consistency/rows.ts";
 import type { ClusterObservation } from "../../../../../src/cluster/checks/consistency/observation.ts";
-import { mutation } from "../../../../fixtures/mutations.ts";
-import { framed, toldBy } from "../../../../fixtures/recorded.ts";
-import { all, edit, recordedIn, seen, split, unreachable, whole } from "../../../../fixtures/observations.ts";
+import { mutation } from "../../../../../harness/fixtures/mutations.ts";
+import { framed, toldBy } from "../../../../../harness/fixtures/recorded.ts";
+import {
+  all,
+  edit,
+  recordedIn,
+  seen,
+  split,
+  unreachable,
+  whole,
+} from "../../../../../harness/fixtures/observations.ts";
 
 const row = (of: ClusterObservation, what: string) => {
   const found = clusterConsistency(of).find((one) => one.what.startsWith(what));

@@ -4,7 +4,7 @@ import { topologyDrawing } from "../../../../../src/cluster/checks/consistency/d
 import { nodeTable } from "../../../../../src/cluster/checks/consistency/node-table.ts";
 import { clusterConsistency } from "../../../../../src/cluster/checks/consistency/rows.ts";
 import type { NodeObservation, ClusterObservation } from "../../../../../src/cluster/checks/consistency/observation.ts";
-import { edit, off, seen, split, unreachable } from "../../../../fixtures/observations.ts";
+import { edit, off, seen, split, unreachable } from "../../../../../harness/fixtures/observations.ts";
 import type { HostState } from "../../../../../src/cluster/ops/facts/host.ts";
 
 const healthy = seen(["healthy"]);

@@ -125,7 +125,10 @@ describe("whether Pacemaker has something under way", () => {
 });
 
 it("reads the simulation of a failure as Pacemaker 3.0.0 prints it", () => {
-  const output = readFileSync(new URL("../../../../fixtures/pacemaker-3-transition.txt", import.meta.url), "utf8");
+  const output = readFileSync(
+    new URL("../../../../../harness/fixtures/pacemaker-3-transition.txt", import.meta.url),
+    "utf8",
+  );
   expect(simulateNodeFailure("nfs2", true).parse(output)).toMatchObject({
     before: { vip: [{ node: "nfs2" }] },
     after: { vip: [{ node: "nfs1" }], drbd: [{ node: "nfs1", role: "Promoted" }] },

@@ -1,11 +1,11 @@
-// @module-tag full
+// @module-tag ci
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { present } from "../../../../../support/rendered-files.ts";
+import { present } from "../../../../../../harness/rendered-files.ts";
 import {
   bring,
   cleanUp,

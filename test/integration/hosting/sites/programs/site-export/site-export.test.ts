@@ -1,10 +1,10 @@
-// @module-tag full
+// @module-tag ci
 import { execFileSync, spawnSync } from "node:child_process";
 import { copyFileSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { present } from "../../../../../support/rendered-files.ts";
+import { present } from "../../../../../../harness/rendered-files.ts";
 import {
   bring,
   cleanUp,

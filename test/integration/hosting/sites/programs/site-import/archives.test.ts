@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { execFileSync, spawnSync } from "node:child_process";
 import {
   copyFileSync,
@@ -14,7 +14,7 @@ import {
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { siteWrites } from "../../../../../../src/features/hosting/sites/ops/facts/site-writes.ts";
-import { present } from "../../../../../support/rendered-files.ts";
+import { present } from "../../../../../../harness/rendered-files.ts";
 import {
   querySite,
   bring,

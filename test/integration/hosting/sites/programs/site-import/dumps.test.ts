@@ -1,8 +1,8 @@
-// @module-tag full
+// @module-tag ci
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { present } from "../../../../../support/rendered-files.ts";
+import { present } from "../../../../../../harness/rendered-files.ts";
 import { querySite, bring, cleanUp, inbox, setUp, whole } from "./old-host.ts";
 
 describe.runIf(["php", "mariadbd", "python3"].every(present))("the database of an existing site", () => {

@@ -1,11 +1,11 @@
-// @module-tag full
+// @module-tag ci
 import { execFileSync } from "node:child_process";
 import { readFileSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { crc32, gzipSync } from "node:zlib";
 import { afterAll, describe, expect, test } from "vitest";
 import { describeEntries } from "../../../../../../playbooks/sites/steps/describe-entries.ts";
-import { present } from "../../../../../support/rendered-files.ts";
+import { present } from "../../../../../../harness/rendered-files.ts";
 import { expectAccounted, type Fate } from "./accounted.ts";
 import { cleanUp, look, put } from "./look.ts";
 import { tar, zip, type Entries } from "./packed.ts";

@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import {
@@ -24,7 +24,7 @@ import {
   archiveInspection,
   type ArchiveRequest,
 } from "../../../../../../src/features/hosting/sites/ops/facts/archive-inspection.ts";
-import { present, throwawayPem } from "../../../../../support/rendered-files.ts";
+import { present, throwawayPem } from "../../../../../../harness/rendered-files.ts";
 import { expectAccounted, type Accounting } from "./accounted.ts";
 import { programs } from "./programs.ts";
 

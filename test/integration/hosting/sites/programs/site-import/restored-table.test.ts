@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { spawnSync } from "node:child_process";
 import { copyFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { currentDataDump, receiveDump } from "../../../../../../src/features/bac
 import { exactDumpFolder } from "../../../../../../src/features/hosting/sites/ops/exact-dump.ts";
 import { dumpRestoredDatabase, restoredData } from "../../../../../../src/features/backups/ops/restored-databases.ts";
 import { siteCopies } from "../../../../../../src/features/hosting/sites/ops/site-folders.ts";
-import { present } from "../../../../../support/rendered-files.ts";
+import { present } from "../../../../../../harness/rendered-files.ts";
 import {
   bring,
   cleanUp,

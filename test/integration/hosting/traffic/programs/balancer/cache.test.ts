@@ -1,10 +1,10 @@
-// @module-tag full
+// @module-tag ci
 import { once } from "node:events";
 import type { RequestListener } from "node:http";
 import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { present } from "../../../../../support/rendered-files.ts";
+import { present } from "../../../../../../harness/rendered-files.ts";
 import { nodeAddress, seesAllLines, startSites, type Sites, type RequestOptions } from "./visits.ts";
 
 let sites: Sites;

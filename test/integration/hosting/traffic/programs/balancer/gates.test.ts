@@ -1,4 +1,4 @@
-// @module-tag full
+// @module-tag ci
 import { execFile } from "node:child_process";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -8,8 +8,8 @@ import { crawlerAgents, logins, otherAgents, otherForms } from "./gate-inputs.ts
 import { passPath } from "../../../../../../src/features/hosting/traffic/desired/traffic.ts";
 import { siteTraffic, trafficLogs } from "../../../../../../src/features/hosting/traffic/ops/facts/site-logs.ts";
 import { flagNames, flagsFolder } from "../../../../../../src/features/hosting/traffic/ops/flag-files.ts";
-import { aCluster } from "../../../../../fixtures/cluster.ts";
-import { present, renderedFiles } from "../../../../../support/rendered-files.ts";
+import { aCluster } from "../../../../../../harness/fixtures/cluster.ts";
+import { present, renderedFiles } from "../../../../../../harness/rendered-files.ts";
 import { readFact } from "../logs/programs.ts";
 import { nodeAddress, startSites, type Sites, type RequestOptions } from "./visits.ts";
 

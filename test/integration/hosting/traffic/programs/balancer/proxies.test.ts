@@ -1,13 +1,13 @@
-// @module-tag full
+// @module-tag ci
 import { readdirSync, readFileSync } from "node:fs";
 import type { OutgoingHttpHeaders } from "node:http";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { flagNames } from "../../../../../../src/features/hosting/traffic/ops/flag-files.ts";
 import { firstOf } from "../../../../../../playbooks/steps/load-cluster.ts";
-import { aCluster } from "../../../../../fixtures/cluster.ts";
-import { cloudflareAddress } from "../../../../../support/balancer.ts";
-import { present } from "../../../../../support/rendered-files.ts";
+import { aCluster } from "../../../../../../harness/fixtures/cluster.ts";
+import { cloudflareAddress } from "../../../../../../harness/balancer.ts";
+import { present } from "../../../../../../harness/rendered-files.ts";
 import { nodeAddress, startSites, type RequestOptions, type Sites } from "./visits.ts";
 
 let sites: Sites;

@@ -1,11 +1,11 @@
-// @module-tag full
+// @module-tag ci
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
 import { siteTraffic, trafficLogs } from "../../../../../../src/features/hosting/traffic/ops/facts/site-logs.ts";
-import { present } from "../../../../../support/rendered-files.ts";
+import { present } from "../../../../../../harness/rendered-files.ts";
 import { makeFolder, readFact } from "./programs.ts";
 
 const minute = 60_000;

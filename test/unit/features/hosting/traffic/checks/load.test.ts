@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { checkLoad, type LoadState } from "../../../../../../src/features/hosting/traffic/checks/load.ts";
-import { aCluster } from "../../../../../fixtures/cluster.ts";
+import { aCluster } from "../../../../../../harness/fixtures/cluster.ts";
 
 const cluster = aCluster();
 const idle = { pressure: 0, busy: {}, usedMb: {}, memoryMb: { total: 1000, available: 500 }, slowQueries: null };

@@ -1,0 +1,12 @@
+import { z } from "zod";
+import { command, respond } from "../src/core/command/command.ts";
+import { formatRelease } from "../src/core/command/release.ts";
+
+export default command({
+  name: "version",
+  summary: "Show the version and the commit of the bot that runs",
+  access: "viewer",
+  input: z.object({}),
+  run: ({ release }) =>
+    Promise.resolve(respond({ ok: true, verdict: `Nonet ${formatRelease(release)}`, data: { ...release } })),
+});

@@ -1,0 +1,54 @@
+import type { Harness } from "./cluster.ts";
+import { prefer } from "./prefer.ts";
+import { healLinks } from "../../packages/lab/src/links.ts";
+import { ClusterName } from "../../src/core/cluster/blueprint.ts";
+import { openTrialLab, report } from "./open-lab.ts";
+import { recover } from "./faults/recover.ts";
+import type { Stage } from "./faults/round.ts";
+import { startWriters } from "./writers.ts";
+
+/** Puts all nodes level with the storage nodes, behind which web servers are too slow to answer, and stops Nagios's checks. */
+export const shareProcessor = ({ stateDir, names }: Harness) =>
+  prefer(stateDir, [...names("web"), ...names("db"), ...names("lb"), ...names("admin")], -10);
+
+interface StageOptions {
+  /** Whether the cluster is made healthy first. */
+  readonly recovers?: boolean;
+  /** Runs before the writers start. */
+  readonly prepare?: (harness: Harness) => Promise<void>;
+}
+
+/** Runs a trial on the lab's cluster, under writers and without Nagios's checks. The cluster is built only if there is none. */
+export async function runOnStage(
+  play: (stage: Stage) => Promise<void>,
+  { recovers = true, prepare }: StageOptions = {},
+): Promise<void> {
+  // Pairs must manage without the bot, whose monitoring would take a third of an emulated node's time.
+  const settings = { watch: { interval: 10, off: [ClusterName.parse("demo")] } };
+  const { harness, close } = await openTrialLab({ keepsCluster: true, settings });
+  const interruption = new AbortController();
+  const { signal } = interruption;
+  for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => interruption.abort());
+  const endPreference = await shareProcessor(harness);
+  try {
+    // A trial that was killed may have left some cut.
+    await healLinks(harness.lab.id);
+    if (recovers) {
+      const { status } = await recover(harness, signal);
+      if (status !== "consistent") throw new Error(`the cluster does not become healthy: ${status}`);
+    }
+    await prepare?.(harness);
+    const writers = await startWriters(harness);
+    try {
+      await play({ harness, writers, signal });
+    } finally {
+      await writers.stop();
+    }
+  } catch (error) {
+    report(String(error));
+    process.exitCode = 1;
+  } finally {
+    await endPreference();
+    await close();
+  }
+}

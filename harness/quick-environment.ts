@@ -1,0 +1,10 @@
+import { openSimulation } from "../packages/demo/src/environment.ts";
+import { simulateNodes } from "../packages/demo/src/simulated-access.ts";
+import type { Variation } from "../packages/lab/src/api/variation/variation.ts";
+
+/** Simulated nodes that answer at once. */
+export const quickAccess = simulateNodes(0);
+
+/** The simulated environment of a demo in which nothing takes time, for tests that do not watch a run at work. */
+export const openQuickEnvironment = (variation?: Variation) =>
+  openSimulation("tests need no real ones", { bootMs: 0, shutdownMs: 0, stageMs: 0, roundTripMs: 0 }, variation);

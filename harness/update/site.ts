@@ -1,0 +1,235 @@
+import { createHmac } from "node:crypto";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { setTimeout as delay } from "node:timers/promises";
+import { startApi } from "../../packages/lab/src/api/server.ts";
+import { noVariation } from "../../packages/lab/src/api/variation/variation.ts";
+import { simulatedHypervisor } from "../../packages/lab/src/simulated.ts";
+import { linodeCloud } from "../../src/cloud/linode.ts";
+import { Blueprint } from "../../src/core/cluster/cluster.ts";
+import type { Card } from "../../src/core/cards/card.ts";
+import { consoleCaller } from "../../src/core/command/caller.ts";
+import { Secret } from "../../src/core/util/secret.ts";
+import type { Result } from "../../src/core/run/playbook.ts";
+import type { Clock } from "../../src/core/run/services.ts";
+import { systemClock } from "../../src/engine/clock.ts";
+import type { NodeAccess } from "../../src/bot/bot.ts";
+import { createMachines, simulateNodes, type SimulatedMachines } from "../../packages/demo/src/simulated-access.ts";
+import { machineOwner } from "../../src/config/state-dir.ts";
+import { createAuthority } from "../../src/store/pki.ts";
+import type { Fault } from "./faults.ts";
+import type { Version } from "./old-version.ts";
+
+/** A store, simulated machines and their provider's account, while no bot uses them. */
+export interface SavedSite {
+  readonly folder: string;
+  readonly machines: SimulatedMachines;
+}
+
+/** How a run ended. */
+export interface Ending {
+  readonly card: Card;
+  readonly result: Result;
+}
+
+/** A bot of some version with its machines. */
+export interface OpenSite {
+  /** Gives a command and approves what it asks. */
+  type(text: string): Promise<Ending>;
+  /** Has the repository of a site say that somebody pushed. */
+  push(site: string): Promise<Ending>;
+  /** Lets the bot look after its clusters, which have a certificate that the balancers lack. */
+  listen(): Promise<Ending>;
+  /** Follows the runs that were unfinished at the start to their ends, and approves what they ask. */
+  finish(): Promise<Ending[]>;
+  /** Saves the site as it is: the store at once, the rest when the provider has ended its jobs. */
+  save(): Promise<SavedSite>;
+  close(): Promise<void>;
+}
+
+const token = "simulated";
+const manyRequests = { count: 1_000_000, seconds: 60 };
+const limits = { create: manyRequests, images: manyRequests, list: manyRequests, other: manyRequests };
+const provider = { port: 0, token, limits, stageMs: 0, watchMs: 3_600_000 };
+
+/** Pauses of playbooks pass at once. */
+let passedMs = 0;
+const clock: Clock = {
+  now: () => Date.now() + passedMs,
+  sleep: async (milliseconds, signal) => {
+    if (milliseconds > 2000) return systemClock.sleep(milliseconds, signal);
+    passedMs += milliseconds;
+    await systemClock.sleep(1, signal);
+  },
+};
+
+const caller = consoleCaller(machineOwner);
+
+/** A certificate for the hosted site, and its key, as people put them beside `nonet.yaml`. */
+const signed = await (
+  await createAuthority("Company", Date.now())
+).sign({
+  ...{ commonName: "shop", usage: "server", domains: ["shop.example.org"], isFast: true },
+});
+const configuredFiles = new Map([["demo/", new Secret(`${signed.certificate}${signed.key.reveal()}`)]]);
+
+export const createSite = (parent: string): SavedSite => {
+  const folder = mkdtempSync(join(parent, "site-"));
+  mkdirSync(join(folder, "store"));
+  return { folder, machines: createMachines() };
+};
+
+/** Opens a site for good: what happens there changes what was saved. */
+export async function openSite(
+  version: Version,
+  { folder, machines }: SavedSite,
+  cluster: object,
+  variation = noVariation,
+): Promise<OpenSite> {
+  const [stateDir, accountDir] = [join(folder, "store"), join(folder, "account")];
+  const hypervisor = simulatedHypervisor({ bootMs: 0, shutdownMs: 0 });
+  for (const id of runningMachines(accountDir)) await hypervisor.boot({ id } as Parameters<typeof hypervisor.boot>[0]);
+  const api = await startApi({ ...provider, hypervisor, stateDir: accountDir, variation });
+  const access = simulateNodes(0, machines);
+  const secret = new Secret(token);
+  // Both versions use the provider's client of today, because it admits no other one in its process.
+  const cloud = linodeCloud({ token: secret, baseUrl: api.url });
+  const reach: NodeAccess = async (state, current, onRoundTrip) => {
+    const reached = { ...(await access(state, current, onRoundTrip, cloud)), clock };
+    return reached;
+  };
+  const { clusters, ...demo } = version.demoConfigFor({
+    ...{ token: secret, apiUrl: api.url, fencing: { url: "http://198.18.254.1", token: secret } },
+    ...{ operator: "198.18.254.2", stranger: "198.18.254.3" },
+  } as Parameters<Version["demoConfigFor"]>[0]);
+  const config = {
+    ...(await version.readConfig({ NONET_CONFIG: "/dev/null" }, version.commands)),
+    ...{
+      http: { host: "127.0.0.1", port: 0 },
+      watch: { interval: 10, off: clusters.map(({ name }) => name) },
+      configuredFiles,
+    },
+    ...{ ...demo, stateDir, clusters: clusters.map((blueprint) => Blueprint.parse({ ...blueprint, ...cluster })) },
+  };
+  // Read first, because a run that is at its last step may end before anybody can ask the bot.
+  const unfinished = listUnfinishedRuns(join(stateDir, "nonet.db"));
+  const bot = await version.openBot(await version.liveConfig(() => Promise.resolve(config)), reach);
+  const follow = (runId: string) =>
+    new Promise<Ending>((resolve, reject) => {
+      let answered = "";
+      bot.api.follow(runId, ({ card, result }) => {
+        if (result !== null) resolve({ card, result });
+        if (card.question === null || card.question.text === answered) return;
+        answered = card.question.text;
+        bot.api.answer(runId, caller, card.question.approveWith).catch(reject);
+      });
+    });
+  const listRuns = async () => {
+    const { runs, ended } = await bot.api.getOverview(caller);
+    return [...runs, ...ended].map(({ id }) => id);
+  };
+  /** Follows the run that the bot starts for this. */
+  const followNext = async (cause: () => Promise<unknown>): Promise<Ending> => {
+    const known = await listRuns();
+    const started = Promise.withResolvers<string>();
+    const look = async () => {
+      const id = (await listRuns()).find((one) => !known.includes(one));
+      if (id !== undefined) started.resolve(id);
+    };
+    const unsubscribe = bot.api.watch(() => void look().catch(started.reject));
+    await cause();
+    return started.promise.then(follow).finally(unsubscribe);
+  };
+  return {
+    async type(text) {
+      const submitted = await bot.api.submit(text, caller);
+      if (submitted.kind === "run") return follow(submitted.runId);
+      return { card: {} as Card, result: submitted.result };
+    },
+    push: (site) =>
+      followNext(async () => {
+        const { path, secret } = (await bot.api.getSite({ cluster: "demo", site }, caller)).push;
+        const body = JSON.stringify({ ref: "refs/heads/main", after: "a".repeat(40) });
+        const signature = createHmac("sha256", secret).update(body).digest("hex");
+        const headers = { "x-hub-signature-256": `sha256=${signature}` };
+        const answer = await fetch(`${bot.httpUrl}${path}`, { method: "POST", body, headers });
+        if (answer.status !== 202)
+          throw new Error(`the push was answered with ${answer.status}: ${await answer.text()}`);
+      }),
+    listen: () => followNext(() => bot.listen()),
+    finish: () => Promise.all(unfinished.map(follow)),
+    async save() {
+      const copy = mkdtempSync(join(folder, "..", "site-"));
+      mkdirSync(join(copy, "store"));
+      const store = new DatabaseSync(join(stateDir, "nonet.db"), { readOnly: true });
+      store.exec(`vacuum into '${join(copy, "store/nonet.db")}'`);
+      store.close();
+      for (const name of ["nonet.home", "nonet.key"]) cpSync(join(stateDir, name), join(copy, "store", name));
+      for (let wait = 0; wait < 40 && hasJobs(accountDir); wait += 1) await delay(5);
+      cpSync(accountDir, join(copy, "account"), { recursive: true });
+      return { folder: copy, machines: copyMachines(machines) };
+    },
+    async close() {
+      await bot.close();
+      await api.close();
+    },
+  };
+}
+
+function listUnfinishedRuns(file: string): string[] {
+  if (!existsSync(file)) return [];
+  const store = new DatabaseSync(file, { readOnly: true });
+  const rows = store.prepare("select id from runs where outcome is null").all();
+  store.close();
+  return rows.map(({ id }) => String(id));
+}
+
+export const copySite = ({ folder, machines }: SavedSite): SavedSite => {
+  const copy = mkdtempSync(join(folder, "..", "site-"));
+  cpSync(folder, copy, { recursive: true });
+  return { folder: copy, machines: copyMachines(machines) };
+};
+
+export const removeSite = ({ folder }: SavedSite): void => rmSync(folder, { recursive: true, force: true });
+
+const copyMachines = ({ states, off, replaced }: SimulatedMachines): SimulatedMachines => ({
+  states: new Map([...states].map(([id, held]) => [id, new Map(held)])),
+  ...{ off: new Set(off), replaced: new Set(replaced) },
+});
+
+/** Breaks machines of a site that no bot uses. */
+export function breakMachines({ folder, machines }: SavedSite, fault: Fault): void {
+  const accountDir = join(folder, "account");
+  const account = readAccount(accountDir);
+  fault((node) => {
+    const linode = account.linodes.find(({ label }) => label === `demo-${node}`);
+    const states = linode && machines.states.get(linode.id);
+    if (linode === undefined || states === undefined) throw new Error(`there is no machine ${node}`);
+    const switchOff = () => {
+      Object.assign(linode, { status: "offline", wanted: false });
+      machines.off.add(linode.id);
+    };
+    return { states, switchOff };
+  });
+  writeFileSync(join(accountDir, "api.json"), JSON.stringify(account));
+}
+
+interface Account {
+  readonly linodes: readonly { readonly id: number; readonly label: string; readonly status: string }[];
+  readonly events: readonly { readonly status: string }[];
+}
+
+function readAccount(accountDir: string): Account {
+  try {
+    return JSON.parse(readFileSync(join(accountDir, "api.json"), "utf8")) as Account;
+  } catch {
+    return { linodes: [], events: [] };
+  }
+}
+
+const runningMachines = (accountDir: string): number[] =>
+  readAccount(accountDir).linodes.flatMap(({ id, status }) => (status === "running" ? [id] : []));
+
+const hasJobs = (accountDir: string): boolean =>
+  readAccount(accountDir).events.some(({ status }) => status === "scheduled" || status === "started");

@@ -1,0 +1,20 @@
+import { backupCheck, findBackupSummary } from "../../features/backups/checks/backup-check.ts";
+import { createBackupJob } from "./job.ts";
+import type { Feature } from "../feature.ts";
+
+/** Backups of databases, files and the bot's own store. */
+export const backups: Feature = {
+  checks: [backupCheck],
+
+  summarize(states, { sites = [] }) {
+    const summary = findBackupSummary(states);
+    const { databases = null, files = null } = summary?.recoveryPoints ?? {};
+    const backedUpAt = databases === null || files === null ? null : Math.min(databases, files);
+    return { backups: summary, sites: sites.map((site) => ({ ...site, backedUpAt })) };
+  },
+
+  createBackgroundJob: (context) => ({
+    failure: "The backups of a cluster could not be looked after.",
+    visit: createBackupJob(context),
+  }),
+};

@@ -1,0 +1,73 @@
+import { createTxtRecords } from "./acme/dns-challenge.ts";
+import { maintainCertificates } from "./acme/job.ts";
+import { deactivateAccount } from "./acme/deactivation.ts";
+import { orderCertificate } from "./acme/order.ts";
+import { findRenewal } from "./acme/renewal.ts";
+import { installCertificate } from "../../../../playbooks/sites/install-certificate.ts";
+import { nodesWith, type Cluster } from "../../../core/cluster/cluster.ts";
+import { findDifferences } from "../../../core/cluster/converge.ts";
+import type { Services } from "../../../core/run/services.ts";
+import { balancerUnit, certificateItems } from "../../../features/hosting/certificates/desired/site-certificate.ts";
+import type { Engine } from "../../../engine/engine.ts";
+import { createCertificateRequest, readSignedCertificate } from "../../../store/pki.ts";
+
+const deadlineMs = 30_000;
+
+/** Background job that orders, renews and installs the certificates of sites, in Nonet's own name. */
+export function createCertificateJob(
+  services: Services,
+  engine: Pick<Engine, "start">,
+  signal: AbortSignal,
+): (cluster: Cluster) => Promise<void> {
+  const { vault, clock, cloud } = services;
+  const txtRecords = createTxtRecords(cloud);
+
+  async function isInstalled(cluster: Cluster): Promise<boolean> {
+    const { name } = cluster.blueprint;
+    const items = [...certificateItems(cluster, await vault.secrets(name)), balancerUnit()];
+    const differences = await Promise.all(
+      nodesWith(cluster, "lb").map((lb) =>
+        // A balancer that does not answer is checked again later.
+        findDifferences(services.connect(name, lb), items, { signal, deadlineMs }).catch(() => []),
+      ),
+    );
+    return differences.flat().length === 0;
+  }
+
+  async function install(cluster: Cluster, abort: AbortSignal): Promise<void> {
+    await engine.start(installCertificate, { cluster: cluster.blueprint.name }, "nonet");
+
+    // Until the run ends, authorities and visitors get the old answers. One that is queued for long is not awaited.
+    for (let tries = 0; tries < 60; tries += 1) {
+      if (await isInstalled(cluster)) return;
+      await clock.sleep(1000, abort);
+    }
+  }
+
+  async function hasZone(domain: string, abort: AbortSignal): Promise<boolean> {
+    const records = await cloud.domainRecords(domain, { signal: abort, report: () => undefined });
+    return records !== null;
+  }
+
+  return maintainCertificates({
+    clock,
+    signal,
+    certificates: vault.sites,
+    readFile: (cluster) => vault.configuredFile(cluster),
+    createRequest: createCertificateRequest,
+    readSigned: readSignedCertificate,
+    order: (order, abort) => orderCertificate({ ...order, txtRecords }, abort),
+    findRenewal,
+    deactivateAccount,
+    fetchText,
+    hasZone,
+    isInstalled,
+    install,
+  });
+}
+
+async function fetchText(domain: string, path: string, signal: AbortSignal): Promise<string> {
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(10_000)]);
+  const response = await fetch(`http://${domain}${path}`, { signal: deadline });
+  return response.text();
+}

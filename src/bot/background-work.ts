@@ -1,0 +1,87 @@
+import { existsSync, readFileSync } from "node:fs";
+import { sha256 } from "../core/util/hash.ts";
+import type { Services } from "../core/run/services.ts";
+import type { Engine } from "../engine/engine.ts";
+import { startMonitorLoop, type MonitorHandle } from "../monitor/monitor.ts";
+import { readStateMark } from "../store/state-mark.ts";
+import type { State } from "../store/state.ts";
+import { listReportChannels } from "../chat/notification-routes.ts";
+import { createAvailabilityMetrics } from "../telemetry/availability-metrics.ts";
+import { createMonitorMetrics } from "../telemetry/monitor-metrics.ts";
+import type { Config } from "../config/config.ts";
+import type { BackgroundJob, FeatureContext } from "../background/feature.ts";
+import { features } from "./features.ts";
+import { packBot } from "./pack-bot.ts";
+import { findConfigFile } from "../config/config-file.ts";
+import type { Telemetry } from "./telemetry.ts";
+
+const visitEveryMs = 30_000;
+
+/** Starts what the bot does by itself: monitoring, and the background jobs of the features. */
+export function startBackgroundWork(
+  state: State,
+  services: Services,
+  engine: Engine,
+  rules: FeatureContext["rules"],
+  current: () => Config,
+  { log, metrics }: Telemetry,
+): MonitorHandle {
+  const stopping = new AbortController();
+  const context: FeatureContext = {
+    services,
+    engine,
+    log,
+    rules,
+    hasChat: () => (current().chat.slack ?? current().chat.discord) !== null,
+    readStoreState: () => readStoreState(state),
+    packBot: (password) => packBot({ store: state.store, stateDir: current().stateDir }, process.env, password),
+    listReportChannels: (cluster, at) => listReportChannels(current(), cluster, at),
+    publishAvailability: createAvailabilityMetrics(metrics, () => services.clock.now()),
+    signal: stopping.signal,
+  };
+  // Jobs have loops of their own, because monitoring may be off for a cluster, and waits for slow nodes and for runs.
+  const jobs = features.flatMap((feature) => feature.createBackgroundJob?.(context) ?? []);
+  const loops = jobs.map((job) => repeatJob(context, job));
+  const monitoring = startMonitorLoop({
+    services,
+    monitorStore: engine.monitorStore,
+    mutes: engine.mutes,
+    features,
+    settings: () => current().watch,
+    record: (...samples) => state.metricHistory.add(...samples),
+    onRound: createMonitorMetrics(metrics),
+    onError: (error, cluster) => log.error({ err: error, cluster }, "Monitoring failed to check a cluster."),
+  });
+  return {
+    async stop(deadline) {
+      stopping.abort();
+      await Promise.all([...loops, monitoring.stop(deadline)]);
+      await state.metricHistory
+        .flush()
+        .catch((error: unknown) => log.error({ err: error }, "The last metric samples could not be stored."));
+    },
+  };
+}
+
+/** Visits each cluster of this instance until the bot stops. No visit waits for another. */
+async function repeatJob({ services, engine, log, signal }: FeatureContext, job: BackgroundJob): Promise<void> {
+  const report = (error: unknown): void => {
+    if (!signal.aborted) log.error({ err: error }, job.failure);
+  };
+  const startVisit = async (name: string): Promise<void> => {
+    if (await engine.monitorStore.isOwn(name)) void job.visit(name).catch(report);
+  };
+  while (!signal.aborted) {
+    await services.clusters
+      .list()
+      .then((names) => Promise.all(names.map((name) => startVisit(name).catch(report))))
+      .catch(report);
+    await services.clock.sleep(visitEveryMs, signal).catch(() => undefined);
+  }
+}
+
+async function readStoreState({ store }: State): Promise<string> {
+  const file = findConfigFile(process.env);
+  const configuration = existsSync(file) ? sha256(readFileSync(file)) : "";
+  return `${await readStateMark(store)} ${configuration}`;
+}

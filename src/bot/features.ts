@@ -1,0 +1,8 @@
+import { backups } from "../background/backups/feature.ts";
+import { availability } from "../background/availability/feature.ts";
+import { hosting } from "../background/hosting/feature.ts";
+import { nights } from "../background/nights/feature.ts";
+import type { Feature } from "../background/feature.ts";
+
+/** Each may use those before it. */
+export const features: readonly Feature[] = [hosting, availability, backups, nights];

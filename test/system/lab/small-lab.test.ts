@@ -1,0 +1,84 @@
+// @module-tag ci
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { parseFault } from "../../../harness/lab/faults/fault.ts";
+import { recover } from "../../../harness/lab/faults/recover.ts";
+import { playRound } from "../../../harness/lab/faults/round.ts";
+import { onNode } from "../../../harness/lab/on-nodes.ts";
+import type { TrialLab } from "../../../harness/lab/open-lab.ts";
+import { openSmallLab } from "../../../harness/lab/small-lab.ts";
+import { startWriters } from "../../../harness/lab/writers.ts";
+import { findLabObstacle } from "../../../packages/lab/src/host-check.ts";
+
+const reason = await findLabObstacle();
+if (reason !== null) console.log(`lab tests are skipped: ${reason}`);
+
+describe.skipIf(reason !== null)("a cluster in the small lab", () => {
+  let lab: TrialLab;
+  beforeAll(async () => {
+    lab = await openSmallLab();
+  });
+  afterAll(() => lab.close());
+
+  const run = (node: string, script: string) => onNode(lab.stateDir, node, ["sh", "-c", script]);
+
+  async function openWriters(rowsPerSecond: number) {
+    const writers = await startWriters(lab.harness, { rowsPerSecond });
+    onTestFinished(async () => void (await writers.stop()));
+    return writers;
+  }
+
+  it("is built and healthy, and a second build would change nothing", async () => {
+    expect(await lab.harness.answer("/cluster status demo")).toMatchObject({ ok: true, verdict: "consistent" });
+    expect(await lab.harness.answer("/cluster plan demo")).toMatchObject({ data: { creates: 0, changes: 0 } });
+  });
+
+  it("fails the database over, and loses no write", async () => {
+    const [writers, standby] = [await openWriters(20), await lab.harness.standby("db")];
+    await lab.harness.type("/failover db demo");
+    expect(await lab.harness.active("db")).toEqual(standby);
+    const written = await writers.finish();
+    expect(written).toMatchObject({ lost: 0, duplicated: 0 });
+    expect(written.acknowledged).toBeGreaterThan(0);
+  });
+
+  it("takes over from a database without power, which loses what it had not synced and no write", async () => {
+    const { harness } = lab;
+    const [writers, active] = [await openWriters(20), await harness.active("db")];
+    await run(
+      active.name,
+      "echo kept >/root/synced; : >/root/cached; sync /root/synced /root; echo lost >>/root/cached",
+    );
+    const hold = () => harness.takenOver("db", active);
+    const round = await playRound({ harness, writers }, { faults: [parseFault("active-db:power")], hold });
+    expect(round).toMatchObject({ status: "consistent", skipped: [], lost: { rows: 0, files: 0 } });
+    expect(round.acknowledged?.rows).toBeGreaterThan(0);
+    expect(await run(active.name, "cat /root/synced /root/cached; rm /root/synced /root/cached")).toBe("kept\n");
+  });
+
+  /** Cuts the power of a database that serves without its peer, and counts the acknowledged rows that are gone. */
+  async function countRowsLostAlone(settings: string): Promise<number> {
+    const { harness } = lab;
+    const [writers, active] = [await openWriters(200), await harness.active("db")];
+    const healStandby = await harness.inject("standby-db:host-down");
+    expect(await writers.waitForWrites(60)).toBe(true);
+    await run(active.name, `mariadb -e '${settings}'`);
+    expect(await writers.waitForWrites(60)).toBe(true);
+    const healActive = await harness.inject(`${active.name}:power`);
+    await healActive();
+    await healStandby();
+    expect(await writers.waitForWrites(180)).toBe(true);
+    const { lost } = await writers.finish();
+    expect(await recover(harness)).toMatchObject({ status: "consistent" });
+    return lost;
+  }
+
+  it("keeps every row over the power cut of a lone database", { tags: "full" }, async () => {
+    expect(await countRowsLostAlone("DO 0")).toBe(0);
+  });
+
+  it("would lose some without Nonet's settings", { tags: "full" }, async () => {
+    // By default the log is synced once a second, and the cut might come right after that.
+    const lax = "SET GLOBAL sync_binlog = 0, innodb_flush_log_at_trx_commit = 2, innodb_flush_log_at_timeout = 30";
+    expect(await countRowsLostAlone(lax)).toBeGreaterThan(0);
+  });
+});

@@ -1,0 +1,98 @@
+import { randomInt } from "node:crypto";
+import { parseArgs } from "node:util";
+import { z } from "zod";
+import { formatOutage } from "../src/core/cluster/outage.ts";
+import { drawRound } from "./nemesis/draw.ts";
+import { cases } from "./nemesis/cases.ts";
+import { formatFault, parseFault, type Fault } from "../harness/lab/faults/fault.ts";
+import { playRound, type Stage } from "../harness/lab/faults/round.ts";
+import { runOnStage, shareProcessor } from "../harness/lab/stage.ts";
+import { report } from "../harness/lab/open-lab.ts";
+
+/**
+ * `npm run trial -- nemesis [--rounds 30] [--seed N] [--from ROUND] [--hold SECONDS] [--list] [--keep-going]`: breaks one
+ * cluster again and again under writers, and mends it with the commands that its cards offer. A line of JSON for each round
+ * says whether an acknowledged write is missing. These replace the drawn rounds, and may be repeated:
+ * `--during "/cluster build demo"`, `--case 1`, `--faults standby-db:pause,active-db:power@15`.
+ */
+const { values } = parseArgs({
+  options: {
+    rounds: { type: "string", default: "30" },
+    seed: { type: "string", default: String(randomInt(1_000_000)) },
+    from: { type: "string", default: "1" },
+    hold: { type: "string", default: "25" },
+    list: { type: "boolean", default: false },
+    "keep-going": { type: "boolean", default: false },
+    during: { type: "string", multiple: true, default: [] },
+    case: { type: "string", multiple: true, default: [] },
+    faults: { type: "string", multiple: true, default: [] },
+  },
+});
+const Whole = z.coerce.number().int().min(0);
+const Numbers = z.object({ rounds: Whole, seed: Whole, from: Whole.min(1), hold: Whole });
+const { rounds, seed, from, hold } = Numbers.parse(values);
+
+interface Planned {
+  readonly round: number | string;
+  readonly seed?: number;
+  readonly faults: readonly Fault[];
+  readonly command?: string;
+}
+
+function planCase(name: string): Planned {
+  const faults = cases[name];
+  if (faults === undefined) throw new Error(`There is no case “${name}”. Known: ${Object.keys(cases).join(", ")}.`);
+  return { round: `case ${name}`, faults: faults.map(parseFault) };
+}
+
+function planRounds(): Planned[] {
+  const named = [
+    ...values.during.map((command) => ({ round: command, faults: [], command })),
+    ...values.case.map(planCase),
+    ...values.faults.map((text) => ({ round: "by hand", faults: text.split(",").map(parseFault) })),
+  ];
+  if (named.length > 0) return named;
+  report(`seed ${seed}`);
+  const numbers = Array.from({ length: rounds - from + 1 }, (_, index) => from + index);
+  return numbers.map((round) => ({ round, seed, faults: drawRound(seed, round) }));
+}
+
+const describeRound = ({ round, faults }: Planned): string => `round ${round}: ${faults.map(formatFault).join(",")}`;
+
+async function playCommand(stage: Stage, command: string) {
+  let hasEndedWell = false;
+  const give = async () => {
+    const { ok, verdict, outage } = await stage.harness.answer(command, stage.signal);
+    report(`${command}: ${ok ? "done" : "failed"}: ${verdict}`);
+    if (outage !== undefined) report(formatOutage(outage));
+    hasEndedWell = ok;
+  };
+  const result = await playRound(stage, { faults: [], hold: give });
+  return { ...result, ok: result.ok && hasEndedWell };
+}
+
+async function playRounds(stage: Stage, plan: readonly Planned[]): Promise<void> {
+  for (const planned of plan) {
+    const { round, faults, command } = planned;
+    const isSkipped = stage.harness.lab.isSmall && faults.some(({ target }) => target.includes("nfs"));
+    report(`${describeRound(planned)}${isSkipped ? " is skipped: the small lab has no real storage" : ""}`);
+    if (isSkipped) continue;
+    // A machine that has restarted has lost its share of the processor, and Nagios checks again.
+    await shareProcessor(stage.harness);
+    const playing = command === undefined ? playRound(stage, { faults, hold }) : playCommand(stage, command);
+    const result = await playing.catch((error: unknown) => ({ ok: false, error: String(error) }));
+    console.log(JSON.stringify({ trial: "nemesis", seed: planned.seed, round, ...result, at: new Date() }));
+    if (result.ok) continue;
+    process.exitCode = 1;
+    if (planned.seed !== undefined) report(`Failed. Again: npm run trial -- nemesis --seed ${seed} --from ${round}`);
+    if (!values["keep-going"] || "error" in result) return;
+  }
+}
+
+const plan = planRounds();
+if (values.list) {
+  console.log(plan.map(describeRound).join("\n"));
+} else {
+  // A card may offer the very command that is to run under writers.
+  await runOnStage((stage) => playRounds(stage, plan), { recovers: values.during.length === 0 });
+}

@@ -1,0 +1,61 @@
+import { describe, expect, it } from "vitest";
+import { selectCells } from "../takeovers/cells.ts";
+import { drawRound } from "./draw.ts";
+import { formatFault, kindsOf, parseFault } from "../../harness/lab/faults/fault.ts";
+import { chooseCommand } from "../../harness/lab/faults/recover.ts";
+
+const drawRun = (seed: number) => Array.from({ length: 30 }, (_, index) => drawRound(seed, index + 1));
+const runs = Array.from({ length: 20 }, (_, seed) => drawRun(seed));
+
+describe("drawn faults", () => {
+  it("depend on the seed alone", () => {
+    expect(drawRun(1)).toEqual(runs[1]);
+    expect(runs[2]).not.toEqual(runs[1]);
+  });
+
+  it("cover every kind in 30 rounds", () => {
+    const all = new Set(Object.values(kindsOf).flat());
+    for (const run of runs) expect(new Set(run.flat().map(({ kind }) => kind))).toEqual(all);
+  });
+
+  it.each(["db", "nfs"])("let the active %s node die after its standby fell behind", (role) => {
+    const pattern = new RegExp(`standby-${role}:cut-replication\\S* active-${role}:(power|host-down)@15`);
+    for (const run of runs) expect(run.flat().map(formatFault).join(" ")).toMatch(pattern);
+  });
+
+  it("come alone or in twos, and can be named by hand", () => {
+    expect(new Set(runs.flat().map((round) => round.length))).toEqual(new Set([1, 2]));
+    for (const fault of runs.flat(2)) expect(parseFault(formatFault(fault))).toEqual(fault);
+  });
+
+  it("hit the storage in about a quarter of the rounds", () => {
+    const hits = runs.flat().filter((round) => round.some(({ target }) => target.endsWith("nfs")));
+    expect(hits.length / runs.flat().length).toBeCloseTo(0.25, 1);
+  });
+});
+
+describe("faults named by hand", () => {
+  it("must fit their target", () => {
+    expect(() => parseFault("nfs1:pause-mariadb")).toThrow("nfs1 has no fault");
+    expect(() => parseFault("db1:cut-peer:up")).toThrow("is not TARGET:KIND");
+  });
+});
+
+describe("the way back", () => {
+  it("never gives a node up", () => {
+    expect(chooseCommand(["/node confirm-dead demo db1", "/node replace demo db1"], new Map(), 400)).toBeUndefined();
+  });
+
+  it("tries another offer before it repeats one", () => {
+    const [first, second] = ["/node rejoin demo db1", "/node rejoin demo db2"];
+    expect(chooseCommand([first, second], new Map([[first, 5]]), 60)).toBe(second);
+  });
+});
+
+describe("the table of takeovers", () => {
+  it("is selected from by words", () => {
+    expect(selectCells([])).toHaveLength(48);
+    expect(selectCells(["db-host"]).map(({ limitSeconds }) => limitSeconds)).toEqual([15, 30, 30]);
+    expect(() => selectCells(["active-lb"])).toThrow("There is no cell");
+  });
+});

@@ -1,0 +1,133 @@
+import { rm } from "node:fs/promises";
+import { setTimeout } from "node:timers/promises";
+import { inventoryOf } from "../harness/lab/demo.ts";
+import { openHarness, type Harness } from "../harness/lab/cluster.ts";
+import { startWriters } from "../harness/lab/writers.ts";
+import { prefer } from "../harness/lab/prefer.ts";
+import { countFailed, visit } from "../harness/lab/visitors.ts";
+import { submit } from "../src/chat/console/client.ts";
+import type { Card } from "../src/core/cards/card.ts";
+import { toFailure } from "../src/core/util/errors.ts";
+import { outageToJson } from "../src/core/cluster/outage.ts";
+import type { Result } from "../src/core/run/playbook.ts";
+import { livenessPath } from "../src/cluster/desired/nginx.ts";
+import { openBot } from "../src/bot/bot.ts";
+import { readConfig } from "../src/config/config.ts";
+import { demoConfigFor, openDemoEnvironment } from "../packages/demo/src/environment.ts";
+import { commands } from "../src/config/registry/registry.ts";
+import { liveConfig } from "../src/config/reload.ts";
+import { demoStateDir, machineOwner, socketPath } from "../src/config/state-dir.ts";
+
+/**
+ * `npm run trial -- upgrade`: builds the demo on Debian 12 in the lab, upgrades it to Debian 13 while people visit the site
+ * and write to its database, and says in a line of JSON what they noticed. Where a lab runs, it goes on with the demo there.
+ */
+const report = (line: string): void => console.error(`${new Date().toISOString().slice(11, 19)} ${line}`);
+
+const environment = await openDemoEnvironment(false, report);
+if (environment.reason !== null) {
+  console.error(environment.reason);
+  process.exit(2);
+}
+const defaults = await readConfig({ ...process.env, NONET_CONFIG: "/dev/null" }, commands);
+const stateDir = demoStateDir(defaults, environment.kind);
+if (environment.isNew) await rm(stateDir, { recursive: true, force: true });
+const demo = demoConfigFor(environment);
+const clusters = demo.clusters.map((blueprint) => ({ ...blueprint, os: "debian12" as const }));
+const bot = await openBot(
+  await liveConfig(() => Promise.resolve({ ...defaults, ...demo, clusters, stateDir })),
+  environment.access,
+);
+void bot.listen();
+
+/** Gives a command, approves what it asks, and tells each step that is done. @throws Error with its verdict when it fails */
+async function type(text: string): Promise<Result> {
+  const told = new Set<string>();
+  const card = ({ checklist }: Card) => {
+    for (const { title, state, sentence } of checklist) {
+      if (state !== "done" || told.has(title)) continue;
+      told.add(title);
+      report(`${title}: ${sentence}`);
+    }
+  };
+  const ask = ({ question }: Card) => Promise.resolve(question?.approveWith ?? null);
+  const { result } = await submit(socketPath(stateDir), text, machineOwner, { card, ask });
+  report(`${text}: ${result.verdict}`);
+  if (!result.ok) throw new Error(`${text}: ${result.verdict}`);
+  return result;
+}
+
+/** The answer to a command, whatever it is. */
+const answerTo = (text: string): Promise<string> =>
+  type(text).then(
+    ({ verdict }) => verdict,
+    (error: unknown) => String(error),
+  );
+
+/** Repeats a command that was refused before it changed anything: emulated nodes may need longer for an answer than real ones. */
+async function repeat(text: string, times: number): Promise<Result> {
+  try {
+    return await type(text);
+  } catch (refusal) {
+    if (times === 1 || !String(refusal).includes("Nothing was changed")) throw refusal;
+    await setTimeout(10_000);
+    return repeat(text, times - 1);
+  }
+}
+
+/** Writers live on web servers, so they begin once those are rebuilt, which is when admin's turn has come. */
+async function writeAfterWebs(harness: Harness, signal: AbortSignal) {
+  while (inventoryOf(stateDir).nodes["admin1"]?.os === "debian12") {
+    if (signal.aborted) return null;
+    await setTimeout(1000);
+  }
+  return startWriters(harness, { rowsPerSecond: 20, filesPerSecond: 0 });
+}
+
+async function upgrade(harness: Harness): Promise<object> {
+  const { address, names } = harness;
+  const endPreference = await prefer(harness.stateDir, [
+    ...names("web"),
+    ...names("db"),
+    ...names("lb"),
+    ...names("nfs"),
+  ]);
+  const endPages = visit([`http://${address}${livenessPath}`], 20);
+  const endVisits = visit([`http://${address}/`, `https://${address}/`], 2);
+  const ended = new AbortController();
+  const writers = writeAfterWebs(harness, ended.signal);
+  const begun = performance.now();
+  const outcome = await repeat("/cluster upgrade demo debian13", 10).catch(
+    (error: unknown) => toFailure(error).message,
+  );
+  const seconds = Math.round((performance.now() - begun) / 1000);
+  ended.abort();
+  const started = await writers;
+  const [pages, visits, written] = [await endPages(), await endVisits(), await started?.finish()];
+  await endPreference();
+  return {
+    trial: "upgrade",
+    gaps_ms: { page: pages.longestGapMs, php: visits.longestGapMs, write: written?.longestGapMs ?? null },
+    acknowledged: written?.acknowledged ?? null,
+    lost: written?.lost ?? null,
+    duplicated: written?.duplicated ?? null,
+    failed_requests: countFailed(pages) + countFailed(visits),
+    failures: { page: pages.failures, php: visits.failures },
+    requests: pages.requests + visits.requests,
+    seconds,
+    by_nonet: typeof outcome === "string" ? null : outcome.outage && outageToJson(outcome.outage),
+    systems: [...new Set(Object.values(inventoryOf(stateDir).nodes).map(({ os }) => os))],
+    plan: await answerTo("/cluster plan demo"),
+    status: await answerTo("/cluster status demo"),
+    at: new Date().toISOString(),
+    ...(typeof outcome === "string" ? { error: outcome } : {}),
+  };
+}
+
+try {
+  await type("/cluster build demo");
+  console.log(JSON.stringify(await upgrade(await openHarness(stateDir))));
+} finally {
+  await bot.close();
+}
+report("The machines are still there. End them: npm run lab -- down");
