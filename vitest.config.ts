@@ -7,8 +7,11 @@ import { compileCache } from "./harness/compile-cache.ts";
 // Workers and all that they start inherit it.
 Object.assign(process.env, compileCache);
 
-/** Tests of `integration` and `chaos` mostly wait for servers, so more of them run at once than there are cores. */
-const sideBySide = { maxWorkers: 4, sequence: { groupOrder: 2 } };
+/**
+ * Many tests wait for servers, so more of them run at once than there are cores. Those of `npm test` wait less, and each worker has
+ * to load all modules.
+ */
+const sideBySide = { maxWorkers: process.argv.includes("quick") ? 3 : 5, sequence: { groupOrder: 1 } };
 
 const withServers = {
   ...sideBySide,
@@ -37,8 +40,7 @@ const unit = {
     expect: withServers.expect,
     // Half of the time would go into importing the same modules for each file.
     isolate: false,
-    maxWorkers: "100%",
-    sequence: { groupOrder: 1 },
+    ...sideBySide,
   },
 };
 
@@ -75,7 +77,7 @@ const lab = {
     fileParallelism: false,
     testTimeout: 1_200_000,
     hookTimeout: 1_200_000,
-    sequence: { groupOrder: 3 },
+    sequence: { groupOrder: 2 },
   },
 };
 

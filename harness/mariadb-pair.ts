@@ -21,9 +21,11 @@ export type Index = 1 | 2;
 export type Pair = Awaited<ReturnType<typeof startPair>>;
 
 /** Where a server of the pair listens. */
-export const address = (index: number): string => `127.0.77.${index}`;
+export const address = (index: number): string => `127.0.1.${index}`;
 
 const asSelf = process.getuid?.() === 0 ? ["--user=root"] : [];
+/** These servers offer none, and a client spends most of its time loading the authorities. */
+const withoutTls = "skip-ssl\n";
 const smallServer = ["--innodb-buffer-pool-size=8M", "--innodb-log-file-size=16M"];
 
 /** Copies the data folder of a new server. Installing one takes seconds, so all pairs of a run share the original. */
@@ -67,13 +69,14 @@ async function waitUntilReady(server: ChildProcess): Promise<void> {
 /**
  * Starts two real servers on loopback addresses, with the settings of nodes: read-only, and without a source or accounts. They differ
  * from nodes in where port, socket, data and the peer's account are. Pacemaker's tools read their configuration from `cibFile`.
+ * @param options further options of both servers
  */
-export async function startPair() {
+export async function startPair(options: readonly string[] = []) {
   const root = mkdtempSync(join(tmpdir(), "nonet-pair-"));
   const port = await findFreePort();
   const servers = new Map<number, ChildProcess>();
   const [peerAccess, cibFile] = [join(root, "peer.cnf"), join(root, "cib.xml")];
-  writeFileSync(peerAccess, `[client]\nuser = replication\npassword = secret-r\nport = ${port}\n`);
+  writeFileSync(peerAccess, `[client]\nuser = replication\npassword = secret-r\nport = ${port}\n${withoutTls}`);
   const data = (index: number) => join(root, `data${index}`);
 
   /** The environment of a node: its client finds its own server. */
@@ -123,12 +126,15 @@ export async function startPair() {
     const temporary = join(root, `temporary${index}`);
     const env = environment(index);
     for (const folder of [temporary, env.HOME]) mkdirSync(folder, { recursive: true });
-    writeFileSync(join(env.HOME, ".my.cnf"), `[client]\nuser = root\nport = ${port}\nsocket = ${socket}\n`);
+    writeFileSync(
+      join(env.HOME, ".my.cnf"),
+      `[client]\nuser = root\nport = ${port}\nsocket = ${socket}\n${withoutTls}`,
+    );
     writeFileSync(settings, relocate(index, mariadbConf({ index, os: "debian12" })));
     if (!existsSync(data(index))) await installData(data(index));
     const files = [`--defaults-file=${settings}`, `--datadir=${data(index)}`, `--tmpdir=${temporary}`];
     const network = [`--socket=${socket}`, `--bind-address=${address(index)}`, `--port=${port}`];
-    const words = [...files, ...network, ...smallServer, ...asSelf];
+    const words = [...files, ...network, ...smallServer, ...asSelf, ...options];
     const server = spawn("mariadbd", words, { env, stdio: ["ignore", "ignore", "pipe"] });
     servers.set(index, server);
     await waitUntilReady(server);
@@ -224,9 +230,9 @@ export async function startPair() {
   };
 }
 
-/** Starts a pair whose servers have the account with which they may replicate from each other. */
+/** Starts a pair whose servers number rows 1, 2, 3, and have the account with which they may replicate from each other. */
 export async function openPair(): Promise<Pair> {
-  const pair = await startPair();
+  const pair = await startPair(["--auto-increment-increment=1", "--auto-increment-offset=1"]);
   const account = { user: "replication", host: "127.0.0.%", password: new Secret("secret-r") };
   for (const index of [1, 2])
     pair.converge(index, desiredItem(databaseUser, { ...account, grants: ["*.*: REPLICATION SLAVE"] }));

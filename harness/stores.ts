@@ -36,7 +36,7 @@ export function onPostgres(tests: (store: StoreKind) => void): void {
   const [, store] = kinds;
   if (store === undefined) throw new TypeError("there is no PostgreSQL store");
   const why = noPostgres === undefined ? "" : `: ${noPostgres}`;
-  describe.skipIf(noPostgres !== undefined)(`PostgreSQL 15${why}`, { tags: "full" }, () => {
+  describe.skipIf(noPostgres !== undefined)(`PostgreSQL 15${why}`, { tags: "ci" }, () => {
     afterAll(stopPostgres);
     tests(store);
   });

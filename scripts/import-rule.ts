@@ -57,7 +57,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   // Only the demo knows the lab and the stand-ins.
   "packages/demo": [
     ...features,
-    ...["roles", "render", "chat", "sim", "config", "main", "cli"].map(inSource),
+    ...["roles", "render", "chat", "sim", "config", "bot", "cli"].map(inSource),
     ...["lab", "fake-slack", "fake-discord", "fake-authority"].map((name) => `packages/${name}`),
   ],
   "src/main.ts": [core, "src/config", "src/bot", "src/cli", "packages/demo"],

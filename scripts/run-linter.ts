@@ -10,13 +10,15 @@ const [program = "", ...options] = command.split(" ");
 const files = globSync(patterns, { exclude: ["**/node_modules/**"] });
 if (files.length === 0) throw new Error(`no file matches ${patterns.join(" ")}`);
 
-const results = files.map((file) => spawnSync(program, [...options, file], { encoding: "utf8" }));
+// Starting these takes longer than checking a file. The others take one file, or one program, at a time.
+const batches = ["pyflakes3", "shellcheck"].includes(program) ? [files] : files.map((file) => [file]);
+const results = batches.map((batch) => spawnSync(program, [...options, ...batch], { encoding: "utf8" }));
 if (results.some(({ error }) => error !== undefined)) {
   console.error(`${program} is not installed, so ${files.length} files are left to npm run test:full.`);
   process.exitCode = (process.env["CI"] ?? "") === "" ? 0 : 1;
 } else {
   const failed = results.filter(({ status }) => status !== 0);
   for (const { stdout, stderr } of failed) console.error(`${stdout}${stderr}`.trim());
-  console.log(`${program}: ${files.length} files, ${failed.length} with errors`);
+  console.log(`${program}: ${files.length} files, ${failed.length === 0 ? "no" : "with"} errors`);
   process.exitCode = failed.length === 0 ? 0 : 1;
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 /**
  * Each test is in the first run that has it, by its tag: none for `npm test`, `ci` for `.ci/run`, `full` for `npm run test:full`.
  */
-export const tiers = ["quick", "ci", "full"] as const;
+const tiers = ["quick", "ci", "full"] as const;
 export type Tier = (typeof tiers)[number];
 
 /** What `vitest --mode` selects. In any other mode, all tests run. */

@@ -7,8 +7,9 @@ import { openFakeSlack } from "../packages/fake-slack/src/open.ts";
 import { installFrom } from "../packages/fake-slack/src/setup.ts";
 import { createAppLink } from "../src/cli/init/slack.ts";
 import { openPty } from "../harness/terminal.ts";
-import { repository } from "../scripts/docs/page-files.ts";
 import { report } from "../harness/lab/open-lab.ts";
+
+const repository = join(import.meta.dirname, "..");
 
 /**
  * `npm run trial -- quickstart [USER…]`: types the commands of the quick start's numbered steps into a shell, as root and as an ordinary

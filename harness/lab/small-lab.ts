@@ -29,7 +29,7 @@ export async function openSmallLab(): Promise<TrialLab> {
   };
   try {
     const lab = await openTrialLab();
-    return { ...lab, close: () => lab.close().finally(remove) };
+    return { ...lab, close: () => lab.close().then(remove) };
   } catch (error) {
     await remove();
     throw error;

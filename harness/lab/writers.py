@@ -8,6 +8,7 @@ the program goes on after a restart or a power cut of its node. Once its folder 
 import itertools
 import json
 import os
+import re
 import runpy
 import signal
 import socket
@@ -22,9 +23,9 @@ rows_per_second, files_per_second = map(float, sys.argv[4:6])
 probe = runpy.run_path(f"{folder}/probe.py")
 connections = probe["Pool"](probe["site_settings"](settings))
 FAILURES: tuple[type[Exception], ...] = (OSError, probe["DatabaseError"])
-TABLE = f"nonet_writes_{socket.gethostname().replace('-', '_')}"
+TABLE = f"nonet_writes_{re.sub('[^0-9A-Za-z]', '_', socket.gethostname())}"
 FILES = f"{content}/.{TABLE}"
-REPORTS = "/run/trial-writers"
+REPORTS = os.environ.get("RUNTIME_DIRECTORY", folder)
 
 
 class Ledger:

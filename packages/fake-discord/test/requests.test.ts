@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { InteractionResponseType as Callback, InteractionType, Routes } from "discord-api-types/v10";
 import type { APIMessage } from "discord-api-types/v10";
 import { expect, test } from "vitest";

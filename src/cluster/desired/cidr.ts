@@ -10,8 +10,19 @@ export interface Cidr {
   readonly text: string;
 }
 
+/** Comparing two firewalls asks for the same few networks thousands of times. */
+const parsed = new Map<string, Cidr>();
+const maxParsed = 10_000;
+
 /** Reads `198.18.0.0/24`, `2001:db8::/64`, or an address alone. The text was checked by a schema before. */
 export function parseCidr(text: string): Cidr {
+  if (parsed.size >= maxParsed) parsed.clear();
+  const cidr = parsed.get(text) ?? parseNetwork(text);
+  parsed.set(text, cidr);
+  return cidr;
+}
+
+function parseNetwork(text: string): Cidr {
   const family = text.includes(":") ? "v6" : "v4";
   const cidr = text.includes("/") ? text : `${text}/${family === "v4" ? 32 : 128}`;
   const address = (family === "v4" ? ipaddr.IPv4 : ipaddr.IPv6).networkAddressFromCIDR(cidr);
@@ -24,8 +35,8 @@ export const normalizeAddress = (address: string): string => ipaddr.parse(addres
 
 /** Whether the address is in the network. */
 export function cidrContains(network: Cidr, address: string | Cidr): boolean {
-  const { family, address: parsed } = typeof address === "string" ? parseCidr(address) : address;
-  return family === network.family && parsed.match(network.address, network.prefix);
+  const { family, address: own } = typeof address === "string" ? parseCidr(address) : address;
+  return family === network.family && own.match(network.address, network.prefix);
 }
 
 /** Ranges of addresses that no machine on the internet has. */

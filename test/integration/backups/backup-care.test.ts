@@ -1,3 +1,4 @@
+// @module-tag ci
 import { afterAll, expect, test, vi } from "vitest";
 import { S3Storage } from "../../../src/cloud/object-storage.ts";
 import { builtStage } from "../main/cluster-harness.ts";

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, test } from "vitest";
 import { findCommand, readOptions } from "../../../src/core/command/parser.ts";
 import { openRegistry } from "../../../src/config/registry/registry.ts";

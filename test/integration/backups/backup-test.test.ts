@@ -1,3 +1,4 @@
+// @module-tag ci
 import { beforeEach, expect, test } from "vitest";
 import { backupTestSnapshot } from "../../../src/core/cluster/backup-access.ts";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";

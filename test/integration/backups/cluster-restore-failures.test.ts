@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, test } from "vitest";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";
 import { storeBackups } from "../../../harness/backed-up-cluster.ts";

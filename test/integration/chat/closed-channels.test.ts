@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, it } from "vitest";
 import { ids } from "../../../packages/fake-discord/src/sample.ts";
 import type { FakeMessage } from "../../../packages/fake-slack/src/workspace.ts";

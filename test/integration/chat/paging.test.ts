@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
 import { NotifyConfig } from "../../../src/chat/notification-routes.ts";

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { execFile } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -56,11 +57,11 @@ test("bash completes", { timeout: 30_000 }, async () => {
   expect(await run("bash", "-c", press)).toBe("prod\n");
 });
 
-test.skipIf(!existsSync("/usr/bin/fish"))("fish completes", { tags: "ci", timeout: 30_000 }, async () => {
+test.skipIf(!existsSync("/usr/bin/fish"))("fish completes", { timeout: 30_000 }, async () => {
   expect(await run("fish", "-c", `source ./fish; complete -C "nonet cluster status "`)).toBe("prod\n");
 });
 
-test.skipIf(!existsSync("/usr/bin/zsh"))("zsh completes", { tags: "ci", timeout: 60_000 }, async () => {
+test.skipIf(!existsSync("/usr/bin/zsh"))("zsh completes", { timeout: 60_000 }, async () => {
   // Its completion works only while somebody types.
   const press = String.raw`
 zmodload zsh/zpty

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { spawn } from "node:child_process";
 import { readFile, stat, writeFile } from "node:fs/promises";
 import { once } from "node:events";

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, it } from "vitest";
 import { DrillMove } from "../../../src/cluster/checks/drill-results.ts";
 import type { DatabaseState } from "../../../src/cluster/ops/facts/database.ts";

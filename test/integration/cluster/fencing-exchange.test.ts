@@ -1,3 +1,4 @@
+// @module-tag ci
 import { beforeEach, expect, it } from "vitest";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, it, onTestFinished } from "vitest";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { openHarness } from "../main/cluster-harness.ts";

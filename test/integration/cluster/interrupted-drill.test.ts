@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, it } from "vitest";
 import { builtStage } from "../main/cluster-harness.ts";
 

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { submit } from "../../../src/chat/console/client.ts";
 import { clusterTag } from "../../../src/core/cluster/cluster.ts";

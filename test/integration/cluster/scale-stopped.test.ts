@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, it } from "vitest";
 import { findDifferences } from "../../../src/core/cluster/converge.ts";
 import { unitItem } from "../../../src/cluster/ops/systemd.ts";

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, it } from "vitest";
 import { withStorageMb } from "../../../src/core/cluster/cluster.ts";
 import { builtStage, titles } from "../main/cluster-harness.ts";

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, it } from "vitest";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { builtStage, titles } from "../main/cluster-harness.ts";

@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { chromium, type Locator } from "playwright-core";

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, test, vi } from "vitest";
 import { eventOf, never, openTestEngine, testPlan, testPlaybook, workflowTable } from "../../../harness/engine.ts";
 import { onBothStores } from "../../../harness/stores.ts";

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -38,7 +39,7 @@ async function failOverAtPrompt(prompt: Pty, active: string): Promise<void> {
 
 test.skipIf(browserPath === undefined || noPty !== null)(
   "one person builds the cluster on the narrowest page, and carries a failover to its end at the prompt",
-  { tags: "ci", timeout: 240_000 },
+  { timeout: 240_000 },
   async () => {
     await using prompt = openDemo([], {});
     let url = "";

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, test } from "vitest";
 import { findCommand, readOptions } from "../../../src/core/command/parser.ts";
 import { leftOut } from "../../../src/cluster/ops/facts/left-out.ts";

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, it } from "vitest";
 import type { PairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
 import { builtRejoinStage } from "./rejoin-harness.ts";

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { expect, it } from "vitest";

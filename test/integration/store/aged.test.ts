@@ -1,3 +1,4 @@
+// @module-tag ci
 import { DatabaseSync } from "node:sqlite";
 import { join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";

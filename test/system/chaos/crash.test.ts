@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, test } from "vitest";
 import { onBothStores } from "../../../harness/stores.ts";
 import { buildOnce, buildThrough } from "./build.ts";

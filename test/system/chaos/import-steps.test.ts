@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 // Needs only Node, but starts so many bots that it takes 20 s of processor time.
 import { expect, test } from "vitest";
 import { z } from "zod";

@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";

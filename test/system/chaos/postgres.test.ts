@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { postgresServer } from "../../../harness/postgres.ts";

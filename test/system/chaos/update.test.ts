@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { execFile, execFileSync } from "node:child_process";
 import { basename, join } from "node:path";
 import { promisify } from "node:util";

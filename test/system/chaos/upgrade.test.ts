@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 // Needs only Node, but starts so many bots that it takes 20 s of processor time.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { build } from "../../../playbooks/cluster/cluster-build.ts";

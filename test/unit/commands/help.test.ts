@@ -74,8 +74,9 @@ it("leads through its topics to every command, and to a variant through the comm
   const cards = await Promise.all(topics.map((line) => helpCard("slack", commands, line.split(" ", 1)[0])));
   const listed = cards.flatMap(({ table }) => table?.rows.map(([usage]) => `${usage} `) ?? []);
   const unlisted = commands.filter(({ name }) => !listed.some((usage) => usage.startsWith(`/${name} `)));
-  const names = ["cluster grow", "freeze", "help", "runs details", "runs retry", "unfreeze"];
+  const names = ["cluster grow", "freeze", "help", "runs details", "runs retry", "unfreeze", "version"];
   expect(unlisted.map(({ name }) => name)).toEqual(names);
+  expect(topics.map((line) => line.trim())).toContain("/version");
   expect((await helpCard("slack", commands, "lock")).text).toContain("/freeze REASON…: Lock all clusters");
 });
 

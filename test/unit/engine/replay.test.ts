@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, test } from "vitest";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { trackInFlightSteps } from "../../../src/engine/runs/in-flight-steps.ts";

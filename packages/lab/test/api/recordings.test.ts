@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { beforeAll, describe, expect, test } from "vitest";
 import { hasOutsideData } from "../../../../harness/outside-data.ts";
 import { startBench } from "./harness.ts";

@@ -88,6 +88,8 @@ describe.runIf(hasDatabasePrograms)("restore points of databases", { timeout: 60
     write(1, "e");
     copyAnew(2);
     await isReplicating(2);
+    // A log that ends within a second of the copy has nothing to add to it.
+    pair.nextSecond();
     await run(2, "store_logs.py");
     expect(note(2, "logs")?.problem).toContain("begins after the last copy");
     await run(1, "store_logs.py");

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, it } from "vitest";
 import { identifyDelay, recentIdentifies } from "../../../../src/chat/discord/session-limits.ts";
 import { Secret } from "../../../../src/core/util/secret.ts";

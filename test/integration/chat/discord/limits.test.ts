@@ -1,3 +1,4 @@
+// @module-tag ci
 import { clusters } from "../../../../harness/sample-pictures.ts";
 import { createRequire } from "node:module";
 import { expect, it, onTestFinished } from "vitest";

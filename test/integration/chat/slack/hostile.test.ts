@@ -1,3 +1,4 @@
+// @module-tag ci
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { slackMessage, type SlackMessage } from "../../../../src/chat/slack/card.ts";
@@ -20,7 +21,7 @@ it("renders any card within Slack's limits, without markup or mentions", () => {
   fc.assert(fc.property(hostileCard, pictureId, expectValid), { numRuns: 1000 * rounds });
 });
 
-it("renders cards of any size", { tags: "ci", timeout: 300_000 }, () => {
+it("renders cards of any size", { tags: "full", timeout: 300_000 }, () => {
   for (const card of hugeCards()) {
     expectValid(card, undefined);
     const modal = resultModal(card, now);

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { once } from "node:events";
 import { expect, it } from "vitest";
 import { WebSocket } from "ws";

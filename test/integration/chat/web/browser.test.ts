@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { AxeBuilder } from "@axe-core/playwright";
 import fc from "fast-check";
 import type { Page } from "playwright-core";

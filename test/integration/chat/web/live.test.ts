@@ -1,3 +1,4 @@
+// @module-tag ci
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { consoleCaller } from "../../../../src/core/command/caller.ts";
 import type { ActionResult, RunSummary, PageState } from "../../../../src/core/command/web-protocol.ts";

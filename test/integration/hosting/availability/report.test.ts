@@ -1,3 +1,4 @@
+// @module-tag ci
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { DemoEnvironment } from "../../../../packages/demo/src/environment.ts";
 import type { AvailabilityReport } from "../../../../src/features/hosting/availability/report.ts";

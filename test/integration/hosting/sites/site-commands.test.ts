@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, test } from "vitest";
 import { Blueprint } from "../../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../../src/core/util/errors.ts";

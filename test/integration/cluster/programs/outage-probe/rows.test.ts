@@ -129,13 +129,14 @@ describe.runIf(here)("a real server, with the account of the site", () => {
     expect(all.rows?.acknowledged).toBeGreaterThanOrEqual(5);
   });
 
-  test("writers of a benchmark remember over a power cut what was acknowledged", async () => {
-    const program = join(import.meta.dirname, "../../../../../bench/load.py");
-    const measuring = join(root, "measure_outage.py");
-    writeFileSync(measuring, readNodeProgram("cluster/programs/probes/measure_outage.py"));
-    const result = join(root, "load");
-    const start = () => spawn("/usr/bin/python3", ["-I", program, result, measuring, settings, "2"]);
-    const table = `nonet_load_${hostname().replaceAll(/[^0-9A-Za-z]/g, "_")}`;
+  test("the writers of trials remember over a power cut what was acknowledged", async () => {
+    const program = join(import.meta.dirname, "../../../../../harness/lab/writers.py");
+    const [folder, reports] = [mkdtempSync(join(root, "writers-")), mkdtempSync(join(root, "reports-"))];
+    writeFileSync(join(folder, "probe.py"), readNodeProgram("cluster/programs/probes/measure_outage.py"));
+    const env = { RUNTIME_DIRECTORY: reports };
+    const start = () => spawn("/usr/bin/python3", ["-I", program, folder, settings, "/nowhere", "20", "0"], { env });
+    const readReport = (name: string) => JSON.parse(readFileSync(join(reports, name), "utf8"));
+    const table = `nonet_writes_${hostname().replaceAll(/\W/g, "_")}`;
     const first = start();
     const before = await rows(table, 10);
     first.kill("SIGKILL");
@@ -143,12 +144,14 @@ describe.runIf(here)("a real server, with the account of the site", () => {
     sql(`DELETE FROM site.${table} ORDER BY id LIMIT 1`);
     const second = start();
     await rows(table, before + 10);
-    second.kill("SIGTERM");
+    expect(readReport("progress").rows.gap).toBeGreaterThan(0);
+    second.kill("SIGUSR1");
+    await expect.poll(() => readReport("count").rows).toMatchObject({ lost: 1, duplicated: 0 });
+    expect(readReport("count").rows.acknowledged).toBeGreaterThanOrEqual(before + 8);
+    second.kill("SIGKILL");
     await once(second, "exit");
-    const [acknowledged, lost, duplicated, longestGapMs] = readFileSync(result, "utf8").split(" ").map(Number);
-    expect(acknowledged).toBeGreaterThanOrEqual(before + 8);
-    expect([lost, duplicated]).toEqual([1, 0]);
-    expect(longestGapMs).toBeGreaterThan(0);
+    writeFileSync(join(folder, "done"), "");
+    await once(start(), "exit");
     expect(sql("SHOW TABLES IN site")).toBe("nonet_status");
   });
 

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { describe, expect, test } from "vitest";
 import { backupCareSnapshot } from "../../../../../src/core/cluster/backup-access.ts";
 import { settledBackupsSnapshot } from "../../../../../src/features/backups/cleaning-record.ts";
