@@ -58,7 +58,7 @@ function* bringIn(folder: string, pair: Pair, megabytes: number) {
   const env = {
     ...process.env,
     HOME: home,
-    DB_HOST: "127.0.77.1",
+    DB_HOST: "127.0.1.1",
     DB_DATABASE: "site_shop",
     DB_USERNAME: "site_shop",
     DB_PASSWORD: "secret",

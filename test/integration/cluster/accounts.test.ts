@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { expect, test } from "vitest";
 import { playSeed } from "../../../harness/accounts/play-seed.ts";
 

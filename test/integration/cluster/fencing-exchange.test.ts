@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { beforeEach, expect, it } from "vitest";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";

@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { expect, it } from "vitest";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { builtStage, titles } from "../main/cluster-harness.ts";

@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 // Needs only Node, but its hundreds of plans take 30 s of processor time.
 import { describe, expect, it } from "vitest";
 import { checkConsistency, checkObservedDisks } from "../../../src/cluster/checks/alerts/consistency.ts";

@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 // Needs only Node, but its simulated nights take 35 s of processor time.
 import { describe } from "vitest";
 

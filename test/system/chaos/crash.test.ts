@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { expect, test } from "vitest";
 import { onBothStores } from "../../../harness/stores.ts";
 import { buildOnce, buildThrough } from "./build.ts";

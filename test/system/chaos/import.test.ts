@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { discordMessage, type DiscordMessage } from "../../../../src/chat/discord/card.ts";

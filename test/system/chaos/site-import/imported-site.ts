@@ -56,7 +56,7 @@ async function openAddress(port: number) {
   let active = 1;
   const open = new Set<Socket>();
   const server = createServer((client) => {
-    const database = connect(port, `127.0.77.${active}`);
+    const database = connect(port, `127.0.1.${active}`);
     for (const [from, to] of [
       [client, database],
       [database, client],
@@ -66,7 +66,7 @@ async function openAddress(port: number) {
       from.pipe(to);
     }
   });
-  await once(server.listen(port, "127.0.77.3"), "listening");
+  await once(server.listen(port, "127.0.1.3"), "listening");
   return {
     lead: (to: number) => (active = to),
     async close() {
@@ -96,7 +96,7 @@ export async function openImportedSite(): Promise<ImportedSite> {
     GRANT ALL ON \`site\\_blog\\_%\`.* TO site_blog@'%'; CREATE DATABASE site_blog; CREATE TABLE site_blog.old (id int PRIMARY KEY);
     INSERT INTO site_blog.old VALUES (1)`,
   );
-  const web = openWebMachine("blog", { host: "127.0.77.3", port });
+  const web = openWebMachine("blog", { host: "127.0.1.3", port });
   const services = {
     clock: { now: Date.now, sleep: (milliseconds: number) => delay(Math.min(milliseconds, 200)) },
     vault: { archiveAddresses: { reveal: (_: string, source: string) => Promise.resolve(source) } },

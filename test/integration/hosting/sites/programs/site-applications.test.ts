@@ -18,7 +18,7 @@ const applications = join(import.meta.dirname, "applications");
 const canRun = process.getuid?.() === 0 && ["git", "composer", "nginx", "php-fpm8.2", "mariadbd"].every(present);
 const host = "shop.example.org";
 const variables = [
-  ...["DB_HOST=127.0.77.1", "DB_DATABASE=site_shop", "DB_USERNAME=site_shop", "DB_PASSWORD=secret-s"],
+  ...["DB_HOST=127.0.1.1", "DB_DATABASE=site_shop", "DB_USERNAME=site_shop", "DB_PASSWORD=secret-s"],
   "SITE_SECRET=secret-k",
 ];
 const well = { code: 0, said: "" };

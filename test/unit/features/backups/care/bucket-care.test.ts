@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { describe, expect, test } from "vitest";
 import { dayMs, deleteAll, openBuckets } from "./locked-buckets.ts";
 import { testContext } from "../../../cloud/cloud.ts";

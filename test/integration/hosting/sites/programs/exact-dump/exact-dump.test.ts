@@ -23,7 +23,7 @@ import { cases } from "./cases.ts";
 
 const source = "site_shop_source";
 const equal = "Definitions and checksums of all rows were compared with the source and are equal.";
-const client = ["--host=127.0.77.1", "--user=site_shop", "--default-character-set=utf8mb4", "--batch", "-N"];
+const client = ["--host=127.0.1.1", "--user=site_shop", "--default-character-set=utf8mb4", "--batch", "-N"];
 const asSite = () => ({ ...siteEnvironment(), HOME: homeOfClient(), DB_DATABASE: source, MYSQL_PWD: "secret-s" });
 const askAsRoot = (sql: string) => databases().sql(1, sql);
 

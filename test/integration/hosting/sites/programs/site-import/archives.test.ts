@@ -114,7 +114,7 @@ describe.runIf(["php", "mariadbd", "python3"].every(present))("an existing site"
       const file = join(target, folder, "sites/default/settings.php");
       const settings = execFileSync("php", ["-r", show, file], { env: siteEnvironment(), encoding: "utf8" });
       expect(JSON.parse(settings)).toEqual({
-        ...{ host: "127.0.77.1", database: siteEnvironment().DB_DATABASE, username: "site_shop" },
+        ...{ host: "127.0.1.1", database: siteEnvironment().DB_DATABASE, username: "site_shop" },
         ...{ password: "secret-s", driver: "mysql" },
       });
       expect(readFileSync(file, "utf8")).toContain("getenv(");

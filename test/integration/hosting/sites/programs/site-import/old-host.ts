@@ -45,7 +45,7 @@ let [served, versions] = ["site_shop", 0];
 /** What the programs of a site know. */
 export const siteEnvironment = () => ({
   ...process.env,
-  ...{ DB_HOST: "127.0.77.1", DB_DATABASE: served, DB_USERNAME: "site_shop", DB_PASSWORD: "secret-s" },
+  ...{ DB_HOST: "127.0.1.1", DB_DATABASE: served, DB_USERNAME: "site_shop", DB_PASSWORD: "secret-s" },
   SITE_SECRET: "secret-k",
 });
 

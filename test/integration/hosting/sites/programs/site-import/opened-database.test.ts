@@ -220,7 +220,7 @@ describe.runIf(present("php") && present("mariadbd"))("an imported site", { time
     ],
     [
       "the former database of this site",
-      { ...library, "config.ini": "host = 127.0.77.1\nuser = site_shop\npass = secret-s\nname = site_shop\n" },
+      { ...library, "config.ini": "host = 127.0.1.1\nuser = site_shop\npass = secret-s\nname = site_shop\n" },
       "but site_shop, the database of another version of this site (named in config.ini, line 4)",
     ],
     [

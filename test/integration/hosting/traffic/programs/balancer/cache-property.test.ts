@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { readFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import fc from "fast-check";
