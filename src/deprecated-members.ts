@@ -150,6 +150,7 @@ export function converge(
 export function acceptOldMembers<P extends Playbook>(playbook: P): P {
   return {
     ...playbook,
+    isExtension: true,
     ...(playbook.plan && {
       plan: (context: PlanContext, input: object) => playbook.plan?.(withOldContext(context), input),
     }),

@@ -1,3 +1,5 @@
+import { savedFiles } from "../../src/cluster/ops/saved-files.ts";
+import { checkedFiles } from "../../src/cluster/ops/checked-files.ts";
 import { totalmem } from "node:os";
 import type { DesiredItem, Operation } from "../../src/core/cluster/operation.ts";
 import { reveal, type MaybeSecret } from "../../src/core/util/secret.ts";
@@ -209,6 +211,7 @@ export const kinds: ReadonlyMap<Operation<object>, Kind> = new Map<Operation<obj
   ...leaves("is kept on the storage", createdFolder, ownedLinks, folderInView),
   ...leaves("copies a database again", seededData, oldData, gtidPosition, ownWrites, upgradedTables, keptCopies),
   ...leaves("exchanges keys", hostKey),
+  ...leaves("guards the change of a node that serves", checkedFiles, savedFiles),
   ...leaves("belongs to backups", backupRepository, startedBackup, stoppedBackup, backupDeletion, removedCopy),
   ...leaves("belongs to backups", restoredDatabases, loadedDatabases, restoredFiles, restoredStorage),
 ]);

@@ -1,3 +1,4 @@
+import { loadVersion, checkOut } from "../update/old-version.ts";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -48,6 +49,8 @@ interface Options {
   readonly wrap?: (access: NodeAccess) => NodeAccess;
   /** Leaves a cluster that exists as it is, without `/cluster build`. */
   readonly keepsCluster?: boolean;
+  /** The commit whose bot runs. Two versions cannot share a process, because Linode's library has one client for all. */
+  readonly release?: string | undefined;
 }
 
 /** Says on the error output what happens, and when. */
@@ -65,6 +68,7 @@ export async function openTrialLab({
   settings,
   wrap = (access) => access,
   keepsCluster = false,
+  release,
 }: Options = {}) {
   const environment = await openDemoEnvironment(false, report);
   if (environment.reason !== null) {
@@ -78,13 +82,22 @@ export async function openTrialLab({
   const demoDir = demoStateDir(defaults, environment.kind);
   if (environment.isNew) await rm(demoDir, { recursive: true, force: true });
   const demo = demoConfigFor(environment);
-  const clusters = demo.clusters.map((cluster) =>
-    Blueprint.parse({ ...cluster, ...keys, sites, certificates: { directory: authority.directory } }),
-  );
-  const config = { ...defaults, ...demo, clusters, stateDir: demoDir, ...settings };
+  const describeClusters = (edits: object) =>
+    demo.clusters.map((cluster) =>
+      Blueprint.parse({ ...cluster, ...keys, sites, certificates: { directory: authority.directory }, ...edits }),
+    );
+  let config = { ...defaults, ...demo, clusters: describeClusters({}), stateDir: demoDir, ...settings };
   if (zones.length > 0) await serveZones(environment, authority, zones);
-  const open = async () => openBot(await liveConfig(() => Promise.resolve(config)), wrap(environment.access));
+  if (release !== undefined) checkOut(release, join(folder, "release"));
+  const version = release === undefined ? { openBot, liveConfig } : await loadVersion(join(folder, "release"));
+  const open = async () => version.openBot(await version.liveConfig(() => Promise.resolve(config)), wrap(environment.access));
   let bot = await open();
+  const restart = async (meanwhile = () => Promise.resolve()) => {
+    await bot.close();
+    await meanwhile();
+    bot = await open();
+    void bot.listen();
+  };
 
   /** Gives a command and approves what it asks. */
   const type = async (text: string): Promise<Typed> => {
@@ -97,7 +110,7 @@ export async function openTrialLab({
     }: Result = await submit(socketPath(demoDir), text, machineOwner, {
       card: () => undefined,
       ask: ({ question, verdict: summary }) => {
-        plan = `${summary} ${question?.text ?? ""}`;
+        plan = [`${summary} ${question?.text ?? ""}`, ...(question?.changes ?? [])].join("\n");
         approvedAt = performance.now();
         return Promise.resolve(question?.approveWith ?? null);
       },
@@ -134,11 +147,11 @@ export async function openTrialLab({
     operator: environment.operator,
     isNew: environment.isNew,
     /** Ends the bot in the middle of whatever it does, and starts it again; others may have its store in between. */
-    restart: async (meanwhile = () => Promise.resolve()) => {
-      await bot.close();
-      await meanwhile();
-      bot = await open();
-      void bot.listen();
+    restart,
+    /** Starts it again with these keys of the cluster in nonet.yaml, instead of those of the last edit. */
+    edit: (edits: object) => {
+      config = { ...config, clusters: describeClusters(edits) };
+      return restart();
     },
     close: async () => {
       await bot.close();

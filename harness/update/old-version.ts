@@ -19,6 +19,8 @@ export type Version = typeof bot & typeof config & typeof demo & typeof registry
 const shared = {
   "src/core/secret.ts": "src/core/util/secret.ts",
   "src/core/errors.ts": "src/core/util/errors.ts",
+  "src/core/util/secret.ts": "src/core/util/secret.ts",
+  "src/core/util/errors.ts": "src/core/util/errors.ts",
 };
 
 /** The modules of a `Version`, each with the places that it has had, today's first. */
@@ -46,7 +48,7 @@ export function checkOut(commit: string, folder: string): void {
   const files = execFileSync("git", ["archive", commit], { cwd: repository, maxBuffer: 1e9 });
   execFileSync("tar", ["-x"], { cwd: folder, input: files });
   symlinkSync(join(repository, "node_modules"), join(folder, "node_modules"));
-  for (const [released, today] of Object.entries(shared)) {
+  for (const [released, today] of Object.entries(shared).filter(([path]) => existsSync(join(folder, path)))) {
     rmSync(join(folder, released));
     symlinkSync(join(repository, today), join(folder, released));
   }

@@ -1,3 +1,4 @@
+import { asProcedure } from "../../src/core/cluster/converge.ts";
 import type { IdleBackups } from "../../src/core/cluster/backup-access.ts";
 import { storageBillingHint } from "../../src/core/cluster/object-storage.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
@@ -38,7 +39,7 @@ export const backupDisable = playbook({
     const cluster = await loadCluster(run.services, name);
     await revokeKeys(run, name);
     await run.parallel(backupNodes(cluster), (node) =>
-      convergeStep(run, cluster, node, nodeStep(node, "stop backups", "Stop backups"), stoppedBackupStages(node)),
+      convergeStep(run, cluster, node, nodeStep(node, "stop backups", "Stop backups"), asProcedure(stoppedBackupStages(node))),
     );
 
     const idle = await run.services.vault.backups.readIdle(name);

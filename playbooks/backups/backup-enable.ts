@@ -24,6 +24,7 @@ export const backupEnable = playbook({
       .meta({ examples: ["compliance"] }),
   }),
   risk: "reversible",
+  impact: "No service restarts. The first backups load the databases and the storage.",
 
   async plan(context, { cluster: name, ...choice }) {
     const { blueprint, nodes } = await loadCluster(context.services, name);

@@ -12,6 +12,7 @@ export const backupUndelete = playbook({
   access: "admin",
   input: clusterInput,
   risk: "reversible",
+  impact: "None; no node changes.",
 
   async plan(context, { cluster }) {
     const since = await findFirstDeletion(context, cluster);

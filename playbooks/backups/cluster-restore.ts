@@ -23,7 +23,7 @@ import { restoreData } from "./steps/restore-data.ts";
 import { pauseFailedSites, type PausedSites } from "./steps/pause-failed-sites.ts";
 import { readRestoreReport, type SiteReport } from "./steps/restore-report.ts";
 import { joinLines, joinSentences } from "../steps/join-text.ts";
-import { checkDomains } from "../sites/steps/set-up-site.ts";
+import { checkDomains } from "../sites/steps/check-domains.ts";
 import { stepsOfNode } from "../node/steps/steps-of-node.ts";
 import { beginBackups } from "./steps/switch-on-backups.ts";
 import { verifyCluster } from "../cluster/steps/verify.ts";
@@ -61,11 +61,12 @@ export const clusterRestore = playbook({
     const cluster = await loadCluster(services, name);
 
     let { until } = restoring;
-    await configure(run, cluster, async () => {
+    const fill = async () => {
       if (until !== null) return;
       until = (await restoreData(run, cluster, restoring)).until;
       await saveProgress(run, name, until);
-    });
+    };
+    await configure(run, cluster, { fill });
 
     const nodes = {
       databases: nodesWith(cluster, "db"),
@@ -112,6 +113,7 @@ function beginRestore(run: Run, { cluster: name, region, time }: Input): Promise
     await vault.backups.save(name, { ...access, restoring, formerAddress });
 
     if (region !== undefined) await clusters.setRegion(name, region);
+    await clusters.markApplied(await loadBlueprint(run, name));
     // The empty placement groups of the old machines would stay in their region.
     for (const role of pairRoles) await cloud.deletePlacementGroup(`${name}-${role}`, context);
     // Machines with these names are new ones from now on.

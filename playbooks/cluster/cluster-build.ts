@@ -4,7 +4,8 @@ import { inspectAfter, inspectBefore } from "../inspect/steps/compare-inspection
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { joinLines } from "../steps/join-text.ts";
 import { checkAvailability } from "../steps/machines/availability.ts";
-import { loadCluster } from "../steps/load-cluster.ts";
+import { nameSome } from "../steps/rollout/plan-rollout.ts";
+import { loadNodes } from "../steps/load-cluster.ts";
 import { configure } from "./steps/configure.ts";
 import { createMachines } from "../steps/machines/create.ts";
 import { withOutageMeasurementPerNode } from "../node/steps/measure-outage.ts";
@@ -20,7 +21,7 @@ export const build = playbook({
   command: "cluster build",
   summary: "Build a cluster, or bring it back to its blueprint, and check it from outside",
   access: "operator",
-  version: 5,
+  version: 6,
   input: clusterInput,
   risk: "reversible",
   plan: (context, input) => planBuild(context, input.cluster),
@@ -30,13 +31,14 @@ export const build = playbook({
     const blueprint = await run.step(step, async (context) => {
       const value = await takeOverPlans(context, input.cluster);
       await checkAvailability(context, value);
+      await run.services.clusters.markApplied(value);
       return { sentence: "Regions and plans are available.", value };
     });
     const before = await inspectBefore(run, blueprint);
     const started = await createMachines(run, blueprint);
-    const cluster = await loadCluster(run.services, input.cluster);
-    const { checked, changed: configured } = await configure(run, cluster);
+    const cluster = await loadNodes(run.services, blueprint);
     return withOutageMeasurementPerNode(run, cluster, async (measure) => {
+      const { checked, changed: configured, left } = await configure(run, cluster, { measure });
       const resized = await resizeNodes(run, cluster, measure);
       const changed = started + configured + resized.changes;
       const backups = await switchOnConfiguredBackups(run, cluster);
@@ -44,15 +46,19 @@ export const build = playbook({
       const after = await inspectAfter(run, cluster, before);
       const built = `${input.cluster} runs on ${pluralize(cluster.nodes.length, "node")}; all checks passed.`;
       const address = `Public address: ${cluster.floating.lb.address}.`;
+      const again = `/cluster build ${input.cluster}`;
+      const rest =
+        left.length > 0 &&
+        `Not applied, because the plan did not have it or a pair lacked a node: ${nameSome(left)}. Run ${again} again.`;
       return {
         ok: verification.ok,
-        ...(verification.ok && { brief: { verdict: `${built}${changed === 0 ? " No changes." : ""} ${address}` } }),
+        ...(verification.ok && { brief: { verdict: `${built}${changed + left.length === 0 ? " No changes." : ""} ${address}` } }),
         verdict: verification.ok
           ? `${built} ${changed === 0 ? "No changes" : pluralize(changed, "change")} (${pluralize(checked, "check")}). ${address}`
           : `${input.cluster} is built, but these checks failed: ${verification.failed.join(" ")}`,
         ...after,
-        text: joinLines(backups, after.text),
-        next: verification.next,
+        text: joinLines(rest, backups, after.text),
+        next: [...verification.next, ...(rest ? [{ command: again, label: "Build again" }] : [])],
         data: { checked, changed, nodes: cluster.nodes.length, proof: verification.results },
       };
     });

@@ -15,6 +15,7 @@ export const clusterGrow = playbook({
   command: "cluster grow",
   summary: "Add a temporary web server, which is deleted when the load has dropped",
   access: "operator",
+  version: 2,
   input: z.object({
     cluster: ClusterName,
     count: z.coerce

@@ -3,6 +3,10 @@ import { playbook } from "../../src/core/run/playbook.ts";
 import { pluralize } from "../../src/core/util/format.ts";
 import { build } from "./cluster-build.ts";
 import { planBuild } from "./steps/plan-build.ts";
+import { formatPlanDiff } from "../../src/core/cards/plan-lines.ts";
+import { summarizePlan } from "../../src/core/cards/plan-summary.ts";
+import { joinLines } from "../steps/join-text.ts";
+import { splitIntoLines } from "./steps/plan-changes.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 
 /** Shows what a build would change; changes nothing. */
@@ -22,12 +26,14 @@ export const plan = playbook({
     });
     const table = { columns: ["node", "item", "current", "planned"], rows: toRows(plan) };
     const data = { creates: plan.creates.length, changes: plan.changes.length };
-    if (isEmptyPlan(plan)) return { ok: true, verdict: formatVerdict(plan), table, data };
+    // Scripts read the table; people get what the card of a build shows.
+    const verdict = formatVerdict(plan);
+    const result = { ok: true, verdict, brief: { verdict }, table, data } as const;
+    if (isEmptyPlan(plan)) return result;
     return {
-      ok: true,
-      verdict: formatVerdict(plan),
-      table,
-      data,
+      ...result,
+      text: joinLines(`Impact: ${plan.impact}`, ...summarizePlan(plan).lines),
+      diff: formatPlanDiff(plan),
       next: [{ command: `/cluster build ${name}`, label: "Build" }],
     };
   },
@@ -42,7 +48,7 @@ function toRows({ creates, changes }: Plan): string[][] {
       `${type} in ${region}, ${monthlyUsd === null ? "price unknown" : `$${monthlyUsd.toFixed(2)} a month`}`,
     ]),
     ...changes.flatMap(({ node, operation, key, changes: fields }) =>
-      fields.map(({ field, have, want }) => [node, `${operation} ${key} ${field}`, have ?? "none", want]),
+      fields.flatMap(splitIntoLines).map(({ field, have, want }) => [node, `${operation} ${key} ${field}`, have ?? "none", want]),
     ),
   ];
 }

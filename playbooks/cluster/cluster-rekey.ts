@@ -6,9 +6,11 @@ import { isFine, summarizeFindings } from "../../src/cluster/checks/finding.ts";
 import { clusterConsistency } from "../../src/cluster/checks/consistency/rows.ts";
 import { observePatiently } from "../../src/cluster/checks/collect/observe-cluster.ts";
 import { changeCluster } from "../node/steps/change-cluster.ts";
-import { describeRekey, exchangeSecrets, plannedSecrets } from "../node/steps/exchange-secrets.ts";
+import { describeRekey, exchangeSecrets, planExchange } from "../node/steps/exchange-secrets.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
-import { loadCluster } from "../steps/load-cluster.ts";
+import { loadAppliedCluster } from "../steps/load-cluster.ts";
+import { joinSentences } from "../steps/join-text.ts";
+import { describePendingEdits } from "../steps/rollout/pending-edits.ts";
 import { rotateBackupKeys } from "../backups/steps/rotate-backup-keys.ts";
 
 /** Makes everything secret that was generated for a cluster anew, node by node, while it serves. */
@@ -16,13 +18,13 @@ export const clusterRekey = playbook({
   name: "cluster rekey",
   summary: "Rotate all keys and passwords of a cluster, for instance after a break-in",
   access: "operator",
-  version: 2,
+  version: 3,
   input: clusterInput,
   risk: "outage",
-  plan: async (context, { cluster }) => planRekey(context, await loadCluster(context.services, cluster)),
+  plan: async (context, { cluster }) => planRekey(context, await loadAppliedCluster(context.services, cluster)),
 
   async run(run, { cluster: name }) {
-    const cluster = await loadCluster(run.services, name);
+    const cluster = await loadAppliedCluster(run.services, name);
     return changeCluster(run, cluster, async (measure) => {
       await measure(undefined, () => exchangeSecrets(run, cluster));
       await rotateBackupKeys(run, cluster);
@@ -45,9 +47,10 @@ async function planRekey(context: PlanContext, cluster: Cluster): Promise<PlanDe
     });
   }
   const made = `Rotates all generated keys and passwords of ${name}, node by node, while it keeps serving.`;
+  const { changes, impact } = await planExchange(context, cluster);
   return {
-    summary: `${made} ${describeRekey(cluster)}`,
-    impact: "No outage expected. The old keys and passwords stop working, and so do root keys that were added by hand.",
-    changes: plannedSecrets(cluster),
+    summary: joinSentences(made, describeRekey(cluster), await describePendingEdits(context.services, cluster)),
+    impact: `${impact} The old keys and passwords stop working, and so do root keys that were added by hand.`,
+    changes,
   };
 }

@@ -14,7 +14,7 @@ export const scale = playbook({
   command: "cluster scale",
   summary: "Change the number of web servers, the Linode plan of a role, or the storage",
   access: "operator",
-  version: 2,
+  version: 3,
   input: z
     .object({
       cluster: ClusterName,

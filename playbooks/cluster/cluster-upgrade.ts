@@ -27,7 +27,7 @@ export const clusterUpgrade = playbook({
   name: "cluster upgrade",
   summary: "Install pending updates, one node at a time",
   access: "operator",
-  version: 2,
+  version: 3,
   input: clusterInput.extend({
     os: z
       .enum(operatingSystems)

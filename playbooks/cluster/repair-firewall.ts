@@ -9,7 +9,7 @@ import { joinWithAnd } from "../../src/core/util/format.ts";
 import { firewallStage } from "../../src/cluster/desired/base.ts";
 import { toStepOutcome } from "../steps/converge-step.ts";
 import { joinSentences } from "../steps/join-text.ts";
-import { loadCluster } from "../steps/load-cluster.ts";
+import { loadAppliedCluster } from "../steps/load-cluster.ts";
 import { inspectAfter, inspectBefore } from "../inspect/steps/compare-inspections.ts";
 import { splitIntoLines } from "./steps/plan-changes.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
@@ -26,16 +26,16 @@ export const repairFirewall = playbook({
   risk: "reversible",
 
   async plan(context, { cluster: name }) {
-    const { changes, nodes, failures } = await findChanges(context, await loadCluster(context.services, name));
+    const { changes, nodes, failures } = await findChanges(context, await loadAppliedCluster(context.services, name));
     const summary = joinSentences(
       changes.length === 0 ? asDeclared : `Restores the declared firewall rules on ${joinWithAnd(nodes)}.`,
       failures.length > 0 && `Skipped, because their rules could not be read: ${failures.join(" ")}`,
     );
-    return { summary, impact: "No outage expected. A node reverts the rules if they lock Nonet out.", changes };
+    return { summary, impact: "Connections that the declared rules do not allow are blocked. A node reverts the rules if they lock Nonet out.", changes };
   },
 
   async run(run, { cluster: name }) {
-    const cluster = await loadCluster(run.services, name);
+    const cluster = await loadAppliedCluster(run.services, name);
     const before = await inspectBefore(run, cluster.blueprint);
     const step = { name: "find", title: "Find changed firewalls", value: z.array(z.string()) };
     const due = await run.step(step, async (context) => {

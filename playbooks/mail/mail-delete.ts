@@ -17,6 +17,7 @@ export const mailDelete = playbook({
     until: MailUntil,
   }),
   risk: "reversible",
+  impact: "These mails are not delivered.",
   plan: (context, move) =>
     planMailMove(context, move, "deleted", (mails) => `Deletes ${mails}. They can still be sent for seven days.`),
   async run(run, move) {

@@ -16,6 +16,7 @@ export const mailSend = playbook({
     until: MailUntil,
   }),
   risk: "reversible",
+  impact: "Mails that are sent cannot be called back.",
   plan: (context, move) =>
     planMailMove(context, move, "waiting", (mails) => `Sends ${mails}. A mail that was sent cannot be taken back.`),
   async run(run, move) {

@@ -34,6 +34,7 @@ export const mailTest = playbook({
   access: "operator",
   input,
   risk: "reversible",
+  impact: "None for visitors.",
   async plan(context, options) {
     const { site } = await loadSender(context.services, options);
     const { writable } = await checkRecords(context, options);

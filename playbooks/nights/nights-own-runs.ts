@@ -1,4 +1,8 @@
 import { scaleWebs } from "../cluster/steps/scale-webs.ts";
+import { planScaling } from "../cluster/steps/plan-scale.ts";
+import { adoptOwnPlan } from "../steps/rollout/own-plan.ts";
+import { nameSome } from "../steps/rollout/plan-rollout.ts";
+import { OpsError } from "../../src/core/util/errors.ts";
 import { addServerForLoad } from "./steps/add-server.ts";
 import { returnToService } from "../node/steps/return-to-service.ts";
 import { joinSentences } from "../steps/join-text.ts";
@@ -34,15 +38,30 @@ export const nightsRejoin = defineUnattendedPlaybook("rejoin", async (run, name,
 });
 
 export const nightsGrow = defineUnattendedPlaybook("grow", async (run, name, web) => {
+  await adoptScalingPlan(run, name, parseWebIndex(web));
   const result = await addServerForLoad(run, name, parseWebIndex(web));
   // Nobody has seen a plan, so the verdict carries the price into the morning report.
   const price = await describePrice(run, name, web);
   return { ...result, verdict: joinSentences(endSentence(result.verdict), price) };
 });
 
-export const nightsShrink = defineUnattendedPlaybook("shrink", (run, name, web) =>
-  scaleWebs(run, name, parseWebIndex(web) - 1),
-);
+export const nightsShrink = defineUnattendedPlaybook("shrink", async (run, name, web) => {
+  await adoptScalingPlan(run, name, parseWebIndex(web) - 1);
+  return scaleWebs(run, name, parseWebIndex(web) - 1);
+});
+
+/** Limits the run to the scaling that people have allowed. */
+const adoptScalingPlan = (run: Run, name: string, count: number): Promise<void> =>
+  adoptOwnPlan(run, async (context) => {
+    const { plan, entangled } = await planScaling(context, name, count);
+    if (entangled.length === 0) return plan;
+    throw new OpsError({
+      code: "not_in_plan",
+      message: `It would also apply changes in ${nameSome(entangled)} that nobody has approved.`,
+      state: "Nothing was changed.",
+      hint: `/cluster build ${name} shows and applies them.`,
+    });
+  });
 
 /** A playbook that no command starts. Its first step proves everything again, and ends the run if it cannot. */
 function defineUnattendedPlaybook(
@@ -51,6 +70,7 @@ function defineUnattendedPlaybook(
 ) {
   return playbook({
     name: `nights ${task}`,
+    version: task === "rejoin" ? 1 : 2,
     input: TaskInput,
     risk: "reversible",
     async run(run, input) {
@@ -100,6 +120,7 @@ function rejectQuestions(run: Run): Run {
     id: run.id,
     actor: run.actor,
     services: run.services,
+    coverage: run.coverage,
     step: (step, work) => run.step(step, work),
     parallel: (items, work) => run.parallel(items, work),
     ask: () => Promise.resolve("rejected"),

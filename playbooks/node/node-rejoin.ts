@@ -38,6 +38,7 @@ export const nodeRejoin = playbook({
   version: 2,
   input: clusterInput.extend({ node: NodeName }),
   risk: "reversible",
+  impact: "The active nodes keep serving.",
 
   async plan(context, input) {
     const { cluster, node } = await loadNode(context.services, input);

@@ -2,16 +2,20 @@ import { z } from "zod";
 import { type Cluster, type Node, peerOf } from "../../src/core/cluster/cluster.ts";
 import type { PlanDetails } from "../../src/core/run/plan.ts";
 import { playbook, type PlanContext } from "../../src/core/run/playbook.ts";
-import { loadCluster, findNode } from "../steps/load-cluster.ts";
+import { loadAppliedCluster, findNode } from "../steps/load-cluster.ts";
 import { changeCluster } from "./steps/change-cluster.ts";
 import { NodeName } from "../../src/core/command/option.ts";
-import { describeRekey, exchangeSecrets, plannedSecrets, renewHostKey } from "./steps/exchange-secrets.ts";
+import { describeRekey, exchangeSecrets, planExchange, renewHostKey } from "./steps/exchange-secrets.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { aptTimeouts } from "./steps/pending-updates.ts";
 import { checkRebuild } from "../steps/machines/check-rebuild.ts";
 import { describeLeaveImpact, plannedRoleChange, planLeave } from "./steps/check-leave.ts";
 import { withNodeInMaintenance } from "./steps/with-node-in-maintenance.ts";
 import { replaceMachine } from "../steps/machines/replace-machine.ts";
+import { planPreparation, prepareServers } from "../steps/machines/prepare-servers.ts";
+import { joinSentences } from "../steps/join-text.ts";
+import { addOutage } from "../steps/rollout/assess-rollout.ts";
+import { describePendingEdits } from "../steps/rollout/pending-edits.ts";
 import { withPeerSystem } from "./steps/upgrade-system.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
 import { queryFact, queryNode, slowQueryTimeouts } from "../../src/cluster/checks/collect/query-node.ts";
@@ -37,24 +41,26 @@ export const nodeReplace = playbook({
   name: "node replace",
   summary: "Rebuild a node, keeping its name and addresses, and copy its data from its peer",
   access: "operator",
+  version: 2,
   input: clusterInput.extend({ node: NodeName, reason }),
   risk: "outage",
 
   async plan(context, { cluster: name, node, reason: why }) {
-    const cluster = await loadCluster(context.services, name);
+    const cluster = await loadAppliedCluster(context.services, name);
     const wanted = withPeerSystem(cluster, findNode(cluster, node));
     if (why === undefined) return planReplace(context, cluster, wanted);
-    return withNewSecrets(cluster, wanted, await planReplace(context, cluster, wanted, "name and addresses"));
+    return withNewSecrets(context, cluster, wanted, await planReplace(context, cluster, wanted, "name and addresses"));
   },
 
   async run(run, { cluster: name, node: wanted, reason: why }) {
-    const cluster = await loadCluster(run.services, name);
+    const cluster = await loadAppliedCluster(run.services, name);
     const node = withPeerSystem(cluster, findNode(cluster, wanted));
     const replace = async () => {
       if (why === "compromised") await renewHostKey(run, cluster, node);
       await replaceMachine(run, cluster, node);
     };
     return changeCluster(run, cluster, async (measure) => {
+      await prepareServers(run, cluster, measure);
       await measure(node, () => withNodeInMaintenance(run, cluster, node, replace, "/node replace"));
       if (why === "compromised") await exchangeSecrets(run, cluster);
       return { done: `${node.name} was rebuilt and is back in service`, fresh: [node], data: { node: node.name } };
@@ -63,7 +69,7 @@ export const nodeReplace = playbook({
 });
 
 /** The same plan with all that `/cluster rekey` changes. */
-function withNewSecrets(cluster: Cluster, node: Node, { summary, changes = [], ...plan }: PlanDetails): PlanDetails {
+async function withNewSecrets(context: PlanContext, cluster: Cluster, node: Node, { summary, changes = [], ...plan }: PlanDetails): Promise<PlanDetails> {
   const token =
     node.role === "admin"
       ? `Whoever was root here has the fencing token: revoke it at Linode first, and give Nonet another one (see ${docsPath("security.md")}).`
@@ -71,7 +77,7 @@ function withNewSecrets(cluster: Cluster, node: Node, { summary, changes = [], .
   return {
     ...plan,
     summary: `${summary} Afterwards the keys and passwords of all nodes are rotated. ${describeRekey(cluster)} ${token}`,
-    changes: [...changes, ...plannedSecrets(cluster)],
+    changes: [...changes, ...(await planExchange(context, cluster)).changes],
   };
 }
 
@@ -101,13 +107,16 @@ async function planReplace(
   const disks = await context.services.cloud.diskIds(node.linodeId, context);
   const what = `Rebuilds ${node.name} of ${cluster.blueprint.name} and deletes everything on its disks, including logs. Its ${kept} stay.`;
   const change = { field: "disks", have: disks.join(", "), want: "new disks" };
+  const preparation = await planPreparation(context, cluster, [node]);
+  const impact = describeLeaveImpact(node, leave);
   return {
-    summary: `${what} ${leave.finding} ${loss.finding}`,
+    summary: joinSentences(what, leave.finding, loss.finding, await describePendingEdits(context.services, cluster)),
     risk: loss.risk,
-    ...(loss.risk !== "dataloss" && { impact: describeLeaveImpact(node, leave) }),
+    ...(loss.risk !== "dataloss" && { impact: addOutage(preparation, impact).impact }),
     changes: [
       ...plannedRoleChange(cluster, node, leave),
       { node: node.name, operation: "machine", key: node.name, changes: [change] },
+      ...preparation.changes,
     ],
   };
 }

@@ -1,11 +1,12 @@
 import { z } from "zod";
 import { nodesWith, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
+import { asProcedure } from "../../src/core/cluster/converge.ts";
 import { joinWithAnd } from "../../src/core/util/format.ts";
 import { nodeStep, playbook, type Run } from "../../src/core/run/playbook.ts";
 import { convergeNode, observeValue } from "../../src/cluster/checks/collect/query-node.ts";
 import { balancerUnit, certificateItems } from "../../src/features/hosting/certificates/desired/site-certificate.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
-import { loadCluster } from "../steps/load-cluster.ts";
+import { loadAppliedCluster } from "../steps/load-cluster.ts";
 
 const deadlineMs = 60_000;
 
@@ -20,7 +21,7 @@ export const installCertificate = playbook({
   // Certificates expire during a freeze, too.
   isUrgent: true,
   async run(run, { cluster: name }) {
-    const cluster = await loadCluster(run.services, name);
+    const cluster = await loadAppliedCluster(run.services, name);
     const missed: string[] = [];
     for (const lb of nodesWith(cluster, "lb")) {
       const isInstalled = await installOnBalancer(run, cluster, lb);
@@ -44,10 +45,11 @@ function installOnBalancer(run: Run, cluster: Cluster, lb: Node): Promise<boolea
   const step = { ...nodeStep(lb, "certificate", "Install the certificates"), value: z.boolean() };
   return run.step(step, async (context) => {
     const secrets = await run.services.vault.secrets(cluster.blueprint.name);
-    const stages = [
+    // They are all that this playbook may change, so it needs no plan.
+    const stages = asProcedure([
       { name: "certificates", items: certificateItems(cluster, secrets) },
       { name: "balancer", items: [balancerUnit()] },
-    ];
+    ]);
 
     const result = await observeValue(context, () => convergeNode(context, cluster, lb, stages, deadlineMs));
     if (!result.known) return { sentence: result.why, value: false };

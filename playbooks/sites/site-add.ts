@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { ClusterName, withSite, type Cluster } from "../../src/core/cluster/cluster.ts";
+import { ClusterName, withSite, withThisSite, type Cluster } from "../../src/core/cluster/cluster.ts";
 import { valueIfKnown } from "../../src/core/cluster/fact.ts";
 import { listSftpUsers } from "../../src/core/settings/sftp-user.ts";
 import { OpsError, toFailure } from "../../src/core/util/errors.ts";
@@ -13,7 +13,8 @@ import { observeValue } from "../../src/cluster/checks/collect/query-node.ts";
 import { joinLines, joinSentences } from "../steps/join-text.ts";
 import { deployRelease } from "./steps/deploy-release.ts";
 import { loadBlueprint, loadCluster } from "../steps/load-cluster.ts";
-import { checkDomains, updateSites } from "./steps/set-up-site.ts";
+import { checkDomains } from "./steps/check-domains.ts";
+import { planSiteUpdate, updateSites } from "./steps/update-sites.ts";
 import { formatArchiveName } from "./steps/inspect-archive.ts";
 import { findUnusedNames, inspectDomains } from "./steps/inspect-domains.ts";
 import { replaceSite } from "./steps/replace-site.ts";
@@ -77,7 +78,7 @@ export const siteAdd = playbook({
   name: "site add",
   summary: "Add a site with its own user and database",
   access: "operator",
-  version: 2,
+  version: 3,
   input,
   risk: "reversible",
 
@@ -91,8 +92,10 @@ export const siteAdd = playbook({
   async plan(context, wanted) {
     const cluster = await loadCluster(context.services, wanted.cluster);
     const { blueprint } = cluster;
-    const isNew = blueprint.sites.every(({ name }) => name !== wanted.site);
-    if (isNew) refuseReservedNames(withSite(blueprint, toSiteSettings(wanted)), blueprint);
+    const existing = blueprint.sites.find(({ name }) => name === wanted.site);
+    if (existing === undefined) refuseReservedNames(withSite(blueprint, toSiteSettings(wanted)), blueprint);
+    const site = existing ?? HostedSite.parse(toSiteSettings(wanted));
+    const { changes, risk, impact, note } = await planSiteUpdate(context, wanted, (applied) => withThisSite(applied, site));
 
     const content = formatArchiveName(findInitialArchive(wanted) ?? wanted.from ?? "files that you upload");
     const isPrivate = wanted.from !== undefined && !wanted.from.startsWith("https:");
@@ -105,30 +108,35 @@ export const siteAdd = playbook({
       unused.length > 0 && `Adds a DNS record for ${cluster.floating.lb.address} at Linode.`,
       valueIfKnown(dns)?.mail,
       publicKey !== undefined && `First give the repository this deploy key: ${publicKey}`,
+      note,
     );
     return {
       summary,
-      changes: siteChanges(cluster, wanted.site, { field: "domain", have: null, want: wanted.domain }),
+      risk,
+      impact,
+      changes: [...siteChanges(cluster, wanted.site, { field: "domain", have: null, want: wanted.domain }), ...changes],
     };
   },
 
   async run(run, wanted) {
     const isNew = await saveSite(run, wanted);
-    const { cluster, site } = await loadSite(run.services, wanted);
-    await updateSites(run, cluster);
-
-    const result = await serveFirstContent(run, cluster, site, wanted, isNew);
-    const missingRecords = await checkDomains(run, cluster, site, true);
-    const isTrusted = cluster.blueprint.certificates !== undefined;
-
-    const next: SuggestedCommand[] = [...(result.next ?? [])];
-    if (missingRecords !== "") next.push({ command: `/site status ${wanted.cluster}`, label: "Check DNS again" });
-    if (!isTrusted) next.push({ command: `/cluster build ${wanted.cluster}`, label: "Build with certificates" });
-
-    const text = joinLines(result.text, missingRecords, !isTrusted && untrustedHint);
-    return { ...result, next, ...(text !== "" && { text }) };
+    return updateSites(run, wanted.cluster, { finish: () => startSite(run, wanted, isNew) });
   },
 });
+
+async function startSite(run: Run, wanted: Input, isNew: boolean): Promise<HelpfulResult> {
+  const { cluster, site } = await loadSite(run.services, wanted);
+  const result = await serveFirstContent(run, cluster, site, wanted, isNew);
+  const missingRecords = await checkDomains(run, cluster, site, true);
+  const isTrusted = cluster.blueprint.certificates !== undefined;
+
+  const next: SuggestedCommand[] = [...(result.next ?? [])];
+  if (missingRecords !== "") next.push({ command: `/site status ${wanted.cluster}`, label: "Check DNS again" });
+  if (!isTrusted) next.push({ command: `/cluster build ${wanted.cluster}`, label: "Build with certificates" });
+
+  const text = joinLines(result.text, missingRecords, !isTrusted && untrustedHint);
+  return { ...result, next, ...(text !== "" && { text }) };
+}
 
 const untrustedHint =
   "Browsers do not trust its certificate: add “certificates” to the cluster in nonet.yaml, reload Nonet and build the cluster.";
@@ -142,6 +150,8 @@ function saveSite(run: Run, wanted: Input): Promise<boolean> {
     const existing = sites.find(({ name }) => name === wanted.site);
     if (existing !== undefined) {
       if (!existing.domains.includes(wanted.domain.toLowerCase())) throw nameTakenError(existing);
+      // It may be in nonet.yaml, and not built yet.
+      await services.clusters.changeSite(wanted.cluster, existing);
       return { sentence: `${wanted.site} was already saved.`, value: false };
     }
 

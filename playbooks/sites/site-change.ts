@@ -1,10 +1,13 @@
-import { updateSites, checkDomains } from "./steps/set-up-site.ts";
+import { checkDomains } from "./steps/check-domains.ts";
+import { planSiteUpdate, updateSites } from "./steps/update-sites.ts";
+import { addOutage } from "../steps/rollout/assess-rollout.ts";
 import { firstOf, loadBlueprint } from "../steps/load-cluster.ts";
 import { joinWithAnd } from "../../src/core/util/format.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { completeSite } from "../../src/core/settings/site-app.ts";
 import { findPhpProblem } from "../../src/features/hosting/sites/desired/php-value.ts";
-import { withChangedSite } from "../../src/core/cluster/cluster.ts";
+import { deepEqual } from "../../src/core/cluster/operation.ts";
+import { withChangedSite, withThisSite } from "../../src/core/cluster/cluster.ts";
 import {
   withSiteOptions,
   formatSiteOptions,
@@ -13,10 +16,10 @@ import {
 } from "../../src/core/settings/site-options.ts";
 import type { Services } from "../../src/core/run/services.ts";
 import { findSite, loadSite, deployAgain } from "./steps/site-releases.ts";
-import { playbook } from "../../src/core/run/playbook.ts";
+import { playbook, type HelpfulResult } from "../../src/core/run/playbook.ts";
 import { severalEntries } from "../../src/core/command/option.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
-import { SiteName } from "../../src/core/settings/hosted-site.ts";
+import { HostedSite, SiteName } from "../../src/core/settings/hosted-site.ts";
 import { ClusterName } from "../../src/core/cluster/blueprint.ts";
 import { z } from "zod";
 
@@ -74,6 +77,7 @@ export const siteChange = playbook({
   name: "site change",
   summary: "Change the domains, jobs, commands or PHP settings of a site",
   access: "operator",
+  version: 2,
   input,
   risk: "reversible",
 
@@ -81,13 +85,20 @@ export const siteChange = playbook({
     await applyOptions(services, wanted);
   },
 
-  async plan({ services }, wanted) {
+  async plan(context, wanted) {
+    const { services } = context;
     const { cluster, site } = await loadSite(services, wanted);
     const changed = await applyOptions(services, wanted);
     const before = formatSiteOptions(site);
     const after = formatSiteOptions(changed);
     const fields = siteOptionNames.filter((name) => before[name] !== after[name]);
-    if (fields.length === 0) return { summary: `${site.name} has these options already; its nodes are checked.` };
+    const rollout = await planSiteUpdate(context, wanted, (applied) => withThisSite(applied, changed));
+    const { note, risk, impact } = rollout;
+    if (fields.length === 0) {
+      const rest = rollout.changes.length === 0 ? "" : ", but not all nodes follow them";
+      const summary = joinSentences(`${site.name} has these options already${rest}.`, note);
+      return { summary, risk, impact, changes: rollout.changes };
+    }
 
     const droppedDomains = site.domains.filter((domain) => !changed.domains.includes(domain));
     const unshared = completeSite(site).shared.filter((folder) => !completeSite(changed).shared.includes(folder));
@@ -101,29 +112,34 @@ export const siteChange = playbook({
         fields.includes("shared") && "Shared folders change with the next deploy.",
         fields.includes("cron") && "Jobs run with all rights of the site, and no copy is made before them.",
         addedProxies.length > 0 && `${joinWithAnd(addedProxies)} may then name the address of any visitor.`,
+        note,
       ),
-      ...(mayInterrupt && { risk: "outage" }),
-      changes: [{ node: firstOf(cluster, "web").name, operation: "site", key: site.name, changes }],
+      ...(mayInterrupt ? addOutage(rollout, `May disrupt ${site.name}.`) : { risk, impact }),
+      changes: [{ node: firstOf(cluster, "web").name, operation: "site", key: site.name, changes }, ...rollout.changes],
     };
   },
 
   async run(run, wanted) {
     const { services } = run;
-    await run.step({ name: "save", title: `Save ${wanted.site}` }, async () => {
+    const former = await run.step({ name: "save", title: `Save ${wanted.site}`, value: HostedSite }, async () => {
       const { site } = await loadSite(services, wanted);
-      await services.clusters.changeSite(wanted.cluster, withSiteOptions(site, wanted));
-      return { sentence: "Saved its options in the blueprint.", changed: 1 };
+      const changed = withSiteOptions(site, wanted);
+      if (deepEqual(changed, site)) return { sentence: "Its options stay as they are.", value: site };
+      await services.clusters.changeSite(wanted.cluster, changed);
+      return { sentence: "Saved its options in the blueprint.", value: site, changed: 1 };
     });
-    const { cluster, site } = await loadSite(services, wanted);
-    await updateSites(run, cluster);
-    const text = wanted.domains === undefined ? "" : await checkDomains(run, cluster, site, true);
-
-    const needsDeploy = wanted.shared !== undefined && site.source !== undefined;
-    return {
-      ok: true,
-      verdict: `${site.name} has been updated`,
-      ...(text !== "" && { text }),
-      next: needsDeploy ? [deployAgain(cluster, site)] : [],
+    const finish = async (): Promise<HelpfulResult> => {
+      const { cluster, site } = await loadSite(services, wanted);
+      const text = wanted.domains === undefined ? "" : await checkDomains(run, cluster, site, true);
+      const needsDeploy = wanted.shared !== undefined && site.source !== undefined;
+      const isSame = run.coverage?.plan?.changes.length === 0;
+      return {
+        ok: true,
+        verdict: isSame ? `${site.name} has these options already; nothing was changed` : `${site.name} has been updated`,
+        ...(text !== "" && { text }),
+        next: needsDeploy ? [deployAgain(cluster, site)] : [],
+      };
     };
+    return updateSites(run, wanted.cluster, { finish, undo: () => services.clusters.changeSite(wanted.cluster, former) });
   },
 });

@@ -75,6 +75,7 @@ export const siteTrialCopy = playbook({
   access: "operator",
   input: z.object({ cluster: ClusterName, site: SiteName }),
   risk: "reversible",
+  impact: "The site stays live; copying it loads the storage and the database.",
 
   async plan(context, wanted) {
     const { cluster, site } = await loadSite(context.services, wanted);

@@ -35,6 +35,7 @@ export const siteExport = playbook({
   access: "operator",
   input: z.object({ cluster: ClusterName, site: SiteName }),
   risk: "reversible",
+  impact: "The site stays live; packing it loads the storage and the database.",
 
   async plan(context, input) {
     const { cluster, site } = await loadSite(context.services, input);

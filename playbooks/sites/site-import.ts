@@ -13,7 +13,7 @@ import { describeArchive, inspectArchive, formatArchiveName } from "./steps/insp
 import { replaceSite } from "./steps/replace-site.ts";
 import { findVersion, serveStoredVersion } from "./steps/serve-version.ts";
 import { copyStaysUntil, listSiteCopies } from "./steps/site-copies.ts";
-import { checkDomains } from "./steps/set-up-site.ts";
+import { checkDomains } from "./steps/check-domains.ts";
 import { loadSite, siteChanges } from "./steps/site-releases.ts";
 import { secretUrl } from "../../src/core/command/option.ts";
 

@@ -1,15 +1,17 @@
 import { z } from "zod";
-import { ClusterName, nodesWith } from "../../src/core/cluster/cluster.ts";
+import { ClusterName, nodesWith, withoutSite, type Cluster } from "../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
 import { siteDatabase, SiteName } from "../../src/core/settings/hosted-site.ts";
 import { desiredItem, type DesiredItem } from "../../src/core/cluster/operation.ts";
-import { nodeStep, playbook, type PlanContext } from "../../src/core/run/playbook.ts";
+import { nodeStep, playbook, type HelpfulResult, type PlanContext, type Run } from "../../src/core/run/playbook.ts";
 import { riskOfLoss } from "../../src/core/run/risk-of-loss.ts";
 import { droppedDatabase } from "../../src/cluster/ops/mariadb.ts";
 import { removedSite } from "../../src/features/hosting/sites/ops/site-copy.ts";
 import { convergeStep } from "../steps/converge-step.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
-import { updateSites } from "./steps/set-up-site.ts";
+import { planSiteUpdate, updateSites } from "./steps/update-sites.ts";
+import { addOutage } from "../steps/rollout/assess-rollout.ts";
+import { joinSentences } from "../steps/join-text.ts";
 import { copyStaysUntil, packSite } from "./steps/site-copies.ts";
 import { loadSite, siteChanges } from "./steps/site-releases.ts";
 
@@ -18,6 +20,7 @@ export const siteRemove = playbook({
   name: "site remove",
   summary: "Remove a site from a cluster; a copy is kept for 30 days",
   access: "admin",
+  version: 2,
   input: z.object({ cluster: ClusterName, site: SiteName }),
   // The copy has files and database, but not the stored settings, keys or earlier versions.
   risk: riskOfLoss("replaces", 0),
@@ -27,10 +30,11 @@ export const siteRemove = playbook({
   async plan(context, { cluster: name, site: wanted }) {
     const { cluster, site } = await loadSite(context.services, { cluster: name, site: wanted });
     await refuseConfiguredSite(context, name, wanted);
+    const rollout = await planSiteUpdate(context, { cluster: name, site: wanted }, (applied) => withoutSite(applied, wanted));
     return {
-      summary: `Deletes files, database, system user and stored settings of ${wanted}; ${site.domains.join(", ")} ${site.domains.length === 1 ? "is" : "are"} no longer served. Stored settings, keys and earlier releases cannot be restored; a copy of its files and database stays until ${copyStaysUntil(context.services)}, for /site import.`,
-      impact: `${wanted} goes offline, and its live data is deleted.`,
-      changes: siteChanges(cluster, wanted, { field: "served", have: "yes", want: "no" }),
+      summary: joinSentences(`Deletes files, database, system user and stored settings of ${wanted}; ${site.domains.join(", ")} ${site.domains.length === 1 ? "is" : "are"} no longer served. Stored settings, keys and earlier releases cannot be restored; a copy of its files and database stays until ${copyStaysUntil(context.services)}, for /site import.`, rollout.note),
+      impact: addOutage(rollout, `${wanted} goes offline, and its live data is deleted.`).impact,
+      changes: [...siteChanges(cluster, wanted, { field: "served", have: "yes", want: "no" }), ...rollout.changes],
     };
   },
 
@@ -48,21 +52,23 @@ export const siteRemove = playbook({
       return { sentence: `Removed ${site} from the configuration of all nodes.`, changed: 1 };
     });
 
-    const cluster = await loadCluster(run.services, name);
-    await updateSites(run, cluster);
-
-    const remove = (role: "web" | "db", item: DesiredItem) =>
-      run.parallel(nodesWith(cluster, role), (node) =>
-        convergeStep(run, cluster, node, nodeStep(node, "remove", `Delete ${site}`), item),
-      );
-    await remove("web", desiredItem(removedSite, { site, removed: true }));
-    const host = `${cluster.blueprint.network.vlan}.%`;
-    await remove("db", desiredItem(droppedDatabase, { name: siteDatabase({ name: site }), host, dropped: true }));
-
-    const text = `Its copy ${file} stays until ${copyStaysUntil(run.services)}. To restore the site, add it again with /site add, then run /site import ${name} ${site} ${file}.`;
-    return { ok: true, verdict: `Removed ${site} from ${name}`, text, data: { site, copy: file } };
+    return updateSites(run, name, { finish: () => deleteData(run, before, site, file) });
   },
 });
+
+async function deleteData(run: Run, cluster: Cluster, site: string, file: string): Promise<HelpfulResult> {
+  const { name, network } = cluster.blueprint;
+  const remove = (role: "web" | "db", item: DesiredItem) =>
+    run.parallel(nodesWith(cluster, role), (node) =>
+      convergeStep(run, cluster, node, nodeStep(node, "remove", `Delete ${site}`), item),
+    );
+  await remove("web", desiredItem(removedSite, { site, removed: true }));
+  const host = `${network.vlan}.%`;
+  await remove("db", desiredItem(droppedDatabase, { name: siteDatabase({ name: site }), host, dropped: true }));
+
+  const text = `Its copy ${file} stays until ${copyStaysUntil(run.services)}. To restore the site, add it again with /site add, then run /site import ${name} ${site} ${file}.`;
+  return { ok: true, verdict: `Removed ${site} from ${name}`, text, data: { site, copy: file } };
+}
 
 /** Refuses a site from `nonet.yaml`, which would be back after the next start. @throws OpsError `site_described` */
 async function refuseConfiguredSite(

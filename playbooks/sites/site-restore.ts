@@ -81,6 +81,7 @@ export const siteRestore = playbook({
   access: "operator",
   input,
   risk: "reversible",
+  impact: "The site stays live until it is switched to the restored version.",
 
   async checkInput(services, wanted) {
     await requireBackups(services, wanted.cluster);
@@ -120,7 +121,7 @@ export const siteRestore = playbook({
         describeSource(ranges, moment, isReplaced),
         goingLive,
       ),
-      ...(isReplaced && { risk: riskOfLoss("replaces", copyDays.beforeReplacement) }),
+      ...(isReplaced && { risk: riskOfLoss("replaces", copyDays.beforeReplacement), impact: "The live site loses what was written since then." }),
       input: { ...toStoredInput(wanted), time: formatMoment(moment) },
       changes: siteChanges(cluster, site.name, change),
     };

@@ -15,6 +15,7 @@ export const siteResume = playbook({
   access: "operator",
   input: z.object({ cluster: ClusterName, site: SiteName }),
   risk: "reversible",
+  impact: "Visitors reach the site again.",
   isUrgent: true,
   async plan({ services }, { cluster: name, site }) {
     const cluster = await loadCluster(services, name);

@@ -40,6 +40,7 @@ export const siteThrottle = playbook({
   access: "operator",
   input,
   risk: "reversible",
+  impact: "Only that client is affected.",
   async plan(context, { cluster: name, site, duration, client }) {
     const cluster = await loadCluster(context.services, name);
     const changes = planFlagChanges(cluster, site, { field: "throttle", have: null, want: duration });

@@ -1,8 +1,10 @@
 import { pluralize } from "../../src/core/util/format.ts";
-import { loadCluster } from "../steps/load-cluster.ts";
-import { updateSites } from "./steps/set-up-site.ts";
+import { loadAppliedCluster } from "../steps/load-cluster.ts";
+import { planSiteUpdate, updateSites } from "./steps/update-sites.ts";
+import { withSiteWorkers } from "../../src/core/cluster/cluster.ts";
+import { joinSentences } from "../steps/join-text.ts";
 import { countWorkers } from "../../src/core/settings/served-site.ts";
-import { loadSite, siteChanges } from "./steps/site-releases.ts";
+import { findSite, siteChanges } from "./steps/site-releases.ts";
 import { SiteName } from "../../src/core/settings/hosted-site.ts";
 import { ClusterName } from "../../src/core/cluster/blueprint.ts";
 import { z } from "zod";
@@ -13,6 +15,7 @@ export const siteWorkers = playbook({
   name: "site workers",
   summary: "Change how many PHP workers a site has on each web server",
   access: "operator",
+  version: 2,
   input: z.object({
     cluster: ClusterName,
     site: SiteName,
@@ -26,23 +29,30 @@ export const siteWorkers = playbook({
   }),
   risk: "reversible",
 
-  async plan({ services }, wanted) {
-    const { cluster, site } = await loadSite(services, wanted);
+  async plan(context, wanted) {
+    const cluster = await loadAppliedCluster(context.services, wanted.cluster);
+    const site = findSite(cluster, wanted.site);
     const have = String(countWorkers(site, cluster.blueprint.nodes.web.type));
+    const { changes, risk, impact, note } = await planSiteUpdate(context, wanted, (applied) =>
+      withSiteWorkers(applied, site.name, wanted.count),
+    );
     return {
-      summary: `Each web server renders up to ${wanted.count} pages of ${site.name} at once, within the site's share of the memory. Requests wait while PHP restarts.`,
-      changes: siteChanges(cluster, site.name, { field: "workers", have, want: String(wanted.count) }),
+      summary: joinSentences(
+        `Each web server renders up to ${wanted.count} pages of ${site.name} at once, within the site's share of the memory.`,
+        note,
+      ),
+      risk,
+      impact,
+      changes: [...siteChanges(cluster, site.name, { field: "workers", have, want: String(wanted.count) }), ...changes],
     };
   },
 
-  async run(run, wanted) {
-    const { services } = run;
-    await run.step({ name: "save", title: `Save ${wanted.site}` }, async () => {
-      const { site } = await loadSite(services, wanted);
-      await services.clusters.changeSite(wanted.cluster, { ...site, phpWorkers: wanted.count });
-      return { sentence: `Set its workers to ${wanted.count}.`, changed: 1 };
+  async run(run, { cluster, site, count }) {
+    await run.step({ name: "save", title: `Save ${site}` }, async () => {
+      await run.services.clusters.setSiteWorkers(cluster, site, count);
+      return { sentence: `Set its workers to ${count}.`, changed: 1 };
     });
-    await updateSites(run, await loadCluster(services, wanted.cluster));
-    return { ok: true, verdict: `${wanted.site} has ${pluralize(wanted.count, "worker")} on each web server` };
+    const verdict = `${site} has ${pluralize(count, "worker")} on each web server`;
+    return updateSites(run, cluster, { finish: () => Promise.resolve({ ok: true, verdict }) });
   },
 });

@@ -1,3 +1,4 @@
+import { checkedFiles } from "../../src/cluster/ops/checked-files.ts";
 import { z } from "zod";
 import { convergeNode, type WantedState } from "../../src/cluster/checks/collect/query-node.ts";
 import type { Cluster, Node } from "../../src/core/cluster/cluster.ts";
@@ -27,9 +28,14 @@ export interface PostponedStage {
   readonly sentence: string;
 }
 
-/** What a step did: the numbers of checked and changed items, and the stage that it left out. */
-const ConvergeOutcome = z.object({ checked: z.int(), changed: z.int(), postponed: z.string().exactOptional() });
-type ConvergeOutcome = z.infer<typeof ConvergeOutcome>;
+/** What a step did: the numbers of checked and changed items, the stage that it left out, and the keys of differences that stay. */
+const ConvergeOutcome = z.object({
+  checked: z.int(),
+  changed: z.int(),
+  postponed: z.string().exactOptional(),
+  left: z.array(z.string()).exactOptional(),
+});
+export type ConvergeOutcome = z.infer<typeof ConvergeOutcome>;
 
 /** Brings a node to a state, as one step. */
 export function convergeStep(
@@ -42,15 +48,23 @@ export function convergeStep(
   return run.step({ name, title, node: node.name, value: ConvergeOutcome }, async (context) => {
     const postponed = await postpone?.(context);
     const due = postponed && !("operation" in wanted) ? wanted.filter(({ name }) => name !== postponed.stage) : wanted;
-    const { checked, changed } = await convergeNode(context, cluster, node, due, deadlineMs);
+    const { checked, changed: applied, left } = await convergeNode(context, cluster, node, due, deadlineMs);
+    const changed = applied.filter(({ item }) => item.operation !== checkedFiles);
     await atEnd?.();
     const operations = [...new Set(changed.map(({ item }) => item.operation.name))].join(", ");
     const sentence =
       changed.length === 0
         ? `No changes (${pluralize(checked, "check")}).`
         : `${changed.length} of ${checked} changed: ${operations}.`;
-    const value = { checked, changed: changed.length, ...(postponed && { postponed: postponed.stage }) };
-    return { sentence: joinSentences(postponed?.sentence, sentence), changed: changed.length, value };
+    const keys = left.map(({ item }) => item.key);
+    const rest = keys.length > 0 && `Not in the plan, so left to /cluster build ${cluster.blueprint.name}: ${keys.join(", ")}.`;
+    const value = {
+      checked,
+      changed: changed.length,
+      ...(postponed && { postponed: postponed.stage }),
+      ...(keys.length > 0 && { left: keys }),
+    };
+    return { sentence: joinSentences(postponed?.sentence, sentence, rest), changed: changed.length, value };
   });
 }
 

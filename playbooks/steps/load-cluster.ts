@@ -31,8 +31,20 @@ export async function loadBlueprint({ services }: Pick<PlanContext, "services">,
 }
 
 /** Joins blueprint and inventory. @throws OpsError `not_built` when nodes are missing */
-export async function loadCluster(services: Services, name: string): Promise<Cluster> {
-  const blueprint = await loadBlueprint({ services }, name);
+export const loadCluster = async (services: Services, name: string): Promise<Cluster> =>
+  loadNodes(services, await loadBlueprint({ services }, name));
+
+/** The blueprint without the edits of `nonet.yaml` since the last build: only a build applies those. */
+export const loadAppliedBlueprint = async (services: Services, name: string): Promise<Blueprint> =>
+  (await services.clusters.applied(name)) ?? loadBlueprint({ services }, name);
+
+/** The cluster for every command but a build that changes the configuration of nodes. @throws OpsError `not_built` */
+export const loadAppliedCluster = async (services: Services, name: string): Promise<Cluster> =>
+  loadNodes(services, await loadAppliedBlueprint(services, name));
+
+/** The cluster with this blueprint. @throws OpsError `not_built` */
+export async function loadNodes(services: Services, blueprint: Blueprint): Promise<Cluster> {
+  const { name } = blueprint;
   const inventory = await services.clusters.inventory(name);
   const cluster = inventory === undefined ? undefined : joinInventory(blueprint, inventory);
   if (cluster !== undefined) return cluster;

@@ -119,10 +119,11 @@ export function monitoringStages(cluster: Cluster): Stage[] {
         fileItem(objects, nagiosObjects(cluster)),
         fileItem("/etc/tmpfiles.d/nonet-nagios.conf", logCleaning),
       ],
+      validate: [["nagios4", "-v", conf]],
     },
     {
       name: "monitoring",
-      items: [unitItem("nagios4.service", { watch: [conf, objects], validate: ["nagios4", "-v", conf] })],
+      items: [unitItem("nagios4.service", { restartCost: null, watch: [conf, objects], validate: ["nagios4", "-v", conf] })],
     },
   ];
 }
@@ -132,7 +133,7 @@ export function adminStages(cluster: Cluster, node: Node, secrets: ClusterSecret
   const database = qnetdDatabase(secrets);
   return [
     { name: "quorum server configuration", items: [desiredItem(nssDatabase, database)] },
-    { name: "quorum server", items: [unitItem("corosync-qnetd.service", { watch: [database.directory] })] },
+    { name: "quorum server", items: [unitItem("corosync-qnetd.service", { restartCost: "pause", watch: [database.directory] })] },
     ...fencingServiceStages(cluster, secrets),
     ...monitoringStages(cluster),
     ...availabilityStages(cluster, secrets),

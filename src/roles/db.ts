@@ -1,4 +1,4 @@
-import { replicationUser, siteSettingsStage, accountStage, slowQueryStage } from "../cluster/desired/db-accounts.ts";
+import { checkServerSettings, replicationUser, siteSettingsStage, accountStage, slowQueryStage } from "../cluster/desired/db-accounts.ts";
 import { nodesWith, peerOf } from "../core/cluster/cluster.ts";
 import type { Cluster, Node } from "../core/cluster/cluster.ts";
 import type { Stage } from "../core/cluster/converge.ts";
@@ -120,11 +120,12 @@ export function dbStages(cluster: Cluster, node: Node, secrets: ClusterSecrets):
         fileItem(conf, mariadbConf(node)),
         desiredItem(databaseMemory, { path: "/etc/mysql/mariadb.conf.d/91-nonet-memory.cnf", fits: true }),
       ],
+      validate: [checkServerSettings],
     },
     siteSettingsStage(cluster),
     peerAccessStage(cluster, node, secrets),
-    // Pacemaker starts it at boot. What it watches restarts both databases of a cluster that exists.
-    { name: "database", items: [unitItem("mariadb.service", { enabled: false, watch: [conf] })] },
+    // Pacemaker starts it at boot.
+    { name: "database", items: [unitItem("mariadb.service", { restartCost: "outage", enabled: false, watch: [conf] })] },
     accountStage(cluster, secrets),
     slowQueryStage,
     { name: "time zones", items: [knownTimeZones] },

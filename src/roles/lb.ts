@@ -89,6 +89,7 @@ export function balancerStages(cluster: Cluster, secrets: ClusterSecrets): Stage
         ...trafficServerItems,
         pauseStateItem,
       ],
+      validate: [["nginx", "-t", "-q"]],
     },
     { name: "balancer", items: [balancerUnit(conf, authority, trafficFolder)] },
     ...flagStages,

@@ -121,13 +121,14 @@ export function nfsStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
         // Version 4 needs none of these, which would only take time when the storage moves. An empty unit is masked.
         ...maskedUnits.map((unit) => fileItem(unitPath(unit), "")),
       ],
+      validate: [["nfsconf", "--isset", "nfsd", "grace-time"]],
     },
     ...replicationStages(cluster, secrets),
     {
       name: "storage units",
       items: [
         // systemd starts it at every boot anyway. A node that takes over must not spend seconds on it.
-        unitItem("systemd-modules-load.service", { enabled: false, watch: [modulesConf] }),
+        unitItem("systemd-modules-load.service", { restartCost: null, enabled: false, watch: [modulesConf] }),
         loadedUnitItem(nfsServer),
       ],
     },

@@ -130,6 +130,6 @@ export function nrpeStages(cluster: Cluster, node: Node, secrets: ClusterSecrets
   }
   return [
     { name: "monitoring agent configuration", items },
-    { name: "monitoring agent", items: [unitItem("nagios-nrpe-server.service", { watch: [conf] })] },
+    { name: "monitoring agent", items: [unitItem("nagios-nrpe-server.service", { restartCost: null, watch: [conf] })] },
   ];
 }

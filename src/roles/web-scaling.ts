@@ -3,27 +3,34 @@ import type { Stage } from "../core/cluster/converge.ts";
 import type { ClusterSecrets } from "../core/cluster/secrets.ts";
 import { monitoringStages } from "./admin.ts";
 import { firewallStage, hostsItem } from "../cluster/desired/base.ts";
+import { accountStage, siteSettingsStage } from "../cluster/desired/db-accounts.ts";
 import { balancerStages } from "./lb.ts";
+import { webStages } from "./web.ts";
 
 /** The names of the web servers, among those of all nodes. */
 const namesStage = (cluster: Cluster, node: Node): Stage => ({ name: "names", items: [hostsItem(cluster, node)] });
 
-/** Firewall access for the web servers, on nodes they connect to: opened before they are used, closed after. */
+/** Names of the web servers, and their access through the firewall: opened before they are used, closed after. */
 export function webAccessStages(cluster: Cluster, node: Node): Stage[] {
   return [namesStage(cluster, node), firewallStage(cluster, node)];
 }
 
-/** What changes on the other nodes when web servers are added or removed. */
+/** The services of a node that depend on the number of web servers, or that load balancers of this version need. */
 export function webScalingStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
   switch (node.role) {
     case "lb":
-      return [...webAccessStages(cluster, node), ...balancerStages(cluster, secrets)];
+      return balancerStages(cluster, secrets);
     case "db":
+      return connectionLimitStages(cluster, secrets);
     case "nfs":
-      return webAccessStages(cluster, node);
+      return [];
     case "admin":
-      return [namesStage(cluster, node), ...monitoringStages(cluster)];
+      return monitoringStages(cluster);
     case "web":
-      return [namesStage(cluster, node)];
+      return webStages(cluster, node, secrets);
   }
 }
+
+/** Gives sites as many connections to the databases as their web servers have workers. */
+export const connectionLimitStages = (cluster: Cluster, secrets: ClusterSecrets): Stage[] =>
+  cluster.blueprint.sites.length === 0 ? [] : [siteSettingsStage(cluster), accountStage(cluster, secrets)];

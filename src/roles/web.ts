@@ -52,6 +52,12 @@ const storageService = serviceFile(storageUnit, {
   ],
 });
 
+/** Its socket needs the folder, which systemd creates only when the service starts. */
+const checkStorageConf = [
+  ["mkdir", "-p", "/run/nginx-storage"],
+  ["nginx", "-t", "-q", "-c", storageFile],
+];
+
 /** What a web server has before database and storage are up. */
 export function webStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
   const conf = "/etc/nginx/nginx.conf";
@@ -86,13 +92,14 @@ export function webStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
         fileItem("/etc/modules-load.d/nonet-web.conf", "nf_conntrack\n"),
         fileItem(sysctlConf, sysctl),
       ],
+      validate: [["nginx", "-t", "-q"], ...(stored === null ? [] : checkStorageConf)],
     },
     ...phpFpmStages(cluster, node),
     {
       name: "web services",
       items: [
         // systemd starts it at every boot anyway.
-        unitItem("systemd-sysctl.service", { enabled: false, watch: ["/etc/sysctl.d"] }),
+        unitItem("systemd-sysctl.service", { restartCost: null, enabled: false, watch: ["/etc/sysctl.d"] }),
         ...(stored === null ? [] : [unitItem(storageUnit, { watch: [storageFile], onChange: "reload" })]),
         unitItem("nginx.service", {
           watch: [conf, webCertificateFile],

@@ -8,7 +8,7 @@ import type { SiteRequest } from "../features/hosting/sites/ops/facts/site-answe
 import type { BatchQuery } from "../cluster/ops/facts/batch.ts";
 import type { ArchiveRequest } from "../features/hosting/sites/ops/facts/archive-inspection.ts";
 import type { TrafficQuery } from "../features/hosting/traffic/ops/facts/site-logs.ts";
-import { activeUpstreams } from "../cluster/ops/facts/nginx-upstreams.ts";
+import { activeUpstreams, balancerConfPath } from "../cluster/ops/facts/nginx-upstreams.ts";
 import type { NewestBackups } from "../features/backups/ops/facts/newest-backups.ts";
 import type { RestoredPoint } from "../features/backups/ops/restored-databases.ts";
 import { systems } from "../cluster/desired/debian.ts";
@@ -68,6 +68,8 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
       sourceFor(node, address, simulated.cluster.blueprint.network.vlan),
     ),
   "used servers": servedBy,
+  "balancer configuration": (simulated, node) => textOf(simulated, node.name, balancerConfPath),
+  "BGP sessions": (simulated, node) => (isRunning(simulated, node.name, "frr") ? 4 : 0),
   // Load balancers keep a connection open to each server they use.
   connections: (simulated, node, query) =>
     (query as readonly number[]).includes(443)
@@ -196,7 +198,7 @@ function pages(simulated: SimulatedCluster, from: Node, { url, times }: { url: s
 
 /** The web servers in a load balancer's configuration. */
 function servedBy(simulated: SimulatedCluster, { name }: Node): readonly string[] {
-  const conf = textOf(simulated, name, "/etc/nginx/nginx.conf");
+  const conf = textOf(simulated, name, balancerConfPath);
   return conf === "" ? [] : activeUpstreams.parse(conf);
 }
 

@@ -4,7 +4,8 @@ import { OpsError } from "../core/util/errors.ts";
 import { requireFencingToken, rejectStaleToken } from "../core/run/fencing-token.ts";
 import type { FencingToken, Target } from "../core/cluster/target.ts";
 import { newMachineAnswers, simulatedAnswers } from "./answers.ts";
-import { grownStorage, stateName, type NodeState, type SimulatedCluster } from "./cluster-state.ts";
+import { grownStorage, type NodeState, type SimulatedCluster } from "./cluster-state.ts";
+import { applyDifference, readState } from "./changes.ts";
 import { fenceNode } from "./faults.ts";
 import { fencedPeer } from "../cluster/ops/fenced-peer.ts";
 import { docsPath } from "../core/command/command-line.ts";
@@ -54,15 +55,13 @@ export function simulatedTarget(
       await trip(signal);
       const isShared = items.some(({ operation }) => operation.name === "storage size");
       const storage = isShared ? grownStorage(await getCluster()) : undefined;
-      return items.map(({ operation: { name }, key }) =>
-        name === "storage size" ? storage : states.get(stateName(name, key)),
-      );
+      return items.map((item) => (item.operation.name === "storage size" ? storage : readState(states, item)));
     },
     async apply(differences, { signal, fencingToken: given }) {
       requireFencingToken(node.name, given);
       await trip(signal);
       claim(given);
-      for (const { item } of differences) states.set(stateName(item.operation.name, item.key), item.want);
+      for (const difference of differences) applyDifference(states, difference);
       const fencing = differences.find(({ item }) => item.operation.name === fencedPeer.name);
       if (fencing !== undefined) fenceNode(await getCluster(), fencing.item.key, node.name);
     },

@@ -1,5 +1,6 @@
 import {
   Blueprint,
+  Inventory,
   roles,
   withMachineType,
   withRegion,
@@ -7,13 +8,23 @@ import {
   withStorageMb,
   withWebCount,
   withChangedSite,
+  withoutSite,
+  withSiteWorkers,
+  withThisSite,
 } from "../core/cluster/cluster.ts";
+import { keepFixedSettings } from "../core/cluster/fixed-settings.ts";
 import { canonicalJson } from "../core/util/json.ts";
 import { refuseReservedNames } from "../core/cluster/reserved-names.ts";
 import type { ClusterStore } from "../core/run/services.ts";
 import type { Row, Store } from "./sql/store.ts";
 
 type BlueprintStore = Omit<ClusterStore, "inventory" | "saveInventory" | "forgetCluster" | "list" | "locks">;
+
+type Edit = (known: Blueprint) => Blueprint;
+
+/** Among the snapshots of a cluster, so it is forgotten with its machines. */
+const appliedKind = "applied blueprint";
+const appliedQuery = "select json from snapshots where cluster = ? and kind = ?";
 
 /** Stores blueprints, with all versions. `at` returns the time in ISO 8601. */
 export function createBlueprintStore(store: Store, at: () => string): BlueprintStore {
@@ -33,12 +44,31 @@ export function createBlueprintStore(store: Store, at: () => string): BlueprintS
       if (saved !== undefined) return version + 1;
     }
   };
-  /** Stores a new version made from the newest one, which must exist. */
-  const change = (name: string, make: (known: Blueprint) => Blueprint) =>
-    update(name, (known) => {
+  const recorded = async (name: string) =>
+parse(await store.get(appliedQuery, [name, appliedKind]));
+  const markApplied = (blueprint: Blueprint) =>
+    store.run(
+      `insert into snapshots values (?, ?, ?, ?)
+       on conflict (cluster, kind) do update set at = excluded.at, json = excluded.json`,
+      [blueprint.name, appliedKind, at(), canonicalJson(blueprint)],
+    );
+  /** The change of a command, which brings it to the nodes itself: it goes into the newest version, which must exist, and the applied one. */
+  const change = async (name: string, make: Edit, makeApplied = make) => {
+    const applied = await recorded(name).then((known) => known && makeApplied(known));
+    const version = await update(name, (known) => {
       if (known === undefined) throw new TypeError(`there is no blueprint of ${name}`);
       return make(known);
     });
+    if (applied !== undefined) await markApplied(applied);
+    return version;
+  };
+  /** Earlier versions did not record it. Their last blueprint is the best guess for a cluster that has machines. */
+  const recordFormerBuild = async (name: string) => {
+    const row = await store.get("select json from inventories where cluster = ?", [name]);
+    const hasMachines = row !== undefined && Object.keys(Inventory.parse(JSON.parse(String(row["json"]))).nodes).length > 0;
+    const known = hasMachines && (await recorded(name)) === undefined ? parse(await newest(name)) : undefined;
+    if (known !== undefined) await markApplied(known);
+  };
   const configured = async (name: string) => {
     const row = await store.get("select web, json from configured where cluster = ?", [name]);
     if (row === undefined || row["json"] !== null) return parse(row);
@@ -47,10 +77,18 @@ export function createBlueprintStore(store: Store, at: () => string): BlueprintS
     return known && withWebCount(known, Number(row["web"]));
   };
   return {
-    blueprint: async (name) => parse(await newest(name)),
+    blueprint: async (name) => {
+      const [row, applied] = await Promise.all([newest(name), store.get(appliedQuery, [name, appliedKind])]);
+      const known = parse(row);
+      const built = applied?.["json"] === row?.["json"] ? undefined : parse(applied);
+      return known && built ? keepFixedSettings(known, built) : known;
+    },
+    applied: async (name) => (await recorded(name)) ?? parse(await newest(name)),
+    markApplied,
     configured,
     configure: async (blueprint) => {
       const { name } = blueprint;
+      await recordFormerBuild(name);
       const last = await configured(name);
       const version = await update(name, (known) => {
         const next = known && keepAdded(keepScaled(blueprint, last ?? known, known), last ?? known, known);
@@ -67,10 +105,20 @@ export function createBlueprintStore(store: Store, at: () => string): BlueprintS
     setMachineType: (name, role, type) => change(name, (known) => withMachineType(known, role, type)),
     setStorageMb: (name, storageMb) => change(name, (known) => withStorageMb(known, storageMb)),
     setRegion: (name, region) => change(name, (known) => withRegion(known, region)),
-    addSite: (name, site) => change(name, (known) => refuseReservedNames(withSite(known, site), known)),
-    changeSite: (name, site) => change(name, (known) => withChangedSite(known, site)),
-    removeSite: (name, site) =>
-      change(name, (known) => ({ ...known, sites: known.sites.filter((one) => one.name !== site) })),
+    addSite: (name, site) =>
+      change(
+        name,
+        (known) => refuseReservedNames(withSite(known, site), known),
+        (applied) => withThisSite(applied, site),
+      ),
+    changeSite: (name, site) =>
+      change(
+        name,
+        (known) => withChangedSite(known, site),
+        (applied) => withThisSite(applied, site),
+      ),
+    setSiteWorkers: (name, site, count) => change(name, (known) => withSiteWorkers(known, site, count)),
+    removeSite: (name, site) => change(name, (known) => withoutSite(known, site)),
   };
 }
 

@@ -24,7 +24,7 @@ export function createClusterStore(store: Store, now: () => number): ClusterStor
     },
     forgetCluster: (name) =>
       store.transaction(async (sql) => {
-        for (const table of ["blueprints", "inventories", "configured"])
+        for (const table of ["blueprints", "inventories", "configured", "snapshots"])
           await sql.run(`delete from ${table} where cluster = ?`, [name]);
       }),
     list: async () => {

@@ -25,6 +25,7 @@ interface Generators {
 export function openSecretExchange(rows: SecretRows, generate: Generators): SecretExchange {
   return {
     phase: async (cluster) => phaseOf((await rows.list(cluster)).map(({ name }) => name)),
+    sample: generate.secrets,
     async prepare(cluster) {
       const [secrets, shared] = await Promise.all([generate.secrets(cluster), generate.botKey()]);
       await rows.change(cluster, (stored) => {

@@ -45,7 +45,7 @@ export function cardView(card: Card, on: string | null, picture: PictureRef | nu
 function questionView({ effect, fields, notes, changes }: CardQuestion): TemplateResult {
   return html`<div class="question">
     <p><b>${localizeTimes(effect)}</b></p>
-    ${factsView(fields)} ${notes === "" ? nothing : html`<p>${localizeTimes(notes)}</p>`}
+    ${factsView(fields)}
     ${
       changes.length === 0
         ? nothing
@@ -53,6 +53,7 @@ function questionView({ effect, fields, notes, changes }: CardQuestion): Templat
             ${changes.map((change) => html`<li>${change}</li>`)}
           </ul>`
     }
+    ${notes === "" ? nothing : html`<p>${localizeTimes(notes)}</p>`}
   </div>`;
 }
 

@@ -1,4 +1,6 @@
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { listMachines } from "../../lab/src/list.ts";
+import { existsSync } from "node:fs";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Config } from "../../../src/config/config.ts";
@@ -76,11 +78,15 @@ async function openLab(report: (line: string) => void): Promise<DemoEnvironment>
     }));
   const { operator, stranger } = uplink(settings.net);
   const secretIn = async (file: string) => new Secret((await readFile(file, "utf8")).trim());
+  // A lab that somebody has just started is as new as one that is started here.
+  const marker = join(settings.stateDir, "has-demo");
+  const isNew = !existsSync(marker) && (await listMachines(settings.stateDir)).length === 0;
+  await writeFile(marker, "");
   return {
     kind: "lab",
     reason: null,
     folder: null,
-    isNew: known === null,
+    isNew,
     token: await secretIn(access.tokenFile),
     apiUrl: access.apiUrl,
     fencing: { url: access.fenceUrl, token: await secretIn(access.fenceTokenFile) },

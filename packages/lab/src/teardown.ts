@@ -15,6 +15,7 @@ const files = [
   "api.json",
   "api.json.next",
   "faults.json",
+  "has-demo",
   "lab.log",
   "packages.log",
   "gate.log",

@@ -1,6 +1,7 @@
 import { backupKinds, type BackupAccess } from "../../../src/core/cluster/backup-access.ts";
 import type { CloudContext, CloudNode } from "../../../src/core/cluster/cloud.ts";
-import { clusterTag, withRegion, type Blueprint } from "../../../src/core/cluster/cluster.ts";
+import { unknownNodeChange } from "../../steps/rollout/plan-rollout.ts";
+import { clusterTag, plannedNodes, withRegion, type Blueprint } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { findMoment } from "../../../src/core/util/moment.ts";
 import { badTime, readSaidMoment } from "../../../src/core/command/said-moment.ts";
@@ -85,7 +86,14 @@ export async function planRestore(
       ...(moment !== null && { time: formatUtcTime(moment) }),
     },
     // Listed even if all machines already exist.
-    changes: [planDataChange("db1", "databases of all sites"), planDataChange("nfs1", "files of all sites")],
+    changes: [
+      planDataChange("db1", "databases of all sites"),
+      planDataChange("nfs1", "files of all sites"),
+      ...plannedNodes(blueprint)
+        .filter((node) => creates.every((created) => created.node !== node.name))
+        .map((node) => ({ ...unknownNodeChange(node, "created by this restore"), disruption: "outage" as const })),
+    ],
+    impact: "What was written after the chosen backups is not restored.",
     monthlyUsd: monthlyTotal(blueprint, prices, services.cloud.extraIpv4MonthlyUsd),
     usualSeconds,
   };

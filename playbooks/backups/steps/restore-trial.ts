@@ -1,18 +1,13 @@
 import { z } from "zod";
 import type { BackupAccess } from "../../../src/core/cluster/backup-access.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
-import type { Stage } from "../../../src/core/cluster/converge.ts";
+import { asProcedure, type Stage } from "../../../src/core/cluster/converge.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
 import { hourMs, minuteMs } from "../../../src/core/util/time-units.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
-import {
-  convergeNode,
-  interruptible,
-  readFact,
-  type WantedState,
-} from "../../../src/cluster/checks/collect/query-node.ts";
+import { convergeNode, interruptible, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
 import { trialCluster, trialStages } from "../../../src/roles/trial-machine.ts";
 import { servedContentStages } from "../../../src/roles/web.ts";
 import { newestBackups, type NewestBackups } from "../../../src/features/backups/ops/facts/newest-backups.ts";
@@ -80,7 +75,7 @@ export async function restoreEverything(
   await loadDatabases(trial);
 
   const files = desiredItem(restoredStorage, { moment: "latest", restored: true });
-  await converge(trial, "files", "Restore the files", files);
+  await converge(trial, "files", "Restore the files", [{ name: "files", items: [files] }]);
   await converge(trial, "content", "Serve the sites", servedContentStages(cluster, machine));
 
   const reports = await readRestoreReport(run, cluster, { databases: [machine], storage: [machine], web: machine });
@@ -95,11 +90,11 @@ function converge(
   { run, cluster, machine }: Trial,
   name: string,
   title: string,
-  wanted: WantedState,
+  wanted: readonly Stage[],
   deadlineMs = restoreMs,
 ): Promise<void> {
   return run.step({ name, title }, async (context) => {
-    const { changed } = await convergeNode(interruptible(context), cluster, machine, wanted, deadlineMs);
+    const { changed } = await convergeNode(interruptible(context), cluster, machine, asProcedure(wanted), deadlineMs);
     return { sentence: `Made ${pluralize(changed.length, "change")} on the test machine.` };
   });
 }

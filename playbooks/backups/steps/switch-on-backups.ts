@@ -4,6 +4,7 @@ import { resolveBackupSettings, type BackupLock } from "../../../src/core/settin
 import { nodesWith, plannedNodes, type Blueprint, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import type { Plan, PlannedChange } from "../../../src/core/run/plan.ts";
 import { nodeStep, runInSequence, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
+import { asProcedure } from "../../../src/core/cluster/converge.ts";
 import { sh } from "../../../src/core/cluster/shell.ts";
 import { backupStages } from "../../../src/features/backups/desired/backup.ts";
 import { joinLines } from "../../steps/join-text.ts";
@@ -19,7 +20,8 @@ export interface BackupChoice {
 }
 
 /** Akamai TechDocs, "Object Storage pricing". */
-const price = "Linode's object storage costs $5 a month for the whole account with 250 GB, and $0.02 for each GB more";
+const storageUsd = 5;
+const price = `Linode's object storage costs $${storageUsd} a month for the whole account with 250 GB, and $0.02 for each GB more`;
 
 /** The nodes that store something in the backups. */
 export const backupNodes = (cluster: Cluster): Node[] => [...nodesWith(cluster, "db"), ...nodesWith(cluster, "nfs")];
@@ -54,12 +56,13 @@ export const backupChanges = (
 export async function planConfiguredBackups(
   context: PlanContext,
   blueprint: Blueprint,
-): Promise<Pick<Plan, "summary" | "changes">> {
-  if (!(await areWanted(context, blueprint))) return { summary: "", changes: [] };
+): Promise<Pick<Plan, "summary" | "changes"> & { readonly monthlyUsd: number }> {
+  if (!(await areWanted(context, blueprint))) return { summary: "", changes: [], monthlyUsd: 0 };
   const place = await findBackupPlace(context, blueprint);
   return {
     summary: `Switches backups on: ${describeBackups(place, lockOf(blueprint, {}))}`,
     changes: backupChanges(plannedNodes(blueprint), { have: "nowhere", want: `in ${formatPlace(place)}` }),
+    monthlyUsd: place.region === null ? 0 : storageUsd,
   };
 }
 
@@ -141,7 +144,7 @@ export async function updateBackups(run: Run, cluster: Cluster, name: string, ti
     runInSequence(nodesWith(cluster, role), async (node) => {
       const backup = await run.services.vault.backups.read(cluster.blueprint.name);
       const stages = backup === null ? [] : backupStages(cluster, node, { backup });
-      await convergeStep(run, cluster, node, nodeStep(node, name, title), stages);
+      await convergeStep(run, cluster, node, nodeStep(node, name, title), asProcedure(stages));
     }),
   );
 }

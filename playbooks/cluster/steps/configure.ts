@@ -1,55 +1,38 @@
-import { z } from "zod";
-import { connectNode, observeValue } from "../../../src/cluster/checks/collect/query-node.ts";
-import { nodesWith, type Cluster, type Node, type PairRole } from "../../../src/core/cluster/cluster.ts";
-import { nodeStep, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
+import { isBrokenByChange } from "../../steps/rollout/revert-change.ts";
+import { corosyncKeyStage } from "../../../src/cluster/desired/corosync.ts";
+import { replicationStages } from "../../../src/cluster/desired/replicated-disk.ts";
+import { drbdSecret } from "../../../src/cluster/ops/drbd-secret.ts";
+import { pacemaker } from "../../../src/cluster/ops/pacemaker.ts";
+import { nodesWith, type Cluster, type Node, type PairRole, type Role } from "../../../src/core/cluster/cluster.ts";
+import { nodeStep, runInSequence, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
+import { toFailure } from "../../../src/core/util/errors.ts";
 import { desiredState, type Phase } from "../../../src/roles/desired-state.ts";
-import { convergeStep } from "../../steps/converge-step.ts";
-import { updateNode } from "../../steps/machines/create.ts";
 import { postponeFencing, requireNewFencing } from "../../failover/steps/exchange-fencing.ts";
-import { waitForNewMachine, waitForSsh } from "../../steps/machines/wait-for-ssh.ts";
 import { waitForPair, waitForPairService } from "../../failover/steps/wait-for-pair.ts";
-import { findDifferences } from "../../../src/core/cluster/converge.ts";
-import { pluralize } from "../../../src/core/util/format.ts";
+import type { Measure } from "../../node/steps/measure-outage.ts";
+import { withStepSuffix } from "../../node/steps/steps-of-node.ts";
+import { convergeStep, type ConvergeOutcome } from "../../steps/converge-step.ts";
+import { updateNode } from "../../steps/machines/create.ts";
+import { changeInTurn } from "../../steps/rollout/change-in-turn.ts";
+import { hasPlannedChange, listServingNodes } from "../../steps/rollout/roll-out.ts";
+import { reachNode } from "./reach-node.ts";
 
 interface Totals {
   checked: number;
   changed: number;
+  /** Differences that stay: `mariadb.service on db1`. */
+  readonly left: string[];
   /** Nodes that still fence as an earlier version set them up. */
   readonly waiting: Node[];
 }
 
-/**
- * Brings all nodes to their desired state, in parallel. The nodes of a pair wait for one another, and the content of the web
- * servers waits for database and storage. A node without differences is read once and nothing else.
- * @param fill brings data to databases and storage, once they serve and before web servers do
- */
-export async function configure(run: Run, cluster: Cluster, fill?: () => Promise<void>): Promise<Totals> {
-  const totals = countFromZero();
-  const work: Work = { run, cluster, totals };
-  const admins = nodesWith(cluster, "admin").map((node) => buildNode(work, node));
-  const servers = nodesWith(cluster, "web").map((node) => ({ node, isConverged: buildNode(work, node) }));
-  const asked = {
-    admins: Promise.allSettled(admins),
-    webs: Promise.allSettled(servers.map(({ isConverged }) => isConverged)),
-  };
-  const [lb, ...backends] = [buildPair(work, "lb", asked), buildPair(work, "db", asked), buildPair(work, "nfs", asked)];
-  const haveBackends = haveSucceeded(backends).then(async (haveAll) => {
-    if (haveAll) await fill?.();
-    return haveAll;
-  });
-  const webs = servers.map(async ({ node, isConverged }) => {
-    // Without database and storage there is no content.
-    if (!(await isConverged) && (await haveBackends)) await applyPhase(work, node, "content");
-  });
-  const pairs = Promise.allSettled([lb, ...backends]).then(() => requireNewFencing(cluster, totals.waiting));
-  const lanes = [lb, ...backends, haveBackends, ...webs, ...admins, pairs];
-  await run.parallel<Promise<unknown>, unknown>(lanes, (lane) => lane);
-  return totals;
+interface ConfigureOptions {
+  readonly measure?: Measure;
+  /** Brings data to databases and storage, once they serve and before web servers do. Such a cluster has no visitors yet. */
+  readonly fill?: () => Promise<void>;
 }
 
-const countFromZero = (): Totals => ({ checked: 0, changed: 0, waiting: [] });
-
-interface Work {
+interface Work extends ConfigureOptions {
   readonly run: Run;
   readonly cluster: Cluster;
   readonly totals: Totals;
@@ -57,78 +40,160 @@ interface Work {
   readonly empty?: true;
 }
 
-/** Whether all of them end well; a failure is reported by its own steps. */
-const haveSucceeded = async (lanes: readonly Promise<unknown>[]): Promise<boolean> =>
-  (await Promise.allSettled(lanes)).every(({ status }) => status === "fulfilled");
-
-/** When the nodes that a pair asks are set up, or have failed: admin1 when it fences, web servers for visitors. */
-interface Asked {
-  readonly admins: Promise<unknown>;
-  readonly webs: Promise<unknown>;
-}
+type Lane = Promise<unknown>;
 
 /**
- * A pair that serves already changes after those it asks, so that both sides always agree on how they talk. One of them that is
- * broken keeps nobody from repairing the pair.
+ * Brings all nodes to their desired state. Those that serve nobody are set up in parallel: the nodes of a pair wait for one another, and
+ * the content of the web servers waits for database and storage. Those that serve take turns, in the order of every rollout. A node
+ * without differences is read once and nothing else.
  */
-async function buildPair(work: Work, role: PairRole, asked?: Asked): Promise<void> {
+export async function configure(run: Run, cluster: Cluster, options: ConfigureOptions = {}): Promise<Totals> {
+  const work = { ...startWork(run, cluster), ...options };
+  const admin = buildServers(work, "admin", []);
+  const nfs = buildPair(work, "nfs", [admin]);
+  const db = buildPair(work, "db", [admin, nfs]);
+  const haveBackends = Promise.allSettled([nfs, db]).then(async (ends) => {
+    const haveAll = ends.every(({ status }) => status === "fulfilled");
+    if (haveAll) await options.fill?.();
+    return haveAll;
+  });
+  const web = buildServers(work, "web", [admin, nfs, db], haveBackends);
+  const lb = buildPair(work, "lb", [admin, nfs, db, web]);
+  const fencing = Promise.allSettled([lb, db, nfs]).then(() => requireNewFencing(cluster, work.totals.waiting));
+  await run.parallel<Lane, unknown>([lb, db, nfs, haveBackends, web, admin, fencing], (lane) => lane);
+  return work.totals;
+}
+
+const startWork = (run: Run, cluster: Cluster): Work => ({
+  run,
+  cluster,
+  totals: { checked: 0, changed: 0, left: [], waiting: [] },
+});
+
+/** Waits for the roles that come first. One that is broken keeps nobody from repairing others, but a change that broke it stops all. */
+async function waitForTurn(earlier: readonly Lane[]): Promise<boolean> {
+  const ends = await Promise.allSettled(earlier);
+  return ends.every((end) => end.status === "fulfilled" || !isBrokenByChange(toFailure(end.reason)));
+}
+
+/** Those of these nodes that serve, in the order of their turns. */
+async function findServing({ run, cluster, fill }: Work, role: Role, old: readonly Node[]): Promise<Node[]> {
+  if (old.length === 0 || fill !== undefined) return [];
+  return (await listServingNodes(run, cluster, role, "build")).filter((node) => old.includes(node));
+}
+
+/** @param earlier begins with admin1, which a pair asks when it fences */
+async function buildPair(work: Work, role: PairRole, earlier: readonly Lane[]): Promise<void> {
   const { run, cluster, totals } = work;
   const nodes = nodesWith(cluster, role);
-  const reached = await reachNodes(work, nodes);
-  if (reached.areConverged) return;
-  const isServing = reached.old === nodes.length;
-  await run.parallel(nodes, (node) => applyPhase(work, node, "base"));
-  if (reached.old > 0) await asked?.admins;
-  if (isServing && role === "lb") await asked?.webs;
-  const postponed = await run.parallel(nodes, (node) => applyPhase(work, node, "role"));
+  const reached = await run.parallel(nodes, (node) => reachNode(run, cluster, node));
+  if (reached.every(({ checked }) => checked > 0)) {
+    totals.checked += reached.reduce((sum, { checked }) => sum + checked, 0);
+    return;
+  }
+  const old = nodes.filter((_, at) => reached[at]?.isOld);
+  const serving = await findServing(work, role, old);
+  const others = nodes.filter((node) => !serving.includes(node));
+  const admin = Promise.allSettled(earlier.slice(0, 1));
+  await run.parallel(others, (node) => applyPhase(work, node, "base"));
+  if (old.length > 0) await admin;
+  if (serving.length > 0 && !(await waitForTurn(earlier))) return;
+  await shareSecrets(work, role, serving);
+  const turns = runInSequence(serving, (node) => takeTurn(work, node, ["base", "role"]));
+  await run.parallel<Lane, unknown>([...others.map((node) => applyPhase(work, node, "role")), turns], (lane) => lane);
   await waitForPair(run, cluster, role);
   // Pacemaker tries its way to fence as soon as it knows it.
-  await asked?.admins;
-  const waiting = nodes.filter((_, at) => postponed[at] !== undefined);
-  totals.waiting.push(...waiting);
+  await admin;
   // Settings of an earlier version suit both agents, but they do not know a machine that is new.
-  if (waiting.length === 0 || !isServing) await run.parallel(nodes, (node) => applyPhase(work, node, "pair"));
+  if (old.length < nodes.length || !totals.waiting.some((node) => nodes.includes(node))) await changeService(work, role);
   await waitForPairService(run, cluster, role);
 }
 
-/** Returns whether the node had no differences, its content included. */
-async function buildNode(work: Work, node: Node): Promise<boolean> {
-  if ((await reachNodes(work, [node])).areConverged) return true;
-  for (const phase of ["base", "role"] as const) await applyPhase(work, node, phase);
-  return false;
+/** Corosync reads its key on both nodes at once, and DRBD gives up a connection whose sides have different secrets. */
+async function shareSecrets({ run, cluster, totals }: Work, role: PairRole, serving: readonly Node[]): Promise<void> {
+  const secrets = await run.services.vault.secrets(cluster.blueprint.name);
+  const ofDisk = role === "nfs" ? replicationStages(cluster, secrets) : [];
+  const stages = [corosyncKeyStage(role, secrets), ...ofDisk.filter(({ items }) => items[0]?.operation === drbdSecret)];
+  await run.parallel(serving, async (node) => {
+    if (!hasPlannedChange(run, node, stages)) return;
+    totals.changed += (await convergeStep(run, cluster, node, nodeStep(node, "secrets", "Shared secrets"), stages)).changed;
+  });
 }
 
-/** Waits until nodes answer. Returns whether none of them differs from its desired state, and how many were set up before. */
-async function reachNodes({ run, cluster, totals }: Work, nodes: readonly Node[]) {
-  const reached = await run.parallel(nodes, (node) => reachNode(run, cluster, node));
-  const old = reached.filter(({ isOld }) => isOld).length;
-  if (!reached.every(({ checked }) => checked > 0)) return { areConverged: false, old };
-  totals.checked += reached.reduce((sum, { checked }) => sum + checked, 0);
-  return { areConverged: true, old };
+/** Configures Pacemaker, and measures what it costs where that restarts a service. */
+async function changeService(work: Work, role: PairRole): Promise<void> {
+  const { run, cluster, measure } = work;
+  const nodes = nodesWith(cluster, role);
+  const change = () => run.parallel(nodes, (node) => applyPhase(work, node, "pair"));
+  const isCostly = run.coverage?.plan?.changes.some(
+    ({ node, operation, disruption }) => node === nodes[0]?.name && operation === pacemaker.name && disruption !== undefined,
+  );
+  await (isCostly === true && measure ? measure(undefined, change, withStepSuffix(run, ` for ${role}`)) : change());
+}
+
+/** Web servers, or admin1. @param haveBackends without database and storage there is no content */
+async function buildServers(work: Work, role: Role, earlier: readonly Lane[], haveBackends?: Promise<boolean>): Promise<void> {
+  const { run, cluster, totals } = work;
+  const setUp = async (node: Node) => {
+    for (const phase of ["base", "role"] as const) await applyPhase(work, node, phase);
+    if (await haveBackends) await applyPhase(work, node, "content");
+  };
+  const old = new Set<Node>();
+  const lanes = nodesWith(cluster, role).map(async (node) => {
+    const { checked, isOld } = await reachNode(run, cluster, node);
+    totals.checked += checked;
+    if (!isOld) await setUp(node);
+    else if (checked === 0) old.add(node);
+  });
+  const changeOld = async () => {
+    await Promise.allSettled(lanes);
+    const due = cluster.nodes.filter((node) => old.has(node));
+    const serving = await findServing(work, role, due);
+    const repairs = run.parallel(due.filter((node) => !serving.includes(node)), setUp);
+    const turns = Promise.allSettled([repairs]).then(async () => {
+      if (serving.length === 0 || !(await waitForTurn(earlier))) return;
+      const phases: Phase["name"][] = (await haveBackends) ? ["base", "role", "content"] : ["base", "role"];
+      await runInSequence(serving, (node) => takeTurn(work, node, phases));
+    });
+    await run.parallel<Lane, unknown>([turns, repairs], (lane) => lane);
+  };
+  await run.parallel([changeOld(), ...lanes], (lane) => lane);
 }
 
 /** Sets up new machines as far as they need no other node: a database does not replicate yet. */
 export async function setUpNodes(run: Run, cluster: Cluster, nodes: readonly Node[]): Promise<void> {
-  const work: Work = { run, cluster, totals: countFromZero(), empty: true };
-  await run.parallel(nodes, (node) => buildNode(work, node));
+  const work: Work = { ...startWork(run, cluster), empty: true };
+  await run.parallel(nodes, async (node) => {
+    if ((await reachNode(run, cluster, node)).checked > 0) return;
+    for (const phase of ["base", "role"] as const) await applyPhase(work, node, phase);
+  });
 }
 
 /** Sets up a pair, until it serves its floating address. */
-export async function setUpPair(run: Run, cluster: Cluster, role: PairRole): Promise<void> {
-  await buildPair({ run, cluster, totals: countFromZero() }, role);
-}
+export const setUpPair = (run: Run, cluster: Cluster, role: PairRole): Promise<void> =>
+  buildPair(startWork(run, cluster), role, []);
 
 /** Mounts the content on new web servers; storage and database must let them in by now. */
 export async function mountContent(run: Run, cluster: Cluster, webs: readonly Node[]): Promise<void> {
-  await run.parallel(webs, (node) => applyPhase({ run, cluster, totals: countFromZero() }, node, "content"));
+  await run.parallel(webs, (node) => applyPhase(startWork(run, cluster), node, "content"));
 }
 
-/** Returns the name of a stage that has to wait for a later build. */
-async function applyPhase(work: Work, node: Node, name: Phase["name"]): Promise<string | undefined> {
-  const { run, cluster, totals, empty } = work;
+async function listPhases({ run, cluster }: Work, node: Node, names: readonly Phase["name"][]): Promise<Phase[]> {
   const secrets = await run.services.vault.secrets(cluster.blueprint.name);
-  const phase = desiredState(cluster, node, secrets).find((candidate) => candidate.name === name);
-  if (phase === undefined || phase.stages.length === 0) return undefined;
+  return desiredState(cluster, node, secrets).filter(({ name, stages }) => names.includes(name) && stages.length > 0);
+}
+
+async function takeTurn(work: Work, node: Node, names: readonly Phase["name"][]): Promise<void> {
+  const { run, cluster, measure } = work;
+  const stages = (await listPhases(work, node, names)).flatMap((phase) => phase.stages);
+  const postpone = (context: PlanContext) => postponeFencing(context, cluster, node, stages);
+  count(work, node, await changeInTurn(run, cluster, node, { name: "change", title: "Apply the changes", stages, measure, postpone }));
+}
+
+async function applyPhase(work: Work, node: Node, name: Phase["name"]): Promise<void> {
+  const { run, cluster, empty } = work;
+  const [phase] = await listPhases(work, node, [name]);
+  if (phase === undefined) return;
   const step = {
     ...nodeStep(node, name, phase.title),
     postpone: async (context: PlanContext) =>
@@ -137,45 +202,12 @@ async function applyPhase(work: Work, node: Node, name: Phase["name"]): Promise<
     atEnd: async () => (name === "base" ? updateNode(run.services, cluster, node, { sshPort: 322 }) : undefined),
   };
   const stages = empty === true ? phase.stages.filter((stage) => stage.name !== "replication") : phase.stages;
-  const done = await convergeStep(run, cluster, node, step, stages);
-  totals.checked += done.checked;
-  totals.changed += done.changed;
-  return done.postponed;
+  count(work, node, await convergeStep(run, cluster, node, step, stages));
 }
 
-const ReachedNode = z.object({ checked: z.int(), isOld: z.boolean() });
-type ReachedNode = z.infer<typeof ReachedNode>;
-
-/** A small machine that was just set up reads everything for the first time. */
-const readMs = 90_000;
-
-/**
- * Waits until a node answers, and checks one that was set up before in a single round trip. `checked` is the number of checks
- * when none of them found a difference, otherwise 0. `isOld` is stored, because the node counts as set up while this run goes on,
- * and the order of its steps must not change when it is resumed.
- */
-function reachNode(run: Run, cluster: Cluster, node: Node): Promise<ReachedNode> {
-  const isSetUp = node.sshPort === 322;
-  // Earlier versions stored the number only.
-  const stored = z.union([ReachedNode, z.int().transform((checked) => ({ checked, isOld: isSetUp }))]);
-  const step = { name: `reach ${node.name}`, title: `Connect to ${node.name}`, node: node.name, value: stored };
-  return run.step(step, async (context) => {
-    const checked = isSetUp ? await countConverged(context, cluster, node) : null;
-    const wait = isSetUp ? waitForSsh : waitForNewMachine;
-    if (checked === null) await wait(context, cluster, node);
-    const result = checked ? `; no changes (${pluralize(checked, "check")})` : "";
-    const value = { checked: checked ?? 0, isOld: isSetUp };
-    return { sentence: `${node.name} answers at ${node.ipv4.address}${result}.`, value };
-  });
-}
-
-/** The number of checks when no item differs, 0 when one does, `null` when the node could not be read. */
-async function countConverged(context: PlanContext, cluster: Cluster, node: Node): Promise<number | null> {
-  const phases = desiredState(cluster, node, await context.services.vault.secrets(cluster.blueprint.name));
-  const items = phases.flatMap(({ stages }) => stages).flatMap((stage) => stage.items);
-  const options = { signal: context.signal, deadlineMs: readMs, atOnce: true };
-  const found = await observeValue(context, () => findDifferences(connectNode(context, cluster, node), items, options));
-  // The caller waits for the node, or a later phase reports what cannot be read.
-  if (!found.known) return null;
-  return found.value.length === 0 ? items.length : 0;
+function count({ totals }: Work, node: Node, { checked, changed, postponed, left = [] }: ConvergeOutcome): void {
+  totals.checked += checked;
+  totals.changed += changed;
+  totals.left.push(...left.map((key) => `${key} on ${node.name}`));
+  if (postponed !== undefined) totals.waiting.push(node);
 }

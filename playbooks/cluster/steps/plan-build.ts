@@ -1,5 +1,5 @@
 import { sha256 } from "../../../src/core/util/hash.ts";
-import { plannedNodes, type Blueprint, type Inventory } from "../../../src/core/cluster/cluster.ts";
+import { nodeLabel, plannedNodes, type Blueprint, type Inventory, type Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { canonicalJson } from "../../../src/core/util/json.ts";
 import type { Plan, PlannedChange, PlanDetails } from "../../../src/core/run/plan.ts";
@@ -14,13 +14,11 @@ import { checkAvailability, describeUnknownPrices, monthlyTotal } from "../../st
 import { describeClosedSsh } from "./closed-ssh.ts";
 import { checkCreation } from "../../steps/machines/check-creation.ts";
 import { loadBlueprint } from "../../steps/load-cluster.ts";
-import {
-  planCluster,
-  type PlannedCluster,
-  plannedChangesOn,
-  missingMachines,
-  unknownNodeChange,
-} from "./plan-changes.ts";
+import { planCluster, type PlannedCluster, missingMachines, nameNewAddresses } from "./plan-changes.ts";
+import { addOutage, type Rollout } from "../../steps/rollout/assess-rollout.ts";
+import { planRollout, unknownNodeChange } from "../../steps/rollout/plan-rollout.ts";
+import type { CloudNode } from "../../../src/core/cluster/cloud.ts";
+import { fixedSettingError, refuseFixedSettings } from "../../../src/core/cluster/fixed-settings.ts";
 import {
   adoptedPlans,
   adoptPlans,
@@ -48,6 +46,9 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
   const storedPrices = await checkAvailability(context, stored);
   const inventory = await services.clusters.inventory(name);
   const existing = await listMachines(services.cloud, name, context);
+  const configured = await services.clusters.configured(name);
+  refuseFixedSettings(configured ?? stored, stored);
+  refuseOtherRegions(stored, existing);
   const blueprint = adoptPlans(stored, inventory, existing);
   const prices = blueprint === stored ? storedPrices : await checkAvailability(context, blueprint);
   const labels = new Set(existing.map(({ label }) => label));
@@ -59,10 +60,12 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
   const resizes = findResizes(planned.cluster, existing);
   // A node that is not in order yet is repaired before its plan changes.
   const { changes: newPlans, summary } = await planResizes(context, planned.cluster, resizes, prices);
-  const onNodes = [...(await planChanges(context, planned, labels)), ...newPlans];
+  const rollout = await planChanges(context, planned, existing);
+  const onNodes = [...rollout.changes, ...newPlans];
   const backups = await planConfiguredBackups(context, blueprint);
   const changes = [...onNodes, ...adopted, ...backups.changes];
-  const monthlyUsd = monthlyTotal(blueprint, prices, services.cloud.extraIpv4MonthlyUsd);
+  const machinesUsd = monthlyTotal(blueprint, prices, services.cloud.extraIpv4MonthlyUsd);
+  const monthlyUsd = machinesUsd === null ? null : machinesUsd + backups.monthlyUsd;
   const notes = [
     formatSummary(creates.length, onNodes),
     summary,
@@ -75,14 +78,15 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
     ...describeClosedSsh(planned.cluster, onNodes),
     ...findHugeNetworks(blueprint).map(({ message }) => `Careful: ${message}.`),
     describeOtherSystems(blueprint, inventory),
-    describeScaled(blueprint, await services.clusters.configured(name)),
+    describeScaled(blueprint, configured),
     backups.summary,
   ];
+  const { risk, impact } = newPlans.length > 0 ? addOutage(rollout, describeResizeImpact(resizes)) : rollout;
   return {
-    risk: newPlans.length > 0 ? "outage" : "reversible",
+    risk,
     summary: joinSentences(...notes),
+    impact,
     ...(existing.length === 0 && { impact: "None; the cluster is new.", cost: formatPrice(monthlyUsd) }),
-    ...(newPlans.length > 0 && { impact: describeResizeImpact(resizes) }),
     creates,
     changes,
     monthlyUsd,
@@ -102,24 +106,39 @@ async function refuseDuringRestore({ vault }: Services, name: string): Promise<v
   });
 }
 
+/** @throws OpsError `fixed_setting` where a machine is not in the region of its node */
+function refuseOtherRegions(blueprint: Blueprint, existing: readonly CloudNode[]): void {
+  for (const { name, role, region: want } of plannedNodes(blueprint)) {
+    const have = existing.find(({ label }) => label === nodeLabel(blueprint.name, name))?.region;
+    if (have === undefined || have === want) continue;
+    const edit = { key: `regions.${role === "admin" ? "admin" : "cluster"}`, have, want, why: "machines cannot move" };
+    const way =
+      role === "admin"
+        ? `delete ${nodeLabel(blueprint.name, name)} at Linode first`
+        : `build a second cluster there, and move each site by /site export and /site import`;
+    throw fixedSettingError(blueprint.name, { ...edit, way });
+  }
+}
+
 /** Changes on existing nodes, including those that new nodes cause there. */
-async function planChanges(
-  context: PlanContext,
-  planned: PlannedCluster,
-  labels: ReadonlySet<string>,
-): Promise<PlannedChange[]> {
-  const existing = planned.cluster.nodes.filter(({ label }) => labels.has(label));
-  // Reading secrets creates them, and a plan for a new cluster must not.
-  const secrets =
-    planned.known.size === 0 ? null : await context.services.vault.secrets(planned.cluster.blueprint.name);
-  const found = await Promise.all(
-    existing.map(async (node) =>
-      secrets !== null && planned.known.has(node.name)
-        ? plannedChangesOn(context, planned, node, allStages(planned.cluster, node, secrets))
-        : [unknownNodeChange(node, "exists, not configured yet")],
-    ),
-  );
-  return found.flat();
+async function planChanges(context: PlanContext, planned: PlannedCluster, existing: readonly CloudNode[]): Promise<Rollout> {
+  const { cluster, known } = planned;
+  const isOff = (node: Node) => existing.some(({ label, status }) => label === node.label && status === "offline");
+  const isSetUp = (node: Node) => known.has(node.name) && node.sshPort === 322;
+  const there = cluster.nodes.filter((node) => existing.some(({ label }) => label === node.label));
+  const { changes, ...rollout } = await planRollout(context, {
+    cluster,
+    // Reading secrets creates them, and a plan for a new cluster must not.
+    nodes: there.filter((node) => isSetUp(node) && !isOff(node)),
+    stagesOf: allStages,
+    isTentative: known.size < cluster.nodes.length,
+    unread: "converge",
+  });
+  // They serve nobody, so whatever the run does there interrupts nothing.
+  const unread = there
+    .filter((node) => !isSetUp(node) || isOff(node))
+    .map((node) => ({ ...unknownNodeChange(node, isOff(node) ? "off" : "exists, not configured yet"), disruption: "outage" as const }));
+  return { ...rollout, changes: [...unread, ...nameNewAddresses(changes, planned)] };
 }
 
 const allStages = (...parts: Parameters<typeof desiredState>) => desiredState(...parts).flatMap(({ stages }) => stages);
@@ -166,25 +185,30 @@ function describeAdopted(adopted: readonly PlannedChange[]): (string | false | u
 /** A note about what chat or Linode changed since: it stays until the same value changes in `nonet.yaml`. */
 function describeScaled(wanted: Blueprint, configured: Blueprint | undefined): string {
   if (configured === undefined) return "";
-  const [have, said] = [wanted.nodes.web.count, configured.nodes.web.count];
-  const words = [
-    ...(have === said ? [] : [`${have} web servers (configured: ${said})`]),
-    ...adoptedPlans(configured, wanted).flatMap(({ node, changes }) =>
-      changes.map(({ field, have, want }) =>
-        field === "storage" ? `${want} of storage (configured: ${have})` : `${want} for ${node} (configured: ${have})`,
-      ),
+  const count = wanted.nodes.web.count;
+  const sizes = adoptedPlans(configured, wanted).flatMap(({ key: role, changes }) =>
+    changes.map(({ field, have, want }) =>
+      field === "storage"
+        ? { stays: `${want} of storage`, line: `storageMb: ${wanted.storageMb}`, have }
+        : { stays: `${want} for ${role}`, line: `nodes.${role}.type: ${want}`, have },
     ),
-  ];
-  return words.length === 0 ? "" : `Differs from nonet.yaml: ${joinWithAnd(words)}.`;
+  );
+  const webs = { stays: `${count} web servers`, line: `nodes.web.count: ${count}`, have: configured.nodes.web.count };
+  const kept = [...(count === webs.have ? [] : [webs]), ...sizes];
+  if (kept.length === 0) return "";
+  const found = joinWithAnd(kept.map(({ stays, have }) => `${stays} (configured: ${have})`));
+  const lines = joinWithAnd(kept.map(({ line }) => `“${line}”`));
+  return `Keeps ${found}, because that was changed after nonet.yaml; to make the file agree, set ${lines}.`;
 }
 
 function formatSummary(creates: number, changes: readonly PlannedChange[]): string {
   if (creates === 0 && changes.length === 0) return "No changes: the cluster matches its blueprint.";
-  const nodes = new Set(changes.map(({ node }) => node)).size;
+  const own = changes.filter(({ operation }) => !["drain", "placement"].includes(operation));
+  const nodes = new Set(own.map(({ node }) => node)).size;
   const soFar = creates > 0 ? " so far; more may follow once all machines have addresses" : "";
   const parts = [
     ...(creates > 0 ? [`Creates ${pluralize(creates, "machine")}`] : []),
-    ...(changes.length > 0 ? [`${pluralize(changes.length, "change")} on ${pluralize(nodes, "node")}${soFar}`] : []),
+    ...(changes.length > 0 ? [`${pluralize(own.length, "change")} on ${pluralize(nodes, "node")}${soFar}`] : []),
   ];
   return `${parts.join("; ")}.`;
 }

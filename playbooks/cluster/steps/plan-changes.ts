@@ -1,26 +1,9 @@
-import { connectNode } from "../../../src/cluster/checks/collect/query-node.ts";
-import {
-  nodeLabel,
-  plannedNodes,
-  systemFor,
-  type Blueprint,
-  type Node,
-  createCluster,
-  type Cluster,
-  type Inventory,
-  type InventoryNode,
-} from "../../../src/core/cluster/cluster.ts";
-import { findDifferences, type Stage } from "../../../src/core/cluster/converge.ts";
-import { isUnreachable, toFailure, type Failure } from "../../../src/core/util/errors.ts";
+import { nodeLabel, plannedNodes, systemFor, type Blueprint, createCluster, type Cluster, type Inventory, type InventoryNode } from "../../../src/core/cluster/cluster.ts";
 import type { Plan, PlannedChange } from "../../../src/core/run/plan.ts";
-import type { PlanContext } from "../../../src/core/run/playbook.ts";
-import { unresponsiveMs } from "../../../src/core/cluster/target.ts";
 import { priceKey, type Prices } from "../../steps/machines/availability.ts";
 import { lineDiff } from "../../../src/core/util/line-diff.ts";
 import type { Change } from "../../../src/core/cluster/operation.ts";
 import type { CloudNode } from "../../../src/core/cluster/cloud.ts";
-import { explainFirewallChanges } from "../../../src/cluster/checks/firewall-diff.ts";
-import { firewall } from "../../../src/cluster/ops/iptables.ts";
 
 export function missingMachines(blueprint: Blueprint, labels: ReadonlySet<string>, prices: Prices): Plan["creates"] {
   return plannedNodes(blueprint).flatMap(({ name, region, type }) => {
@@ -29,49 +12,6 @@ export function missingMachines(blueprint: Blueprint, labels: ReadonlySet<string
     return [{ node: name, label, region, type, monthlyUsd: prices.get(priceKey(type, region))?.monthlyUsd ?? null }];
   });
 }
-
-/** Differences between an existing node and these stages. */
-export async function plannedChangesOn(
-  context: PlanContext,
-  { cluster, report }: PlannedCluster,
-  node: Node,
-  stages: readonly Stage[],
-): Promise<PlannedChange[]> {
-  const items = stages.flatMap((stage) => stage.items);
-  const target = connectNode(context, cluster, node);
-  try {
-    // Gives up soon on a node that is off, and waits for one that is slow.
-    const options = { signal: context.signal, deadlineMs: 90_000, silenceMs: unresponsiveMs };
-    const different = await findDifferences(target, items, options);
-    return different.map(({ item, changes }) => ({
-      node: node.name,
-      operation: item.operation.name,
-      key: item.key,
-      changes: changes.map((change) => ({ ...change, want: report(change.want) })),
-      ...(item.operation === firewall && { effects: explainFirewallChanges(cluster, node, changes) }),
-    }));
-  } catch (error) {
-    context.signal.throwIfAborted();
-    // The plan says that this node is unknown; the run reports the cause and what to do.
-    const failure = toFailure(error);
-    context.report(`${node.name}: ${failure.message}`);
-    return [unknownNodeChange(node, `unknown: ${describeUnreadable(failure)}`)];
-  }
-}
-
-/**
- * Why a node could not be read, in words that do not vary between attempts: an approved plan is compared with a second one,
- * and a node that is off must not make them differ.
- */
-const describeUnreadable = (failure: Failure): string =>
-  isUnreachable(failure) ? "it does not answer over SSH" : failure.message;
-
-export const unknownNodeChange = ({ name }: Node, have: string): PlannedChange => ({
-  node: name,
-  operation: "node",
-  key: name,
-  changes: [{ field: "state", have, want: "as in the blueprint" }],
-});
 
 /** Splits a change of a multi-line text, such as a file, into its differing lines. */
 export function splitIntoLines(change: Change): Change[] {
@@ -83,6 +23,13 @@ export function splitIntoLines(change: Change): Change[] {
       : { field, have: sign === "~" ? "at another place" : null, want: line },
   );
 }
+
+/** The same changes, with words instead of placeholder addresses. */
+export const nameNewAddresses = (changes: readonly PlannedChange[], { report }: PlannedCluster): PlannedChange[] =>
+  changes.map((planned) => ({
+    ...planned,
+    changes: planned.changes.map((change) => ({ ...change, want: report(change.want) })),
+  }));
 
 /** A cluster as it will be once all of its machines exist. */
 export interface PlannedCluster {

@@ -1,5 +1,5 @@
 import { sha256 } from "../../../src/core/util/hash.ts";
-import { nodeLabel, nodesWith, type Blueprint } from "../../../src/core/cluster/cluster.ts";
+import { nodesWith, withWebCount, type Blueprint } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { canonicalJson } from "../../../src/core/util/json.ts";
 import type { Change } from "../../../src/core/cluster/operation.ts";
@@ -7,7 +7,7 @@ import type { Plan, PlannedChange, PlanDetails } from "../../../src/core/run/pla
 import { removeEffects } from "../../../src/core/run/plan-effects.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
-import { webScalingStages } from "../../../src/roles/web-scaling.ts";
+import { webAccessStages, webScalingStages } from "../../../src/roles/web-scaling.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import {
   checkAvailability,
@@ -18,7 +18,9 @@ import {
 } from "../../steps/machines/availability.ts";
 import { checkCreation } from "../../steps/machines/check-creation.ts";
 import { requireUnlocked } from "../../steps/machines/require-unlocked.ts";
-import { planCluster, splitIntoLines, plannedChangesOn, missingMachines, unknownNodeChange } from "./plan-changes.ts";
+import { planCluster, splitIntoLines, nameNewAddresses, missingMachines } from "./plan-changes.ts";
+import { addOutage } from "../../steps/rollout/assess-rollout.ts";
+import { planRollout, unknownNodeChange, type PlannedRollout } from "../../steps/rollout/plan-rollout.ts";
 import { findWebScaling, type CurrentWebScaling } from "./web-scaling.ts";
 
 /**
@@ -27,6 +29,11 @@ import { findWebScaling, type CurrentWebScaling } from "./web-scaling.ts";
  * @throws OpsError `same_size` when there is nothing to do, and what `findWebScaling` throws
  */
 export async function planScale(context: PlanContext, name: string, count: number): Promise<PlanDetails> {
+  return (await planScaling(context, name, count)).plan;
+}
+
+/** The same, with the items in which it is mixed with other pending changes. */
+export async function planScaling(context: PlanContext, name: string, count: number) {
   const scaling = await findWebScaling(context, name, count);
   const { set, existing } = scaling;
   const prices = await checkAvailability(context, set.target);
@@ -36,7 +43,8 @@ export async function planScale(context: PlanContext, name: string, count: numbe
   const notes = await checkCreation(context, set.target, creates, prices);
   const deletes = planDeletes(scaling, prices);
   requireUnlocked(existing.filter((machine) => deletes.some(({ id }) => id === machine.id)));
-  const changes = await planChanges(context, scaling);
+  const rollout = await planChanges(context, scaling);
+  const { changes } = rollout;
   if (creates.length + deletes.length + changes.length === 0)
     throw sameSizeError(name, `${name} has ${pluralize(count, "web server")}`);
   const facts = {
@@ -44,23 +52,26 @@ export async function planScale(context: PlanContext, name: string, count: numbe
     existing: existing.map(({ id }) => id).toSorted((a, b) => a - b),
     changes: removeEffects(changes),
   };
-  return {
+  const { risk, impact } =
+    deletes.length > 0
+      ? addOutage(rollout, "Less capacity. Open requests finish first, and no site data is deleted.")
+      : { ...rollout, impact: joinSentences(rollout.impact, creates.length > 0 && "New servers get traffic once they pass all checks.") };
+  const plan: PlanDetails = {
     summary: joinSentences(
       formatSummary(set.target, { creates, deletes, changes }),
       ...notes,
       describeUnknownPrices(set.target, prices),
+      rollout.note,
     ),
-    impact:
-      deletes.length > 0
-        ? "Less capacity. Open requests finish first, and no site data is deleted."
-        : "No outage. New servers get traffic once they pass all checks.",
-    risk: deletes.length > 0 ? "outage" : "reversible",
+    impact,
+    risk,
     creates,
     changes,
     deletes,
     monthlyUsd: monthlyTotal(set.target, prices, context.services.cloud.extraIpv4MonthlyUsd),
     fingerprint: sha256(canonicalJson(facts)),
   };
+  return { plan, entangled: rollout.entangled };
 }
 
 function planDeletes({ set, inventory }: CurrentWebScaling, prices: Prices): Plan["deletes"] {
@@ -73,31 +84,34 @@ function planDeletes({ set, inventory }: CurrentWebScaling, prices: Prices): Pla
 }
 
 /** Changes on the other nodes. An existing web server that is not used yet is one line. */
-async function planChanges(
-  context: PlanContext,
-  { set, inventory, existing }: CurrentWebScaling,
-): Promise<PlannedChange[]> {
-  const { name } = set.target;
-  const secrets = await context.services.vault.secrets(name);
-  const planned = planCluster(set.target, inventory, existing);
-  const labels = new Set(existing.map(({ label }) => label));
-  const found = await Promise.all(
+async function planChanges(context: PlanContext, { set, inventory, existing }: CurrentWebScaling): Promise<PlannedRollout> {
+  const withWebs = (count: number) => planCluster(withWebCount(set.target, count), inventory, existing);
+  const { count } = set.target.nodes.web;
+  const planned = withWebs(count);
+  const { cluster } = planned;
+  // Nodes may know any of these numbers, after a run that failed.
+  const counts = [set.blueprint.nodes.web.count, count - set.fresh.length, count + set.gone.length, count - 1, count + 1];
+  const rollout = await planRollout(context, {
+    cluster,
     // In the order in which the run changes them.
-    (["db", "nfs", "lb", "web", "admin"] as const)
-      .flatMap((role) => nodesWith(planned.cluster, role))
-      .map(async (node) => {
-        if (set.fresh.includes(node.name)) {
-          return labels.has(nodeLabel(name, node.name))
-            ? [unknownNodeChange(node, "exists, not used by both load balancers")]
-            : [];
-        }
-        return plannedChangesOn(context, planned, node, webScalingStages(planned.cluster, node, secrets));
-      }),
-  );
-  const changes = found.flat().map((change) => ({ ...change, changes: change.changes.flatMap(splitChange) }));
+    nodes: (["db", "nfs", "lb", "web", "admin"] as const)
+      .flatMap((role) => nodesWith(cluster, role))
+      .filter(({ name }) => !set.fresh.includes(name)),
+    stagesOf: (...of) => [...webAccessStages(of[0], of[1]), ...webScalingStages(...of)],
+    bases: [...new Set(counts)].filter((other) => other !== count).map((other) => withWebs(other).cluster),
+    isTentative: set.fresh.length > 0,
+    unread: "converge",
+  });
+  const unused = set.fresh
+    .filter((name) => !set.missing.includes(name))
+    .map((name) => ({ ...unknownNodeChange({ name }, "exists, not used by both load balancers"), disruption: "pause" as const }));
+  const changes = nameNewAddresses([...rollout.changes, ...unused], planned).map((change) => ({
+    ...change,
+    changes: change.changes.flatMap(splitChange),
+  }));
   // Host names matter least, and every node has them.
   const isHostName = ({ key }: PlannedChange) => key === "/etc/hosts";
-  return [...changes.filter((change) => !isHostName(change)), ...changes.filter(isHostName)];
+  return { ...rollout, changes: [...changes.filter((change) => !isHostName(change)), ...changes.filter(isHostName)] };
 }
 
 /** Nagios files have more lines for each web server than a plan should show. */

@@ -1,4 +1,3 @@
-import { updateConnectionLimits } from "../../sites/steps/set-up-site.ts";
 import { handOverMail } from "../../mail/steps/hand-over-mail.ts";
 import {
   createCluster,
@@ -14,8 +13,9 @@ import { runInSequence, nodeStep, type HelpfulResult, type Run } from "../../../
 import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
 import { webAccessStages, webScalingStages } from "../../../src/roles/web-scaling.ts";
 import { inspectAfter, inspectBefore } from "../../inspect/steps/compare-inspections.ts";
-import { prepareServers } from "./prepare-servers.ts";
-import { updateBalancers } from "./update-balancers.ts";
+import { withOutageMeasurementPerNode } from "../../node/steps/measure-outage.ts";
+import { rollOut } from "../../steps/rollout/roll-out.ts";
+import { verifyBalancer } from "../../steps/verify-balancer.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { mountContent, setUpNodes } from "./configure.ts";
 import { createMachine, updateInventory } from "../../steps/machines/create.ts";
@@ -38,24 +38,29 @@ export async function scaleWebs(run: Run, cluster: string, count: number): Promi
   const { wide, target } = await registerWebs(run, set);
   const named = (names: readonly string[]) => wide.nodes.filter((node) => names.includes(node.name));
   await setUpWebs(run, wide, named(set.fresh));
-  await prepareServers(run, target, "web", "scaling");
-  await updateBalancers(run, target);
-  const undrained = await drain(run, wide, named(set.alive));
-  if (undrained.length > 0) return reportUndrained(set, undrained);
-  // While they still reach the storage.
-  await run.parallel(named(set.alive), (web) => handOverMail(run, wide, web));
-  await updateOthers(run, target, set);
-  const gone = named(set.gone).map(({ name }) => name);
-  await remove(run, set, gone);
-  const verification = await verifyCluster(run, target, named(set.fresh));
-  const after = await inspectAfter(run, target, before);
-  return {
-    ok: verification.ok,
-    verdict: formatVerified(formatVerdict(set), verification),
-    ...after,
-    next: verification.next,
-    data: { web: count, added: set.fresh.length, removed: set.gone.length, proof: verification.results },
-  };
+  return withOutageMeasurementPerNode(run, target, async (measure) => {
+    const steps = { stagesOf: webScalingStages, measure };
+    await rollOut(run, target, { ...steps, name: "prepare", title: "Prepare for the load balancers", roles: ["web"] });
+    const webs = joinWithAnd(nodesWith(target, "web").map(({ name }) => name));
+    const verify = (lb: Node) => verifyBalancer(run, target, lb);
+    await rollOut(run, target, { ...steps, name: "use", title: `Use ${webs}`, roles: ["lb"], verify });
+    const undrained = await drain(run, wide, named(set.alive));
+    if (undrained.length > 0) return reportUndrained(set, undrained);
+    // While they still reach the storage.
+    await run.parallel(named(set.alive), (web) => handOverMail(run, wide, web));
+    await updateOthers(run, target, set);
+    const gone = named(set.gone).map(({ name }) => name);
+    await remove(run, set, gone);
+    const verification = await verifyCluster(run, target, named(set.fresh));
+    const after = await inspectAfter(run, target, before);
+    return {
+      ok: verification.ok,
+      verdict: formatVerified(formatVerdict(set), verification),
+      ...after,
+      next: verification.next,
+      data: { web: count, added: set.fresh.length, removed: set.gone.length, proof: verification.results },
+    };
+  });
 }
 
 /** Errors of the provider that a retry does not solve. */
@@ -122,16 +127,15 @@ async function updateAccess(run: Run, cluster: Cluster, name: string, title: str
   );
 }
 
-/** Updates Nagios, host names, and firewall rules for web servers that are no longer used. */
+/** Updates host names, Nagios, firewall rules for web servers that are no longer used, and the limits of the databases. */
 async function updateOthers(run: Run, target: Cluster, { fresh, gone }: WebScaling): Promise<void> {
-  const secrets = await run.services.vault.secrets(target.blueprint.name);
   const others = (["web", "admin"] as const).flatMap((role) => nodesWith(target, role));
-  await run.parallel(others, (node) => {
-    const title = node.role === "admin" ? "Update Nagios" : "Update host names";
-    return convergeStep(run, target, node, nodeStep(node, "tell", title), webScalingStages(target, node, secrets));
-  });
+  await run.parallel(others, (node) =>
+    convergeStep(run, target, node, nodeStep(node, "names", "Update host names"), webAccessStages(target, node)),
+  );
+  await rollOut(run, target, { name: "tell", title: "Update Nagios", stagesOf: webScalingStages, roles: ["admin"] });
   if (gone.length > 0 || fresh.length === 0) await updateAccess(run, target, "close", "Close unused access");
-  await updateConnectionLimits(run, target);
+  await rollOut(run, target, { name: "limits", title: "Adapt the connection limits", stagesOf: webScalingStages, roles: ["db"] });
 }
 
 /** Stores a smaller number as the wanted one, then deletes the drained machines. */

@@ -17,7 +17,7 @@ import type { CloudNode } from "../../../src/core/cluster/cloud.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.ts";
 import { activeUpstreams } from "../../../src/cluster/ops/facts/nginx-upstreams.ts";
-import { loadBlueprint } from "../../steps/load-cluster.ts";
+import { loadAppliedBlueprint } from "../../steps/load-cluster.ts";
 
 /** What changes with another number of web servers. */
 export const WebScaling = z.object({
@@ -49,7 +49,7 @@ export interface CurrentWebScaling {
  */
 export async function findWebScaling(context: PlanContext, name: string, count: number): Promise<CurrentWebScaling> {
   const { services } = context;
-  const blueprint = await loadBlueprint(context, name);
+  const blueprint = await loadAppliedBlueprint(services, name);
   const inventory = await services.clusters.inventory(name);
   const target = withWebCount(blueprint, count);
   const cluster = inventory && clusterWithAllWebs(target, inventory);

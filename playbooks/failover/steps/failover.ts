@@ -1,3 +1,4 @@
+import { failoverImpact } from "./failover-impact.ts";
 import { z } from "zod";
 import { ClusterName, type Cluster, type Node, type PairRole } from "../../../src/core/cluster/cluster.ts";
 import type { PlanDetails } from "../../../src/core/run/plan.ts";
@@ -13,12 +14,6 @@ import { withOutageMeasurement } from "../../node/steps/measure-outage.ts";
 import { roleMoves, switchRole } from "./switch-over.ts";
 import { joinLines } from "../../steps/join-text.ts";
 
-/** What users notice when the role of a pair moves. */
-export const failoverImpact: Readonly<Record<PairRole, string>> = {
-  db: "Writes fail for a fraction of a second, and open database connections close. Acknowledged writes are kept.",
-  lb: "Open connections to the public address close; new ones wait for a moment.",
-  nfs: "Web servers wait some seconds for files; open files are kept.",
-};
 
 /** Declares the failover of a pair. */
 export const failover = (role: PairRole, summary: string) =>

@@ -1,10 +1,11 @@
+import { asProcedure } from "../../../src/core/cluster/converge.ts";
 import { z } from "zod";
 import { convergeNode, readFact, readNode } from "../../../src/cluster/checks/collect/query-node.ts";
 import { compareContent, type RejoinOutcome, type ReturningNode } from "./compare-tables.ts";
 import type { Node } from "../../../src/core/cluster/cluster.ts";
 import { docsPath } from "../../../src/core/command/command-line.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
-import { desiredItem } from "../../../src/core/cluster/operation.ts";
+import { procedureItem, desiredItem } from "../../../src/core/cluster/operation.ts";
 import { nodeStep, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
 import { databaseSize, copyPosition } from "../../../src/cluster/ops/facts/database-size.ts";
 import { databaseState, isReplicating, type DatabaseState } from "../../../src/cluster/ops/facts/database.ts";
@@ -64,7 +65,7 @@ export async function rejoinDatabase(run: Run, pair: ReturningNode): Promise<Rej
 
 /** Fills a new database, which Pacemaker does not run yet, with a copy of the active one. */
 export async function seedDatabase(run: Run, pair: ReturningNode): Promise<RejoinOutcome> {
-  const stopped = unitItem("mariadb.service", { running: false, enabled: false });
+  const stopped = procedureItem(unitItem("mariadb.service", { running: false, enabled: false }));
   await convergeStep(run, pair.cluster, pair.node, nodeStep(pair.node, "idle", "Stop the new MariaDB"), stopped);
   await copy(run, pair, await checkDiskSpace(run, pair));
   return synchronize(run, pair, "has a copy of");
@@ -84,7 +85,7 @@ async function synchronize(run: Run, pair: ReturningNode, how: string): Promise<
   const { cluster, node, from: active } = pair;
   const secrets = await run.services.vault.secrets(cluster.blueprint.name);
   const replicate = (database: Node) => {
-    const stages = [peerAccessStage(cluster, database, secrets), replicationStage(cluster, database, secrets)];
+    const stages = asProcedure([peerAccessStage(cluster, database, secrets), replicationStage(cluster, database, secrets)]);
     return convergeStep(run, cluster, database, nodeStep(database, "replicate", "Configure replication"), stages);
   };
   await replicate(node);

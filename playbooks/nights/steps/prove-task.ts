@@ -1,6 +1,7 @@
 import { findNode } from "../../steps/load-cluster.ts";
 import { formatDuration } from "../../../src/core/util/format.ts";
-import { planScale } from "../../cluster/steps/plan-scale.ts";
+import { planScaling } from "../../cluster/steps/plan-scale.ts";
+import { nameSome } from "../../steps/rollout/plan-rollout.ts";
 import { observeValue } from "../../../src/cluster/checks/collect/query-node.ts";
 import { hourMs, minuteMs } from "../../../src/core/util/time-units.ts";
 import {
@@ -95,10 +96,16 @@ async function proveScaling(context: PlanContext, cluster: Cluster, node: string
   const health = await proveHealthy(context, cluster);
   if (!health.isProven) return health;
 
-  const plan = await observeValue(context, () => planScale(context, cluster.blueprint.name, count));
+  const plan = await observeValue(context, () => planScaling(context, cluster.blueprint.name, count));
   if (!plan.known) return inDoubt(plan.why);
 
-  const { creates = [], deletes = [], monthlyUsd = null } = plan.value;
+  const { entangled } = plan.value;
+  if (entangled.length > 0) {
+    const build = `/cluster build ${cluster.blueprint.name}`;
+    return inDoubt(`it would also apply changes in ${nameSome(entangled)} that nobody has approved; ${build} shows them`);
+  }
+
+  const { creates = [], deletes = [], monthlyUsd = null } = plan.value.plan;
   const affected = [...creates, ...deletes].map((change) => change.node);
   if (affected.join() !== node) return inDoubt("an earlier scaling is not finished");
 

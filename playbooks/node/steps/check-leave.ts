@@ -17,11 +17,12 @@ import {
 } from "../../../src/cluster/checks/leave-preconditions.ts";
 import { planMove, moveToNode } from "../../failover/steps/check-move.ts";
 import { findWayBack, isPairRole } from "../../steps/load-cluster.ts";
+import { plannedDrain, plannedFailover } from "../../steps/rollout/assess-rollout.ts";
 import { findMissing } from "../../steps/status-page.ts";
 import { roleMoves } from "../../failover/steps/switch-over.ts";
 import { syncState } from "../../../src/cluster/ops/facts/sync-state.ts";
 import { isDataRole } from "../../../src/cluster/checks/sync/record.ts";
-import { failoverImpact } from "../../failover/steps/failover.ts";
+import { failoverImpact } from "../../failover/steps/failover-impact.ts";
 
 /**
  * Checks for a plan that a node can be taken out of service; for an active node, also that its peer can take over.
@@ -37,17 +38,17 @@ export async function planLeave(context: PlanContext, cluster: Cluster, node: No
   return leave;
 }
 
-/** The failover that comes first when the node is active in its pair, as part of a plan. */
+/** The drain of a web server, or the failover that comes first when the node is active in its pair, as part of a plan. */
 export function plannedRoleChange(cluster: Cluster, node: Node, { active }: LeaveAssessment): PlannedChange[] {
+  if (node.role === "web") return [plannedDrain(node.name)];
   const peer = peerOf(cluster, node);
-  if (active !== true || peer === undefined) return [];
-  const change = { field: "runs on", have: node.name, want: peer.name };
-  return [{ node: peer.name, operation: "placement", key: node.role, changes: [change] }];
+  return active !== true || peer === undefined ? [] : [plannedFailover(node.role, node.name, peer.name)];
 }
 
 /** What visitors notice while a node is out of service. */
 export function describeLeaveImpact({ name, role }: Node, { active }: LeaveAssessment): string {
   if (active === true && isPairRole(role)) return `One failover. ${failoverImpact[role]}`;
+  // Only called once the checks have shown that the cluster runs without it.
   return `No outage expected, but less redundancy while ${name} is down.`;
 }
 

@@ -5,6 +5,11 @@ import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
 import { webPorts } from "../../../src/cluster/desired/flows.ts";
 import { connectedClients } from "../../../src/cluster/ops/facts/connections.ts";
 import { observeValue, queryFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { httpGet } from "../../../src/cluster/ops/facts/http.ts";
+import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
+import { joinSentences } from "../../steps/join-text.ts";
+import { findMissing } from "../../steps/status-page.ts";
+import { markInBalancer } from "./mark-in-balancers.ts";
 import { findProviderMachine } from "../../steps/load-cluster.ts";
 import { waitUntilTrue, type Condition } from "../../steps/wait-until-true.ts";
 
@@ -63,7 +68,40 @@ export async function drain(
   return outcome === "approved" ? [] : undrained;
 }
 
-function waitUntilIdle(context: PlanContext, cluster: Cluster, node: Node): Promise<Condition> {
+/** PHP lets running requests finish when it restarts, so nothing is cut off after this time. */
+const pauseTimeoutMs = 15_000;
+
+/**
+ * Keeps new requests away from a web server during a pause of its services. Where that is not possible, the work is done all the
+ * same, and requests wait for it.
+ */
+export async function withWebDrained(run: Run, cluster: Cluster, web: Node, work: () => Promise<void>): Promise<void> {
+  const markAll = async (context: PlanContext, isUsed: boolean): Promise<string[]> => {
+    const marks = nodesWith(cluster, "lb").map(async (lb) => {
+      const marked = await observeValue(context, () => markInBalancer(context, cluster, { lb, web, isUsed }));
+      return marked.known ? [] : [`${lb.name} did not follow: ${marked.why}`];
+    });
+    return (await Promise.all(marks)).flat();
+  };
+  await run.step(nodeStep(web, "drain", "Drain connections"), async (context) => {
+    const others = nodesWith(cluster, "web").filter(({ name }) => name !== web.name);
+    const pages = others.map((other) => queryFact(context, cluster, other, httpGet(`http://${other.privateIp}/?json`, 1, 5)));
+    const hasStandIn = (await Promise.all(pages)).some((page) => page.known && findMissing(page.value).length === 0);
+    if (!hasStandIn) return { sentence: "It stays in use, because no other web server serves the page." };
+    const problems = await markAll(context, false);
+    return { sentence: joinSentences(...problems, (await waitUntilIdle(context, cluster, web, pauseTimeoutMs, 1)).sentence) };
+  });
+  await work().catch((error: unknown) => {
+    const failure = toFailure(error);
+    const state = `The load balancers do not use ${web.name}; /cluster build ${cluster.blueprint.name} returns it to them.`;
+    throw new OpsError({ ...failure, state: joinSentences(failure.state, state) });
+  });
+  await run.step({ name: `use ${web.name}`, title: `Use ${web.name} again`, node: web.name, isCleanup: true }, async (context) => ({
+    sentence: joinSentences(...(await markAll(context, true))) || `Both load balancers use ${web.name}.`,
+  }));
+}
+
+function waitUntilIdle(context: PlanContext, cluster: Cluster, node: Node, limitMs = timeoutMs, checks = idleChecks): Promise<Condition> {
   const balancers = new Map(nodesWith(cluster, "lb").map(({ name, privateIp }) => [privateIp ?? "", name]));
   let idle = 0;
   const check = async () => {
@@ -75,11 +113,11 @@ function waitUntilIdle(context: PlanContext, cluster: Cluster, node: Node): Prom
     }
     const from = connected.value.flatMap((address) => balancers.get(address) ?? []);
     idle = from.length === 0 ? idle + 1 : 0;
-    const ok = idle >= idleChecks;
+    const ok = idle >= checks;
     if (from.length === 0) return { ok, sentence: ok ? "No open connections." : "No open connections at the moment." };
     return { ok, sentence: `${pluralize(from.length, "connection")} from ${joinWithAnd([...new Set(from)])}.` };
   };
-  return waitUntilTrue(context.services, context, check, timeoutMs);
+  return waitUntilTrue(context.services, context, check, limitMs);
 }
 
 /** Whether Linode reports the machine as off; `false` when it does not answer. */

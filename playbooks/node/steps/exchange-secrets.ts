@@ -1,8 +1,16 @@
 import { z } from "zod";
 import { nodesWith, pairRoles, type Cluster, type Node, type Role } from "../../../src/core/cluster/cluster.ts";
-import type { Stage } from "../../../src/core/cluster/converge.ts";
+import { unit } from "../../../src/cluster/ops/systemd.ts";
+import { asProcedure, type Stage } from "../../../src/core/cluster/converge.ts";
+import { procedureItem, type DesiredItem } from "../../../src/core/cluster/operation.ts";
+import { OpsError } from "../../../src/core/util/errors.ts";
+import { joinWithAnd } from "../../../src/core/util/format.ts";
+import type { Rollout } from "../../steps/rollout/assess-rollout.ts";
+import { changeInTurn } from "../../steps/rollout/change-in-turn.ts";
+import { planRollout } from "../../steps/rollout/plan-rollout.ts";
+import { listServingNodes } from "../../steps/rollout/roll-out.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
-import { nodeStep, runInSequence, type Run } from "../../../src/core/run/playbook.ts";
+import { nodeStep, runInSequence, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { exchangePhases } from "../../../src/core/run/services.ts";
 import type { Certificate } from "../../../src/core/cluster/certificate.ts";
 import type { ClusterSecrets } from "../../../src/core/cluster/secrets.ts";
@@ -99,7 +107,9 @@ async function useSecrets(run: Run, cluster: Cluster, which: string): Promise<vo
   const pairs = pairRoles.map((role) => nodesWith(cluster, role));
   // Corosync reads its key on both nodes of a pair at once.
   const keys: Part = { name: `${which}keys`, title: "Write the new cluster key", phase: "base", others };
-  await run.parallel(pairs.flat(), (node) => applySecrets(run, cluster, node, keys));
+  await run.parallel(pairs.flat(), async (node) =>
+    convergeStep(run, cluster, node, nodeStep(node, keys.name, keys.title), await listStages(run, cluster, node, keys)),
+  );
   await exchangeDiskSecret(run, cluster, which);
   const rest: Part = { name: `${which}use`, title: "Use the new secrets", phase: "role", others };
   await applyInTurns(run, cluster, ["web", "admin", ...pairRoles], rest);
@@ -110,7 +120,7 @@ async function exchangeDiskSecret(run: Run, cluster: Cluster, which: string): Pr
   const secrets = await run.services.vault.secrets(cluster.blueprint.name);
   const onBoth = (name: string, title: string, stages: readonly Stage[]) =>
     run.parallel(nodesWith(cluster, "nfs"), (node) =>
-      convergeStep(run, cluster, node, nodeStep(node, `${which}${name}`, title), stages),
+      convergeStep(run, cluster, node, nodeStep(node, `${which}${name}`, title), asProcedure(stages)),
     );
   await onBoth("disk", "Rotate the DRBD secret", replicationStages(cluster, secrets));
   await onBoth("connection", "Check the DRBD connection", [connectionStage]);
@@ -121,7 +131,7 @@ async function changeLogin(run: Run, cluster: Cluster, node: Node, which: string
   const { name } = cluster.blueprint;
   const [host, bot] = await Promise.all([vault.hostKey(name, node.name), vault.botKey(name)]);
   const step = nodeStep(node, `${which}ssh`, "Rotate the SSH keys");
-  await convergeStep(run, cluster, node, step, loginStages(cluster, node, host, bot.publicKey));
+  await convergeStep(run, cluster, node, step, asProcedure(loginStages(cluster, node, host, bot.publicKey)));
 }
 
 /** What to bring to a node: the part of a phase that differs between the secrets of now and others. */
@@ -138,19 +148,34 @@ const otherThan = (authority: Certificate): Certificate => ({
   fingerprint: "0".repeat(64),
 });
 
-/** One node after the other, so that all others serve. */
+/** One node after the other, as every other change. @throws OpsError `not_whole` where a service cannot restart */
 async function applyInTurns(run: Run, cluster: Cluster, roles: readonly Role[], part: Part): Promise<void> {
-  const nodes = roles.flatMap((role) => nodesWith(cluster, role));
-  await runInSequence(nodes, (node) => applySecrets(run, cluster, node, part));
+  const { name, title } = part;
+  for (const role of roles) {
+    const serving = await listServingNodes(run, cluster, role, name);
+    await runInSequence([...nodesWith(cluster, role).filter((node) => !serving.includes(node)), ...serving], async (node) => {
+      const stages = await listStages(run, cluster, node, part);
+      const { left = [] } = await changeInTurn(run, cluster, node, { name, title, stages });
+      if (left.length === 0) return;
+      throw new OpsError({
+        code: "not_whole",
+        node: node.name,
+        message: `${joinWithAnd(left)} could not take up the new secrets, because a pair lacks a node or the plan did not have it.`,
+        hint: `See /inspect all ${cluster.blueprint.name}. Then run /cluster rekey ${cluster.blueprint.name} again.`,
+      });
+    });
+  }
 }
 
-async function applySecrets(run: Run, cluster: Cluster, node: Node, part: Part): Promise<void> {
+/** The plan says in its own words which secrets a node gets, but names each restart. */
+async function listStages(run: Run, cluster: Cluster, node: Node, part: Part): Promise<Stage[]> {
   const now = await run.services.vault.secrets(cluster.blueprint.name);
   const phases = phasesThatDiffer(cluster, node, now, part.others(now));
   const different = phases.find(({ name }) => name === part.phase)?.stages ?? [];
   // An earlier version may have set up admin1 without this service, whose certificate is new, too.
-  const service = node.role === "admin" ? fencingServiceStages(cluster, now) : [];
-  await convergeStep(run, cluster, node, nodeStep(node, part.name, part.title), [...service, ...different]);
+  const service = node.role === "admin" ? asProcedure(fencingServiceStages(cluster, now)) : [];
+  const allowSecret = (item: DesiredItem): DesiredItem => (item.operation === unit ? item : procedureItem(item));
+  return [...service, ...different.map((stage) => ({ ...stage, items: stage.items.map(allowSecret) }))];
 }
 
 /** What is made anew on a node, beside its keys of SSH: few words, so that a card shows all nodes. */
@@ -162,12 +187,21 @@ const secretsOf: Readonly<Record<Role, string>> = {
   admin: ", certificate",
 };
 
-/** The secrets of each node, as part of a plan. */
-export const plannedSecrets = ({ nodes }: Cluster): PlannedChange[] =>
-  nodes.map(({ name: node, role }) => {
+/** The secrets of each node, and the services that read them again. */
+export async function planExchange(context: PlanContext, cluster: Cluster): Promise<Rollout> {
+  const { vault } = context.services;
+  const now = await vault.secrets(cluster.blueprint.name);
+  const next = { ...now, ...(await vault.exchange.sample(cluster.blueprint.name)) };
+  const stagesOf = (_cluster: Cluster, node: Node) => phasesThatDiffer(cluster, node, next, now).flatMap(({ stages }) => stages);
+  const rollout = await planRollout(context, { cluster, nodes: cluster.nodes, stagesOf, unread: "skip" });
+  const secrets = cluster.nodes.map(({ name: node, role }): PlannedChange => {
     const field = `SSH keys${secretsOf[role]}`;
     return { node, operation: "exchange", key: "secrets", changes: [{ field, have: "old", want: "new" }] };
   });
+  // The files of the sample are not those of the run.
+  const services = rollout.changes.filter(({ operation }) => [unit.name, "drain", "placement"].includes(operation));
+  return { ...rollout, changes: [...secrets, ...services] };
+}
 
 /** Who can get in after an exchange of secrets, and what it leaves as it is. */
 export const describeRekey = ({ blueprint }: Cluster): string =>

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { asProcedure } from "../../../src/core/cluster/converge.ts";
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { shortId } from "../../../src/core/cards/run-summary.ts";
 import { describeDisruption, formatOutage, Outage, outageToJson } from "../../../src/core/cluster/outage.ts";
@@ -45,7 +46,7 @@ export function startOutageProbes(run: Run, cluster: Cluster, maintained?: Node)
         const failures: string[] = [];
         for (const prober of row) {
           const { name } = prober.node;
-          const stages = probeRunningStages(cluster, prober);
+          const stages = asProcedure(probeRunningStages(cluster, prober));
           const started = await observeValue(context, () =>
             convergeNode(context, cluster, prober.node, stages, deadlineMs),
           );
@@ -81,12 +82,15 @@ export async function readOutageProbes(run: Run, cluster: Cluster, maintained?: 
 }
 
 async function stopProbes(context: PlanContext, cluster: Cluster, prober: ProbeNode): Promise<ProbeMeasurement | null> {
-  await convergeNode(context, cluster, prober.node, probeStoppedStages(cluster, prober), deadlineMs);
+  await convergeNode(context, cluster, prober.node, asProcedure(probeStoppedStages(cluster, prober)), deadlineMs);
   return readFact(context, cluster, prober.node, probeMeasurement(prober.id), deadlineMs);
 }
 
-/** Measures a part of some work. The node under maintenance runs no probes. */
-export type Measure = <T>(maintained: Node | undefined, work: () => Promise<T>) => Promise<T>;
+/**
+ * Measures a part of some work. The node under maintenance runs no probes.
+ * @param steps names the steps, where a run measures the same node twice
+ */
+export type Measure = <T>(maintained: Node | undefined, work: () => Promise<T>, steps?: Run) => Promise<T>;
 
 /** Measures the outage during all of `work`, also when it fails. */
 export const withOutageMeasurement = (
@@ -106,12 +110,12 @@ export async function withOutageMeasurementPerNode(
   work: (measure: Measure) => Promise<HelpfulResult>,
 ): Promise<HelpfulResult> {
   const parts: PhaseOutage[] = [];
-  const measure: Measure = async (maintained, part) => {
+  const measure: Measure = async (maintained, part, steps = run) => {
     const read = async () => {
-      const outage = await readOutageProbes(run, cluster, maintained);
+      const outage = await readOutageProbes(steps, cluster, maintained);
       parts.push({ maintained: maintained?.name ?? null, outage });
     };
-    await startOutageProbes(run, cluster, maintained);
+    await startOutageProbes(steps, cluster, maintained);
     const done = await part().catch(async (error: unknown) => {
       // The first error matters more than one of the measurement.
       if (error instanceof OpsError) await read().catch(() => undefined);

@@ -19,8 +19,12 @@ import { planLeave } from "./check-leave.ts";
 import { checkRebuild } from "../../steps/machines/check-rebuild.ts";
 import { changeCluster } from "./change-cluster.ts";
 import { checkCopyRoom, keepCopy } from "../../failover/steps/keep-copy.ts";
-import { adminOf, findNode, loadCluster } from "../../steps/load-cluster.ts";
+import { adminOf, findNode, loadAppliedCluster } from "../../steps/load-cluster.ts";
 import { requireHealthyPair, sortForUpgrade } from "./plan-upgrade.ts";
+import { joinSentences } from "../../steps/join-text.ts";
+import { planPreparation, prepareServers } from "../../steps/machines/prepare-servers.ts";
+import { addOutage } from "../../steps/rollout/assess-rollout.ts";
+import { describePendingEdits } from "../../steps/rollout/pending-edits.ts";
 import { replaceMachine } from "../../steps/machines/replace-machine.ts";
 
 /** Whether an operating system comes before another one. */
@@ -57,7 +61,7 @@ const movesData = (cluster: Cluster, due: readonly Node[]): boolean =>
  * @throws OpsError why a node cannot be replaced
  */
 export async function planSystem(context: PlanContext, name: string, os: OperatingSystem): Promise<PlanDetails> {
-  const cluster = await loadCluster(context.services, name);
+  const cluster = await loadAppliedCluster(context.services, name);
   const due = findDue(cluster, os);
   if (due.length === 0) return { summary: describeNothing(cluster, os) };
   const observation = await observePatiently(context, cluster);
@@ -75,10 +79,11 @@ export async function planSystem(context: PlanContext, name: string, os: Operati
   });
   const active = activeNodes(observation);
   const moves = order.filter((node) => active.has(node.name)).map(({ role }) => role);
+  const preparation = await planPreparation(context, cluster, due);
   return {
-    summary: describe(cluster, order, moves, os),
-    impact: "One node at a time is erased and reinstalled; each pair fails over.",
-    changes,
+    summary: joinSentences(describe(cluster, order, moves, os), await describePendingEdits(context.services, cluster)),
+    impact: addOutage(preparation, "One node at a time is erased and reinstalled; each pair fails over.").impact,
+    changes: [...changes, ...preparation.changes],
   };
 }
 
@@ -115,7 +120,7 @@ function describeWayBack(cluster: Cluster, order: readonly Node[], os: Operating
 
 /** Gives nodes another operating system, one after the other. */
 export async function upgradeSystem(run: Run, name: string, os: OperatingSystem): Promise<HelpfulResult> {
-  const cluster = await loadCluster(run.services, name);
+  const cluster = await loadAppliedCluster(run.services, name);
   return changeCluster(run, cluster, async (measure) => {
     const step = { name: "systems", title: "Compare the systems of the nodes", value: z.array(z.string()) };
     const due = await run.step(step, () => {
@@ -125,6 +130,7 @@ export async function upgradeSystem(run: Run, name: string, os: OperatingSystem)
     // A replay finds those that it has changed in the inventory with their new system.
     const nodes = cluster.nodes.filter((node) => due.includes(node.name)).map((node) => ({ ...node, os }));
     if (nodes.length === 0) return { unchanged: describeNothing(cluster, os) };
+    await prepareServers(run, cluster, measure);
     let isCopyDue = movesData(cluster, nodes);
     const changed = await changeNodes(run, cluster, nodes, {
       measure,
@@ -138,6 +144,6 @@ export async function upgradeSystem(run: Run, name: string, os: OperatingSystem)
       again: "/node replace",
     });
     const done = `${joinWithAnd(changed)} of ${name} now run ${systems[os].name}`;
-    return { done, after: await loadCluster(run.services, name), data: { os, nodes: changed } };
+    return { done, after: await loadAppliedCluster(run.services, name), data: { os, nodes: changed } };
   });
 }

@@ -1,6 +1,6 @@
-import { type Cluster, type Node, peerOf } from "../../../src/core/cluster/cluster.ts";
+import { type Cluster, type Node, nodesWith, peerOf } from "../../../src/core/cluster/cluster.ts";
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
-import { type PlanContext, type Run, nodeStep } from "../../../src/core/run/playbook.ts";
+import { type PlanContext, type Run, nodeStep, runInSequence } from "../../../src/core/run/playbook.ts";
 import { observeCluster } from "../../../src/cluster/checks/collect/observe-cluster.ts";
 import { databaseState } from "../../../src/cluster/ops/facts/database.ts";
 import { summarizeFindings, isFine } from "../../../src/cluster/checks/finding.ts";
@@ -9,8 +9,8 @@ import { isPairRole } from "../../steps/load-cluster.ts";
 import { checkLeave } from "./check-leave.ts";
 import { withNagiosDowntime } from "./with-nagios-downtime.ts";
 import { waitForCheck, waitUntilTrue } from "../../steps/wait-until-true.ts";
-import { prepareServers } from "../../cluster/steps/prepare-servers.ts";
-import { updateBalancers } from "../../cluster/steps/update-balancers.ts";
+import { verifyBalancer } from "../../steps/verify-balancer.ts";
+import { markInBalancer } from "./mark-in-balancers.ts";
 import { drain } from "./drain.ts";
 import { waitUntilServing } from "../../steps/wait-until-serving.ts";
 import { queryFact, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
@@ -109,12 +109,11 @@ function withNodeState({ blueprint }: Cluster, node: Node, error: unknown, again
  */
 async function removeFromBalancers(run: Run, cluster: Cluster, web: Node): Promise<void> {
   const rest = { ...cluster, nodes: cluster.nodes.filter(({ name }) => name !== web.name) };
-  await prepareServers(run, rest, "web", `work on ${web.name}`);
-  await updateBalancers(run, rest, ` without ${web.name}`);
+  await updateBalancers(run, rest, web, ` without ${web.name}`);
   const question = { name: `cut ${web.name}`, verb: "Take down", otherwise: `${web.name} stays in use` };
   const [undrained] = await drain(run, rest, [web], question);
   if (undrained === undefined) return;
-  await updateBalancers(run, cluster, ` with ${web.name} after all`);
+  await updateBalancers(run, cluster, web, ` with ${web.name} after all`);
   throw new OpsError({
     code: "not_drained",
     node: web.name,
@@ -124,10 +123,20 @@ async function removeFromBalancers(run: Run, cluster: Cluster, web: Node): Promi
   });
 }
 
+/** Makes both load balancers use a web server if this cluster has it, and otherwise not; each is verified before the next. */
+async function updateBalancers(run: Run, cluster: Cluster, web: Node, suffix: string): Promise<void> {
+  const isUsed = cluster.nodes.some(({ name }) => name === web.name);
+  await runInSequence(nodesWith(cluster, "lb"), async (lb) => {
+    const step = nodeStep(lb, `use${suffix}`, `${isUsed ? "Use" : "Stop using"} ${web.name}`);
+    await run.step(step, (context) => markInBalancer(context, cluster, { lb, web, isUsed }));
+    await verifyBalancer(run, cluster, lb, suffix);
+  });
+}
+
 async function addToBalancers(run: Run, cluster: Cluster, web: Node): Promise<void> {
   await waitUntilRunning(run, cluster, web);
   await waitUntilServing(run, cluster, web);
-  await updateBalancers(run, cluster, ` with ${web.name}`);
+  await updateBalancers(run, cluster, web, ` with ${web.name}`);
 }
 
 /** Milliseconds for Pacemaker to stop all resources of a node. */

@@ -5,7 +5,7 @@ import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cl
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";
-import { desiredItem, type Change, type DesiredItem } from "../../../src/core/cluster/operation.ts";
+import { procedureItem, desiredItem, type Change, type DesiredItem } from "../../../src/core/cluster/operation.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import { nodeStep, type HelpfulResult, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
 import type { Services } from "../../../src/core/run/services.ts";
@@ -137,7 +137,7 @@ async function switchRelease(
   if (first === undefined) return;
 
   // The marker is on the storage, so unreachable web servers follow it later.
-  const marker = fileItem(currentReleaseFile(site), `${release}\n`);
+  const marker = procedureItem(fileItem(currentReleaseFile(site), `${release}\n`));
   await apply(first, "choose", `Mark release ${release} as current`, marker);
 
   const followed = desiredItem(followedRelease, { site: site.name, follows: true, release });

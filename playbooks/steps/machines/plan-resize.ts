@@ -21,10 +21,12 @@ import { unresponsiveMs } from "../../../src/core/cluster/target.ts";
 import { observePatiently } from "../../../src/cluster/checks/collect/observe-cluster.ts";
 import { connectNode, observeValue } from "../../../src/cluster/checks/collect/query-node.ts";
 import { fileSystems } from "../../../src/cluster/ops/facts/file-systems.ts";
+import { phpWorkerStages } from "../../../src/features/hosting/sites/desired/php-fpm.ts";
+import { planRollout } from "../rollout/plan-rollout.ts";
 import { joinSentences } from "../join-text.ts";
 import { checkStock, priceKey, rootDiskMb, type Prices } from "./availability.ts";
 import { planLeave } from "../../node/steps/check-leave.ts";
-import { failoverImpact } from "../../failover/steps/failover.ts";
+import { failoverImpact } from "../../failover/steps/failover-impact.ts";
 import { requireHealthyPair, sortForUpgrade } from "../../node/steps/plan-upgrade.ts";
 import { largestStorageMb, type Machine } from "./storage-disk.ts";
 
@@ -110,7 +112,9 @@ export async function planResizes(
     }),
   );
   const obstacles = await describeObstacles(context, newMachines);
-  return { changes, summary: joinSentences(describe(resizes, blueprint), ...obstacles) };
+  const webs = newMachines.filter(({ role }) => role === "web").map((web) => ({ ...web, machineType: web.type }));
+  const workers = await planRollout(context, { cluster, nodes: webs, stagesOf: phpWorkerStages, unread: "converge" });
+  return { changes: [...changes, ...workers.changes], summary: joinSentences(describe(resizes, blueprint), ...obstacles) };
 }
 
 /** Linode changes no plan while a payment is due or the machine waits for a migration, and says so only after the shutdown. */
@@ -162,6 +166,8 @@ function describe(order: readonly Resize[], { storageMb }: Blueprint): string {
     planned.length > 0 && `Changes the Linode plan of ${joinWithAnd(planned)}.`,
     grown.length > 0 && `Enlarges the storage disk of ${joinWithAnd(grown)} to ${formatStorage(storageMb)}.`,
     `${order.length === 1 ? "It is" : "One after the other, each is"} off for ${planned.length > 0 ? "20 minutes or more" : "some minutes"} while the others serve.`,
+    order.some(({ node, have }) => node.type !== have && ["web", "db"].includes(node.role)) &&
+      "The settings of PHP and MariaDB follow the memory.",
     newMb > 0 && describeSync(newMb),
     order.some(({ node }) => node.role === "admin") && "Nagios pauses while admin1 is off.",
   );
@@ -171,7 +177,8 @@ function describe(order: readonly Resize[], { storageMb }: Blueprint): string {
 export function describeResizeImpact(resizes: readonly Resize[]): string {
   const moves = pairRoles.filter((role) => resizes.some(({ node }) => node.role === role));
   const failovers = moves.map((role) => `One ${role} failover. ${failoverImpact[role]}`);
-  return joinSentences(...failovers) || "No outage expected.";
+  if (failovers.length > 0) return joinSentences(...failovers);
+  return resizes.length === 0 ? "None; no machine changes." : "No outage expected, but less redundancy while a node is off.";
 }
 
 /** DRBD synchronizes at most 50 MB/s (`resync-rate` in `desired/replicated-disk.ts`). */

@@ -12,7 +12,6 @@ import { convergeStep } from "../converge-step.ts";
 import { mountContent, setUpNodes } from "../../cluster/steps/configure.ts";
 import { isPairRole } from "../load-cluster.ts";
 import { machineSpec, updateNode } from "./create.ts";
-import { prepareServers } from "../../cluster/steps/prepare-servers.ts";
 import { removeFirewalls } from "./remove-firewalls.ts";
 import type { ReturningNode } from "../../failover/steps/compare-tables.ts";
 import { seedDatabase } from "../../failover/steps/rejoin-db.ts";
@@ -50,8 +49,6 @@ export async function replaceMachine(run: Run, cluster: Cluster, node: Node): Pr
     const sentence = `New disks; ID, addresses and host key are unchanged.${opened}`;
     return { sentence, changed: changed ? 1 : 0 };
   });
-  if (node.role === "lb") await prepareServers(run, cluster, "web", node.name);
-  if (peer !== undefined) await prepareServers(run, cluster, "admin", node.name);
   await setUpNodes(run, cluster, [node]);
   if (node.role === "web") await mountContent(run, cluster, [node]);
   if (peer !== undefined) await copyData(run, { cluster, node, from: peer });

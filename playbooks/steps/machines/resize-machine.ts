@@ -1,4 +1,8 @@
-import { webStages } from "../../../src/roles/web.ts";
+import { systems } from "../../../src/cluster/desired/debian.ts";
+import { databaseMemory, phpWorkers } from "../../../src/cluster/ops/memory-settings.ts";
+import { asProcedure, type Stage } from "../../../src/core/cluster/converge.ts";
+import type { ClusterSecrets } from "../../../src/core/cluster/secrets.ts";
+import { phpWorkerStages } from "../../../src/features/hosting/sites/desired/php-fpm.ts";
 import { uninterruptible } from "../../../src/cluster/checks/collect/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { nodeStep, type Run } from "../../../src/core/run/playbook.ts";
@@ -27,13 +31,19 @@ export async function resizeMachine(run: Run, cluster: Cluster, node: Node): Pro
     return { sentence: `${node.name} is now a ${node.type}${disk} and answers.`, changed: 1 };
   });
   const secrets = await services.vault.secrets(cluster.blueprint.name);
-  if (node.role === "web" && cluster.blueprint.sites.length > 0) {
-    const stages = webStages(cluster, { ...node, machineType: node.type }, secrets);
-    await convergeStep(run, cluster, node, nodeStep(node, "workers", "Adapt PHP to the memory"), stages);
-  }
-  if (node.role !== "db") return;
-  // MariaDB is still stopped, and will start with the memory of the new machine.
-  const stages = desiredState(cluster, node, secrets).flatMap((phase) => phase.stages);
-  const configuration = stages.filter(({ name }) => name === "database configuration");
-  await convergeStep(run, cluster, node, nodeStep(node, "memory", "Adapt MariaDB to the memory"), configuration);
+  const stages = listSizedStages(cluster, { ...node, machineType: node.type }, secrets);
+  if (stages.length > 0) await convergeStep(run, cluster, node, nodeStep(node, "memory", "Adapt to the memory"), stages);
+}
+
+/**
+ * What depends on the size of a machine. No plan can know the memory that it will report, or which services restart for it; they have
+ * just booted, and serve nobody. MariaDB is still stopped, and will start with its new settings.
+ */
+function listSizedStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
+  const items = desiredState(cluster, node, secrets).flatMap(({ stages }) => stages.flatMap((stage) => stage.items));
+  const memory = { name: "memory", items: items.filter(({ operation }) => operation === databaseMemory || operation === phpWorkers) };
+  if (node.role !== "web") return memory.items.length === 0 ? [] : asProcedure([memory]);
+  const [files, pools] = phpWorkerStages(cluster, node);
+  const statusPage = { name: "PHP", items: items.filter(({ key }) => key === `${systems[node.os].phpUnit}.service`) };
+  return [...asProcedure([memory]), files, ...asProcedure([pools, statusPage])];
 }

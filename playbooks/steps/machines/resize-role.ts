@@ -1,4 +1,7 @@
-import { updateConnectionLimits } from "../../sites/steps/set-up-site.ts";
+import { connectionLimitStages } from "../../../src/roles/web-scaling.ts";
+import { joinSentences } from "../join-text.ts";
+import { planRollout, type StagesOf } from "../rollout/plan-rollout.ts";
+import { rollOut } from "../rollout/roll-out.ts";
 import { z } from "zod";
 import {
   createCluster,
@@ -20,7 +23,7 @@ import { sameSizeError } from "../../cluster/steps/plan-scale.ts";
 import { checkAvailability, monthlyTotal } from "./availability.ts";
 import { changeNodes, type NodeTurn } from "../../node/steps/change-nodes.ts";
 import { changeCluster } from "../../node/steps/change-cluster.ts";
-import { loadBlueprint, loadCluster } from "../load-cluster.ts";
+import { loadBlueprint, loadAppliedCluster } from "../load-cluster.ts";
 import type { Measure } from "../../node/steps/measure-outage.ts";
 import {
   adoptedPlans,
@@ -42,6 +45,8 @@ interface RoleResize {
   readonly size: string;
 }
 
+const limitStages: StagesOf = (cluster, { role }, secrets) => (role === "db" ? connectionLimitStages(cluster, secrets) : []);
+
 /** The blueprint with another size of a role. */
 function resizedBlueprint(blueprint: Blueprint, { role, size }: RoleResize): Blueprint {
   const storageMb = storageMbOf(size);
@@ -61,7 +66,7 @@ function withBlueprint({ nodes, floating }: Cluster, blueprint: Blueprint): Clus
 export async function planResize(context: PlanContext, wanted: RoleResize): Promise<PlanDetails> {
   const { cloud } = context.services;
   const { name, role, size } = wanted;
-  const current = await loadCluster(context.services, name);
+  const current = await loadAppliedCluster(context.services, name);
   const machines = await listMachines(cloud, name, context);
   const storageMb = storageMbOf(size);
   if (storageMb !== null) requireGrowth(current.blueprint, machines, storageMb);
@@ -75,11 +80,19 @@ export async function planResize(context: PlanContext, wanted: RoleResize): Prom
   const monthlyUsd = monthlyTotal(target.blueprint, prices, cloud.extraIpv4MonthlyUsd);
   const oldPrices = await checkAvailability(context, current.blueprint);
   const before = monthlyTotal(current.blueprint, oldPrices, cloud.extraIpv4MonthlyUsd);
+  const limits = await planRollout(context, {
+    cluster: target,
+    nodes: role === "web" ? target.nodes : [],
+    stagesOf: limitStages,
+    // The new size is saved already where a run is repeated.
+    bases: [current, ...resizes.map(({ have }) => withBlueprint(current, withMachineType(current.blueprint, role, have)))],
+    unread: "converge",
+  });
   return {
-    summary: summary || `${describeSize(wanted)} already; this size is saved in the blueprint.`,
+    summary: joinSentences(summary || `${describeSize(wanted)} already; this size is saved in the blueprint.`, limits.note),
     impact: describeResizeImpact(order),
     cost: describeCostChange(before, monthlyUsd),
-    changes: [...changes, ...adopted],
+    changes: [...changes, ...adopted, ...limits.changes],
     monthlyUsd,
     fingerprint: sha256(canonicalJson({ blueprint: target.blueprint, changes })),
   };
@@ -103,10 +116,10 @@ export async function resizeRole(run: Run, { name, role, size }: RoleResize): Pr
     else await services.clusters.setStorageMb(name, storageMb);
     return { sentence: `Set the size of ${role} to ${size}.`, changed: 1 };
   });
-  const cluster = await loadCluster(services, name);
+  const cluster = await loadAppliedCluster(services, name);
   return changeCluster(run, cluster, async (measure) => {
     const { changed } = await resizeNodes(run, cluster, measure);
-    if (role === "web") await updateConnectionLimits(run, cluster);
+    if (role === "web") await rollOut(run, cluster, { name: "limits", title: "Adapt the connection limits", stagesOf: limitStages });
     const done =
       changed.length === 0
         ? `No machine of ${name} had to change`

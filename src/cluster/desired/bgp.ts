@@ -90,10 +90,11 @@ export function bgpStages(cluster: Cluster, node: Node): Stage[] {
         fileItem(daemonsFile, daemons, frrOwner),
         ...ocfAgentItems("bgp_sessions", bgpSessionsAgent),
       ],
+      validate: [["vtysh", "-C"]],
     },
     {
       name: "announcement",
-      items: [unitItem("frr.service", { watch: [conf, daemonsFile], validate: ["vtysh", "-C"] })],
+      items: [unitItem("frr.service", { restartCost: "outage", watch: [conf, daemonsFile], validate: ["vtysh", "-C"] })],
     },
   ];
 }

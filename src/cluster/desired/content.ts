@@ -1,6 +1,6 @@
 import type { Blueprint, Cluster, Node } from "../../core/cluster/cluster.ts";
 import type { Stage } from "../../core/cluster/converge.ts";
-import { desiredItem, type DesiredItem } from "../../core/cluster/operation.ts";
+import { procedureItem, desiredItem, type DesiredItem } from "../../core/cluster/operation.ts";
 import { fileItem } from "../ops/file.ts";
 import { createdFolder, directoryItem } from "../ops/paths.ts";
 import { unitItem } from "../ops/systemd.ts";
@@ -81,4 +81,4 @@ export const pagesFolder = ({ site }: Pick<Blueprint, "site">): DesiredItem =>
 /** Where a web server leaves a few words on the storage, outside of what visitors can see. */
 export const canaryPath = ({ name }: Pick<Node, "name">): string => `${contentPath}/.nonet-${name}`;
 /** A few words of a web server on the storage. */
-export const canary = (web: Node, text: string): DesiredItem => fileItem(canaryPath(web), `${text}\n`);
+export const canary = (web: Node, text: string): DesiredItem => procedureItem(fileItem(canaryPath(web), `${text}\n`));

@@ -2,7 +2,7 @@ import { nodesWith } from "../../core/cluster/cluster.ts";
 import type { Cluster, PairRole } from "../../core/cluster/cluster.ts";
 import type { Stage } from "../../core/cluster/converge.ts";
 import { readNodeProgram } from "../../core/cluster/node-program.ts";
-import { desiredItem } from "../../core/cluster/operation.ts";
+import { procedureItem, desiredItem } from "../../core/cluster/operation.ts";
 import type { ClusterSecrets } from "../../core/cluster/secrets.ts";
 import { fileItem } from "../ops/file.ts";
 import { keyFile } from "../ops/key-file.ts";
@@ -107,7 +107,7 @@ ExecStartPost=-+/bin/sh -c 'pidof corosync-qdevice | xargs -n 1 chrt --rr --pid 
 /** Starts the services that make a node a member of its pair, and changes no configuration. */
 export const membershipStages: readonly Stage[] = [corosync, quorumDevice, pacemaker].map((unit) => ({
   name: unit,
-  items: [unitItem(unit)],
+  items: [procedureItem(unitItem(unit))],
 }));
 
 const corosyncKey = "/etc/corosync/authkey";
@@ -148,6 +148,7 @@ export function corosyncStages(cluster: Cluster, role: PairRole, secrets: Cluste
         ...dropInItems(pacemaker, pacemakerFirst + restartAfterFencing),
         ...dropInItems(quorumDevice, asUrgentAsCorosync),
       ],
+      validate: [["corosync", "-t"]],
     },
     {
       name: "corosync",
@@ -156,7 +157,7 @@ export function corosyncStages(cluster: Cluster, role: PairRole, secrets: Cluste
         unitItem(corosync, { watch: [conf, corosyncKey], onChange: "reload", validate: ["corosync", "-t"] }),
       ],
     },
-    { name: "quorum device", items: [unitItem(quorumDevice, { watch: [conf, qdevice.directory] })] },
+    { name: "quorum device", items: [unitItem(quorumDevice, { restartCost: "pause", watch: [conf, qdevice.directory] })] },
     ...fencingStages(role, secrets, guard),
     { name: "pacemaker", items: [unitItem(pacemaker)] },
   ];

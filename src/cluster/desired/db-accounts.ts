@@ -48,10 +48,18 @@ const ownConnections = 120;
 const countConnections = (cluster: Cluster): number =>
   cluster.blueprint.sites.reduce((sum, site) => sum + connectionsOf(cluster, site), ownConnections + 30);
 
+/** Fails on a setting that MariaDB refuses. It gets an empty folder, because even its help opens the files in there. */
+export const checkServerSettings = [
+  "sh",
+  "-c",
+  'data=$(mktemp -d) && trap "rm -rf $data" EXIT && mariadbd --help --verbose --datadir="$data" --skip-log-bin >/dev/null',
+];
+
 /** What changes with the number of sites, and counts from the next start of a server; a running one is told beside it. */
 export const siteSettingsStage = (cluster: Cluster): Stage => ({
   name: "settings for sites",
   items: [fileItem("/etc/mysql/mariadb.conf.d/92-nonet-site.cnf", siteConf(cluster))],
+  validate: [checkServerSettings],
 });
 
 /** Databases and accounts on a server; both servers have the same. */

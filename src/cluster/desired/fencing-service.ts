@@ -78,7 +78,7 @@ export function fencingServiceStages(cluster: Cluster, secrets: ClusterSecrets):
     },
     {
       name: "fencing service",
-      items: [unitItem(unit, { watch: [program, syncPackage, authorities, certificate, token, unitPath(unit)] })],
+      items: [unitItem(unit, { restartCost: null, watch: [program, syncPackage, authorities, certificate, token, unitPath(unit)] })],
     },
   ];
 }

@@ -52,7 +52,7 @@ export const phpSettings = (node: Pick<Node, "os">, sessions: string): DesiredIt
 
 /** PHP of the status page; nginx comes back by itself, too. Sites had their PHP there once, so it follows when nginx asks for them elsewhere. */
 export function phpStages(node: Pick<Node, "os">): Stage[] {
-  const { phpFolder, phpUnit } = systems[node.os];
+  const { phpFolder, phpUnit, phpProgram } = systems[node.os];
   const unit = `${phpUnit}.service`;
   const pool = `${phpFolder}/pool.d/zz-nonet.conf`;
   const { ini, workers } = phpFiles(node);
@@ -65,6 +65,7 @@ export function phpStages(node: Pick<Node, "os">): Stage[] {
         ...dropInItems(unit, comesBack),
         ...dropInItems("nginx.service", comesBack),
       ],
+      validate: [[phpProgram, "-t"]],
     },
     { name: "PHP unit files", items: [unit, "nginx.service"].map(loadedUnitItem) },
     { name: "PHP", items: [unitItem(unit, { watch: [ini, pool, workers], onChange: "reload" })] },

@@ -72,6 +72,7 @@ export const replicationStages = (cluster: Cluster, secrets: ClusterSecrets): St
   {
     name: "replicated disk configuration",
     items: [fileItem(`/etc/drbd.d/${resource}.res`, drbdConf(cluster, secrets), { mode: "0600" })],
+    validate: [["drbdadm", "sh-nop"]],
   },
   { name: "replicated disk secret", items: [desiredItem(drbdSecret, { resource, secret: secrets.drbdSecret })] },
   { name: "replicated disk ping", items: [desiredItem(drbdPing, { resource, ...ping })] },

@@ -60,6 +60,6 @@ export function timerItems(name: string, job: ScheduledJob) {
       unitFile(timer, { Unit: [`Description=${timerDescription}`], Timer, Install: ["WantedBy=timers.target"] }),
     ],
     loaded: loadedUnitItem(service),
-    running: unitItem(timer, { watch: [unitPath(timer)] }),
+    running: unitItem(timer, { restartCost: null, watch: [unitPath(timer)] }),
   };
 }

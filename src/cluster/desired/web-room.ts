@@ -35,4 +35,4 @@ export const roomFiles = (node: Node): DesiredItem[] => [
   service(node),
 ];
 
-export const roomUnit: DesiredItem = unitItem(unit, { watch: [program, unitPath(unit)] });
+export const roomUnit: DesiredItem = unitItem(unit, { restartCost: null, watch: [program, unitPath(unit)] });

@@ -15,6 +15,7 @@ const AptPackages = z.strictObject({ packages: z.array(z.string().regex(/^[a-z0-
  */
 export const apt = operation({
   name: "apt packages",
+  isConfiguration: true,
   state: AptPackages,
   key: (want) => want.packages.join(" "),
   read: (wants) => installedOf([...new Set(wants.flatMap((want) => want.packages))]),

@@ -11,6 +11,7 @@ const DrbdPing = z.strictObject({
 /** How soon a running DRBD misses its peer. Without a connection there is nothing to change: the next one reads the configuration. */
 export const drbdPing = lineOperation({
   name: "disk ping",
+  isConfiguration: true,
   state: DrbdPing,
   key: ({ resource }) => resource,
   read: ({

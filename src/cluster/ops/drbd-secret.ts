@@ -18,6 +18,7 @@ export type DrbdSecret = z.infer<typeof DrbdSecret>;
  */
 export const drbdSecret = lineOperation({
   name: "disk secret",
+  isConfiguration: true,
   state: DrbdSecret,
   key: ({ resource }) => resource,
   read: ({ resource }) => sh`shown=$(drbdsetup show ${resource} 2>/dev/null)

@@ -26,6 +26,7 @@ const DrbdResource = z.strictObject({
  */
 export const drbdResource = lineOperation({
   name: "replicated disk",
+  isConfiguration: true,
   state: DrbdResource,
   key: (want) => want.resource,
   // After a loss of power drbdadm does not dump metadata; what it says of their generations it says of any.
@@ -64,6 +65,7 @@ const Filesystem = z.strictObject({
  */
 export const filesystem = operation({
   name: "file system",
+  isConfiguration: true,
   state: Filesystem,
   key: (want) => want.device,
   // Internal metadata lie at the end of the disk: the file system is recognised on the disk below, whoever is primary.

@@ -7,6 +7,7 @@ const Hostname = z.strictObject({ running: z.string().regex(/^[a-z][a-z0-9-]{0,6
 /** The name of the node: the one the kernel has, and the one it gets at boot. */
 export const hostname = operation({
   name: "hostname",
+  isConfiguration: true,
   state: Hostname,
   key: () => "hostname",
   read: () => sh`for file in /proc/sys/kernel/hostname /etc/hostname; do

@@ -33,6 +33,7 @@ const options = 60;
  */
 export const firewall = operation<Firewall>({
   name: "firewall",
+  isConfiguration: true,
   state: Firewall,
   key: () => "iptables",
   read: () => sh`echo @v4; iptables-save -t filter; echo @v6; ip6tables-save -t filter

@@ -21,6 +21,7 @@ const hash = (base64: Secret<string>): string => sha256(Buffer.from(base64.revea
 /** Keeps a binary secret; compared by its hash and never shown. */
 export const keyFile = operationWithReader(pathReader, {
   name: "key file",
+  isConfiguration: true,
   state: KeyFile,
   key: (want) => want.path,
   query: ({ path, base64 }) => ({ path, sum: hash(base64), shown: false }),

@@ -42,6 +42,7 @@ const account = ({ user, host }: Pick<DatabaseUser, "user" | "host">): string =>
  */
 export const database = operation({
   name: "database",
+  isConfiguration: true,
   state: Database,
   key: (want) => want.name,
   // To MariaDB each folder of its data is a database.
@@ -59,6 +60,7 @@ export const database = operation({
 /** Keeps an account, its password and its grants as wanted, on this node only; extra grants are taken away. */
 export const databaseUser = operationWithReader(mariadbReader, {
   name: "database user",
+  isConfiguration: true,
   state: DatabaseUser,
   key: (want) => `${want.user}@${want.host}`,
   query: (want) => ({
@@ -116,6 +118,7 @@ const ConnectionLimit = z.strictObject({ connections: z.int().positive() });
 /** How many connections a server takes; from now on, and a file of settings says it again when the server starts. */
 export const connectionLimit = operationWithReader(mariadbReader, {
   name: "connection limit",
+  isConfiguration: true,
   state: ConnectionLimit,
   key: () => "max_connections",
   query: () => ({ sql: "SELECT CONCAT('limit ', @@max_connections);" }),
@@ -133,6 +136,7 @@ export const slowQuerySeconds = 1;
 /** Whether a running server writes slow queries down. */
 export const slowQueryLog = operationWithReader(mariadbReader, {
   name: "slow query log",
+  isConfiguration: true,
   state: z.strictObject({ isOn: z.boolean() }),
   key: () => slowQueryFile,
   query: () => ({ sql: `SELECT CONCAT('on ', @@slow_query_log AND @@slow_query_log_file LIKE '%${slowQueryFile}');` }),

@@ -37,6 +37,7 @@ function memorySetting(options: Options): Operation<MemorySetting> {
   const set = new RegExp(`^${setting.replaceAll(".", "\\.")} = (\\d+)${unit[0]}$`, "m");
   return operation<MemorySetting>({
     name,
+    isConfiguration: true,
     state: MemorySetting,
     key: ({ path }) => path,
     // The shell reads it all itself: each program that it would start costs every look at the node.
@@ -74,7 +75,7 @@ function memorySetting(options: Options): Operation<MemorySetting> {
 /**
  * The size of MariaDB's buffer pool: of what others leave, MariaDB advises 60 to 70 %
  * (https://mariadb.com/docs/server/ha-and-performance/mariadb-memory-allocation). MariaDB reads it when it starts, and
- * nothing restarts it for this: a build changes both nodes of a pair at once. It cannot be changed at run time, because some
+ * nothing restarts it for this. It cannot be changed at run time, because some
  * versions do not let the buffer pool grow beyond its first size.
  */
 export const databaseMemory = memorySetting({

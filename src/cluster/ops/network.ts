@@ -31,6 +31,7 @@ const readSmallFile = readShellFunctions("cluster/programs/shell/read_small_file
  */
 export const network = operation<Network>({
   name: "network",
+  isConfiguration: true,
   state: Network,
   key: () => "network",
   read: () => sh`ip -o -batch - <<end

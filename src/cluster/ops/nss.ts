@@ -75,6 +75,7 @@ const writeDatabase = readShellFunctions("cluster/programs/shell/write_nss_datab
  */
 export const nssDatabase = operation<NssDatabase>({
   name: "certificate database",
+  isConfiguration: true,
   state: NssDatabase,
   key: (want) => want.directory,
   read: (wants) =>

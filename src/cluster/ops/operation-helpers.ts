@@ -1,8 +1,7 @@
-import { operation, type Operation, type Change } from "../../core/cluster/operation.ts";
+import { operation, type Operation, type OperationDefinition, type Change } from "../../core/cluster/operation.ts";
 import { joinScripts, type Script } from "../../core/cluster/shell.ts";
 
-type LineDefinition<S extends object> = Pick<Operation<S>, "name" | "state" | "key" | "apply"> &
-  Partial<Pick<Operation<S>, "diff">> & {
+type LineDefinition<S extends object> = OperationDefinition<S> & {
     /** A script that prints exactly one line. */
     readonly read: (want: S) => Script;
     /** The current state; `undefined` if the thing does not exist. `line` is missing where the output ends early. */

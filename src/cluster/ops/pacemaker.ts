@@ -83,6 +83,7 @@ export const changePacemaker = (script: Script): Action => runScript(joinScripts
  */
 export const pacemaker = operation<Configuration>({
   name: "pacemaker configuration",
+  isConfiguration: true,
   state: Configuration,
   key: () => "configuration",
   // Not from Pacemaker's file, which is old on a node whose disk takes no writes. The time matters only where a rule ends.
@@ -107,8 +108,24 @@ case $configuration in *date_expression*) date +'<!-- %s -->' ;; esac`,
     ...diffField("resources", have?.resources, want.resources),
     ...diffField("constraints", have?.constraints, want.constraints),
   ],
+  // Pacemaker restarts a resource whose agent or parameters change, wherever it runs.
+  disruption(want, _changes, have) {
+    if (have === undefined || have.resources === "") return undefined;
+    const wanted = listServices(want.resources);
+    return listServices(have.resources).every((service) => wanted.includes(service)) ? undefined : "outage";
+  },
   apply: (want) => [changePacemaker(replace(want))],
 });
+
+/** What Pacemaker runs, each with its agent and parameters, but without fence devices. */
+function listServices(resources: string): string[] {
+  const collect = (element: Element): string[] => {
+    if (element.tag !== "primitive") return element.children.flatMap(collect);
+    const children = element.children.filter(({ tag }) => tag === "instance_attributes");
+    return element.attributes["class"] === "stonith" ? [] : [canonicalXml({ ...element, children })];
+  };
+  return parseXml(resources).flatMap(collect);
+}
 
 const replace = (want: Configuration): Script => sh`set -e
 copy=$(mktemp -d)

@@ -10,6 +10,8 @@ type Directory = z.infer<typeof Directory>;
 /** A folder, and those above it; what is in it does not matter. */
 export const directory = operationWithReader(pathReader, {
   name: "directory",
+  isConfiguration: true,
+  altersContent: () => false,
   state: Directory,
   key: (want) => want.path,
   query: ({ path }) => ({ path: `${path}/`, sum: null, shown: false }),
@@ -27,6 +29,7 @@ const CreatedFolder = z.strictObject({ path: Path });
 /** A folder that people fill: only ever created. What lies there stays as it is, also a link. */
 export const createdFolder = operationWithReader(pathReader, {
   name: "created folder",
+  isConfiguration: true,
   state: CreatedFolder,
   key: (want) => want.path,
   query: ({ path }) => ({ path, sum: null, shown: false }),
@@ -39,6 +42,7 @@ const ClosedFolder = z.strictObject({ path: Path, group: z.string(), closed: z.b
 /** A folder that only its owner and one group may enter; what else they may do there stays. */
 export const closedFolder = operationWithReader(pathReader, {
   name: "closed folder",
+  isConfiguration: true,
   state: ClosedFolder,
   key: (want) => want.path,
   query: ({ path }) => ({ path: `${path}/`, sum: null, shown: false }),
@@ -51,6 +55,7 @@ const Absent = z.strictObject({ path: Path, absent: z.boolean() });
 /** A file that must not be there. A folder in its place is an error, never deleted. */
 export const absent = operationWithReader(pathReader, {
   name: "no file",
+  isConfiguration: true,
   state: Absent,
   key: (want) => want.path,
   query: ({ path }) => ({ path, sum: null, shown: false }),

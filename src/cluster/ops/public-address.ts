@@ -20,6 +20,7 @@ const functions = readShellFunctions("cluster/programs/shell/set_static_address.
  */
 export const publicAddress = operation({
   name: "public address",
+  isConfiguration: true,
   state: PublicAddress,
   key: () => "eth0",
   read: () => sh`ip -o -4 address show dev eth0`,

@@ -26,6 +26,7 @@ const candidate = "/run/nonet/sshd_config";
  */
 export const sshd = operation<Sshd>({
   name: "ssh server",
+  isConfiguration: true,
   state: Sshd,
   key: () => "sshd",
   read: () => sh`${includeScript(functions)}

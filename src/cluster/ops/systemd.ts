@@ -1,9 +1,10 @@
 import { z } from "zod";
+import { Disruption } from "../../core/cluster/disruption.ts";
 import { desiredItem, operationWithReader, type DesiredItem } from "../../core/cluster/operation.ts";
 import { joinScripts, includeScript, runScript, sh, type Action, type Script } from "../../core/cluster/shell.ts";
 import { Path } from "./file.ts";
 import { diffField } from "./operation-helpers.ts";
-import { restartStampPath, unitReader } from "./readers/units.ts";
+import { isAtOrIn, restartStampPath, unitReader } from "./readers/units.ts";
 
 /** The whole name of a unit. */
 export const UnitName = z
@@ -17,6 +18,8 @@ const Unit = z.strictObject({
   /** Files, or folders with the files in them, that the unit reads when it starts. */
   watch: z.array(Path),
   onChange: z.enum(["reload", "restart", "none"]),
+  /** What it costs to restart or stop it while its node serves; `null` for nothing. */
+  restartCost: Disruption.nullish(),
   /** Command that fails when what is watched is not valid; asked before the unit is touched. */
   validate: z.array(z.string()),
   /** It has read what is watched; computed on the node. */
@@ -27,22 +30,23 @@ export type Unit = z.infer<typeof Unit>;
 /**
  * A systemd unit. Instead of handlers that a crash would forget, the node itself shows whether a watched file has
  * changed since the unit read it: its stamp bears the time before the last successful (re)start or reload, and systemd
- * the second in which it began to start, so that at worst it reloads once too often. It belongs in a later stage than
- * the files it watches, so that it is checked after they were written.
+ * the second in which it began to start. Files that were touched since then are compared with what it has read. It belongs in a
+ * later stage than the files it watches, so that it is checked after they were written.
  */
 export const unit = operationWithReader(unitReader, {
   name: "systemd unit",
+  isConfiguration: true,
   state: Unit,
   key: (want) => want.unit,
   query: (want) => ({ unit: want.unit, watch: want.onChange === "none" ? [] : want.watch }),
-  fromAnswer({ properties, starts, changed, stamped }, want) {
+  fromAnswer({ properties, starts, changed, stamped, isUnchanged }, want) {
     const load = properties.get("LoadState") ?? "not-found";
     if (load === "not-found") return undefined;
     const running = ["active", "reloading"].includes(properties.get("ActiveState") ?? "");
     const startTime = Number(properties.get("InactiveExitTimestamp")?.slice(1) ?? 0);
     // An alias that was enabled stands for the unit it is another name of.
     const enabled = starts || properties.get("UnitFileState") === "alias";
-    return { ...want, running, enabled, fresh: !running || changed <= Math.max(startTime, stamped) };
+    return { ...want, running, enabled, fresh: !running || changed <= Math.max(startTime, stamped) || isUnchanged };
   },
   diff(have, want) {
     const changes = [
@@ -53,6 +57,14 @@ export const unit = operationWithReader(unitReader, {
       changes.push({ field: "configuration", have: "changed since it was read", want: want.onChange });
     }
     return changes;
+  },
+  predict(have, { watch, onChange }, altered) {
+    const isAffected = onChange !== "none" && altered.some((path) => watch.some((own) => isAtOrIn(path, own)));
+    return isAffected && have.running ? { ...have, fresh: false } : have;
+  },
+  disruption({ restartCost, running }, changes, have) {
+    const ends = changes.some(({ want }) => want === "restart") || (!running && have?.running === true);
+    return ends ? (restartCost ?? undefined) : undefined;
   },
   apply: (want, changes) => {
     const fields = new Set(changes.map((change) => change.field));
@@ -100,9 +112,12 @@ mv -f ${`${stamp}.next`} ${stamp}`,
 }
 
 /** What a unit needs beyond running now and at boot. */
-export type UnitMore = Partial<Pick<Unit, "running" | "enabled" | "watch" | "onChange" | "validate">>;
+export type UnitMore = Partial<Pick<Unit, "running" | "enabled" | "watch" | "onChange" | "restartCost" | "validate">>;
 
-/** A unit that runs now and at boot; it is restarted when something watched changes, unless told otherwise. */
+/**
+ * A unit that runs now and at boot; it is restarted when something watched changes, unless told otherwise. That restart counts as an
+ * outage of its node, unless `restartCost` says less.
+ */
 export function unitItem(name: string, more: UnitMore = {}): DesiredItem {
   const onChange = more.watch === undefined ? "none" : "restart";
   return desiredItem(unit, {
@@ -111,6 +126,7 @@ export function unitItem(name: string, more: UnitMore = {}): DesiredItem {
     enabled: true,
     watch: [],
     onChange,
+    restartCost: (more.onChange ?? onChange) === "restart" ? "outage" : null,
     validate: [],
     ...more,
     fresh: true,

@@ -10,6 +10,7 @@ const TimeZones = z.strictObject({ loaded: z.literal("as the system knows them")
  */
 export const timeZones = operation({
   name: "time zones",
+  isConfiguration: true,
   state: TimeZones,
   key: () => "database",
   // An empty table has one page of 8 KB. Rules change with the package.

@@ -62,6 +62,7 @@ const forCluster: Readonly<Record<string, Describe>> = {
       power: `Power-cycle ${node}, which does not answer`,
       takeover: `Power off ${node}; ${want} takes over`,
     })[field],
+  node: ({ have }, { node }) => (have === "off" ? `Boot ${node}, and bring it to its blueprint` : undefined),
   blueprint: (change, { key }) => `Save the new ${change.field} of the ${key} nodes: ${formatChange(change)}`,
   site: (change, { key }) => describeSiteChange(change, key),
   gate: (change, { key }) => describeGate(change, key),
@@ -82,6 +83,7 @@ const forNode: Readonly<Record<string, Describe>> = {
     return `${name} ${formatChange(change)}`;
   },
   node: ({ have, want }) => (want === "as in the blueprint" ? `configure all of it (${have})` : `${have} → ${want}`),
+  drain: () => "drain, one at a time",
   exchange: ({ field }) => `rotate ${field}`,
   mails: ({ field, have, want }, { key }) => `${field} ${have} mails of ${key} → ${want}`,
   "database copy": ({ field }, { key }) => (field === "kept" ? `delete the database copy ${key}` : undefined),

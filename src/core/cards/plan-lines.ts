@@ -61,12 +61,21 @@ function toHunks({ node, operation, key, changes }: PlannedChange): DiffHunk[] {
       case "update":
       case "security update":
         return { node, subject: `${operation}s`, lines: [`~ ${key} ${have} → ${want}`] };
+      case "apt packages":
+        return { node, subject: "packages", lines: [`+ ${field}`] };
+      case "systemd unit":
+        return { node, subject: "services", lines: [`~ ${describeUnitChange(change)} ${key}`] };
       case "restart":
         return { node, subject: "services", lines: [`~ restart ${key}`] };
       default:
         return { node, subject: `${operation} ${key}`, lines: formatFieldChange(change) };
     }
   });
+}
+
+function describeUnitChange({ field, want }: Change): string {
+  if (field === "at boot") return want === "started" ? "enable" : "disable";
+  return { running: "start", stopped: "stop" }[want] ?? want;
 }
 
 /** Plans have either a whole text, or a change for each of its lines: one that goes wants `gone`. */

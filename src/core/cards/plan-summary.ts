@@ -23,8 +23,9 @@ export interface PlanSummary {
  * Deletions come first. Where that is too long for a card, the changes that the diff shows are only counted.
  */
 export function summarizePlan(plan: Plan): PlanSummary {
-  const decisive = [...describeMachines(plan), ...groupNodes(plan.changes.flatMap(describeDecisive))];
-  const routine = plan.changes.filter((planned) => describeDecisive(planned).length === 0);
+  const actions = [...plan.changes.flatMap(describeDecisive), ...describeRestarts(plan.changes)];
+  const decisive = [...describeMachines(plan), ...groupNodes(actions)];
+  const routine = plan.changes.filter((planned) => describeDecisive(planned).length === 0 && findRestart(planned) === undefined);
   const byNode = [...Map.groupBy(routine, ({ node }) => node)];
   const named = groupNodes(
     byNode.flatMap(([node, changes]) => describeRoutine(changes).map((text) => ({ node, text }))),
@@ -61,10 +62,28 @@ function describeDecisive(planned: PlannedChange): PlannedAction[] {
   return describeAction(planned) ?? effects.map((text) => ({ node, text }));
 }
 
+/** `restart`, `reload` or `stop`, if a change does that to a service that runs. */
+function findRestart({ operation, changes }: PlannedChange): string | undefined {
+  if (operation !== "systemd unit") return undefined;
+  if (changes.some(({ have, want }) => have === "running" && want === "stopped")) return "stop";
+  return changes.find(({ field }) => field === "configuration")?.want;
+}
+
+/** All of them by name, a line for each node and verb. */
+function describeRestarts(changes: readonly PlannedChange[]): PlannedAction[] {
+  const restarts = changes.flatMap((planned) => {
+    const verb = findRestart(planned);
+    return verb === undefined ? [] : [{ ...planned, verb }];
+  });
+  return [...Map.groupBy(restarts, ({ node, verb }) => `${node} ${verb}`).values()].flatMap((group) =>
+    group.slice(0, 1).map(({ node, verb }) => ({ node, text: `${verb} ${[...new Set(group.map(({ key }) => key))].join(", ")}` })),
+  );
+}
+
 const routineKinds: Readonly<Record<string, readonly [verb: string, noun: string]>> = {
   file: ["update", "file"],
   directory: ["set up", "folder"],
-  "systemd unit": ["start or reload", "service"],
+  "systemd unit": ["start", "service"],
   restart: ["restart", "service"],
   update: ["upgrade", "package"],
   "security update": ["patch", "package"],
@@ -74,12 +93,16 @@ const routineKinds: Readonly<Record<string, readonly [verb: string, noun: string
 function describeRoutine(changes: readonly PlannedChange[]): string[] {
   return [...Map.groupBy(changes, ({ operation }) => operation)].flatMap(([operation, group]) => {
     if (operation === "firewall") return ["change firewall rules"];
+    if (operation === "apt packages") return [describePackages(group.flatMap((planned) => planned.changes.map(({ field }) => field)))];
     const [verb, noun] = routineKinds[operation] ?? [`change ${operation}`, "item"];
     return group.length > maxNamed
       ? [`${verb} ${pluralize(group.length, noun)}`]
       : group.map(({ key }) => `${verb} ${key}`);
   });
 }
+
+const describePackages = (names: readonly string[]): string =>
+  `install ${names.length > 2 * maxNamed ? pluralize(names.length, "package") : names.join(", ")}`;
 
 /** A line for each text, after the nodes that it is about. */
 function groupNodes(actions: readonly PlannedAction[]): string[] {

@@ -6,9 +6,9 @@ import type { CardQuestion } from "./card.ts";
 import { formatPrice } from "./plan-lines.ts";
 import { summarizePlan } from "./plan-summary.ts";
 
-/** For plans that do not say more. */
+/** For plans that do not say more. They promise nothing. */
 const impacts: Readonly<Record<ApprovalView["risk"], string>> = {
-  reversible: "No outage expected.",
+  reversible: "Not assessed; the change can be undone.",
   outage: "May disrupt the service.",
   dataloss: "Deletes data for good.",
 };

@@ -151,6 +151,22 @@ export const withChangedSite = (blueprint: Blueprint, site: Pick<HostedSite, "na
     blueprint.sites.map((one) => (one.name === site.name ? site : one)),
   );
 
+/** Returns the blueprint without a site, if it has that one. */
+export const withoutSite = (blueprint: Blueprint, site: string): Blueprint => ({
+  ...blueprint,
+  sites: blueprint.sites.filter(({ name }) => name !== site),
+});
+
+/** Returns the blueprint with another number of PHP workers for one of its sites. */
+export const withSiteWorkers = (blueprint: Blueprint, site: string, phpWorkers: number): Blueprint => ({
+  ...blueprint,
+  sites: blueprint.sites.map((one) => (one.name === site ? { ...one, phpWorkers } : one)),
+});
+
+/** Returns the blueprint with this description of a site, whether it has that site or not. @throws OpsError `bad_site` */
+export const withThisSite = (blueprint: Blueprint, site: HostedSite): Blueprint =>
+  blueprint.sites.some(({ name }) => name === site.name) ? withChangedSite(blueprint, site) : withSite(blueprint, site);
+
 function withSites(blueprint: Blueprint, sites: readonly unknown[]): Blueprint {
   const parsed = Blueprint.safeParse({ ...blueprint, sites });
   if (parsed.success) return parsed.data;

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { Secret } from "../util/secret.ts";
+import type { Disruption } from "./disruption.ts";
 import type { Action, Script } from "./shell.ts";
 
 /** A difference between the current and the desired value of one field, as text for a plan. */
@@ -43,10 +44,21 @@ export interface Operation<S extends object> {
   diff(have: S | undefined, want: S): readonly Change[];
   /** Returns the actions that make these changes, in order. */
   apply(want: S, changes: readonly Change[], have: S | undefined): readonly Action[];
+  /**
+   * Whether it keeps a part of what a node should look like. A run changes that only as far as its plan says. Other operations are
+   * steps of a procedure, such as a failover.
+   */
+  readonly isConfiguration?: boolean;
+  /** What these changes cost on a node that serves; nothing when left out. */
+  disruption?(want: S, changes: readonly Change[], have: S | undefined): Disruption | undefined;
+  /** Whether they alter what programs read at its key, if that is a path; they do when left out. */
+  altersContent?(want: S, have: S | undefined): boolean;
+  /** The state that it will have once these paths are altered: a unit that watches one of them is outdated then. */
+  predict?(have: S, want: S, altered: readonly string[]): S;
 }
 
 /** What every operation defines; `diff` compares field by field by default. */
-type OperationDefinition<S extends object> = Pick<Operation<S>, "name" | "state" | "key" | "apply"> &
+export type OperationDefinition<S extends object> = Omit<Operation<S>, "source" | "query" | "fromAnswer" | "diff"> &
   Partial<Pick<Operation<S>, "diff">>;
 
 /** Declares an operation with a reader of its own, whose answers are states. */
@@ -73,6 +85,8 @@ export interface DesiredItem {
   readonly operation: Operation<object>;
   readonly want: object;
   readonly key: string;
+  /** Set by `procedureItem`. */
+  readonly isProcedure?: true;
 }
 
 /** Declares a desired state. @throws ZodError when it is invalid. */
@@ -80,6 +94,12 @@ export function desiredItem<S extends object>(operation: Operation<S>, want: S):
   const state = operation.state.parse(want);
   return { operation, want: state, key: operation.key(state) };
 }
+
+/**
+ * Marks configuration that a playbook changes as a step of its procedure, and that its plan describes in words of its own: a test
+ * file, or the machine of a restore test. No plan has to list such an item.
+ */
+export const procedureItem = (item: DesiredItem): DesiredItem => ({ ...item, isProcedure: true });
 
 /** Compares two states field by field over the fields of `want`. */
 export function diffFields<S extends object>(have: S | undefined, want: S): Change[] {

@@ -75,6 +75,8 @@ export interface ChangeOptions extends FencedCallOptions {
  */
 export interface Target {
   readonly node: string;
+  /** Whether the run may apply this difference, by its plan. Left out, it may apply any. */
+  readonly covers?: (difference: Difference) => boolean;
   /** Resolves when the node replies. */
   ping(options: CallOptions): Promise<void>;
   /** Reads facts in one round trip. */

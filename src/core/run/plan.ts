@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { sha256 } from "../util/hash.ts";
 import { canonicalJson, type Json } from "../util/json.ts";
+import { Disruption } from "../cluster/disruption.ts";
 import { Change } from "../cluster/operation.ts";
 import { removeEffects } from "./plan-effects.ts";
 
@@ -28,6 +29,10 @@ const PlannedChange = z.object({
   changes: z.array(Change).readonly(),
   /** What they mean, where that takes knowledge of the cluster: `MariaDB (TCP 3306) opens to web3`. */
   effects: z.array(z.string()).readonly().exactOptional(),
+  /** What it costs while the node serves. */
+  disruption: Disruption.exactOptional(),
+  /** Identifies the wanted state, where that is known in advance: the run may bring the item to no other. */
+  digest: z.string().exactOptional(),
 });
 export type PlannedChange = Readonly<z.infer<typeof PlannedChange>>;
 
@@ -49,7 +54,7 @@ export const Plan = z.object({
   risk: Risk,
   /** The effect in one sentence; further ones explain it. */
   summary: z.string(),
-  /** What visitors or data suffer, in a sentence or two. By default, cards say what the risk allows. */
+  /** What visitors or data suffer, in a sentence or two. Without it, cards say what the risk allows, and promise nothing. */
   impact: z.string().exactOptional(),
   /** How the bill changes, where that is not the price of `creates` and `deletes`: `$24.00 more a month`. */
   cost: z.string().exactOptional(),
@@ -76,6 +81,7 @@ export function completePlan<I extends object>(playbook: PlannedPlaybook<I>, inp
     cluster: playbook.cluster(input),
     input: JSON.parse(JSON.stringify(input)) as Json,
     risk: playbook.risk,
+    ...(playbook.impact !== undefined && { impact: playbook.impact }),
     creates: [],
     changes: [],
     deletes: [],
@@ -91,6 +97,7 @@ interface PlannedPlaybook<I> {
   readonly name: string;
   readonly version: number;
   readonly risk: Risk;
+  readonly impact?: string;
   cluster(input: I): string | null;
 }
 

@@ -6,6 +6,7 @@ import { OpsError, toFailure, type Failure } from "../util/errors.ts";
 import type { Json } from "../util/json.ts";
 import type { Outage } from "../cluster/outage.ts";
 import { completePlan, type Plan, type PlanDetails, type Risk } from "./plan.ts";
+import type { PlanCoverage } from "./plan-coverage.ts";
 import type { Services } from "./services.ts";
 import type { Table } from "../cards/table.ts";
 import { joinWithAnd } from "../util/format.ts";
@@ -24,12 +25,16 @@ export interface Playbook<I extends object = object> {
   readonly version: number;
   readonly input: z.ZodType<I>;
   readonly risk: Risk;
+  /** What visitors or data suffer, where that is the same for all of its plans. */
+  readonly impact?: string;
   /** The cluster it changes; runs that change the same cluster are queued. */
   cluster(input: I): string | null;
   /** Whether it goes before others that are queued, also while a person has locked the cluster. */
   readonly isUrgent?: boolean;
   /** Whether it leaves the nodes of the cluster as they are: it waits for no run that changes them, and none waits for it. */
   readonly isApart?: boolean;
+  /** Set for playbooks of extensions: their plans need not name all that they change. */
+  readonly isExtension?: boolean;
   /**
    * Refuses input that cannot work, before there is a run: only who typed it gets the error. It answers at once, and asks no
    * node. `plan` or `run` must refuse the same, because runs also start without a command.
@@ -131,6 +136,8 @@ export interface Run {
   readonly id: string;
   readonly actor: string;
   readonly services: Services;
+  /** What the run may change. Playbooks of extensions have none, and may change anything. */
+  readonly coverage?: PlanCoverage | undefined;
   /**
    * Executes `work` once and stores its outcome; a replay returns the stored value. A step that a crash interrupted is
    * executed again, so `work` must be idempotent.

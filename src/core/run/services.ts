@@ -5,7 +5,7 @@ import type { HostedSite } from "../settings/hosted-site.ts";
 import type { Json } from "../util/json.ts";
 import type { Lock } from "../cards/run-queue-position.ts";
 import type { Secret } from "../util/secret.ts";
-import type { ClusterSecrets, FencingAccess, KeyPair } from "../cluster/secrets.ts";
+import type { ClusterSecrets, FencingAccess, GeneratedSecrets, KeyPair } from "../cluster/secrets.ts";
 import type { SiteCertificates } from "../cluster/site-certificates.ts";
 import type { AvailabilityHistory } from "../monitoring/availability.ts";
 import type { MetricHistory } from "../monitoring/metric-history.ts";
@@ -25,6 +25,13 @@ export interface LoginKeys {
 export interface ClusterStore {
   /** The newest version; `undefined` for an unknown cluster. */
   blueprint(name: string): Promise<Blueprint | undefined>;
+  /**
+   * What the nodes have been given: the blueprint of the last build, with the changes that commands have made since, but without later
+   * edits of the configuration. Before the first build, the newest version.
+   */
+  applied(name: string): Promise<Blueprint | undefined>;
+  /** Records the blueprint that a build begins to apply. */
+  markApplied(blueprint: Blueprint): Promise<void>;
   /** What the configuration said when it was read last; `/cluster scale` may have changed it since. */
   configured(name: string): Promise<Blueprint | undefined>;
   /**
@@ -44,6 +51,8 @@ export interface ClusterStore {
   addSite(name: string, site: HostedSite): Promise<number>;
   /** Replaces what is known of a site that the cluster has. @throws OpsError `bad_site` */
   changeSite(name: string, site: HostedSite): Promise<number>;
+  /** Saves the number of PHP workers of a site, and nothing else about it. */
+  setSiteWorkers(name: string, site: string, count: number): Promise<number>;
   /** Takes a site out of the blueprint, if it is there. */
   removeSite(name: string, site: string): Promise<number>;
   /** `undefined` before anything was created. */
@@ -77,6 +86,8 @@ export type ExchangePhase = (typeof exchangePhases)[number];
 /** Makes all generated secrets of a cluster anew. Each call may be repeated. */
 export interface SecretExchange {
   phase(cluster: string): Promise<ExchangePhase>;
+  /** Secrets like the next ones, which are stored nowhere: a plan finds out with them what a rotation changes. */
+  sample(cluster: string): Promise<GeneratedSecrets>;
   /** Generates the next secrets. @throws Error while the previous ones are still kept */
   prepare(cluster: string): Promise<void>;
   /** The next secrets become the current ones. */

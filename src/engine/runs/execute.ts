@@ -39,8 +39,9 @@ async function runPlaybook(
   const { run, record, cancelled } = execution;
   const work = async () => {
     const { playbook, input: given } = checkPlaybook(execution);
-    const { outcome, input } = await approvePlan(execution, playbook, given);
+    const { outcome, input, plan } = await approvePlan(execution, playbook, given);
     if (outcome !== "approved") return { outcome };
+    if (plan !== undefined) run.coverage?.adopt(plan);
     return { outcome: "done", result: await playbook.run(run, input) } as const;
   };
   const changed = async () => {
@@ -89,13 +90,13 @@ function settleInput(playbook: Playbook, given: object, plan: Plan): object {
 
 /**
  * Requests approval of the plan, again and again until the approved plan is still the current one and its votes count. Returns the input
- * with what the plan settled.
+ * with what the plan settled, and that plan. An empty one needs no approval, and covers no change.
  */
 async function approvePlan(
   execution: Execution,
   playbook: Playbook,
   given: object,
-): Promise<{ readonly outcome: ApprovalOutcome; readonly input: object }> {
+): Promise<{ readonly outcome: ApprovalOutcome; readonly input: object; readonly plan?: Plan }> {
   const { run, record } = execution;
   if (playbook.plan === undefined || playbook.risk === "read") return { outcome: "approved", input: given };
   let plan = await makePlan(execution, playbook, given, 1);
@@ -103,7 +104,7 @@ async function approvePlan(
   let [reason, drift]: [string | null, readonly string[]] = [null, []];
   for (let round = 1; ; round += 1) {
     const { risk, cluster } = plan;
-    if (risk === "read" || isEmptyPlan(plan)) return { outcome: "approved", input };
+    if (risk === "read" || isEmptyPlan(plan)) return { outcome: "approved", input, plan };
     const id = `${record.id}:${round}`;
     const step = { name: `approval ${round}`, title: "Approval" };
     const request = { id, step, risk, cluster, plan, question: null, hash: planHash(plan), reason, drift };
@@ -111,7 +112,7 @@ async function approvePlan(
     if (outcome !== "approved") return { outcome, input };
     const current = await makePlan(execution, playbook, input, round + 1);
     const decision = await run.guard(() => finalizeApproval(execution, id, planHash(current)));
-    if (decision.use === "used") return { outcome: "approved", input };
+    if (decision.use === "used") return { outcome: "approved", input, plan: current };
     reason = `${decision.reason} This is the current plan.`;
     drift = decision.use === "stale" ? planDiffLines(planDiff(plan, current)) : [];
     plan = current;

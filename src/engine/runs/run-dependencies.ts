@@ -1,3 +1,4 @@
+import type { PlanCoverage } from "../../core/run/plan-coverage.ts";
 import type { Workflow } from "openworkflow";
 import type { ApprovalQuestion, ApprovalOutcome } from "../../core/run/approval.ts";
 import type { RunEventBody, RunView } from "../../core/run/run-events.ts";
@@ -23,6 +24,7 @@ export interface RunDependencies {
   readonly id: string;
   readonly actor: string;
   readonly services: Services;
+  readonly coverage: PlanCoverage | undefined;
   /** The run when this execution of it started. */
   readonly view: RunView;
   readonly durable: DurableSteps;

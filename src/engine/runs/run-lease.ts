@@ -1,4 +1,5 @@
 import { withFencingToken } from "../../core/run/fencing-token.ts";
+import { PlanCoverage, withPlanCoverage } from "../../core/run/plan-coverage.ts";
 import type { RunEventBody, RunView } from "../../core/run/run-events.ts";
 import type { Playbook } from "../../core/run/playbook.ts";
 import type { Services } from "../../core/run/services.ts";
@@ -70,16 +71,18 @@ export async function executeWithLease(
     if (!wasSuspended) await append({ kind: "run.started", resumed: view.state !== "queued" });
     const { actor } = view;
     const token = { run: id, epoch, storeId, actor };
-    const connect = withFencingToken((...node) => services.connect(...node), token);
+    const playbook = playbooks.find(({ name }) => name === view.playbook);
+    const coverage = playbook?.isExtension === true ? undefined : new PlanCoverage();
+    const fenced = withFencingToken((...node) => services.connect(...node), token);
+    const connect = coverage === undefined ? fenced : withPlanCoverage(fenced, coverage);
     const approvalContext = { record, lease, approvals, rules, cancelled };
     const run: DurableRun = new DurableRun({
-      ...{ id, actor, services: { ...services, connect }, view, durable, record: append },
+      ...{ id, actor, services: { ...services, connect }, coverage, view, durable, record: append },
       ...{ halted, cancelled, inFlight, wake },
       readStore: () => journal.view(id),
       scrub: (text) => state.vault.scrub(text),
       ask: (question) => askDuringRun(run, approvalContext, question),
     });
-    const playbook = playbooks.find(({ name }) => name === view.playbook);
     const finished = execute({ ...approvalContext, run, playbook, runs, halted });
     const sleep = await withTimeout(halted, Promise.race([finished, run.suspended]));
     if (sleep === undefined) return;

@@ -31,6 +31,7 @@ export class DurableRun implements Run {
   readonly id: string;
   readonly actor: string;
   readonly services: Services;
+  readonly coverage: Run["coverage"];
   /** A failure of the engine itself, as opposed to one of a step. */
   fault: unknown;
   /** Resolves once the run has nothing to do but to wait, with the signal for OpenWorkflow to suspend it. */
@@ -50,6 +51,7 @@ export class DurableRun implements Run {
   constructor(dependencies: RunDependencies) {
     const { id, actor, services, view } = dependencies;
     [this.id, this.actor, this.services] = [id, actor, services];
+    this.coverage = dependencies.coverage;
     this.#dependencies = dependencies;
     this.#clock = services.clock;
     const { promise, resolve } = Promise.withResolvers<unknown>();

@@ -18,7 +18,7 @@ export interface Section {
   readonly size: (line: TextLine) => number;
 }
 
-type Name = "question" | "changes" | "diff" | "verdict" | "steps" | "facts" | "table" | "rows" | "text";
+type Name = "question" | "changes" | "notes" | "diff" | "verdict" | "steps" | "facts" | "table" | "rows" | "text";
 
 /** Facts that the footer of a message shows. */
 const footerFacts: ReadonlySet<string> = new Set(["run", "audit"]);
@@ -38,8 +38,9 @@ export function cardSections(card: Card, limits: MessageLimits): Readonly<Record
   const listed = (line: TextLine) => (line.strong === "" ? limits.prose(line.plain) + 1 : prose(line));
   const table = card.table === null ? null : limitTable(card.table, limits);
   return {
-    question: { share: 0.24, size: prose, fit: fitQuestion(card, limits, prose) },
+    question: { share: 0.2, size: prose, fit: fitQuestion(card, limits, prose) },
     changes: { share: 0.2, size: listed, fit: fitChanges(card, limits, listed) },
+    notes: { share: 0.04, size: prose, fit: fitNotes(card, limits) },
     diff: { share: 0.1, size: code, fit: fitLines(deletionsFirst(card.diff), limits.code, code) },
     verdict: { share: 0.12, size: prose, fit: fitVerdict(card, limits, prose) },
     steps: { share: 0.1, size: prose, fit: fitSteps(card, limits, prose) },
@@ -63,13 +64,13 @@ export function truncationHint({ actions, facts }: Card): string {
 type Fit = Section["fit"];
 type Sized = Section["size"];
 
-/** The effect, the fields, then the notes, which get what is left. */
+/** The effect, then the fields. */
 function fitQuestion({ question }: Card, limits: MessageLimits, size: Sized): Fit {
   if (question === null) return () => [];
   return (room) => {
-    const effect = truncateLine(question.effect, Math.floor(room / 3) - limits.markup, limits.prose);
+    const effect = truncateLine(question.effect, Math.floor(room * 0.4) - limits.markup, limits.prose);
     const head = { strong: effect.line, plain: "", isCut: effect.isCut };
-    const fieldRoom = { most: Math.floor(room / 2), size };
+    const fieldRoom = { most: Math.floor(room * 0.6), size };
     const toLine = toLabelledLine(fieldRoom.most, limits);
     const fields = fitLinesWithOverflow(
       question.fields,
@@ -77,9 +78,14 @@ function fitQuestion({ question }: Card, limits: MessageLimits, size: Sized): Fi
       fieldRoom,
       (left) => `… ${left} more`,
     );
-    const used = [head, ...fields].reduce((sum, line) => sum + size(line), 0);
-    const notes = truncateLine(question.notes, room - used - limits.markup, limits.prose);
-    return [head, ...fields, ...(notes.line === "" ? [] : [{ strong: "", plain: notes.line, isCut: notes.isCut }])];
+    return [head, ...fields];
+  };
+}
+
+function fitNotes({ question }: Card, limits: MessageLimits): Fit {
+  return (room) => {
+    const { line, isCut } = truncateLine(question?.notes ?? "", room - limits.markup, limits.prose);
+    return line === "" ? [] : [{ strong: "", plain: line, isCut }];
   };
 }
 

@@ -10,9 +10,9 @@ export interface CardText {
   readonly verdict: readonly TextLine[];
   readonly facts: readonly TextLine[];
   readonly steps: readonly TextLine[];
-  /** The effect, fields and notes of a question. */
+  /** The effect and the fields of a question. */
   readonly question: readonly TextLine[];
-  /** What its plan changes, by meaning. */
+  /** What its plan changes, by meaning, and then its notes. */
   readonly changes: readonly TextLine[];
   /** `diff`, `table` and `text` are for code blocks. */
   readonly diff: readonly string[];
@@ -31,9 +31,9 @@ export function cardText(card: Card, limits: MessageLimits): CardText {
   const title = truncate(cardHeadline(card, 150), 280, limits.prose);
   const footer = truncate(footerOf(card, limits.now), 280, limits.prose);
   const notice = truncationHint(card);
-  const { verdict, facts, steps, question, changes, diff, table, rows, text } = cardSections(card, limits);
+  const { verdict, facts, steps, question, changes, notes, diff, table, rows, text } = cardSections(card, limits);
   const fixed = limits.prose(title) + limits.prose(footer) + limits.prose(notice) + 10 * limits.markup;
-  const byRank = [question, changes, verdict, steps, facts, table, rows, diff, text];
+  const byRank = [question, changes, notes, verdict, steps, facts, table, rows, diff, text];
   const shown = fitAll(byRank, limits.room - fixed);
   const lines = (section: Section) => shown.get(section) ?? [];
   const code = (section: Section) => lines(section).map(({ plain }) => plain);
@@ -43,7 +43,7 @@ export function cardText(card: Card, limits: MessageLimits): CardText {
     facts: lines(facts),
     steps: lines(steps),
     question: lines(question),
-    changes: lines(changes),
+    changes: [...lines(changes), ...lines(notes)],
     diff: code(diff),
     table: code(table),
     text: code(text),

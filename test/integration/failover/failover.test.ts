@@ -191,10 +191,10 @@ it("looks at the configuration of the load balancer that takes over, and not at 
   const { data } = (await harness.type("/failover lb demo")).result;
   const active = (data as { to: string }).to;
   const standby = active === "lb1" ? "lb2" : "lb1";
-  const change = { item: fileItem(conf, "# changed by hand\n"), have: undefined, changes: [] };
+  const change = { item: fileItem(conf, "changed by hand;\n"), have: undefined, changes: [] };
   await (await harness.node(active)).apply([change], await run.promise);
   expect((await harness.type("/failover lb demo")).result).toMatchObject({ ok: true, data: { to: standby } });
   await expect(harness.type("/failover lb demo")).resolves.toMatchObject({
-    result: { ok: false, verdict: expect.stringContaining(`Not as declared: ${conf} on ${active}.`) },
+    result: { ok: false, verdict: expect.stringContaining(`Not as declared: ${conf} on ${active} and nginx.service on ${active}.`) },
   });
 });

@@ -36,13 +36,13 @@ it("removes a web server from the load balancers during the restart, without fai
   expect(end.result).toMatchObject({ ok: true });
   expect(harness.script().failed).toEqual([]);
   const wanted = [
-    "Use web2 on lb2",
-    "Use web2 on lb1",
+    "Stop using web1 on lb1",
+    "Stop using web1 on lb2",
     "Drain connections on web1",
     "Restart web1",
     "Wait for the page on web1",
-    "Use web1 and web2 on lb2",
-    "Use web1 and web2 on lb1",
+    "Use web1 on lb1",
+    "Use web1 on lb2",
   ];
   expect(titles(end).filter((title) => wanted.includes(title))).toEqual(wanted);
   expect((await harness.type("/cluster plan demo")).result.verdict).toContain("No changes");

@@ -1,3 +1,4 @@
+import { asProcedure } from "../../../../src/core/cluster/converge.ts";
 import type { PlannedChange } from "../../../../src/core/run/plan.ts";
 import { formatDateTime } from "../../../../src/core/util/format.ts";
 import { Duration } from "../../../../src/core/util/duration.ts";
@@ -24,7 +25,7 @@ export async function setFlags(
   const missed = await run.parallel(balancers, (lb) =>
     run.step({ ...nodeStep(lb, "gates", title), value: z.array(z.string()) }, async (context) => {
       const items = typeof wanted === "function" ? await wanted(context) : wanted;
-      const stages = [{ name: "gates", items }];
+      const stages = asProcedure([{ name: "gates", items }]);
       const result = await unlessUnreachable(context, () => convergeNode(context, cluster, lb, stages));
       if (!result.known) return { sentence: result.why, value: [lb.name] };
       return { sentence: "Done.", changed: result.value.changed.length, value: [] };

@@ -3,6 +3,7 @@ import { maintainCertificates } from "./acme/job.ts";
 import { deactivateAccount } from "./acme/deactivation.ts";
 import { orderCertificate } from "./acme/order.ts";
 import { findRenewal } from "./acme/renewal.ts";
+import { loadAppliedBlueprint } from "../../../../playbooks/steps/load-cluster.ts";
 import { installCertificate } from "../../../../playbooks/sites/install-certificate.ts";
 import { nodesWith, type Cluster } from "../../../core/cluster/cluster.ts";
 import { findDifferences } from "../../../core/cluster/converge.ts";
@@ -24,7 +25,8 @@ export function createCertificateJob(
 
   async function isInstalled(cluster: Cluster): Promise<boolean> {
     const { name } = cluster.blueprint;
-    const items = [...certificateItems(cluster, await vault.secrets(name)), balancerUnit()];
+    const blueprint = await loadAppliedBlueprint(services, name);
+    const items = [...certificateItems({ ...cluster, blueprint }, await vault.secrets(name)), balancerUnit()];
     const differences = await Promise.all(
       nodesWith(cluster, "lb").map((lb) =>
         // A balancer that does not answer is checked again later.

@@ -144,7 +144,9 @@ export function convergeNode(
   const { signal, shutdownSignal } = context;
   const stages = "operation" in wanted ? [{ name: wanted.key, items: [wanted] }] : wanted;
   const options = { signal, shutdownSignal, ...(deadlineMs !== undefined && { deadlineMs }) };
-  return converge(connectNode(context, cluster, node), stages, options);
+  const target = connectNode(context, cluster, node);
+  // A step with a single item has no rest to go on with, so the engine's refusal is an error.
+  return converge("operation" in wanted ? { ...target, covers: () => true } : target, stages, options);
 }
 
 /** For changes that harm nothing when they stop halfway: a cancelled run does not wait for them. */

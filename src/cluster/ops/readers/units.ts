@@ -1,4 +1,6 @@
 import type { StateReader } from "../../../core/cluster/operation.ts";
+import { readShellFunctions } from "../../../core/cluster/node-program.ts";
+import { sha256 } from "../../../core/util/hash.ts";
 import { joinScripts, sh, type Script } from "../../../core/cluster/shell.ts";
 
 /** A unit, and what it reads when it starts: files, or folders with the files in them. */
@@ -19,22 +21,43 @@ export interface UnitState {
   readonly changed: number;
   /** When Nonet last made it read that; 0 for never. */
   readonly stamped: number;
+  /** What it watches was touched since it was read, but holds the same. */
+  readonly isUnchanged: boolean;
 }
 
-/** Bears the time before the last successful start or reload by Nonet; gone after a boot. */
-export const restartStampPath = (unit: string): string => `/run/nonet/${unit}.stamp`;
+const folder = "/run/nonet";
 
-/** Units of systemd, by one `systemctl` and one `stat`. */
+/** Bears the time before the last successful start or reload by Nonet; gone after a boot. */
+export const restartStampPath = (unit: string): string => `${folder}/${unit}.stamp`;
+
+/** Makes the units that watch a file count as outdated once it is written, whatever it then holds. */
+export const forgetWatched = (path: string): Script =>
+  sh`grep -lsxF -e ${path} -e ${path.slice(0, path.lastIndexOf("/"))} ${folder}/read/* | xargs -r rm -f --`;
+
+const compareWatched = readShellFunctions("cluster/programs/shell/compare_watched.sh");
+
+const identify = ({ unit, watch }: Question): string => `${unit}-${sha256(watch.join("\n")).slice(0, 8)}`;
+
+function listUnchanged(questions: readonly Question[], names: readonly string[]): Script {
+  const watching = questions.filter(({ watch }) => watch.length > 0);
+  const lines = watching.map((one) => [names.indexOf(one.unit), one.unit, identify(one), ...one.watch].join("\t"));
+  if (lines.length === 0) return sh`echo @unchanged`;
+  return joinScripts([
+    compareWatched,
+    sh`echo @unchanged; list_unchanged ${folder} "$shown" "$times" ${lines.join("\n")}`,
+  ]);
+}
+
+/** Units of systemd, by one `systemctl`, one `stat` and one `awk`. */
 export const unitReader: StateReader<Question, UnitState> = {
   name: "systemd units",
-  read: (questions) =>
-    joinScripts([
-      properties(distinct(questions.map(({ unit }) => unit))),
-      times(distinct(questions.flatMap(({ watch }) => watch))),
-      links,
-    ]),
+  read(questions) {
+    const names = distinct(questions.map(({ unit }) => unit));
+    const watched = distinct(questions.flatMap(({ watch }) => watch));
+    return joinScripts([properties(names), times(watched), links, listUnchanged(questions, names)]);
+  },
   parse(output, questions) {
-    const [shown = "", stamps = "", files = ""] = output.split(/^@\w+\n/m);
+    const [shown = "", stamps = "", files = "", unchanged = ""] = output.split(/^@\w+\n/m);
     const names = distinct(questions.map(({ unit }) => unit));
     const blocks = new Map(shown.split("\n\n").map((block, at) => [names[at], block]));
     const times = [...stamps.matchAll(/^(\S+) (\S+) (.+)$/gm)].map(([, changed, written, path = ""]) => {
@@ -51,6 +74,7 @@ export const unitReader: StateReader<Question, UnitState> = {
         ...times.filter(({ path }) => watch.some((own) => isAtOrIn(path, own))).map(({ changed }) => changed),
       ),
       stamped: times.find(({ path }) => path === restartStampPath(unit))?.written ?? 0,
+      isUnchanged: unchanged.split("\n").includes(identify({ unit, watch })),
     }));
   },
 };
@@ -60,17 +84,17 @@ const distinct = (names: readonly string[]): string[] => [...new Set(names)];
 
 /** One block per unit in the order asked for, with an empty line between two. */
 const properties = (names: readonly string[]): Script =>
-  sh`systemctl show --timestamp=unix -p LoadState -p ActiveState -p UnitFileState -p InactiveExitTimestamp -p NeedDaemonReload -p DropInPaths -- ${names}`;
+  sh`shown=$(systemctl show --timestamp=unix -p LoadState -p ActiveState -p UnitFileState -p InactiveExitTimestamp -p NeedDaemonReload -p DropInPaths -- ${names}); printf '%s\n' "$shown"`;
 
 /** When paths, and all that lies in those that are folders, last changed, and when the stamps were written. */
 const times = (paths: readonly string[]): Script => sh`echo @times
 set -- ${paths}
 for path do set -- "$@" "$path"/*; done
-stat -c '%.9Z %.9Y %n' -- "$@" /run/nonet/*.stamp 2>/dev/null || true`;
+times=$(stat -c '%.9Z %.9Y %n' -- "$@" ${folder}/*.stamp 2>/dev/null || true); printf '%s\n' "$times"`;
 
 const links: Script = sh`printf '%s\n' @links /etc/systemd/system/*.wants/* /etc/systemd/system/*.requires/* /etc/systemd/system/*.d/*.conf`;
 
-const isAtOrIn = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`);
+export const isAtOrIn = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`);
 
 function keyAndValue(line: string): [string, string] {
   const at = line.indexOf("=");

@@ -70,7 +70,7 @@ test("takes one round trip when nothing differs", async () => {
   const stages = [{ name: "only", items: [want("a"), want("b")] }];
   await converge(target, stages, options);
   calls.length = 0;
-  expect(await converge(target, stages, options)).toEqual({ checked: 2, changed: [] });
+  expect(await converge(target, stages, options)).toEqual({ checked: 2, changed: [], left: [] });
   expect(calls).toEqual(["check a,b"]);
 });
 

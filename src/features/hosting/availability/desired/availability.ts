@@ -82,7 +82,7 @@ export function availabilityStages(cluster: Cluster, secrets: ClusterSecrets): S
         service,
       ],
     },
-    { name: "availability checks", items: [unitItem(availabilityUnit, { watch })] },
+    { name: "availability checks", items: [unitItem(availabilityUnit, { restartCost: null, watch })] },
   ];
 }
 

@@ -70,16 +70,23 @@ function renderPhpSetting(name: string, value: string | number | boolean): strin
  * On demand, PHP-FPM starts about one worker a second, and a burst of requests waits for them. So half of one site's
  * maximum stays idle, divided among all sites. A site whose share is less than two has no idle workers.
  */
-function renderProcessManager(maxWorkers: number, siteCount: number): string {
+function renderIdleWorkers(maxWorkers: number, siteCount: number): string {
   const idleWorkers = Math.floor(maxWorkers / 2 / siteCount);
-  if (idleWorkers < 2) return `pm = ondemand\npm.max_children = ${maxWorkers}\n`;
+  if (idleWorkers < 2) return "pm = ondemand\n";
   return `pm = dynamic
-pm.max_children = ${maxWorkers}
 pm.start_servers = ${idleWorkers}
 pm.min_spare_servers = ${idleWorkers}
 pm.max_spare_servers = ${2 * idleWorkers}
 `;
 }
+
+/** No unit watches this file, because it changes with other sites. A pool reads it whenever it starts next. */
+const locateIdleWorkers = ({ name }: Pick<HostedSite, "name">): string => `${configFolder}/site-${name}-idle.conf`;
+
+const countWorkersOn = (site: HostedSite, node: Node): number => countWorkers(site, node.machineType ?? node.type);
+
+const listIdleFiles = ({ sites }: Pick<Blueprint, "sites">, node: Node): DesiredItem[] =>
+  sites.map((site) => fileItem(locateIdleWorkers(site), renderIdleWorkers(countWorkersOn(site, node), sites.length)));
 
 /** @param ownSettings lines that differ between the live pool and the preview pool */
 function createHostedPool(site: HostedSite, ownSettings: string): PhpPool {
@@ -117,9 +124,9 @@ include = ${workersFile}
 /** Pools for live traffic: that of the single site, and one for each hosted site. */
 function listLivePools({ sites }: Pick<Blueprint, "sites">, node: Node): PhpPool[] {
   const hostedPools = sites.map((site) => {
-    const maxWorkers = countWorkers(site, node.machineType ?? node.type);
+    const workers = `pm.max_children = ${countWorkersOn(site, node)}\ninclude = ${locateIdleWorkers(site)}\n`;
     const slowLog = `request_slowlog_timeout = 2s\nslowlog = ${slowRequestLog(site)}\n`;
-    return createHostedPool(site, renderProcessManager(maxWorkers, sites.length) + slowLog);
+    return createHostedPool(site, workers + slowLog);
   });
   return [createSingleSitePool(phpFiles(node).workers), ...hostedPools];
 }
@@ -185,8 +192,11 @@ RestartSec=1
 WantedBy=multi-user.target
 `;
 
+const createConfigItem = (service: PhpService): DesiredItem =>
+  fileItem(locateFpmConfig(service), renderFpmConfig(service), { group: service.pool.user, mode: "0640" });
+
 const listServiceFiles = (service: PhpService, php: string): DesiredItem[] => [
-  fileItem(locateFpmConfig(service), renderFpmConfig(service), { group: service.pool.user, mode: "0640" }),
+  createConfigItem(service),
   fileItem(unitPath(`${service.name}.socket`), renderSocketUnit(service)),
   fileItem(unitPath(`${service.name}.service`), renderServiceUnit(service, php)),
 ];
@@ -198,7 +208,7 @@ function createRunningItem(service: PhpService, node: Node): DesiredItem {
   const siteFile = service.pool.name === singleSitePoolName ? workers : `/etc/nonet/sites/${service.pool.name}`;
   // The sandbox mounts this file, so a running service does not see a new version of it.
   const sendmail = `${mailPrograms}/sendmail.py`;
-  return unitItem(unit, { watch: [locateFpmConfig(service), unitPath(unit), ini, siteFile, sandboxFolder, sendmail] });
+  return unitItem(unit, { restartCost: "pause", watch: [locateFpmConfig(service), unitPath(unit), ini, siteFile, sandboxFolder, sendmail] });
 }
 
 /** PHP-FPM of all sites on a web server. */
@@ -213,9 +223,23 @@ export function phpFpmStages({ blueprint, floating }: Cluster, node: Node): Stag
   const sockets = services.map(({ name }) => unitItem(`${name}.socket`));
   const running = live.map((service) => createRunningItem(service, node));
   return [
-    { name: "PHP of sites", items: [...sandboxItems, directoryItem(configFolder), ...files] },
+    {
+      name: "PHP of sites",
+      items: [...sandboxItems, directoryItem(configFolder), ...listIdleFiles(blueprint, node), ...files],
+      // As root, the test would create the site's logs.
+      validate: live.map((one) => ["runuser", "-u", one.pool.user, "--", phpProgram, "-t", "-y", locateFpmConfig(one)]),
+    },
     { name: "unit files of sites", items: loadedUnits },
     { name: "pages of sites", items: [...sockets, ...running] },
+  ];
+}
+
+/** What of that depends on the size of the machine. */
+export function phpWorkerStages({ blueprint }: Cluster, node: Node): [files: Stage, pools: Stage] {
+  const live = listLivePools(blueprint, node).map(createLiveService);
+  return [
+    { name: "workers of sites", items: [...listIdleFiles(blueprint, node), ...live.map(createConfigItem)] },
+    { name: "pages of sites", items: live.map((service) => createRunningItem(service, node)) },
   ];
 }
 

@@ -91,10 +91,11 @@ export function sftpStages(cluster: Cluster, node: Node, { sftp }: ClusterSecret
         fileItem(configFile, renderSshdConfig(node, sites)),
         service,
       ],
+      validate: [["mkdir", "-p", "/run/sshd"], validate],
     },
     {
       name: "SFTP",
-      items: [unitItem(unit, { running: isEnabled, enabled: isEnabled, watch: [configFile, hostKeyFile], validate })],
+      items: [unitItem(unit, { restartCost: null, running: isEnabled, enabled: isEnabled, watch: [configFile, hostKeyFile], validate })],
     },
   ];
 }

@@ -12,6 +12,7 @@ const FolderInView = z.strictObject({ unit: UnitName, path: Path, seen: z.boolea
  */
 export const folderInView = operation({
   name: "folder in view",
+  isConfiguration: true,
   state: FolderInView,
   key: ({ unit }) => unit,
   read: (wants) =>

@@ -14,6 +14,7 @@ const OwnedLinks = z.strictObject({ path: Path, owner: z.string(), owned: z.bool
  */
 export const ownedLinks = lineOperation({
   name: "owned links",
+  isConfiguration: true,
   state: OwnedLinks,
   key: ({ path }) => path,
   read: ({ owner }) => sh`[ -e ${`${markerPrefix}-${owner}`} ] && echo yes || echo no`,

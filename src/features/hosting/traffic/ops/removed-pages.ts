@@ -14,6 +14,7 @@ const RemovedPages = z.strictObject({
 /** Removes the PHP units of sites that a web server no longer hosts. */
 export const removedPages = lineOperation({
   name: "pages of former sites",
+  isConfiguration: true,
   state: RemovedPages,
   key: () => "all",
   read: ({ sites }) => sh`former=
@@ -35,6 +36,7 @@ for file in /etc/systemd/system/site-*-pages.service; do
     systemctl disable --now "$unit.socket" "$unit.service" 2>/dev/null || true
     rm -f "/etc/systemd/system/$unit.socket" "/etc/systemd/system/$unit.service" "/etc/nonet/pages/$unit.conf"
   done
+  rm -f "/etc/nonet/pages/site-$name-idle.conf"
 done
 systemctl daemon-reload`),
   ],

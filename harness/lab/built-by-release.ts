@@ -1,0 +1,13 @@
+import { execFileSync } from "node:child_process";
+import { openTrialLab } from "./open-lab.ts";
+
+/** Has an earlier version build the demo in the lab, in a process of its own. */
+export function buildWithRelease(release: string, sites: readonly object[] = []): void {
+  execFileSync(process.execPath, [import.meta.filename, release, JSON.stringify(sites)], { stdio: "inherit" });
+}
+
+if (import.meta.main) {
+  const [release, sites = "[]"] = process.argv.slice(2);
+  const lab = await openTrialLab({ release, sites: JSON.parse(sites) as object[] });
+  await lab.close();
+}

@@ -1,0 +1,64 @@
+import { z } from "zod";
+import { type Cluster } from "../../../src/core/cluster/cluster.ts";
+import { joinWithAnd } from "../../../src/core/util/format.ts";
+import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";
+import { type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
+import { observeValue } from "../../../src/cluster/checks/collect/query-node.ts";
+import { joinSentences } from "../../steps/join-text.ts";
+import { describeLostDomains, describeProxiedDomains, findUnusedNames, inspectDomains } from "./inspect-domains.ts";
+
+/**
+ * Checks the DNS records of a site, and adds those of a new site at Linode where that is enough. Returns what is still
+ * missing before visitors reach it.
+ * @param former address of machines that no longer exist, whose records are replaced
+ */
+export function checkDomains(
+  run: Run,
+  cluster: Cluster,
+  { domains }: Pick<HostedSite, "domains">,
+  isNew: boolean,
+  former?: string,
+): Promise<string> {
+  return run.step({ name: "domains", title: "Check DNS records", value: z.string() }, async (context) => {
+    const found = await observeValue(context, () => inspectDomains(context, cluster, domains));
+    if (!found.known) return { sentence: `Unknown: ${found.why}`, value: "" };
+
+    const { lost, proxied, mail } = found.value;
+    const aboutProxy = describeProxiedDomains(cluster, proxied);
+    // A new domain or a restored cluster also needs a change at the proxy.
+    const proxyAdvice = isNew ? aboutProxy : "";
+    if (lost.length === 0) return { sentence: aboutProxy || "All domains point to this cluster.", value: proxyAdvice };
+
+    const unused = isNew ? await findUnusedNames(context, cluster, found.value, former) : [];
+    const added = await addRecords(context, cluster, unused, former);
+    const remaining = lost.filter((domain) => !added.includes(domain));
+
+    const value = joinSentences(
+      added.length > 0 && `Added a DNS record for ${joinWithAnd(added)} at Linode; it resolves within a few minutes.`,
+      describeLostDomains(cluster, { lost: remaining, mail }),
+      proxyAdvice,
+    );
+    return { sentence: value, value, changed: added.length };
+  });
+}
+
+/** Points domains to the cluster, and removes their records for the `former` address. Returns those that succeeded. */
+async function addRecords(
+  context: PlanContext,
+  cluster: Cluster,
+  domains: readonly string[],
+  former?: string,
+): Promise<string[]> {
+  const { cloud } = context.services;
+  const record = { type: "A", value: cluster.floating.lb.address } as const;
+
+  // The site is already served, so a failure here is only reported.
+  const results = await Promise.allSettled(domains.map((domain) => cloud.addDomainRecord(domain, record, context)));
+  context.signal.throwIfAborted();
+  const added = domains.filter((_, at) => results[at]?.status === "fulfilled");
+
+  if (former !== undefined) {
+    for (const domain of added) await cloud.removeDomainRecord(domain, { type: "A", value: former }, context);
+  }
+  return added;
+}

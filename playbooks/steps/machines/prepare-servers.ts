@@ -1,0 +1,35 @@
+import { firewallStage } from "../../../src/cluster/desired/base.ts";
+import { fencingServiceStages } from "../../../src/cluster/desired/fencing-service.ts";
+import { balancerConfPath } from "../../../src/cluster/ops/facts/nginx-upstreams.ts";
+import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
+import { balancerStages } from "../../../src/roles/lb.ts";
+import { webStages } from "../../../src/roles/web.ts";
+import type { Measure } from "../../node/steps/measure-outage.ts";
+import { isPairRole } from "../load-cluster.ts";
+import { planRollout, type PlannedRollout, type StagesOf } from "../rollout/plan-rollout.ts";
+import { rollOut } from "../rollout/roll-out.ts";
+
+const askedStages: StagesOf = (cluster, node, secrets) => [
+  firewallStage(cluster, node),
+  ...(node.role === "web" ? webStages(cluster, node, secrets) : fencingServiceStages(cluster, secrets)),
+];
+
+/**
+ * A rebuilt node gets the configuration of this version, and an earlier one may have set up those that it asks: admin1 for a node of a
+ * pair, the web servers for a load balancer. Plans what they lack. What is off is left out; a later check finds it.
+ */
+export async function planPreparation(context: PlanContext, cluster: Cluster, rebuilt: readonly Node[]): Promise<PlannedRollout> {
+  const plan = (nodes: readonly Node[], stagesOf: StagesOf) => planRollout(context, { cluster, nodes, stagesOf, unread: "skip" });
+  const balancers = rebuilt.some(({ role }) => role === "lb") ? nodesWith(cluster, "lb") : [];
+  const { changes } = await plan(balancers, (_cluster, _node, secrets) => balancerStages(cluster, secrets));
+  const asked = [
+    ...(rebuilt.some(({ role }) => isPairRole(role)) ? nodesWith(cluster, "admin") : []),
+    ...(changes.some(({ key }) => key === balancerConfPath) ? nodesWith(cluster, "web") : []),
+  ];
+  return plan(asked, askedStages);
+}
+
+/** Applies that plan. */
+export const prepareServers = (run: Run, cluster: Cluster, measure: Measure): Promise<void> =>
+  rollOut(run, cluster, { name: "prepare", title: "Prepare for the new machine", stagesOf: askedStages, roles: ["admin", "web"], measure });

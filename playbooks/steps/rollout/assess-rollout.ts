@@ -1,0 +1,87 @@
+import { pacemaker } from "../../../src/cluster/ops/pacemaker.ts";
+import type { Role } from "../../../src/core/cluster/cluster.ts";
+import type { PlannedChange } from "../../../src/core/run/plan.ts";
+import { joinWithAnd } from "../../../src/core/util/format.ts";
+import { failoverImpact } from "../../failover/steps/failover-impact.ts";
+import { joinSentences } from "../join-text.ts";
+import { isPairRole } from "../load-cluster.ts";
+import type { ServingNodes } from "./serving-nodes.ts";
+
+/** Changes of nodes, and what they cost. */
+export interface Rollout {
+  readonly changes: readonly PlannedChange[];
+  readonly risk: "reversible" | "outage";
+  readonly impact: string;
+}
+
+/** What the changes of one role need, and what people notice of them. */
+interface RoleImpact {
+  readonly steps: readonly PlannedChange[];
+  readonly sentence: string;
+  readonly isNoticed: boolean;
+}
+
+const noOutage = "No outage expected.";
+
+/** That the load balancers stop using a web server for a while, as part of a plan. */
+export const plannedDrain = (node: string): PlannedChange => ({
+  node,
+  operation: "drain",
+  key: node,
+  changes: [{ field: "requests", have: "served", want: "sent to the other web servers" }],
+});
+
+export const plannedFailover = (role: Role, from: string, to: string): PlannedChange => ({
+  node: to,
+  operation: "placement",
+  key: role,
+  changes: [{ field: "runs on", have: from, want: to }],
+});
+
+/**
+ * Computes risk and impact from what each change costs.
+ * @param serving of all roles that have a change with a cost
+ */
+export function assessRollout(changes: readonly PlannedChange[], serving: ReadonlyMap<Role, ServingNodes>): Rollout {
+  const impacts = [...serving].flatMap(([role, nodes]) => {
+    const costly = changes.filter(({ node, disruption }) => disruption !== undefined && nodes.names.includes(node));
+    return costly.length === 0 ? [] : assessRole(role, nodes, costly);
+  });
+  const isNoticed = impacts.some((impact) => impact.isNoticed);
+  return {
+    changes: [...impacts.flatMap(({ steps }) => steps), ...changes],
+    risk: isNoticed ? "outage" : "reversible",
+    impact: joinSentences(
+      !isNoticed && noOutage,
+      ...new Set(impacts.toSorted((a, b) => Number(b.isNoticed) - Number(a.isNoticed)).map(({ sentence }) => sentence)),
+    ),
+  };
+}
+
+/** Risk and impact of a rollout in a plan that also interrupts something else. */
+export const addOutage = ({ impact }: Rollout, sentence: string): Pick<Rollout, "risk" | "impact"> => ({
+  risk: "outage",
+  impact: joinSentences(sentence, impact.replace(noOutage, "").trim()),
+});
+
+function assessRole(role: Role, { names, active }: ServingNodes, costly: readonly PlannedChange[]): RoleImpact[] {
+  const touched = names.filter((name) => costly.some(({ node }) => node === name));
+  if (role === "web") {
+    const sentence = `Requests wait while PHP restarts on ${touched.join()}, because no other web server serves.`;
+    if (names.length === 1) return [{ steps: [], sentence, isNoticed: true }];
+    return [{ steps: touched.map(plannedDrain), sentence: "Web servers are drained in turn.", isNoticed: false }];
+  }
+  const shared = costly.filter(({ operation }) => operation === pacemaker.name);
+  const out = names.filter((name) => costly.some((one) => one.node === name && one.disruption === "outage" && !shared.includes(one)));
+  const impacts: RoleImpact[] = [];
+  if (shared.length > 0)
+    impacts.push({ steps: [], sentence: `Pacemaker restarts services of the ${role} pair, which do not answer meanwhile.`, isNoticed: true });
+  if (out.length === 0)
+    return [...impacts, { steps: [], sentence: "Pairs have less redundancy for some seconds.", isNoticed: false }];
+  const standby = names.find((name) => name !== active);
+  const sentence = `${joinWithAnd(out.toSorted())} ${out.length === 1 ? "is out of service" : "are out of service in turn"}`;
+  if (!isPairRole(role) || active === null || standby === undefined || !out.includes(active))
+    return [...impacts, { steps: [], sentence: `${sentence}, so there is less redundancy.`, isNoticed: true }];
+  const steps = [plannedFailover(role, active, standby)];
+  return [...impacts, { steps, sentence: `${sentence}, with one failover. ${failoverImpact[role]}`, isNoticed: true }];
+}

@@ -1,0 +1,24 @@
+import type { Blueprint, Cluster } from "../../../src/core/cluster/cluster.ts";
+import { deepEqual } from "../../../src/core/cluster/operation.ts";
+import type { Services } from "../../../src/core/run/services.ts";
+import { joinWithAnd } from "../../../src/core/util/format.ts";
+import { desiredState } from "../../../src/roles/desired-state.ts";
+import { loadAppliedBlueprint, loadBlueprint } from "../load-cluster.ts";
+
+/** Names the edits of `nonet.yaml` that would change nodes, and wait for a build; empty without any. */
+export async function describePendingEdits(services: Services, cluster: Cluster): Promise<string> {
+  const { name } = cluster.blueprint;
+  const [applied, newest] = [await loadAppliedBlueprint(services, name), await loadBlueprint({ services }, name)];
+  const keys = Object.keys({ ...applied, ...newest }) as (keyof Blueprint)[];
+  const edited = keys.filter((key) => !deepEqual(applied[key], newest[key]));
+  if (edited.length === 0) return "";
+  const secrets = await services.vault.secrets(name);
+  const listWants = (blueprint: Blueprint) =>
+    cluster.nodes
+      .flatMap((node) => desiredState({ ...cluster, blueprint }, node, secrets))
+      .flatMap(({ stages }) => stages.flatMap(({ items }) => items.map(({ want }) => want)));
+  const now = listWants(applied);
+  const pending = edited.filter((key) => !deepEqual(now, listWants({ ...applied, [key]: newest[key] })));
+  if (pending.length === 0) return "";
+  return `Leaves the edits of ${joinWithAnd(pending.map((key) => `“${key}”`))} in nonet.yaml alone; /cluster build ${name} applies them.`;
+}

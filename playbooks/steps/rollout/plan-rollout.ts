@@ -1,0 +1,175 @@
+import { connectNode } from "../../../src/cluster/checks/collect/query-node.ts";
+import { explainFirewallChanges } from "../../../src/cluster/checks/firewall-diff.ts";
+import { firewall } from "../../../src/cluster/ops/iptables.ts";
+import { roles, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { compareStates, disruptionOf, predictChanges, type Stage } from "../../../src/core/cluster/converge.ts";
+import { deepEqual, type DesiredItem } from "../../../src/core/cluster/operation.ts";
+import type { ClusterSecrets } from "../../../src/core/cluster/secrets.ts";
+import { unresponsiveMs, type Difference } from "../../../src/core/cluster/target.ts";
+import { digestItem } from "../../../src/core/run/plan-coverage.ts";
+import type { PlannedChange } from "../../../src/core/run/plan.ts";
+import type { PlanContext } from "../../../src/core/run/playbook.ts";
+import { isUnreachable, OpsError, toFailure } from "../../../src/core/util/errors.ts";
+import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
+import { assessRollout, type Rollout } from "./assess-rollout.ts";
+import { joinSentences } from "../join-text.ts";
+import { describePendingEdits } from "./pending-edits.ts";
+import { findServingNodes } from "./serving-nodes.ts";
+
+/** The part of each node's configuration that a command looks after. */
+export type StagesOf = (cluster: Cluster, node: Node, secrets: ClusterSecrets) => readonly Stage[];
+
+/** What a command wants of nodes that exist. */
+export interface RolloutRequest {
+  /** As it is to be. */
+  readonly cluster: Cluster;
+  readonly nodes: readonly Node[];
+  readonly stagesOf: StagesOf;
+  /**
+   * The cluster without the command's change, or with a part of it. Only items that are wanted otherwise there are changed then,
+   * and all other differences are left alone.
+   */
+  readonly bases?: readonly Cluster[];
+  /** Whether what the run brings about may differ from `cluster`, such as by the addresses of new machines. */
+  readonly isTentative?: boolean;
+  /** What the run does with a node that cannot be read; without it, the plan fails. */
+  readonly unread?: "converge" | "skip";
+}
+
+/** A node of which the plan knows nothing. The run may bring all of it to its wanted state, as long as that interrupts nothing. */
+export const unknownNodeChange = ({ name }: Pick<Node, "name">, have: string): PlannedChange => ({
+  node: name,
+  operation: "node",
+  key: name,
+  changes: [{ field: "state", have, want: "as in the blueprint" }],
+});
+
+/** Its changes with all that follows from them, and their risk and impact. */
+export interface PlannedRollout extends Rollout {
+  /** Names the differences that stay; empty without any. */
+  readonly note: string;
+  /** Items that differ for other reasons, too. A file is written whole, so those differences cannot be left alone. */
+  readonly entangled: readonly string[];
+}
+
+interface NodeStates {
+  readonly node: Node;
+  readonly items: readonly DesiredItem[];
+  readonly haves: readonly (object | undefined)[];
+  /** For each item, what the bases want of it; `undefined` where one has no such item. */
+  readonly formerWants: ReadonlyMap<DesiredItem, readonly (object | undefined)[]>;
+}
+
+const listItems = (stages: readonly Stage[]): DesiredItem[] => stages.flatMap((stage) => stage.items);
+const nameItem = ({ operation, key }: DesiredItem): string => `${operation.name} ${key}`;
+
+/** The one planner of all commands that converge nodes. It reads each node in one round trip. */
+export async function planRollout(context: PlanContext, request: RolloutRequest): Promise<PlannedRollout> {
+  const { cluster, nodes, bases } = request;
+  const read = await Promise.all(nodes.map((node) => readStates(context, request, node)));
+  const known = read.flatMap((one) => ("items" in one ? [one] : []));
+  const mixed = known.filter((states) => listEntangled(states).length > 0).map(({ node }) => node);
+  // The other changes in such a file may need the rest of its node, as after an update of Nonet, and balancers need their web servers.
+  const isWhole = (node: Node) =>
+    bases === undefined || mixed.includes(node) || (node.role === "web" && mixed.some(({ role }) => role === "lb"));
+  const found = known.map((states) => {
+    const { node, items, haves } = states;
+    const applied = predictChanges(items, haves, ({ item }) => isWhole(node) || isOwn(states, item));
+    const left = compareStates(items, haves).filter(({ item }) => applied.every((one) => one.item !== item));
+    return { node, applied, left };
+  });
+  const changes = [
+    ...found.flatMap(({ node, applied }) => applied.map((one) => toPlannedChange(cluster, node, one, request))),
+    ...read.flatMap((one) => ("items" in one ? [] : one)),
+  ];
+  const entangled = known.flatMap(listEntangled);
+  const note = joinSentences(
+    entangled.length > 0 && describeEntangled(entangled),
+    describeLeft(cluster, found),
+    bases !== undefined && (await describePendingEdits(context.services, cluster)),
+  );
+  return { ...(await completeRollout(context, cluster, changes)), note, entangled };
+}
+
+/** Adds the drains and failovers that these changes need on the nodes that serve now. */
+export async function completeRollout(
+  context: PlanContext,
+  cluster: Cluster,
+  changes: readonly PlannedChange[],
+): Promise<Rollout> {
+  const isDisrupted = ({ name }: Node) => changes.some(({ node, disruption }) => node === name && disruption !== undefined);
+  const disrupted = roles.filter((role) => cluster.nodes.some((node) => node.role === role && isDisrupted(node)));
+  const serving = disrupted.map(async (role) => [role, await findServingNodes(context, cluster, role)] as const);
+  return assessRollout(changes, new Map(await Promise.all(serving)));
+}
+
+async function readStates(
+  context: PlanContext,
+  { cluster, stagesOf, bases = [], unread }: RolloutRequest,
+  node: Node,
+): Promise<NodeStates | PlannedChange[]> {
+  const secrets = await context.services.vault.secrets(cluster.blueprint.name);
+  const items = listItems(stagesOf(cluster, node, secrets));
+  if (items.length === 0) return { node, items, haves: [], formerWants: new Map() };
+  const former = bases.map((base) => new Map(listItems(stagesOf(base, node, secrets)).map((item) => [nameItem(item), item.want])));
+  const formerWants = new Map(items.map((item) => [item, former.map((wants) => wants.get(nameItem(item)))]));
+  try {
+    // Gives up soon on a node that is off, and waits for one that is slow.
+    const options = { signal: context.signal, deadlineMs: 90_000, silenceMs: unresponsiveMs };
+    return { node, items, haves: await connectNode(context, cluster, node).check(items, options), formerWants };
+  } catch (error) {
+    context.signal.throwIfAborted();
+    const failure = toFailure(error);
+    if (unread === undefined) throw new OpsError({ ...failure, state: "Nothing was changed.", cause: error });
+    context.report(`${node.name}: ${failure.message}`);
+    // An approved plan is compared with a second one, and a node that is off must not make them differ.
+    const why = isUnreachable(failure) ? "it does not answer over SSH" : failure.message;
+    return unread === "skip" ? [] : [unknownNodeChange(node, `unknown: ${why}`)];
+  }
+}
+
+/** Whether the command itself changes what is wanted of an item. Steps of a procedure are always done. */
+const isOwn = ({ formerWants }: NodeStates, item: DesiredItem): boolean =>
+  item.operation.isConfiguration !== true || (formerWants.get(item) ?? []).some((want) => !deepEqual(want, item.want));
+
+/** The command's own items that are neither as it wants them nor as they were wanted before. */
+function listEntangled(states: NodeStates): string[] {
+  const { node, items, haves, formerWants } = states;
+  return compareStates(items, haves).flatMap(({ item, have }) => {
+    const isExplained = (want: object | undefined) => want === undefined || item.operation.diff(have, want).length === 0;
+    const isEntangled = item.operation.isConfiguration === true && isOwn(states, item) && !formerWants.get(item)?.some(isExplained);
+    return isEntangled ? [`${item.operation === firewall ? "the firewall" : item.key} on ${node.name}`] : [];
+  });
+}
+
+export function toPlannedChange(
+  cluster: Cluster,
+  node: Node,
+  difference: Difference,
+  { isTentative = false }: Pick<RolloutRequest, "isTentative">,
+): PlannedChange {
+  const { item, changes } = difference;
+  const disruption = disruptionOf(difference);
+  return {
+    node: node.name,
+    operation: item.operation.name,
+    key: item.key,
+    changes,
+    ...(item.operation === firewall && { effects: explainFirewallChanges(cluster, node, changes) }),
+    ...(disruption !== undefined && { disruption }),
+    ...(!isTentative && { digest: digestItem(item) }),
+  };
+}
+
+/** The first few, and how many more there are. */
+export const nameSome = (names: readonly string[]): string =>
+  names.length <= 3 ? joinWithAnd(names) : `${names.slice(0, 2).join(", ")} and ${names.length - 2} more`;
+
+function describeLeft({ blueprint }: Cluster, found: readonly { node: Node; left: readonly Difference[] }[]): string {
+  const names = found.flatMap(({ node, left }) => left.map(({ item }) => `${item.key} on ${node.name}`));
+  if (names.length === 0) return "";
+  return `Leaves ${pluralize(names.length, "other difference")} alone (${nameSome(names)}); /cluster build ${blueprint.name} applies them.`;
+}
+
+const describeEntangled = (names: readonly string[]): string =>
+  `Also applies the other pending changes in the diff, because they are mixed with this one in ${nameSome(names)}.`;
