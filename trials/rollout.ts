@@ -17,7 +17,8 @@ const lab = await openTrialLab({ sites: [shop], keepsCluster: true });
 const { harness, type } = lab;
 const nodes = [...harness.regionalNodes.map(({ name }) => name), "admin1"];
 const run = (node: string, script: string) => onNode(lab.stateDir, node, ["sh", "-ec", script]);
-const runOnRole = (role: "lb" | "db" | "web", script: string) => Promise.all(harness.names(role).map((node) => run(node, script)));
+const runOnRole = (role: "lb" | "db" | "web", script: string) =>
+  Promise.all(harness.names(role).map((node) => run(node, script)));
 await run("web1", "cd /srv/www/sites/shop/files/site && echo '<?php echo 1;' >index.php && chmod 644 index.php");
 
 const Outage = z.object({ outage: z.looseObject({}).catchall(z.object({ gap_ms: z.number() }).catch({ gap_ms: 0 })) });
@@ -28,7 +29,12 @@ const readLongestGap = (data: Json | undefined): number =>
 async function listStarts(): Promise<string[]> {
   const script = `systemctl list-units --type service --state running --plain --no-legend | cut -d' ' -f1 |
   xargs systemctl show -p Id -p InvocationID --value | paste - - -`;
-  const lists = nodes.map(async (node) => (await run(node, script)).trim().split("\n").map((line) => `${node} ${line.trim().replace("\t", " ")}`));
+  const lists = nodes.map(async (node) =>
+    (await run(node, script))
+      .trim()
+      .split("\n")
+      .map((line) => `${node} ${line.trim().replace("\t", " ")}`),
+  );
   return (await Promise.all(lists)).flat();
 }
 
@@ -42,7 +48,9 @@ async function buildUnderWriters() {
   const restarted = before.filter((start) => !after.includes(start)).map((start) => start.split(" ", 2));
   const isPlanned = ([node = "", unit = ""]: string[]) =>
     built.plan.split("\n").some((line) => line.split(":")[0]?.includes(node) === true && line.includes(unit));
-  const unplanned = restarted.filter((one) => !isPlanned(one) && !/^(trial-|user@)/.test(one[1] ?? "")).map((one) => one.join(" "));
+  const unplanned = restarted
+    .filter((one) => !isPlanned(one) && !/^(trial-|user@)/.test(one[1] ?? ""))
+    .map((one) => one.join(" "));
   return { built, written, restarted: restarted.length, unplanned };
 }
 
@@ -69,17 +77,29 @@ async function settings() {
   await lab.edit({ sites: [{ ...shop, php: { max_input_vars: 1000 + (Date.now() % 1000) } }] });
   const { built, written, restarted, unplanned } = await buildUnderWriters();
   const gapMs = readLongestGap(built.data);
-  const ok = built.ok && written.lost === 0 && gapMs <= 2 * failoverMs && unplanned.length === 0 && (await isConverged());
+  const ok =
+    built.ok && written.lost === 0 && gapMs <= 2 * failoverMs && unplanned.length === 0 && (await isConverged());
   await lab.edit({});
   await type("/cluster build demo");
   return { ok, failoverMs, gapMs, restarted, unplanned, written };
 }
 
 /** A build that has to fail, and to leave all files of all nodes as they were. */
-async function breakSetting(edits: object, foreignFile?: { role: "db" | "web"; path: string; text: string; changed: string }) {
+async function breakSetting(
+  edits: object,
+  foreignFile?: { role: "db" | "web"; path: string; text: string; changed: string },
+) {
   const sumFiles = () =>
-    Promise.all(nodes.map((node) => run(node, "find /etc/mysql /etc/nginx /etc/frr /etc/nonet -name '*.c*nf' ! -path '*/trusted/*' 2>/dev/null | sort | xargs -r cat | sha256sum")));
-  if (foreignFile) await runOnRole(foreignFile.role, `echo '${foreignFile.text}' >${foreignFile.path}; ${foreignFile.changed}`);
+    Promise.all(
+      nodes.map((node) =>
+        run(
+          node,
+          "find /etc/mysql /etc/nginx /etc/frr /etc/nonet -name '*.c*nf' ! -path '*/trusted/*' 2>/dev/null | sort | xargs -r cat | sha256sum",
+        ),
+      ),
+    );
+  if (foreignFile)
+    await runOnRole(foreignFile.role, `echo '${foreignFile.text}' >${foreignFile.path}; ${foreignFile.changed}`);
   await lab.edit(edits);
   const before = await sumFiles();
   const { built, written } = await buildUnderWriters();
@@ -99,9 +119,25 @@ await runParts(
     ...(values.from !== undefined && { update }),
     settings,
     "broken-mariadb": () =>
-      breakSetting({}, { role: "db", path: "/etc/mysql/mariadb.conf.d/99-own.cnf", text: "[mariadbd]\nno_such = 1", changed: managedFiles.mariadb[1] }),
+      breakSetting(
+        {},
+        {
+          role: "db",
+          path: "/etc/mysql/mariadb.conf.d/99-own.cnf",
+          text: "[mariadbd]\nno_such = 1",
+          changed: managedFiles.mariadb[1],
+        },
+      ),
     "broken-nginx": () =>
-      breakSetting({}, { role: "web", path: "/etc/nginx/modules-enabled/own.conf", text: "no_such 1;", changed: managedFiles.nginx[1] }),
+      breakSetting(
+        {},
+        {
+          role: "web",
+          path: "/etc/nginx/modules-enabled/own.conf",
+          text: "no_such 1;",
+          changed: managedFiles.nginx[1],
+        },
+      ),
     "broken-frr": () => breakSetting({ network: { dataCentre: 99 } }),
     "broken-php": () => breakSetting({ sites: [{ ...shop, php: { auto_prepend_file: "/nope.php" } }] }),
   },

@@ -90,7 +90,8 @@ export async function openTrialLab({
   if (zones.length > 0) await serveZones(environment, authority, zones);
   if (release !== undefined) checkOut(release, join(folder, "release"));
   const version = release === undefined ? { openBot, liveConfig } : await loadVersion(join(folder, "release"));
-  const open = async () => version.openBot(await version.liveConfig(() => Promise.resolve(config)), wrap(environment.access));
+  const open = async () =>
+    version.openBot(await version.liveConfig(() => Promise.resolve(config)), wrap(environment.access));
   let bot = await open();
   const restart = async (meanwhile = () => Promise.resolve()) => {
     await bot.close();

@@ -39,7 +39,13 @@ export const backupDisable = playbook({
     const cluster = await loadCluster(run.services, name);
     await revokeKeys(run, name);
     await run.parallel(backupNodes(cluster), (node) =>
-      convergeStep(run, cluster, node, nodeStep(node, "stop backups", "Stop backups"), asProcedure(stoppedBackupStages(node))),
+      convergeStep(
+        run,
+        cluster,
+        node,
+        nodeStep(node, "stop backups", "Stop backups"),
+        asProcedure(stoppedBackupStages(node)),
+      ),
     );
 
     const idle = await run.services.vault.backups.readIdle(name);

@@ -52,7 +52,9 @@ export const build = playbook({
         `Not applied, because the plan did not have it or a pair lacked a node: ${nameSome(left)}. Run ${again} again.`;
       return {
         ok: verification.ok,
-        ...(verification.ok && { brief: { verdict: `${built}${changed + left.length === 0 ? " No changes." : ""} ${address}` } }),
+        ...(verification.ok && {
+          brief: { verdict: `${built}${changed + left.length === 0 ? " No changes." : ""} ${address}` },
+        }),
         verdict: verification.ok
           ? `${built} ${changed === 0 ? "No changes" : pluralize(changed, "change")} (${pluralize(checked, "check")}). ${address}`
           : `${input.cluster} is built, but these checks failed: ${verification.failed.join(" ")}`,

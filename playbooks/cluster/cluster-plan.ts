@@ -48,7 +48,9 @@ function toRows({ creates, changes }: Plan): string[][] {
       `${type} in ${region}, ${monthlyUsd === null ? "price unknown" : `$${monthlyUsd.toFixed(2)} a month`}`,
     ]),
     ...changes.flatMap(({ node, operation, key, changes: fields }) =>
-      fields.flatMap(splitIntoLines).map(({ field, have, want }) => [node, `${operation} ${key} ${field}`, have ?? "none", want]),
+      fields
+        .flatMap(splitIntoLines)
+        .map(({ field, have, want }) => [node, `${operation} ${key} ${field}`, have ?? "none", want]),
     ),
   ];
 }

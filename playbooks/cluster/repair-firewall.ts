@@ -31,7 +31,12 @@ export const repairFirewall = playbook({
       changes.length === 0 ? asDeclared : `Restores the declared firewall rules on ${joinWithAnd(nodes)}.`,
       failures.length > 0 && `Skipped, because their rules could not be read: ${failures.join(" ")}`,
     );
-    return { summary, impact: "Connections that the declared rules do not allow are blocked. A node reverts the rules if they lock Nonet out.", changes };
+    return {
+      summary,
+      impact:
+        "Connections that the declared rules do not allow are blocked. A node reverts the rules if they lock Nonet out.",
+      changes,
+    };
   },
 
   async run(run, { cluster: name }) {

@@ -69,7 +69,12 @@ export const nodeReplace = playbook({
 });
 
 /** The same plan with all that `/cluster rekey` changes. */
-async function withNewSecrets(context: PlanContext, cluster: Cluster, node: Node, { summary, changes = [], ...plan }: PlanDetails): Promise<PlanDetails> {
+async function withNewSecrets(
+  context: PlanContext,
+  cluster: Cluster,
+  node: Node,
+  { summary, changes = [], ...plan }: PlanDetails,
+): Promise<PlanDetails> {
   const token =
     node.role === "admin"
       ? `Whoever was root here has the fencing token: revoke it at Linode first, and give Nonet another one (see ${docsPath("security.md")}).`

@@ -95,7 +95,9 @@ export const siteAdd = playbook({
     const existing = blueprint.sites.find(({ name }) => name === wanted.site);
     if (existing === undefined) refuseReservedNames(withSite(blueprint, toSiteSettings(wanted)), blueprint);
     const site = existing ?? HostedSite.parse(toSiteSettings(wanted));
-    const { changes, risk, impact, note } = await planSiteUpdate(context, wanted, (applied) => withThisSite(applied, site));
+    const { changes, risk, impact, note } = await planSiteUpdate(context, wanted, (applied) =>
+      withThisSite(applied, site),
+    );
 
     const content = formatArchiveName(findInitialArchive(wanted) ?? wanted.from ?? "files that you upload");
     const isPrivate = wanted.from !== undefined && !wanted.from.startsWith("https:");

@@ -135,11 +135,16 @@ export const siteChange = playbook({
       const isSame = run.coverage?.plan?.changes.length === 0;
       return {
         ok: true,
-        verdict: isSame ? `${site.name} has these options already; nothing was changed` : `${site.name} has been updated`,
+        verdict: isSame
+          ? `${site.name} has these options already; nothing was changed`
+          : `${site.name} has been updated`,
         ...(text !== "" && { text }),
         next: needsDeploy ? [deployAgain(cluster, site)] : [],
       };
     };
-    return updateSites(run, wanted.cluster, { finish, undo: () => services.clusters.changeSite(wanted.cluster, former) });
+    return updateSites(run, wanted.cluster, {
+      finish,
+      undo: () => services.clusters.changeSite(wanted.cluster, former),
+    });
   },
 });

@@ -30,9 +30,14 @@ export const siteRemove = playbook({
   async plan(context, { cluster: name, site: wanted }) {
     const { cluster, site } = await loadSite(context.services, { cluster: name, site: wanted });
     await refuseConfiguredSite(context, name, wanted);
-    const rollout = await planSiteUpdate(context, { cluster: name, site: wanted }, (applied) => withoutSite(applied, wanted));
+    const rollout = await planSiteUpdate(context, { cluster: name, site: wanted }, (applied) =>
+      withoutSite(applied, wanted),
+    );
     return {
-      summary: joinSentences(`Deletes files, database, system user and stored settings of ${wanted}; ${site.domains.join(", ")} ${site.domains.length === 1 ? "is" : "are"} no longer served. Stored settings, keys and earlier releases cannot be restored; a copy of its files and database stays until ${copyStaysUntil(context.services)}, for /site import.`, rollout.note),
+      summary: joinSentences(
+        `Deletes files, database, system user and stored settings of ${wanted}; ${site.domains.join(", ")} ${site.domains.length === 1 ? "is" : "are"} no longer served. Stored settings, keys and earlier releases cannot be restored; a copy of its files and database stays until ${copyStaysUntil(context.services)}, for /site import.`,
+        rollout.note,
+      ),
       impact: addOutage(rollout, `${wanted} goes offline, and its live data is deleted.`).impact,
       changes: [...siteChanges(cluster, wanted, { field: "served", have: "yes", want: "no" }), ...rollout.changes],
     };

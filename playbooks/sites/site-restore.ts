@@ -121,7 +121,10 @@ export const siteRestore = playbook({
         describeSource(ranges, moment, isReplaced),
         goingLive,
       ),
-      ...(isReplaced && { risk: riskOfLoss("replaces", copyDays.beforeReplacement), impact: "The live site loses what was written since then." }),
+      ...(isReplaced && {
+        risk: riskOfLoss("replaces", copyDays.beforeReplacement),
+        impact: "The live site loses what was written since then.",
+      }),
       input: { ...toStoredInput(wanted), time: formatMoment(moment) },
       changes: siteChanges(cluster, site.name, change),
     };

@@ -57,7 +57,8 @@ export function convergeStep(
         ? `No changes (${pluralize(checked, "check")}).`
         : `${changed.length} of ${checked} changed: ${operations}.`;
     const keys = left.map(({ item }) => item.key);
-    const rest = keys.length > 0 && `Not in the plan, so left to /cluster build ${cluster.blueprint.name}: ${keys.join(", ")}.`;
+    const rest =
+      keys.length > 0 && `Not in the plan, so left to /cluster build ${cluster.blueprint.name}: ${keys.join(", ")}.`;
     const value = {
       checked,
       changed: changed.length,

@@ -123,7 +123,9 @@ export function monitoringStages(cluster: Cluster): Stage[] {
     },
     {
       name: "monitoring",
-      items: [unitItem("nagios4.service", { restartCost: null, watch: [conf, objects], validate: ["nagios4", "-v", conf] })],
+      items: [
+        unitItem("nagios4.service", { restartCost: null, watch: [conf, objects], validate: ["nagios4", "-v", conf] }),
+      ],
     },
   ];
 }
@@ -133,7 +135,10 @@ export function adminStages(cluster: Cluster, node: Node, secrets: ClusterSecret
   const database = qnetdDatabase(secrets);
   return [
     { name: "quorum server configuration", items: [desiredItem(nssDatabase, database)] },
-    { name: "quorum server", items: [unitItem("corosync-qnetd.service", { restartCost: "pause", watch: [database.directory] })] },
+    {
+      name: "quorum server",
+      items: [unitItem("corosync-qnetd.service", { restartCost: "pause", watch: [database.directory] })],
+    },
     ...fencingServiceStages(cluster, secrets),
     ...monitoringStages(cluster),
     ...availabilityStages(cluster, secrets),

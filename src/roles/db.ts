@@ -1,4 +1,10 @@
-import { checkServerSettings, replicationUser, siteSettingsStage, accountStage, slowQueryStage } from "../cluster/desired/db-accounts.ts";
+import {
+  checkServerSettings,
+  replicationUser,
+  siteSettingsStage,
+  accountStage,
+  slowQueryStage,
+} from "../cluster/desired/db-accounts.ts";
 import { nodesWith, peerOf } from "../core/cluster/cluster.ts";
 import type { Cluster, Node } from "../core/cluster/cluster.ts";
 import type { Stage } from "../core/cluster/converge.ts";
@@ -125,7 +131,10 @@ export function dbStages(cluster: Cluster, node: Node, secrets: ClusterSecrets):
     siteSettingsStage(cluster),
     peerAccessStage(cluster, node, secrets),
     // Pacemaker starts it at boot.
-    { name: "database", items: [unitItem("mariadb.service", { restartCost: "outage", enabled: false, watch: [conf] })] },
+    {
+      name: "database",
+      items: [unitItem("mariadb.service", { restartCost: "outage", enabled: false, watch: [conf] })],
+    },
     accountStage(cluster, secrets),
     slowQueryStage,
     { name: "time zones", items: [knownTimeZones] },

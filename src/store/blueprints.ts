@@ -44,8 +44,7 @@ export function createBlueprintStore(store: Store, at: () => string): BlueprintS
       if (saved !== undefined) return version + 1;
     }
   };
-  const recorded = async (name: string) =>
-parse(await store.get(appliedQuery, [name, appliedKind]));
+  const recorded = async (name: string) => parse(await store.get(appliedQuery, [name, appliedKind]));
   const markApplied = (blueprint: Blueprint) =>
     store.run(
       `insert into snapshots values (?, ?, ?, ?)
@@ -65,7 +64,8 @@ parse(await store.get(appliedQuery, [name, appliedKind]));
   /** Earlier versions did not record it. Their last blueprint is the best guess for a cluster that has machines. */
   const recordFormerBuild = async (name: string) => {
     const row = await store.get("select json from inventories where cluster = ?", [name]);
-    const hasMachines = row !== undefined && Object.keys(Inventory.parse(JSON.parse(String(row["json"]))).nodes).length > 0;
+    const hasMachines =
+      row !== undefined && Object.keys(Inventory.parse(JSON.parse(String(row["json"]))).nodes).length > 0;
     const known = hasMachines && (await recorded(name)) === undefined ? parse(await newest(name)) : undefined;
     if (known !== undefined) await markApplied(known);
   };

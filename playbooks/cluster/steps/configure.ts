@@ -105,7 +105,8 @@ async function buildPair(work: Work, role: PairRole, earlier: readonly Lane[]): 
   // Pacemaker tries its way to fence as soon as it knows it.
   await admin;
   // Settings of an earlier version suit both agents, but they do not know a machine that is new.
-  if (old.length < nodes.length || !totals.waiting.some((node) => nodes.includes(node))) await changeService(work, role);
+  if (old.length < nodes.length || !totals.waiting.some((node) => nodes.includes(node)))
+    await changeService(work, role);
   await waitForPairService(run, cluster, role);
 }
 
@@ -116,7 +117,9 @@ async function shareSecrets({ run, cluster, totals }: Work, role: PairRole, serv
   const stages = [corosyncKeyStage(role, secrets), ...ofDisk.filter(({ items }) => items[0]?.operation === drbdSecret)];
   await run.parallel(serving, async (node) => {
     if (!hasPlannedChange(run, node, stages)) return;
-    totals.changed += (await convergeStep(run, cluster, node, nodeStep(node, "secrets", "Shared secrets"), stages)).changed;
+    totals.changed += (
+      await convergeStep(run, cluster, node, nodeStep(node, "secrets", "Shared secrets"), stages)
+    ).changed;
   });
 }
 
@@ -126,13 +129,19 @@ async function changeService(work: Work, role: PairRole): Promise<void> {
   const nodes = nodesWith(cluster, role);
   const change = () => run.parallel(nodes, (node) => applyPhase(work, node, "pair"));
   const isCostly = run.coverage?.plan?.changes.some(
-    ({ node, operation, disruption }) => node === nodes[0]?.name && operation === pacemaker.name && disruption !== undefined,
+    ({ node, operation, disruption }) =>
+      node === nodes[0]?.name && operation === pacemaker.name && disruption !== undefined,
   );
   await (isCostly === true && measure ? measure(undefined, change, withStepSuffix(run, ` for ${role}`)) : change());
 }
 
 /** Web servers, or admin1. @param haveBackends without database and storage there is no content */
-async function buildServers(work: Work, role: Role, earlier: readonly Lane[], haveBackends?: Promise<boolean>): Promise<void> {
+async function buildServers(
+  work: Work,
+  role: Role,
+  earlier: readonly Lane[],
+  haveBackends?: Promise<boolean>,
+): Promise<void> {
   const { run, cluster, totals } = work;
   const setUp = async (node: Node) => {
     for (const phase of ["base", "role"] as const) await applyPhase(work, node, phase);
@@ -149,7 +158,10 @@ async function buildServers(work: Work, role: Role, earlier: readonly Lane[], ha
     await Promise.allSettled(lanes);
     const due = cluster.nodes.filter((node) => old.has(node));
     const serving = await findServing(work, role, due);
-    const repairs = run.parallel(due.filter((node) => !serving.includes(node)), setUp);
+    const repairs = run.parallel(
+      due.filter((node) => !serving.includes(node)),
+      setUp,
+    );
     const turns = Promise.allSettled([repairs]).then(async () => {
       if (serving.length === 0 || !(await waitForTurn(earlier))) return;
       const phases: Phase["name"][] = (await haveBackends) ? ["base", "role", "content"] : ["base", "role"];
@@ -187,7 +199,11 @@ async function takeTurn(work: Work, node: Node, names: readonly Phase["name"][])
   const { run, cluster, measure } = work;
   const stages = (await listPhases(work, node, names)).flatMap((phase) => phase.stages);
   const postpone = (context: PlanContext) => postponeFencing(context, cluster, node, stages);
-  count(work, node, await changeInTurn(run, cluster, node, { name: "change", title: "Apply the changes", stages, measure, postpone }));
+  count(
+    work,
+    node,
+    await changeInTurn(run, cluster, node, { name: "change", title: "Apply the changes", stages, measure, postpone }),
+  );
 }
 
 async function applyPhase(work: Work, node: Node, name: Phase["name"]): Promise<void> {

@@ -1,5 +1,11 @@
 import { sha256 } from "../../../src/core/util/hash.ts";
-import { nodeLabel, plannedNodes, type Blueprint, type Inventory, type Node } from "../../../src/core/cluster/cluster.ts";
+import {
+  nodeLabel,
+  plannedNodes,
+  type Blueprint,
+  type Inventory,
+  type Node,
+} from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { canonicalJson } from "../../../src/core/util/json.ts";
 import type { Plan, PlannedChange, PlanDetails } from "../../../src/core/run/plan.ts";
@@ -121,7 +127,11 @@ function refuseOtherRegions(blueprint: Blueprint, existing: readonly CloudNode[]
 }
 
 /** Changes on existing nodes, including those that new nodes cause there. */
-async function planChanges(context: PlanContext, planned: PlannedCluster, existing: readonly CloudNode[]): Promise<Rollout> {
+async function planChanges(
+  context: PlanContext,
+  planned: PlannedCluster,
+  existing: readonly CloudNode[],
+): Promise<Rollout> {
   const { cluster, known } = planned;
   const isOff = (node: Node) => existing.some(({ label, status }) => label === node.label && status === "offline");
   const isSetUp = (node: Node) => known.has(node.name) && node.sshPort === 322;
@@ -137,7 +147,10 @@ async function planChanges(context: PlanContext, planned: PlannedCluster, existi
   // They serve nobody, so whatever the run does there interrupts nothing.
   const unread = there
     .filter((node) => !isSetUp(node) || isOff(node))
-    .map((node) => ({ ...unknownNodeChange(node, isOff(node) ? "off" : "exists, not configured yet"), disruption: "outage" as const }));
+    .map((node) => ({
+      ...unknownNodeChange(node, isOff(node) ? "off" : "exists, not configured yet"),
+      disruption: "outage" as const,
+    }));
   return { ...rollout, changes: [...unread, ...nameNewAddresses(changes, planned)] };
 }
 

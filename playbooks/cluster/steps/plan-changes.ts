@@ -1,4 +1,13 @@
-import { nodeLabel, plannedNodes, systemFor, type Blueprint, createCluster, type Cluster, type Inventory, type InventoryNode } from "../../../src/core/cluster/cluster.ts";
+import {
+  nodeLabel,
+  plannedNodes,
+  systemFor,
+  type Blueprint,
+  createCluster,
+  type Cluster,
+  type Inventory,
+  type InventoryNode,
+} from "../../../src/core/cluster/cluster.ts";
 import type { Plan, PlannedChange } from "../../../src/core/run/plan.ts";
 import { priceKey, type Prices } from "../../steps/machines/availability.ts";
 import { lineDiff } from "../../../src/core/util/line-diff.ts";

@@ -55,7 +55,13 @@ export async function planScaling(context: PlanContext, name: string, count: num
   const { risk, impact } =
     deletes.length > 0
       ? addOutage(rollout, "Less capacity. Open requests finish first, and no site data is deleted.")
-      : { ...rollout, impact: joinSentences(rollout.impact, creates.length > 0 && "New servers get traffic once they pass all checks.") };
+      : {
+          ...rollout,
+          impact: joinSentences(
+            rollout.impact,
+            creates.length > 0 && "New servers get traffic once they pass all checks.",
+          ),
+        };
   const plan: PlanDetails = {
     summary: joinSentences(
       formatSummary(set.target, { creates, deletes, changes }),
@@ -84,13 +90,22 @@ function planDeletes({ set, inventory }: CurrentWebScaling, prices: Prices): Pla
 }
 
 /** Changes on the other nodes. An existing web server that is not used yet is one line. */
-async function planChanges(context: PlanContext, { set, inventory, existing }: CurrentWebScaling): Promise<PlannedRollout> {
+async function planChanges(
+  context: PlanContext,
+  { set, inventory, existing }: CurrentWebScaling,
+): Promise<PlannedRollout> {
   const withWebs = (count: number) => planCluster(withWebCount(set.target, count), inventory, existing);
   const { count } = set.target.nodes.web;
   const planned = withWebs(count);
   const { cluster } = planned;
   // Nodes may know any of these numbers, after a run that failed.
-  const counts = [set.blueprint.nodes.web.count, count - set.fresh.length, count + set.gone.length, count - 1, count + 1];
+  const counts = [
+    set.blueprint.nodes.web.count,
+    count - set.fresh.length,
+    count + set.gone.length,
+    count - 1,
+    count + 1,
+  ];
   const rollout = await planRollout(context, {
     cluster,
     // In the order in which the run changes them.
@@ -104,7 +119,10 @@ async function planChanges(context: PlanContext, { set, inventory, existing }: C
   });
   const unused = set.fresh
     .filter((name) => !set.missing.includes(name))
-    .map((name) => ({ ...unknownNodeChange({ name }, "exists, not used by both load balancers"), disruption: "pause" as const }));
+    .map((name) => ({
+      ...unknownNodeChange({ name }, "exists, not used by both load balancers"),
+      disruption: "pause" as const,
+    }));
   const changes = nameNewAddresses([...rollout.changes, ...unused], planned).map((change) => ({
     ...change,
     changes: change.changes.flatMap(splitChange),

@@ -135,7 +135,12 @@ async function updateOthers(run: Run, target: Cluster, { fresh, gone }: WebScali
   );
   await rollOut(run, target, { name: "tell", title: "Update Nagios", stagesOf: webScalingStages, roles: ["admin"] });
   if (gone.length > 0 || fresh.length === 0) await updateAccess(run, target, "close", "Close unused access");
-  await rollOut(run, target, { name: "limits", title: "Adapt the connection limits", stagesOf: webScalingStages, roles: ["db"] });
+  await rollOut(run, target, {
+    name: "limits",
+    title: "Adapt the connection limits",
+    stagesOf: webScalingStages,
+    roles: ["db"],
+  });
 }
 
 /** Stores a smaller number as the wanted one, then deletes the drained machines. */

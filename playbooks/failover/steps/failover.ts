@@ -14,7 +14,6 @@ import { withOutageMeasurement } from "../../node/steps/measure-outage.ts";
 import { roleMoves, switchRole } from "./switch-over.ts";
 import { joinLines } from "../../steps/join-text.ts";
 
-
 /** Declares the failover of a pair. */
 export const failover = (role: PairRole, summary: string) =>
   playbook({

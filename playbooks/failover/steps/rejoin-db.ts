@@ -85,7 +85,10 @@ async function synchronize(run: Run, pair: ReturningNode, how: string): Promise<
   const { cluster, node, from: active } = pair;
   const secrets = await run.services.vault.secrets(cluster.blueprint.name);
   const replicate = (database: Node) => {
-    const stages = asProcedure([peerAccessStage(cluster, database, secrets), replicationStage(cluster, database, secrets)]);
+    const stages = asProcedure([
+      peerAccessStage(cluster, database, secrets),
+      replicationStage(cluster, database, secrets),
+    ]);
     return convergeStep(run, cluster, database, nodeStep(database, "replicate", "Configure replication"), stages);
   };
   await replicate(node);

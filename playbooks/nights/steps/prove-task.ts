@@ -102,7 +102,9 @@ async function proveScaling(context: PlanContext, cluster: Cluster, node: string
   const { entangled } = plan.value;
   if (entangled.length > 0) {
     const build = `/cluster build ${cluster.blueprint.name}`;
-    return inDoubt(`it would also apply changes in ${nameSome(entangled)} that nobody has approved; ${build} shows them`);
+    return inDoubt(
+      `it would also apply changes in ${nameSome(entangled)} that nobody has approved; ${build} shows them`,
+    );
   }
 
   const { creates = [], deletes = [], monthlyUsd = null } = plan.value.plan;

@@ -85,23 +85,36 @@ export async function withWebDrained(run: Run, cluster: Cluster, web: Node, work
   };
   await run.step(nodeStep(web, "drain", "Drain connections"), async (context) => {
     const others = nodesWith(cluster, "web").filter(({ name }) => name !== web.name);
-    const pages = others.map((other) => queryFact(context, cluster, other, httpGet(`http://${other.privateIp}/?json`, 1, 5)));
+    const pages = others.map((other) =>
+      queryFact(context, cluster, other, httpGet(`http://${other.privateIp}/?json`, 1, 5)),
+    );
     const hasStandIn = (await Promise.all(pages)).some((page) => page.known && findMissing(page.value).length === 0);
     if (!hasStandIn) return { sentence: "It stays in use, because no other web server serves the page." };
     const problems = await markAll(context, false);
-    return { sentence: joinSentences(...problems, (await waitUntilIdle(context, cluster, web, pauseTimeoutMs, 1)).sentence) };
+    return {
+      sentence: joinSentences(...problems, (await waitUntilIdle(context, cluster, web, pauseTimeoutMs, 1)).sentence),
+    };
   });
   await work().catch((error: unknown) => {
     const failure = toFailure(error);
     const state = `The load balancers do not use ${web.name}; /cluster build ${cluster.blueprint.name} returns it to them.`;
     throw new OpsError({ ...failure, state: joinSentences(failure.state, state) });
   });
-  await run.step({ name: `use ${web.name}`, title: `Use ${web.name} again`, node: web.name, isCleanup: true }, async (context) => ({
-    sentence: joinSentences(...(await markAll(context, true))) || `Both load balancers use ${web.name}.`,
-  }));
+  await run.step(
+    { name: `use ${web.name}`, title: `Use ${web.name} again`, node: web.name, isCleanup: true },
+    async (context) => ({
+      sentence: joinSentences(...(await markAll(context, true))) || `Both load balancers use ${web.name}.`,
+    }),
+  );
 }
 
-function waitUntilIdle(context: PlanContext, cluster: Cluster, node: Node, limitMs = timeoutMs, checks = idleChecks): Promise<Condition> {
+function waitUntilIdle(
+  context: PlanContext,
+  cluster: Cluster,
+  node: Node,
+  limitMs = timeoutMs,
+  checks = idleChecks,
+): Promise<Condition> {
   const balancers = new Map(nodesWith(cluster, "lb").map(({ name, privateIp }) => [privateIp ?? "", name]));
   let idle = 0;
   const check = async () => {

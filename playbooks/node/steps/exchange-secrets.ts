@@ -153,17 +153,20 @@ async function applyInTurns(run: Run, cluster: Cluster, roles: readonly Role[], 
   const { name, title } = part;
   for (const role of roles) {
     const serving = await listServingNodes(run, cluster, role, name);
-    await runInSequence([...nodesWith(cluster, role).filter((node) => !serving.includes(node)), ...serving], async (node) => {
-      const stages = await listStages(run, cluster, node, part);
-      const { left = [] } = await changeInTurn(run, cluster, node, { name, title, stages });
-      if (left.length === 0) return;
-      throw new OpsError({
-        code: "not_whole",
-        node: node.name,
-        message: `${joinWithAnd(left)} could not take up the new secrets, because a pair lacks a node or the plan did not have it.`,
-        hint: `See /inspect all ${cluster.blueprint.name}. Then run /cluster rekey ${cluster.blueprint.name} again.`,
-      });
-    });
+    await runInSequence(
+      [...nodesWith(cluster, role).filter((node) => !serving.includes(node)), ...serving],
+      async (node) => {
+        const stages = await listStages(run, cluster, node, part);
+        const { left = [] } = await changeInTurn(run, cluster, node, { name, title, stages });
+        if (left.length === 0) return;
+        throw new OpsError({
+          code: "not_whole",
+          node: node.name,
+          message: `${joinWithAnd(left)} could not take up the new secrets, because a pair lacks a node or the plan did not have it.`,
+          hint: `See /inspect all ${cluster.blueprint.name}. Then run /cluster rekey ${cluster.blueprint.name} again.`,
+        });
+      },
+    );
   }
 }
 
@@ -192,7 +195,8 @@ export async function planExchange(context: PlanContext, cluster: Cluster): Prom
   const { vault } = context.services;
   const now = await vault.secrets(cluster.blueprint.name);
   const next = { ...now, ...(await vault.exchange.sample(cluster.blueprint.name)) };
-  const stagesOf = (_cluster: Cluster, node: Node) => phasesThatDiffer(cluster, node, next, now).flatMap(({ stages }) => stages);
+  const stagesOf = (_cluster: Cluster, node: Node) =>
+    phasesThatDiffer(cluster, node, next, now).flatMap(({ stages }) => stages);
   const rollout = await planRollout(context, { cluster, nodes: cluster.nodes, stagesOf, unread: "skip" });
   const secrets = cluster.nodes.map(({ name: node, role }): PlannedChange => {
     const field = `SSH keys${secretsOf[role]}`;

@@ -18,5 +18,8 @@ export async function markInBalancer(
     { name: "balancer", items: [balancerUnit(balancerConfPath)] },
   ];
   const { changed } = await convergeNode(context, cluster, lb, asProcedure(stages), 60_000);
-  return { sentence: `${lb.name} ${isUsed ? "uses" : "sends no new requests to"} ${web.name}.`, changed: changed.length };
+  return {
+    sentence: `${lb.name} ${isUsed ? "uses" : "sends no new requests to"} ${web.name}.`,
+    changed: changed.length,
+  };
 }

@@ -29,4 +29,5 @@ export const stepsOfNode = (run: Run, { name: node }: Pick<Node, "name">): Run =
   }));
 
 /** A run whose steps have unique names, although the same steps come elsewhere in it. */
-export const withStepSuffix = (run: Run, suffix: string): Run => renameSteps(run, ({ name }) => ({ name: name + suffix }));
+export const withStepSuffix = (run: Run, suffix: string): Run =>
+  renameSteps(run, ({ name }) => ({ name: name + suffix }));

@@ -114,7 +114,10 @@ export async function planResizes(
   const obstacles = await describeObstacles(context, newMachines);
   const webs = newMachines.filter(({ role }) => role === "web").map((web) => ({ ...web, machineType: web.type }));
   const workers = await planRollout(context, { cluster, nodes: webs, stagesOf: phpWorkerStages, unread: "converge" });
-  return { changes: [...changes, ...workers.changes], summary: joinSentences(describe(resizes, blueprint), ...obstacles) };
+  return {
+    changes: [...changes, ...workers.changes],
+    summary: joinSentences(describe(resizes, blueprint), ...obstacles),
+  };
 }
 
 /** Linode changes no plan while a payment is due or the machine waits for a migration, and says so only after the shutdown. */
@@ -178,7 +181,9 @@ export function describeResizeImpact(resizes: readonly Resize[]): string {
   const moves = pairRoles.filter((role) => resizes.some(({ node }) => node.role === role));
   const failovers = moves.map((role) => `One ${role} failover. ${failoverImpact[role]}`);
   if (failovers.length > 0) return joinSentences(...failovers);
-  return resizes.length === 0 ? "None; no machine changes." : "No outage expected, but less redundancy while a node is off.";
+  return resizes.length === 0
+    ? "None; no machine changes."
+    : "No outage expected, but less redundancy while a node is off.";
 }
 
 /** DRBD synchronizes at most 50 MB/s (`resync-rate` in `desired/replicated-disk.ts`). */

@@ -19,8 +19,13 @@ const askedStages: StagesOf = (cluster, node, secrets) => [
  * A rebuilt node gets the configuration of this version, and an earlier one may have set up those that it asks: admin1 for a node of a
  * pair, the web servers for a load balancer. Plans what they lack. What is off is left out; a later check finds it.
  */
-export async function planPreparation(context: PlanContext, cluster: Cluster, rebuilt: readonly Node[]): Promise<PlannedRollout> {
-  const plan = (nodes: readonly Node[], stagesOf: StagesOf) => planRollout(context, { cluster, nodes, stagesOf, unread: "skip" });
+export async function planPreparation(
+  context: PlanContext,
+  cluster: Cluster,
+  rebuilt: readonly Node[],
+): Promise<PlannedRollout> {
+  const plan = (nodes: readonly Node[], stagesOf: StagesOf) =>
+    planRollout(context, { cluster, nodes, stagesOf, unread: "skip" });
   const balancers = rebuilt.some(({ role }) => role === "lb") ? nodesWith(cluster, "lb") : [];
   const { changes } = await plan(balancers, (_cluster, _node, secrets) => balancerStages(cluster, secrets));
   const asked = [
@@ -32,4 +37,10 @@ export async function planPreparation(context: PlanContext, cluster: Cluster, re
 
 /** Applies that plan. */
 export const prepareServers = (run: Run, cluster: Cluster, measure: Measure): Promise<void> =>
-  rollOut(run, cluster, { name: "prepare", title: "Prepare for the new machine", stagesOf: askedStages, roles: ["admin", "web"], measure });
+  rollOut(run, cluster, {
+    name: "prepare",
+    title: "Prepare for the new machine",
+    stagesOf: askedStages,
+    roles: ["admin", "web"],
+    measure,
+  });

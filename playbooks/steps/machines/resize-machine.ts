@@ -32,7 +32,8 @@ export async function resizeMachine(run: Run, cluster: Cluster, node: Node): Pro
   });
   const secrets = await services.vault.secrets(cluster.blueprint.name);
   const stages = listSizedStages(cluster, { ...node, machineType: node.type }, secrets);
-  if (stages.length > 0) await convergeStep(run, cluster, node, nodeStep(node, "memory", "Adapt to the memory"), stages);
+  if (stages.length > 0)
+    await convergeStep(run, cluster, node, nodeStep(node, "memory", "Adapt to the memory"), stages);
 }
 
 /**
@@ -41,7 +42,10 @@ export async function resizeMachine(run: Run, cluster: Cluster, node: Node): Pro
  */
 function listSizedStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
   const items = desiredState(cluster, node, secrets).flatMap(({ stages }) => stages.flatMap((stage) => stage.items));
-  const memory = { name: "memory", items: items.filter(({ operation }) => operation === databaseMemory || operation === phpWorkers) };
+  const memory = {
+    name: "memory",
+    items: items.filter(({ operation }) => operation === databaseMemory || operation === phpWorkers),
+  };
   if (node.role !== "web") return memory.items.length === 0 ? [] : asProcedure([memory]);
   const [files, pools] = phpWorkerStages(cluster, node);
   const statusPage = { name: "PHP", items: items.filter(({ key }) => key === `${systems[node.os].phpUnit}.service`) };

@@ -45,7 +45,8 @@ interface RoleResize {
   readonly size: string;
 }
 
-const limitStages: StagesOf = (cluster, { role }, secrets) => (role === "db" ? connectionLimitStages(cluster, secrets) : []);
+const limitStages: StagesOf = (cluster, { role }, secrets) =>
+  role === "db" ? connectionLimitStages(cluster, secrets) : [];
 
 /** The blueprint with another size of a role. */
 function resizedBlueprint(blueprint: Blueprint, { role, size }: RoleResize): Blueprint {
@@ -85,11 +86,17 @@ export async function planResize(context: PlanContext, wanted: RoleResize): Prom
     nodes: role === "web" ? target.nodes : [],
     stagesOf: limitStages,
     // The new size is saved already where a run is repeated.
-    bases: [current, ...resizes.map(({ have }) => withBlueprint(current, withMachineType(current.blueprint, role, have)))],
+    bases: [
+      current,
+      ...resizes.map(({ have }) => withBlueprint(current, withMachineType(current.blueprint, role, have))),
+    ],
     unread: "converge",
   });
   return {
-    summary: joinSentences(summary || `${describeSize(wanted)} already; this size is saved in the blueprint.`, limits.note),
+    summary: joinSentences(
+      summary || `${describeSize(wanted)} already; this size is saved in the blueprint.`,
+      limits.note,
+    ),
     impact: describeResizeImpact(order),
     cost: describeCostChange(before, monthlyUsd),
     changes: [...changes, ...adopted, ...limits.changes],
@@ -119,7 +126,8 @@ export async function resizeRole(run: Run, { name, role, size }: RoleResize): Pr
   const cluster = await loadAppliedCluster(services, name);
   return changeCluster(run, cluster, async (measure) => {
     const { changed } = await resizeNodes(run, cluster, measure);
-    if (role === "web") await rollOut(run, cluster, { name: "limits", title: "Adapt the connection limits", stagesOf: limitStages });
+    if (role === "web")
+      await rollOut(run, cluster, { name: "limits", title: "Adapt the connection limits", stagesOf: limitStages });
     const done =
       changed.length === 0
         ? `No machine of ${name} had to change`

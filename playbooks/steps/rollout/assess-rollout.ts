@@ -72,10 +72,16 @@ function assessRole(role: Role, { names, active }: ServingNodes, costly: readonl
     return [{ steps: touched.map(plannedDrain), sentence: "Web servers are drained in turn.", isNoticed: false }];
   }
   const shared = costly.filter(({ operation }) => operation === pacemaker.name);
-  const out = names.filter((name) => costly.some((one) => one.node === name && one.disruption === "outage" && !shared.includes(one)));
+  const out = names.filter((name) =>
+    costly.some((one) => one.node === name && one.disruption === "outage" && !shared.includes(one)),
+  );
   const impacts: RoleImpact[] = [];
   if (shared.length > 0)
-    impacts.push({ steps: [], sentence: `Pacemaker restarts services of the ${role} pair, which do not answer meanwhile.`, isNoticed: true });
+    impacts.push({
+      steps: [],
+      sentence: `Pacemaker restarts services of the ${role} pair, which do not answer meanwhile.`,
+      isNoticed: true,
+    });
   if (out.length === 0)
     return [...impacts, { steps: [], sentence: "Pairs have less redundancy for some seconds.", isNoticed: false }];
   const standby = names.find((name) => name !== active);

@@ -32,7 +32,12 @@ const revertedFailures = ["action_failed", "not_converged", "not_healthy"];
  * it did before; otherwise it gets its old files back.
  * @throws OpsError `change_reverted`, or another failure with the state of the node
  */
-export async function changeInTurn(run: Run, cluster: Cluster, node: Node, change: NodeChange): Promise<ConvergeOutcome> {
+export async function changeInTurn(
+  run: Run,
+  cluster: Cluster,
+  node: Node,
+  change: NodeChange,
+): Promise<ConvergeOutcome> {
   const { name, title, stages, measure, postpone } = change;
   const id = `${shortId(run.id)}-${name.replaceAll(/\W/g, "-")}`;
   const look = { ...nodeStep(node, `before ${name}`, "Look at the configuration"), value: Turn };
@@ -59,10 +64,15 @@ export async function changeInTurn(run: Run, cluster: Cluster, node: Node, chang
   };
   // Files are checked and written while the node still serves: a service that is stopped might not start again with those it has.
   const guarded = guardStages(stages, turn, id);
-  const first = Math.max(0, guarded.findIndex(({ items }) => items.some(({ key }) => turn.interrupting.includes(key))));
+  const first = Math.max(
+    0,
+    guarded.findIndex(({ items }) => items.some(({ key }) => turn.interrupting.includes(key))),
+  );
   if (first > 0) {
     await checkLeave(withStepSuffix(run, ` before ${name}`), cluster, node);
-    await attempt(() => apply({ name: `files of ${name}`, title: "Check and write the files" }, guarded.slice(0, first)));
+    await attempt(() =>
+      apply({ name: `files of ${name}`, title: "Check and write the files" }, guarded.slice(0, first)),
+    );
   }
   if (refusal !== undefined) throw refusal;
 
@@ -91,7 +101,8 @@ export async function changeInTurn(run: Run, cluster: Cluster, node: Node, chang
 /** @throws OpsError `not_in_plan` if the node has become active since the plan was approved */
 async function requirePlannedFailover(context: PlanContext, run: Run, cluster: Cluster, node: Node): Promise<void> {
   const planned = run.coverage?.plan?.changes;
-  if (planned === undefined || planned.some(({ operation, key }) => operation === "placement" && key === node.role)) return;
+  if (planned === undefined || planned.some(({ operation, key }) => operation === "placement" && key === node.role))
+    return;
   if ((await findServingNodes(context, cluster, node.role)).active !== node.name) return;
   throw new OpsError({
     code: "not_in_plan",

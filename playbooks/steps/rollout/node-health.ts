@@ -68,7 +68,9 @@ function listRoleChecks(cluster: Cluster, node: Node, running: readonly string[]
       return [
         checkQuorum(node),
         checkStatusPage(node),
-        check("BGP", node, bgpSessionCount, (count) => (count > 0 ? null : "No BGP session with a route server opens.")),
+        check("BGP", node, bgpSessionCount, (count) =>
+          count > 0 ? null : "No BGP session with a route server opens.",
+        ),
       ];
     case "db":
       return [checkQuorum(node), ...[node, peerOf(cluster, node) ?? node].map(checkReplication)];
@@ -94,7 +96,10 @@ export async function findHealthProblems(
   node: Node,
   running: readonly string[],
 ): Promise<Record<string, string>> {
-  const checks = [...requiredUnits(node).map((unit) => checkUnit(node, unit)), ...listRoleChecks(cluster, node, running)];
+  const checks = [
+    ...requiredUnits(node).map((unit) => checkUnit(node, unit)),
+    ...listRoleChecks(cluster, node, running),
+  ];
   const problems = await Promise.all(
     [...Map.groupBy(checks, ({ from }) => from.name).values()].map(async (own) => {
       const facts = own.map(({ fact }) => fact);
@@ -113,7 +118,12 @@ export async function findHealthProblems(
 const healthMs = { web: 15_000, lb: 40_000, db: 60_000, nfs: 60_000, admin: 30_000 };
 
 /** Waits until every check passes that passed before. */
-export function waitUntilHealthy(context: PlanContext, cluster: Cluster, node: Node, turn: Readonly<Record<"running" | "failing", readonly string[]>>): Promise<Condition> {
+export function waitUntilHealthy(
+  context: PlanContext,
+  cluster: Cluster,
+  node: Node,
+  turn: Readonly<Record<"running" | "failing", readonly string[]>>,
+): Promise<Condition> {
   const look = async (): Promise<Condition> => {
     const problems = Object.entries(await findHealthProblems(context, cluster, node, turn.running));
     const fresh = problems.flatMap(([check, problem]) => (turn.failing.includes(check) ? [] : [problem]));

@@ -97,7 +97,8 @@ export async function completeRollout(
   cluster: Cluster,
   changes: readonly PlannedChange[],
 ): Promise<Rollout> {
-  const isDisrupted = ({ name }: Node) => changes.some(({ node, disruption }) => node === name && disruption !== undefined);
+  const isDisrupted = ({ name }: Node) =>
+    changes.some(({ node, disruption }) => node === name && disruption !== undefined);
   const disrupted = roles.filter((role) => cluster.nodes.some((node) => node.role === role && isDisrupted(node)));
   const serving = disrupted.map(async (role) => [role, await findServingNodes(context, cluster, role)] as const);
   return assessRollout(changes, new Map(await Promise.all(serving)));
@@ -111,7 +112,9 @@ async function readStates(
   const secrets = await context.services.vault.secrets(cluster.blueprint.name);
   const items = listItems(stagesOf(cluster, node, secrets));
   if (items.length === 0) return { node, items, haves: [], formerWants: new Map() };
-  const former = bases.map((base) => new Map(listItems(stagesOf(base, node, secrets)).map((item) => [nameItem(item), item.want])));
+  const former = bases.map(
+    (base) => new Map(listItems(stagesOf(base, node, secrets)).map((item) => [nameItem(item), item.want])),
+  );
   const formerWants = new Map(items.map((item) => [item, former.map((wants) => wants.get(nameItem(item)))]));
   try {
     // Gives up soon on a node that is off, and waits for one that is slow.
@@ -136,13 +139,15 @@ const isOwn = ({ formerWants }: NodeStates, item: DesiredItem): boolean =>
 function listEntangled(states: NodeStates): string[] {
   const { node, items, haves, formerWants } = states;
   return compareStates(items, haves).flatMap(({ item, have }) => {
-    const isExplained = (want: object | undefined) => want === undefined || item.operation.diff(have, want).length === 0;
-    const isEntangled = item.operation.isConfiguration === true && isOwn(states, item) && !formerWants.get(item)?.some(isExplained);
+    const isExplained = (want: object | undefined) =>
+      want === undefined || item.operation.diff(have, want).length === 0;
+    const isEntangled =
+      item.operation.isConfiguration === true && isOwn(states, item) && !formerWants.get(item)?.some(isExplained);
     return isEntangled ? [`${item.operation === firewall ? "the firewall" : item.key} on ${node.name}`] : [];
   });
 }
 
-export function toPlannedChange(
+function toPlannedChange(
   cluster: Cluster,
   node: Node,
   difference: Difference,

@@ -1,5 +1,10 @@
 import { z } from "zod";
-import { connectNode, convergeNode, queryFact, slowQueryTimeouts } from "../../../src/cluster/checks/collect/query-node.ts";
+import {
+  connectNode,
+  convergeNode,
+  queryFact,
+  slowQueryTimeouts,
+} from "../../../src/cluster/checks/collect/query-node.ts";
 import { checkedFilesItem } from "../../../src/cluster/ops/checked-files.ts";
 import { pairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
 import { file, File } from "../../../src/cluster/ops/file.ts";
@@ -63,7 +68,9 @@ export async function prepareTurn(
   const owed = costly.length === 0 || (await mayBeDisturbed(context, cluster, node)) ? [] : costly;
   const due = covered.filter((difference) => !owed.includes(difference));
   // Files on the shared storage are not the node's own.
-  const paths = listKeys(due.filter(({ item }) => fileOperations.includes(item.operation) && !item.key.startsWith("/srv/www/")));
+  const paths = listKeys(
+    due.filter(({ item }) => fileOperations.includes(item.operation) && !item.key.startsWith("/srv/www/")),
+  );
   const running = items.flatMap(({ operation, key }, at) =>
     operation === unit && (haves[at] as { running: boolean } | undefined)?.running === true ? [key] : [],
   );
@@ -90,7 +97,9 @@ async function mayBeDisturbed(context: PlanContext, cluster: Cluster, node: Node
   const needed = peer === undefined ? pairRoles.flatMap((role) => nodesWith(cluster, role)) : [peer];
   const answers = needed.map(async (other) => {
     const status = await queryFact(context, cluster, other, pairStatus, slowQueryTimeouts);
-    return status.known && Object.values(status.value.online).every(Boolean) && !status.value.aside.includes(other.name);
+    return (
+      status.known && Object.values(status.value.online).every(Boolean) && !status.value.aside.includes(other.name)
+    );
   });
   return (await Promise.all(answers)).every(Boolean);
 }
@@ -107,9 +116,15 @@ export function guardStages(stages: readonly Stage[], turn: Turn, id: string): S
     disruption === "outage" && isRunningUnit(item, turn) ? procedureItem(item) : item;
   return stages.flatMap((stage, at) => {
     const items = stage.items.filter(({ operation, key }) => operation !== unit || !owed.includes(key)).map(allowStart);
-    const candidates = items.filter(({ operation, key }) => operation === file && key.startsWith("/etc/") && paths.includes(key));
+    const candidates = items.filter(
+      ({ operation, key }) => operation === file && key.startsWith("/etc/") && paths.includes(key),
+    );
     if (stage.validate === undefined || candidates.length === 0) return [{ ...stage, items }];
-    const check = checkedFilesItem(`${id}-${at}`, candidates.map(({ want }) => File.parse(want)), stage.validate);
+    const check = checkedFilesItem(
+      `${id}-${at}`,
+      candidates.map(({ want }) => File.parse(want)),
+      stage.validate,
+    );
     return [
       { name: `folders for ${stage.name}`, items: items.filter(({ operation }) => operation === directory) },
       { name: `check of ${stage.name}`, items: [check] },

@@ -1,5 +1,10 @@
 import { z } from "zod";
-import { connectNode, convergeNode, observeValue, uninterruptible } from "../../../src/cluster/checks/collect/query-node.ts";
+import {
+  connectNode,
+  convergeNode,
+  observeValue,
+  uninterruptible,
+} from "../../../src/cluster/checks/collect/query-node.ts";
 import { replication } from "../../../src/cluster/ops/replication.ts";
 import { savedFilesItem } from "../../../src/cluster/ops/saved-files.ts";
 import type { Unit } from "../../../src/cluster/ops/systemd.ts";
@@ -37,17 +42,30 @@ export async function revertChange(run: Run, cluster: Cluster, node: Node, chang
   const items = change.stages.flatMap((stage) => stage.items);
   const units = items.filter((item) => isRunningUnit(item, turn));
   const untouched = await listUntouched(run, cluster, node, name, units);
-  const isNeeded = (item: DesiredItem) => item.operation === replication || (units.includes(item) && !untouched.includes(item.key));
-  const stages = [savedFilesItem(id, turn.paths, "restored"), ...items.filter(isNeeded)].map((item) => ({ name: item.key, items: [item] }));
+  const isNeeded = (item: DesiredItem) =>
+    item.operation === replication || (units.includes(item) && !untouched.includes(item.key));
+  const stages = [savedFilesItem(id, turn.paths, "restored"), ...items.filter(isNeeded)].map((item) => ({
+    name: item.key,
+    items: [item],
+  }));
   const step = { ...nodeStep(node, `revert ${name}`, "Restore the old files"), isCleanup: true, value: Condition };
   const { ok, sentence } = await run.step(step, async (context) => {
-    const restored = await observeValue(context, () => convergeNode(uninterruptible(context), cluster, node, asProcedure(stages)));
-    const value = restored.known ? await waitUntilHealthy(context, cluster, node, turn) : { ok: false, sentence: restored.why };
+    const restored = await observeValue(context, () =>
+      convergeNode(uninterruptible(context), cluster, node, asProcedure(stages)),
+    );
+    const value = restored.known
+      ? await waitUntilHealthy(context, cluster, node, turn)
+      : { ok: false, sentence: restored.why };
     return { sentence: `Restored ${pluralize(turn.paths.length, "file")}. ${value.sentence}`, value };
   });
   if (!ok) {
     const state = `Its old files were to be restored, but it does not work again: ${sentence}`;
-    throw new OpsError({ ...failure, code: "not_reverted", state, hint: `See /inspect logs ${cluster.blueprint.name} ${node.name}.` });
+    throw new OpsError({
+      ...failure,
+      code: "not_reverted",
+      state,
+      hint: `See /inspect logs ${cluster.blueprint.name} ${node.name}.`,
+    });
   }
   return new OpsError({
     ...failure,
@@ -59,12 +77,25 @@ export async function revertChange(run: Run, cluster: Cluster, node: Node, chang
 }
 
 /** Units that run and have not read their files yet. They work, and might not start again with the old ones, which nobody has tried. */
-function listUntouched(run: Run, cluster: Cluster, node: Node, name: string, units: readonly DesiredItem[]): Promise<string[]> {
-  const step = { ...nodeStep(node, `untouched by ${name}`, "Find what has read the new files"), isCleanup: true, value: z.array(z.string()) };
+function listUntouched(
+  run: Run,
+  cluster: Cluster,
+  node: Node,
+  name: string,
+  units: readonly DesiredItem[],
+): Promise<string[]> {
+  const step = {
+    ...nodeStep(node, `untouched by ${name}`, "Find what has read the new files"),
+    isCleanup: true,
+    value: z.array(z.string()),
+  };
   return run.step(step, async (context) => {
     const options = { signal: context.shutdownSignal, deadlineMs: 60_000 };
     const states = (await connectNode(context, cluster, node).check(units, options)) as readonly (Unit | undefined)[];
     const value = states.flatMap((state) => (state?.running === true && !state.fresh ? [state.unit] : []));
-    return { sentence: value.length === 0 ? "No service waits for a restart." : `Left running: ${joinWithAnd(value)}.`, value };
+    return {
+      sentence: value.length === 0 ? "No service waits for a restart." : `Left running: ${joinWithAnd(value)}.`,
+      value,
+    };
   });
 }

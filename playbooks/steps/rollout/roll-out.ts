@@ -9,11 +9,15 @@ import type { StagesOf } from "./plan-rollout.ts";
 import { findServingNodes, ServingNodes } from "./serving-nodes.ts";
 
 /** Each role is changed before those that ask it, so that both sides always agree on how they talk. */
-export const rolloutOrder: readonly Role[] = ["admin", "nfs", "db", "web", "lb"];
+const rolloutOrder: readonly Role[] = ["admin", "nfs", "db", "web", "lb"];
 
 /** Finds the nodes of a role that serve, as a step. @param name makes the step's name unique */
 export async function listServingNodes(run: Run, cluster: Cluster, role: Role, name: string): Promise<Node[]> {
-  const step = { name: `serving ${role} for ${name}`, title: `${role}: find the nodes that serve`, value: ServingNodes };
+  const step = {
+    name: `serving ${role} for ${name}`,
+    title: `${role}: find the nodes that serve`,
+    value: ServingNodes,
+  };
   const { names } = await run.step(step, async (context) => {
     const value = await findServingNodes(context, cluster, role);
     const order = value.names.length === 0 ? "None serves." : `One at a time: ${value.names.join(", ")}.`;

@@ -44,7 +44,9 @@ export function baseStages(cluster: Cluster, node: Node, keys: readonly string[]
       items: [
         unitItem("chrony.service", { restartCost: null, watch: [chronyConf] }),
         // systemd starts it at every boot anyway. Web servers have more settings, and read all of them later.
-        ...(node.role === "web" ? [] : [unitItem("systemd-sysctl.service", { restartCost: null, enabled: false, watch: [kernelConf] })]),
+        ...(node.role === "web"
+          ? []
+          : [unitItem("systemd-sysctl.service", { restartCost: null, enabled: false, watch: [kernelConf] })]),
       ],
     },
     {

@@ -94,7 +94,9 @@ export function bgpStages(cluster: Cluster, node: Node): Stage[] {
     },
     {
       name: "announcement",
-      items: [unitItem("frr.service", { restartCost: "outage", watch: [conf, daemonsFile], validate: ["vtysh", "-C"] })],
+      items: [
+        unitItem("frr.service", { restartCost: "outage", watch: [conf, daemonsFile], validate: ["vtysh", "-C"] }),
+      ],
     },
   ];
 }

@@ -157,7 +157,10 @@ export function corosyncStages(cluster: Cluster, role: PairRole, secrets: Cluste
         unitItem(corosync, { watch: [conf, corosyncKey], onChange: "reload", validate: ["corosync", "-t"] }),
       ],
     },
-    { name: "quorum device", items: [unitItem(quorumDevice, { restartCost: "pause", watch: [conf, qdevice.directory] })] },
+    {
+      name: "quorum device",
+      items: [unitItem(quorumDevice, { restartCost: "pause", watch: [conf, qdevice.directory] })],
+    },
     ...fencingStages(role, secrets, guard),
     { name: "pacemaker", items: [unitItem(pacemaker)] },
   ];

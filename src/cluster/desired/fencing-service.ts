@@ -78,7 +78,12 @@ export function fencingServiceStages(cluster: Cluster, secrets: ClusterSecrets):
     },
     {
       name: "fencing service",
-      items: [unitItem(unit, { restartCost: null, watch: [program, syncPackage, authorities, certificate, token, unitPath(unit)] })],
+      items: [
+        unitItem(unit, {
+          restartCost: null,
+          watch: [program, syncPackage, authorities, certificate, token, unitPath(unit)],
+        }),
+      ],
     },
   ];
 }

@@ -87,7 +87,10 @@ export function describeSyncGuard(
         service,
       ],
     },
-    { name: "sync guard", items: [unitItem(unit, { restartCost: null, watch: [syncPackage, settingsPath, unitPath(unit)] })] },
+    {
+      name: "sync guard",
+      items: [unitItem(unit, { restartCost: null, watch: [syncPackage, settingsPath, unitPath(unit)] })],
+    },
   ];
   return { stages, agents: [askGuard, ...agents] };
 }

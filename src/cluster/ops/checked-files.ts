@@ -40,5 +40,9 @@ validate`),
   },
 });
 
-export const checkedFilesItem = (id: string, files: readonly File[], commands: readonly (readonly string[])[]): DesiredItem =>
+export const checkedFilesItem = (
+  id: string,
+  files: readonly File[],
+  commands: readonly (readonly string[])[],
+): DesiredItem =>
   desiredItem(checkedFiles, { id, files: [...files], commands: commands.map((words) => [...words]), valid: true });

@@ -2,11 +2,11 @@ import { operation, type Operation, type OperationDefinition, type Change } from
 import { joinScripts, type Script } from "../../core/cluster/shell.ts";
 
 type LineDefinition<S extends object> = OperationDefinition<S> & {
-    /** A script that prints exactly one line. */
-    readonly read: (want: S) => Script;
-    /** The current state; `undefined` if the thing does not exist. `line` is missing where the output ends early. */
-    readonly parse: (want: S, line: string | undefined) => S | undefined;
-  };
+  /** A script that prints exactly one line. */
+  readonly read: (want: S) => Script;
+  /** The current state; `undefined` if the thing does not exist. `line` is missing where the output ends early. */
+  readonly parse: (want: S, line: string | undefined) => S | undefined;
+};
 
 /** Declares an operation that reads the state of each thing from one line of output. */
 export function lineOperation<S extends object>({ read, parse, ...rest }: LineDefinition<S>): Operation<S> {

@@ -25,7 +25,9 @@ export interface PlanSummary {
 export function summarizePlan(plan: Plan): PlanSummary {
   const actions = [...plan.changes.flatMap(describeDecisive), ...describeRestarts(plan.changes)];
   const decisive = [...describeMachines(plan), ...groupNodes(actions)];
-  const routine = plan.changes.filter((planned) => describeDecisive(planned).length === 0 && findRestart(planned) === undefined);
+  const routine = plan.changes.filter(
+    (planned) => describeDecisive(planned).length === 0 && findRestart(planned) === undefined,
+  );
   const byNode = [...Map.groupBy(routine, ({ node }) => node)];
   const named = groupNodes(
     byNode.flatMap(([node, changes]) => describeRoutine(changes).map((text) => ({ node, text }))),
@@ -76,7 +78,9 @@ function describeRestarts(changes: readonly PlannedChange[]): PlannedAction[] {
     return verb === undefined ? [] : [{ ...planned, verb }];
   });
   return [...Map.groupBy(restarts, ({ node, verb }) => `${node} ${verb}`).values()].flatMap((group) =>
-    group.slice(0, 1).map(({ node, verb }) => ({ node, text: `${verb} ${[...new Set(group.map(({ key }) => key))].join(", ")}` })),
+    group
+      .slice(0, 1)
+      .map(({ node, verb }) => ({ node, text: `${verb} ${[...new Set(group.map(({ key }) => key))].join(", ")}` })),
   );
 }
 
@@ -93,7 +97,8 @@ const routineKinds: Readonly<Record<string, readonly [verb: string, noun: string
 function describeRoutine(changes: readonly PlannedChange[]): string[] {
   return [...Map.groupBy(changes, ({ operation }) => operation)].flatMap(([operation, group]) => {
     if (operation === "firewall") return ["change firewall rules"];
-    if (operation === "apt packages") return [describePackages(group.flatMap((planned) => planned.changes.map(({ field }) => field)))];
+    if (operation === "apt packages")
+      return [describePackages(group.flatMap((planned) => planned.changes.map(({ field }) => field)))];
     const [verb, noun] = routineKinds[operation] ?? [`change ${operation}`, "item"];
     return group.length > maxNamed
       ? [`${verb} ${pluralize(group.length, noun)}`]

@@ -17,7 +17,8 @@ const fixedSettings: readonly FixedSetting[] = [
     read: ({ network }) => network.vlan,
     write: (blueprint, vlan) => ({ ...blueprint, network: { ...blueprint.network, vlan } }),
     why: "all pairs would lose each other and their data's addresses at once",
-    way: (cluster) => `build a second cluster with it, and move each site of ${cluster} by /site export and /site import`,
+    way: (cluster) =>
+      `build a second cluster with it, and move each site of ${cluster} by /site export and /site import`,
   },
   {
     key: "site.database.name",

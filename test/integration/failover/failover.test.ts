@@ -195,6 +195,9 @@ it("looks at the configuration of the load balancer that takes over, and not at 
   await (await harness.node(active)).apply([change], await run.promise);
   expect((await harness.type("/failover lb demo")).result).toMatchObject({ ok: true, data: { to: standby } });
   await expect(harness.type("/failover lb demo")).resolves.toMatchObject({
-    result: { ok: false, verdict: expect.stringContaining(`Not as declared: ${conf} on ${active} and nginx.service on ${active}.`) },
+    result: {
+      ok: false,
+      verdict: expect.stringContaining(`Not as declared: ${conf} on ${active} and nginx.service on ${active}.`),
+    },
   });
 });

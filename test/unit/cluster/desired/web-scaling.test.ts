@@ -29,7 +29,9 @@ it("tells each node that stays all that is different for it, and no more of it t
   for (const { name } of two.nodes) {
     const node = four.nodes.find((one) => one.name === name);
     if (node === undefined) throw new Error(`there is no ${name}`);
-    const told = [...webAccessStages(four, node), ...webScalingStages(four, node, secrets)].flatMap(({ items }) => items);
+    const told = [...webAccessStages(four, node), ...webScalingStages(four, node, secrets)].flatMap(
+      ({ items }) => items,
+    );
     const keys = told.map(({ operation, key }) => `${operation.name} ${key}`);
     expect(keys).toEqual(expect.arrayContaining(different(node)));
     const built = itemsOf(four, node);

@@ -69,7 +69,12 @@ function relayStages(node: Node, mail: MailSettings | undefined, { mailPassword 
   ];
 
   const isOn = remote !== null;
-  const unit = unitItem(relayUnit, { restartCost: null, running: isOn, enabled: isOn, watch: [`${unitPath(relayUnit)}.d`] });
+  const unit = unitItem(relayUnit, {
+    restartCost: null,
+    running: isOn,
+    enabled: isOn,
+    watch: [`${unitPath(relayUnit)}.d`],
+  });
   return [
     { name: "mail delivery", items: [directoryItem(mailPrograms), ...programItems("spool.py", "deliver.py")] },
     { name: "mail relay settings", items },
@@ -117,7 +122,10 @@ export function siteMailStages(cluster: Cluster, node: Node, secrets: ClusterSec
     { name: "mail queue settings", items },
     {
       name: "mail queue",
-      items: [unitItem(socket), unitItem(service, { restartCost: null, watch: [mailPrograms, settingsFile, unitPath(service)] })],
+      items: [
+        unitItem(socket),
+        unitItem(service, { restartCost: null, watch: [mailPrograms, settingsFile, unitPath(service)] }),
+      ],
     },
   ];
 }

@@ -208,7 +208,10 @@ function createRunningItem(service: PhpService, node: Node): DesiredItem {
   const siteFile = service.pool.name === singleSitePoolName ? workers : `/etc/nonet/sites/${service.pool.name}`;
   // The sandbox mounts this file, so a running service does not see a new version of it.
   const sendmail = `${mailPrograms}/sendmail.py`;
-  return unitItem(unit, { restartCost: "pause", watch: [locateFpmConfig(service), unitPath(unit), ini, siteFile, sandboxFolder, sendmail] });
+  return unitItem(unit, {
+    restartCost: "pause",
+    watch: [locateFpmConfig(service), unitPath(unit), ini, siteFile, sandboxFolder, sendmail],
+  });
 }
 
 /** PHP-FPM of all sites on a web server. */

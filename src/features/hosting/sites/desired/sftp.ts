@@ -95,7 +95,15 @@ export function sftpStages(cluster: Cluster, node: Node, { sftp }: ClusterSecret
     },
     {
       name: "SFTP",
-      items: [unitItem(unit, { restartCost: null, running: isEnabled, enabled: isEnabled, watch: [configFile, hostKeyFile], validate })],
+      items: [
+        unitItem(unit, {
+          restartCost: null,
+          running: isEnabled,
+          enabled: isEnabled,
+          watch: [configFile, hostKeyFile],
+          validate,
+        }),
+      ],
     },
   ];
 }
