@@ -14,8 +14,9 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   "packages/fake-object-storage": [],
   "packages/lab": ["packages/fake-object-storage"],
   "packages/fake-relay": [],
-  "packages/fake-slack": [],
-  "packages/fake-discord": [],
+  "packages/page-guard.ts": [],
+  "packages/fake-slack": ["packages/page-guard.ts"],
+  "packages/fake-discord": ["packages/page-guard.ts"],
   [core]: [],
 
   // The nine nodes, then what is built on them.
@@ -58,7 +59,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   "packages/demo": [
     ...features,
     ...["roles", "render", "chat", "sim", "config", "bot", "cli"].map(inSource),
-    ...["lab", "fake-slack", "fake-discord", "fake-authority"].map((name) => `packages/${name}`),
+    ...["lab", "fake-slack", "fake-discord", "fake-authority", "page-guard.ts"].map((name) => `packages/${name}`),
   ],
   "src/main.ts": [core, "src/config", "src/bot", "src/cli", "packages/demo"],
 };

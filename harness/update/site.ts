@@ -1,3 +1,7 @@
+import { type Approval } from "../../src/core/run/approval.ts";
+import { type Plan } from "../../src/core/run/plan.ts";
+import { type SimulatedCluster } from "../../src/sim/cluster-state.ts";
+import { type Difference } from "../../src/core/cluster/target.ts";
 import { createHmac } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,7 +19,12 @@ import type { Result } from "../../src/core/run/playbook.ts";
 import type { Clock } from "../../src/core/run/services.ts";
 import { systemClock } from "../../src/engine/clock.ts";
 import type { NodeAccess } from "../../src/bot/bot.ts";
-import { createMachines, simulateNodes, type SimulatedMachines } from "../../packages/demo/src/simulated-access.ts";
+import {
+  findSimulatedCluster,
+  createMachines,
+  simulateNodes,
+  type SimulatedMachines,
+} from "../../packages/demo/src/simulated-access.ts";
 import { machineOwner } from "../../src/config/state-dir.ts";
 import { createAuthority } from "../../src/store/pki.ts";
 import type { Fault } from "./faults.ts";
@@ -80,12 +89,18 @@ export const createSite = (parent: string): SavedSite => {
   return { folder, machines: createMachines() };
 };
 
+interface SiteOptions {
+  readonly variation?: typeof noVariation;
+  /** Sees each change of a node, and the cluster as it is just before. */
+  readonly beforeChange?: (node: string, differences: readonly Difference[], simulated: SimulatedCluster) => void;
+}
+
 /** Opens a site for good: what happens there changes what was saved. */
 export async function openSite(
   version: Version,
   { folder, machines }: SavedSite,
   cluster: object,
-  variation = noVariation,
+  { variation = noVariation, beforeChange }: SiteOptions = {},
 ): Promise<OpenSite> {
   const [stateDir, accountDir] = [join(folder, "store"), join(folder, "account")];
   const hypervisor = simulatedHypervisor({ bootMs: 0, shutdownMs: 0 });
@@ -96,7 +111,19 @@ export async function openSite(
   // Both versions use the provider's client of today, because it admits no other one in its process.
   const cloud = linodeCloud({ token: secret, baseUrl: api.url });
   const reach: NodeAccess = async (state, current, onRoundTrip) => {
-    const reached = { ...(await access(state, current, onRoundTrip, cloud)), clock };
+    const { connect, ...rest } = await access(state, current, onRoundTrip, cloud);
+    const observed: typeof connect = (name, node) => {
+      const target = connect(name, node);
+      return {
+        ...target,
+        async apply(differences, options) {
+          const simulated = beforeChange && (await findSimulatedCluster(state.clusters, machines, name));
+          if (simulated !== undefined) beforeChange?.(node.name, differences, simulated);
+          await target.apply(differences, options);
+        },
+      };
+    };
+    const reached = { ...rest, connect: observed, clock };
     return reached;
   };
   const { clusters, ...demo } = version.demoConfigFor({
@@ -109,6 +136,7 @@ export async function openSite(
       http: { host: "127.0.0.1", port: 0 },
       watch: { interval: 10, off: clusters.map(({ name }) => name) },
       configuredFiles,
+      mailPassword: new Secret("password-of-the-relay"),
     },
     ...{ ...demo, stateDir, clusters: clusters.map((blueprint) => Blueprint.parse({ ...blueprint, ...cluster })) },
   };
@@ -175,6 +203,13 @@ export async function openSite(
       await api.close();
     },
   };
+}
+
+/** The plans that people were asked to approve, oldest first. */
+export function listPlans({ folder }: SavedSite): Plan[] {
+  using store = new DatabaseSync(join(folder, "store/nonet.db"), { readOnly: true });
+  const rows = store.prepare("select json from approvals order by rowid").all();
+  return rows.flatMap(({ json }) => (JSON.parse(String(json)) as Approval).plan ?? []);
 }
 
 function listUnfinishedRuns(file: string): string[] {

@@ -24,11 +24,13 @@ export const plan = playbook({
       const value = completePlan(build, { cluster: name }, await planBuild(context, name));
       return { sentence: value.summary, value };
     });
-    const table = { columns: ["node", "item", "current", "planned"], rows: toRows(plan) };
+    const columns = ["node", "item", "current", "planned"];
+    const byLines = plan.changes.map((one) => ({ ...one, changes: one.changes.flatMap(splitIntoLines) }));
+    const table = { columns, rows: toRows(plan), card: { columns, rows: toRows({ ...plan, changes: byLines }) } };
     const data = { creates: plan.creates.length, changes: plan.changes.length };
     // Scripts read the table; people get what the card of a build shows.
     const verdict = formatVerdict(plan);
-    const result = { ok: true, verdict, brief: { verdict }, table, data } as const;
+    const result = { ok: true, verdict, brief: { verdict, table: { columns, rows: [] } }, table, data } as const;
     if (isEmptyPlan(plan)) return result;
     return {
       ...result,
@@ -48,9 +50,7 @@ function toRows({ creates, changes }: Plan): string[][] {
       `${type} in ${region}, ${monthlyUsd === null ? "price unknown" : `$${monthlyUsd.toFixed(2)} a month`}`,
     ]),
     ...changes.flatMap(({ node, operation, key, changes: fields }) =>
-      fields
-        .flatMap(splitIntoLines)
-        .map(({ field, have, want }) => [node, `${operation} ${key} ${field}`, have ?? "none", want]),
+      fields.map(({ field, have, want }) => [node, `${operation} ${key} ${field}`, have ?? "none", want]),
     ),
   ];
 }

@@ -133,10 +133,11 @@ export function listReportChannels(
   cluster: string,
   at: number,
 ): ReportChannel[] {
-  const entries = notify.filter(
-    ({ on, clusters }) => on.includes("report") && (clusters?.some((each) => each === cluster) ?? true),
-  );
-  return entries
+  const allows = ({ clusters }: { readonly clusters?: readonly string[] | undefined }) =>
+    clusters?.includes(cluster) ?? true;
+  return notify
+    .filter((entry) => entry.on.includes("report") && allows(entry))
+    .filter(({ channel }) => accessConfig.channels.filter(({ name }) => name === channel).every(allows))
     .filter(({ quiet }) => quiet === undefined || !isWithin(quiet, at))
     .map(({ channel, timezone }) => ({ name: channel, channelRefs: channelRefsOf(accessConfig, channel), timezone }));
 }

@@ -218,10 +218,12 @@ function pageOf(simulated: SimulatedCluster, web: Node) {
 /** Whether the active database accepts the password that a web server has. */
 function mayLogIn(simulated: SimulatedCluster, web: Node): boolean {
   const settings = textOf(simulated, web.name, statusSettings);
-  const { user } = simulated.cluster.blueprint.site.database;
   const accounts = statesOf(simulated, activeNodeOf(simulated, "db") ?? "", "database user");
   return accounts.some((account) => {
     const passwords = [account["password"], account["alsoValid"]] as (MaybeSecret | undefined)[];
-    return account["user"] === user && passwords.some((one) => one && settings.includes(`'${reveal(one)}'`));
+    return (
+      settings.includes(`'${String(account["user"])}'`) &&
+      passwords.some((one) => one && settings.includes(`'${reveal(one)}'`))
+    );
   });
 }

@@ -1,3 +1,4 @@
+import { refuseForeignRequest } from "../../page-guard.ts";
 import { readFileSync } from "node:fs";
 import { Hono } from "hono";
 import { streamSSE } from "hono/streaming";
@@ -66,6 +67,7 @@ const deed = z.discriminatedUnion("kind", [
 /** A Discord in the browser: what a person sees, live, and what a person does. */
 export function pageRoutes(discord: PageSource, readLine: LineReader = refuseLine): Hono {
   const app = new Hono();
+  app.use(async (c, next) => refuseForeignRequest(c.req.raw) ?? next());
   const file = (name: string) => readFileSync(new URL(`page/${name}`, import.meta.url));
   app.get("/", (c) => c.body(file("index.html"), 200, { "content-type": files["index.html"] ?? "" }));
   app.get("/page/state", (c) => c.json(stateFor(discord, c.req.query("as") ?? "", c.req.query("in") ?? "")));

@@ -12,6 +12,16 @@ test("serves every file of the page, and nothing else", async () => {
   expect((await fetch(`${discord.url}/page/..%2Fmain.ts`)).status).toBe(404);
 });
 
+test("answers no other website", async () => {
+  const { url } = await discordFor();
+  const answer = await fetch(`${url}/page/act`, {
+    method: "POST",
+    body: "{}",
+    headers: { origin: "https://example.org" },
+  });
+  expect(answer.status).toBe(403);
+});
+
 test("a person sees and does on the page what the person may", async () => {
   const discord = await discordFor();
   const rest = restFor(discord);

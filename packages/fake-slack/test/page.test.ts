@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { get, type IncomingMessage } from "node:http";
 import { expect, test } from "vitest";
 import { openFakeSlack } from "../src/open.ts";
 import type { Frames } from "../src/page/frames.ts";
@@ -17,6 +19,18 @@ const act = (slack: FakeSlack, what: object, type = "application/json"): Promise
     headers: { "content-type": type },
     body: JSON.stringify({ who: "U0ALICE", at: "C0OPS", ...what }),
   });
+
+test.each([
+  [403, { origin: "https://example.org" }],
+  [403, { host: "rebound.example.org:80" }],
+  [403, { host: "127.0.0.1.example.org" }],
+  [403, { host: "localhost:8000", origin: "http://localhost:9000" }],
+  [200, { host: "localhost:8000", origin: "http://localhost:8000" }],
+])("the page answers %i to %j", async (status, headers) => {
+  await using slack = await openFakeSlack();
+  const [answer] = (await once(get(slack.url, { headers }), "response")) as [IncomingMessage];
+  expect(answer.resume().statusCode).toBe(status);
+});
 
 test("a person sees messages as Slack renders them, and nothing that they wrote becomes part of the page", async () => {
   await using slack = await openFakeSlack();

@@ -4,7 +4,7 @@ import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import { connectNode, convergeNode, observeValue, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { fenceAgent, ownToken } from "../../../src/cluster/desired/fencing.ts";
+import { isFencingEnabled, fenceAgent, ownToken } from "../../../src/cluster/desired/fencing.ts";
 import { newAgentTrial } from "../../../src/cluster/ops/facts/fence-trial.ts";
 import type { PostponedStage } from "../../steps/converge-step.ts";
 
@@ -21,6 +21,7 @@ export async function postponeFencing(
   node: Node,
   stages: readonly Stage[],
 ): Promise<PostponedStage | null> {
+  if (node.role === "lb" && !isFencingEnabled(cluster.blueprint, node.role)) return null;
   const { signal } = context;
   const target = connectNode(context, cluster, node);
   const peer = peerOf(cluster, node);

@@ -7,7 +7,7 @@ import { directoryItem } from "../ops/paths.ts";
 import { unitItem } from "../ops/systemd.ts";
 import { normalizeAddress } from "./cidr.ts";
 import { corosyncName, toolsFolder } from "./corosync.ts";
-import { fencingAccess, fencingClient } from "./fencing.ts";
+import { isFencingEnabled, fencingAccess, fencingClient } from "./fencing.ts";
 import { syncModuleItems, syncPackage } from "./sync-guard.ts";
 import { serviceFile, serviceSandbox, unitPath } from "./units.ts";
 
@@ -37,10 +37,10 @@ const service = serviceFile(unit, {
   ],
 });
 
-/** Which Linode each node may switch: its peer, and no other. Nodes reach admin1 from their public address. */
+/** Which Linode each node may switch: its peer, if its pair fences at all. Nodes reach admin1 from their public address. */
 function describePeers(cluster: Cluster, url: string): string {
   const nodes: Record<string, object> = {};
-  for (const role of pairRoles) {
+  for (const role of pairRoles.filter((one) => isFencingEnabled(cluster.blueprint, one))) {
     for (const node of nodesWith(cluster, role)) {
       const peer = peerOf(cluster, node);
       const entry = {

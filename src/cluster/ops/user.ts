@@ -26,6 +26,7 @@ const entryReader = (name: string, file: string): StateReader<string, readonly s
 /** A system user with the same numbers on every node, so that files on shared storage belong to the same one. */
 export const user = operationWithReader(entryReader("user", "/etc/passwd"), {
   name: "user",
+  isConfiguration: true,
   state: User,
   key: (want) => want.name,
   query: (want) => want.name,
@@ -47,6 +48,7 @@ const GroupMember = z.strictObject({ user: User.shape.name, group: User.shape.na
 /** A user who also has the rights of another group, from the next start or reload of its programs on. */
 export const groupMember = operationWithReader(entryReader("group member", "/etc/group"), {
   name: "group member",
+  isConfiguration: true,
   state: GroupMember,
   key: ({ user: name, group }) => `${name} ${group}`,
   query: (want) => want.group,

@@ -16,9 +16,11 @@ export const Table = Layout.extend({
 });
 export type Table = Readonly<z.infer<typeof Table>>;
 
-/** The table as people see it. */
+/** The table as people see it; none without rows. */
 export const toCardTable = (table: Table | undefined): Table | null =>
-  table === undefined ? null : (table.card ?? { columns: table.columns, rows: table.rows });
+  table === undefined || (table.card ?? table).rows.length === 0
+    ? null
+    : (table.card ?? { columns: table.columns, rows: table.rows });
 
 /** These columns of a table, in this order. */
 export function selectColumns(table: Table, columns: readonly string[]): Table {

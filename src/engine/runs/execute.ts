@@ -41,6 +41,8 @@ async function runPlaybook(
     const { playbook, input: given } = checkPlaybook(execution);
     const { outcome, input, plan } = await approvePlan(execution, playbook, given);
     if (outcome !== "approved") return { outcome };
+    // A run that waited through an update has done nothing yet, and has just been planned by today's version.
+    if ((plan ?? record).version !== playbook.version) throw changedError(record, `had version ${record.version}`);
     if (plan !== undefined) run.coverage?.adopt(plan);
     return { outcome: "done", result: await playbook.run(run, input) } as const;
   };
@@ -64,9 +66,7 @@ async function runPlaybook(
 }
 
 function checkPlaybook({ record, playbook }: Execution): { playbook: Playbook; input: object } {
-  if (playbook === undefined || playbook.version !== record.version) {
-    throw changedError(record, `had version ${record.version}`);
-  }
+  if (playbook === undefined) throw changedError(record, `had version ${record.version}`);
   const input = playbook.input.safeParse(record.input);
   if (!input.success) throw changedError(record, "takes other input now");
   return { playbook, input: input.data };

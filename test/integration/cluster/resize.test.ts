@@ -44,7 +44,7 @@ it(
       "Save the new plan",
       "Shut down db2",
       "Resize db2",
-      "Adapt MariaDB to the memory on db2",
+      "Adapt to the memory on db2",
       "Verify that db2 is back",
       "Move db from db1 to db2",
       "Shut down db1",
@@ -66,7 +66,7 @@ it("keeps the plan after a restart, and a build changes nothing", { timeout: tim
   await harness.reopen();
   const { verdict } = (await harness.type("/cluster plan demo")).result;
   expect(verdict).toContain("No changes");
-  expect(verdict).toContain("Differs from nonet.yaml: g6-standard-4 for db (configured: g6-standard-1).");
+  expect(verdict).toContain("Keeps g6-standard-4 for db (configured: g6-standard-1), because");
   expect((await harness.type("/cluster build demo")).result).toMatchObject({ ok: true, data: { changed: 0 } });
   expect((await harness.type("/cluster status demo")).result.verdict).toBe("consistent");
 });

@@ -46,7 +46,7 @@ it("keeps the size after a restart, and a build changes nothing", { timeout: tim
   await harness.reopen();
   const { verdict } = (await harness.type("/cluster plan demo")).result;
   expect(verdict).toContain("No changes");
-  expect(verdict).toContain("Differs from nonet.yaml: 10 GB of storage (configured: 256 MB).");
+  expect(verdict).toContain("Keeps 10 GB of storage (configured: 256 MB)");
   expect((await harness.type("/cluster build demo")).result).toMatchObject({ ok: true, data: { changed: 0 } });
   expect(harness.script().changes).toEqual([]);
 });
@@ -84,7 +84,7 @@ it("keeps the storage when the configuration wants less, and says so", { timeout
   expect((await harness.type("/cluster build demo")).result).toMatchObject({ ok: true, data: { changed: 0 } });
   const { verdict } = (await harness.type("/cluster plan demo")).result;
   expect(verdict).not.toContain(words);
-  expect(verdict).toContain("Differs from nonet.yaml: 12 GB of storage (configured: 512 MB).");
+  expect(verdict).toContain("Keeps 12 GB of storage (configured: 512 MB)");
   expect((await harness.type("/node replace demo nfs2")).result).toMatchObject({ ok: true });
   expect(await sizes()).toEqual([12_288, 12_288]);
 });

@@ -250,6 +250,7 @@ describe("changes", () => {
       await harness.reopen((blueprint) =>
         Blueprint.parse({ ...blueprint, mail, sites: [{ ...sites[0], phpWorkers }] }),
       );
+      await type("/cluster build demo");
       return (await type("/site workers shop 30")).asked[0]?.question?.changes.join("\n");
     };
     expect(await planOf()).not.toContain("10");

@@ -119,6 +119,7 @@ E`,
     expect(await converge(target, stages, { signal, shutdownSignal, fencingToken })).toEqual({
       checked: 3,
       changed: [],
+      left: [],
     });
     expect(runs()).toBe(1);
   });

@@ -33,7 +33,7 @@ test.skipIf(!hasCommit(release)).each([
     const source = join(folder, place);
     checkOut(release, source);
     const site = createSite(folder);
-    const old = await openSite(await loadVersion(source), site, {}, new Variation(seed, ["numbers"]));
+    const old = await openSite(await loadVersion(source), site, {}, { variation: new Variation(seed, ["numbers"]) });
     expect((await old.type("/cluster build demo")).result.ok).toBe(true);
     await old.close();
     const before = readAddresses(site);

@@ -32,6 +32,30 @@ describe.skipIf(reason !== null)("a cluster in the small lab", () => {
     expect(await lab.harness.answer("/cluster plan demo")).toMatchObject({ data: { creates: 0, changes: 0 } });
   });
 
+  const conf = "/etc/mysql/mariadb.conf.d/90-nonet.cnf";
+  const onDatabases = (script: string) => Promise.all(["db1", "db2"].map((node) => run(node, script)));
+
+  it("restarts nothing for a file that was touched, commented, or edited and put back", async () => {
+    const before = await onDatabases("systemctl show -P MainPID mariadb");
+    await run("db1", `touch ${conf}; cp ${conf} /tmp/kept; echo 'a = 1' >>${conf}; cat /tmp/kept >${conf}`);
+    await run("db2", `chmod 640 ${conf}; echo '# Seen by Alice.' >>${conf}`);
+    const { table } = await lab.harness.answer("/cluster plan demo");
+    expect(new Set(table?.rows.map(([node, item = ""]) => `${node} ${item.split(" ")[1]}`))).toEqual(
+      new Set([`db2 ${conf}`]),
+    );
+    await lab.harness.type("/cluster build demo");
+    expect(await onDatabases("systemctl show -P MainPID mariadb")).toEqual(before);
+  });
+
+  it("restarts both databases in turn for a changed setting, and loses no write", { tags: "full" }, async () => {
+    const [writers, standby] = [await openWriters(20), await lab.harness.standby("db")];
+    const before = await onDatabases(`echo tmp_table_size=64M >>${conf}; systemctl show -P MainPID mariadb`);
+    await lab.harness.type("/cluster build demo");
+    expect((await onDatabases("systemctl show -P MainPID mariadb")).filter((pid) => before.includes(pid))).toEqual([]);
+    expect(await lab.harness.active("db")).toEqual(standby);
+    expect(await writers.finish()).toMatchObject({ lost: 0, duplicated: 0 });
+  });
+
   it("fails the database over, and loses no write", async () => {
     const [writers, standby] = [await openWriters(20), await lab.harness.standby("db")];
     await lab.harness.type("/failover db demo");

@@ -1,3 +1,4 @@
+import { refuseForeignRequest } from "../../../page-guard.ts";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -41,6 +42,7 @@ function addChats(app: Hono, { bot }: Stage, chats: DemoChats): void {
 
 function createRoutes(stage: Stage, chats: DemoChats): Hono {
   const app = new Hono();
+  app.use(async (c, next) => refuseForeignRequest(c.req.raw) ?? next());
   // Of two clicks, the second sees what the first has done.
   const clicks = new PQueue({ concurrency: 1 });
   app.get("/", () => serveFile("index.html"));

@@ -1,3 +1,4 @@
+import { refuseForeignRequest } from "../../../page-guard.ts";
 import { readFileSync } from "node:fs";
 import { Hono } from "hono";
 import type { HttpBindings } from "@hono/node-server";
@@ -72,6 +73,7 @@ function shell(slack: FakeSlack): string {
 /** The page for people: what they see, and what they do. Only this page itself may act. */
 export function pageRoutes(slack: FakeSlack): Hono<{ Bindings: HttpBindings }> {
   const app = new Hono<{ Bindings: HttpBindings }>();
+  app.use(async (c, next) => refuseForeignRequest(c.req.raw) ?? next());
   app.get("/", (context) => {
     context.header(
       "content-security-policy",

@@ -37,7 +37,8 @@ LONGEST_SHUTDOWN = 300
 ordered_off = {}
 # When Linode accepted the shutdown of each that has not been seen off since.
 going_off: dict[int, float] = {}
-orders = threading.Lock()
+# One for each pair, because it is held while Linode is asked.
+order_locks: dict[str, threading.Lock] = {}
 
 
 class NoRedirect(urllib.request.HTTPRedirectHandler):
@@ -115,7 +116,7 @@ def answer_guard(node: dict[str, Any], request: str, version: str) -> tuple[int,
     """Returns status, headers and content of the answer to a sync guard."""
     try:
         # A node that is about to lose its power must not become the only good copy.
-        if request in ("claim", "fence") and is_recent(going_off.get(node["linode"])):
+        if request in ("claim", "fence", "accept-loss") and is_recent(going_off.get(node["linode"])):
             raise Refused(f"{node['name']} is being fenced")
         record = records.answer(to_member(node), request, version, is_recent(ordered_off.get(node["peer"])))
     except Refused as refusal:
@@ -154,7 +155,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         own = [other["peer"] for other in access["nodes"].values() if other["pair"] == node["pair"] and other["peer"] != node["peer"]]
         if records.answer(to_member(node), "read").is_being_fenced(node["name"]):
             return True
-        with orders:
+        with order_locks.setdefault(node["pair"], threading.Lock()):
             since = min((time.monotonic() - ordered_off[one] for one in own if one in ordered_off), default=LONGEST_SHUTDOWN)
             if since < ORDER_COUNTS:
                 return True
@@ -171,6 +172,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if refusal:
             return 403, {}, explain(refusal)
         if request := SYNC_PATH.fullmatch(self.path):
+            if self.command != "POST" and request[1] != "read":
+                return 405, {}, explain("only a POST may change the sync record")
             return answer_guard(access["nodes"][name_of(self.client_address)], *request.groups())
         if self.command == "POST" and self.path.endswith("/shutdown") and self.is_being_fenced(access):
             return 409, {}, explain("the node that asks is being fenced by its peer, which asked first")
@@ -178,8 +181,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def answer(self):
         status, headers, content = self.decide(read_access())
-        if self.command == "POST" or status == 403:
-            reason = content.decode(errors="replace") if status in (403, 409) else ""
+        if self.command == "POST" or status in (403, 405):
+            reason = content.decode(errors="replace") if status in (403, 405, 409) else ""
             print(f"{name_of(self.client_address)}: {self.command} {self.path}: {status} {reason}", flush=True)
         self.send_response(status)
         for name in ("Content-Type", "Retry-After", "X-OAuth-Scopes"):

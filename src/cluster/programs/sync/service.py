@@ -2,7 +2,7 @@
 import contextlib
 import json
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import NoReturn
 
@@ -26,6 +26,15 @@ class Member:
     peer: str
     peer_linode: int
     peer_label: str
+
+
+@contextlib.contextmanager
+def log_errors(what: str) -> Iterator[None]:
+    """No error may end the thread that follows power orders: the service would stay up without it."""
+    try:
+        yield
+    except Exception as error:
+        print(f"{what}: {error!r}", flush=True)
 
 
 class Service:
@@ -63,11 +72,10 @@ class Service:
 
     def follow_orders(self, list_members: Callable[[], Sequence[Member]]) -> NoReturn:
         while True:
-            try:
+            with log_errors("The pairs cannot be read"):
                 for member in list_members():
-                    self.follow_order(member)
-            except (OSError, ValueError) as error:
-                print(f"Power orders cannot be followed: {error}", flush=True)
+                    with log_errors(f"The power order for {member.peer} cannot be followed"):
+                        self.follow_order(member)
             time.sleep(POLL_SECONDS)
 
     def follow_order(self, member: Member) -> None:

@@ -170,6 +170,29 @@ test("a node whose shutdown Linode has accepted does not become the only good co
   await guards.run(2, `./fence_linode -o off -n ${linodes[0]} --power-timeout 2`);
   disconnectDisks();
   expect(await guards.run(1, "./ask_sync_guard go-alone 0")).toEqual(refusal("nfs1 is being fenced"));
+  setDisk(1, "Secondary/Unknown", "Outdated/DUnknown");
+  expect(await guards.run(1, "./ask_sync_guard accept-loss 0")).toEqual(refusal("nfs1 is being fenced"));
+});
+
+test("only a POST changes the record", async () => {
+  const before = guards.readRecord();
+  const send = `import json; from sync.client import Client
+print(Client(**json.load(open("settings.json"))["admin"]).send("GET", "/sync/claim/")[0])`;
+  expect(await guards.run(1, `python3 -B -c '${send}'`)).toEqual({ code: 0, said: "405\n" });
+  expect(guards.readRecord()).toEqual(before);
+});
+
+test("power orders are still followed after an answer of the API that makes no sense", async () => {
+  let nonsense = 0;
+  bench.trouble = () => {
+    nonsense += 1;
+    return { status: 200, body: "[]" };
+  };
+  isolatePrimary();
+  expect((await guards.run(2, "./ask_sync_guard fence 5")).code).toBe(0);
+  await eventually(() => expect(nonsense).toBeGreaterThan(0));
+  bench.trouble = () => null;
+  await eventually(() => expect(listOrders()).toContain("shutdown"));
 });
 
 test("a frozen primary that loses quorum resets itself, because it could not unmount", async () => {

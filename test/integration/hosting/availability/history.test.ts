@@ -1,3 +1,4 @@
+import { ClusterName } from "../../../../src/core/cluster/cluster.ts";
 import { expect, onTestFinished, test } from "vitest";
 import { clusterReport } from "../../../../playbooks/cluster/cluster-report.ts";
 import { sampleMonitoringBreak } from "../../../../src/cluster/checks/alerts/metrics.ts";
@@ -57,8 +58,15 @@ const settings = {
     { channel: "boss", on: ["report"], timezone: "UTC", quiet: { from: "22:00", to: "07:00" } },
     { channel: "other", on: ["report"], clusters: ["staging"] },
     { channel: "alerts", on: ["watch"] },
+    { channel: "testers", on: ["report"] },
   ]),
-  accessConfig: { people: [], channels: ["ops", "boss", "other", "alerts"].map((one) => ({ name: one, slack: one })) },
+  accessConfig: {
+    people: [],
+    channels: [
+      ...["ops", "boss", "other", "alerts"].map((one) => ({ name: one, slack: one })),
+      { name: "testers", slack: "testers", clusters: [ClusterName.parse("staging")] },
+    ],
+  },
 };
 
 /** What a bot does twice a minute. A new one knows only what the store has. */

@@ -1,0 +1,40 @@
+// @module-tag ci
+import { expect, test } from "vitest";
+import { bgpSessionCount } from "../../../src/cluster/ops/facts/bgp-sessions.ts";
+import { builtStage } from "../main/cluster-harness.ts";
+
+const harness = await builtStage();
+
+/** From a restart of a unit until the next one, its node reports other facts. */
+function breakBetweenRestarts(unit: string, facts: Readonly<Record<string, unknown>>): void {
+  const script = harness.script();
+  script.skipWaits = true;
+  script.afterChange = async ({ node }, changed) => {
+    if (changed.includes(unit)) script.factsByNode = node in script.factsByNode ? {} : { [node]: facts };
+  };
+}
+
+const listChanges = (pattern: RegExp) => harness.script().changes.filter((change) => pattern.test(change));
+
+test("a PHP setting that breaks the page reaches one web server, which gets its old file back", async () => {
+  await harness.type("/site add demo shop shop.example.org");
+  harness.resetScript();
+  breakBetweenRestarts("site-shop-pages.service", { "site answer": { status: 500, body: "", error: null } });
+  const { result } = await harness.type('/site change demo shop php="auto_prepend_file = /nope.php"');
+  expect(result).toMatchObject({ ok: false, verdict: expect.stringContaining("shop.example.org/") });
+  expect(listChanges(/shop-pages\.service/)).toEqual(["web1 site-shop-pages.service", "web1 site-shop-pages.service"]);
+  expect(listChanges(/^web2/)).toEqual([]);
+  harness.resetScript();
+  expect((await harness.type("/cluster plan demo")).result.verdict).toMatch(/^No changes/);
+});
+
+test("a data centre whose route servers do not answer is tried on the standby alone, and taken back", async () => {
+  await harness.close();
+  await harness.reopen((blueprint) => ({ ...blueprint, network: { ...blueprint.network, dataCentre: 7 } }));
+  breakBetweenRestarts("frr.service", { [bgpSessionCount.name]: 0 });
+  const { result } = await harness.type("/cluster build demo");
+  expect(result).toMatchObject({ ok: false, verdict: expect.stringContaining("No BGP session") });
+  expect(listChanges(/frr\.service/)).toEqual(["lb2 frr.service", "lb2 frr.service"]);
+  expect(listChanges(/^lb1/)).toEqual([]);
+  expect(harness.script().failed).toEqual([]);
+});
