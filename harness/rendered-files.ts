@@ -35,6 +35,13 @@ export function renderedFiles(cluster: Cluster, name: string, secrets = sample):
   );
 }
 
+/** The configuration of a PHP pool, with the files that it includes in their places. */
+export const readPool = (files: ReadonlyMap<string, string>, name: string): string =>
+  (files.get(`/etc/nonet/pages/${name}.conf`) ?? "").replaceAll(
+    /^include = (.+)\n/gm,
+    (_, path: string) => files.get(path) ?? "",
+  );
+
 /** Puts the files below a folder and returns the path each got. */
 export function putBelow(folder: string, files: ReadonlyMap<string, string>): void {
   for (const [path, content] of files) {

@@ -11,7 +11,7 @@ import { siteUser, type HostedSite } from "../src/core/settings/hosted-site.ts";
 import { contentPath } from "../src/cluster/desired/content.ts";
 import { releaseCheckEndpoint } from "../src/features/hosting/sites/ops/site-release.ts";
 import { aCluster } from "./fixtures/cluster.ts";
-import { renderedFiles, throwawayPem } from "./rendered-files.ts";
+import { readPool, renderedFiles, throwawayPem } from "./rendered-files.ts";
 import { freePort } from "./sshd.ts";
 
 /** Where the programs of sites lie, which web servers have below `/usr/lib/nonet`. */
@@ -96,7 +96,7 @@ export function startPools(folder: string, site: Pick<HostedSite, "name">, known
   const variables = known ?? (files.get(`/etc/nonet/sites/${site.name}`) ?? "").trim().split("\n");
   for (const kind of ["pages", "preview"]) {
     const conf = join(folder, `${site.name}-${kind}.conf`);
-    const pool = (files.get(`/etc/nonet/pages/site-${site.name}-${kind}.conf`) ?? "")
+    const pool = readPool(files, `site-${site.name}-${kind}`)
       .replace("= syslog", `= ${folder}/php.log`)
       .replace(`slowlog = /srv/sites/${site.name}/home`, `slowlog = ${folder}`)
       .replace("/usr/lib/nonet", programs);

@@ -11,7 +11,7 @@ import { phpWorkers } from "../../../../src/cluster/ops/memory-settings.ts";
 import { reveal } from "../../../../src/core/util/secret.ts";
 import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
 import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
-import { present, renderedFiles, validate } from "../../../../harness/rendered-files.ts";
+import { readPool, present, renderedFiles, validate } from "../../../../harness/rendered-files.ts";
 
 const folder = "/etc/php/8.2/fpm";
 const files = renderedFiles(aCluster(), "web1");
@@ -61,7 +61,7 @@ test.runIf(present("php-fpm8.2"))("each hosted site has PHP of its own, with its
   for (const { name } of sites) {
     const variables = (web.get(`/etc/nonet/sites/${name}`) ?? "").trim().split("\n");
     const conf = join(own, `${name}.conf`);
-    const pool = web.get(`/etc/nonet/pages/site-${name}-pages.conf`) ?? "";
+    const pool = readPool(web, `site-${name}-pages`);
     writeFileSync(conf, `${pool.replace(`slowlog = /srv/sites/${name}/home`, `slowlog = ${own}`)}user = daemon\n`);
     passwords.add(variables.find((line) => line.startsWith("DB_PASSWORD=")));
     const said = validate("env", [...variables, "sh", "-c", `php-fpm8.2 -tt -y ${conf} 2>&1`]);
@@ -103,7 +103,7 @@ test.runIf(present("php-fpm8.2"))("PHP deletes old sessions of a hosted site, as
   const sites = [{ ...aSite("often"), php: { "session.gc_divisor": 1 } }, aSite("usual")];
   const web = renderedFiles(aCluster({ sites }), "web1");
   for (const { name } of sites) {
-    const pool = (web.get(`/etc/nonet/pages/site-${name}-pages.conf`) ?? "")
+    const pool = readPool(web, `site-${name}-pages`)
       .replace("= syslog", `= ${own}/log`)
       .replace(`slowlog = /srv/sites/${name}/home`, `slowlog = ${own}`)
       .replaceAll(/\/srv\/www\/sites\/\w+|\/run\/sites/g, own);
