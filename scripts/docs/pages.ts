@@ -10,7 +10,8 @@ interface Page {
 
 /** Reads all pages of the manual. */
 export async function readPages(): Promise<Page[]> {
-  const folders = [".", "docs", ...(await readdir(join(repository, "packages"))).map((name) => `packages/${name}`)];
+  const packages = await readdir(join(repository, "packages"), { withFileTypes: true });
+  const folders = [".", "docs", ...packages.flatMap((entry) => (entry.isDirectory() ? `packages/${entry.name}` : []))];
   const paths = await Promise.all(
     folders.map(async (folder) =>
       (await readdir(join(repository, folder)))

@@ -15,7 +15,7 @@ import { convergeStep, type ConvergeOutcome } from "../../steps/converge-step.ts
 import { updateNode } from "../../steps/machines/create.ts";
 import { changeInTurn } from "../../steps/rollout/change-in-turn.ts";
 import { hasPlannedChange, listServingNodes } from "../../steps/rollout/roll-out.ts";
-import { reachNode } from "./reach-node.ts";
+import { connectAndCompare } from "./connect-and-compare.ts";
 
 interface Totals {
   checked: number;
@@ -86,7 +86,7 @@ async function findServing({ run, cluster, fill }: Work, role: Role, old: readon
 async function buildPair(work: Work, role: PairRole, earlier: readonly Lane[]): Promise<void> {
   const { run, cluster, totals } = work;
   const nodes = nodesWith(cluster, role);
-  const reached = await run.parallel(nodes, (node) => reachNode(run, cluster, node));
+  const reached = await run.parallel(nodes, (node) => connectAndCompare(run, cluster, node));
   if (reached.every(({ checked }) => checked > 0)) {
     totals.checked += reached.reduce((sum, { checked }) => sum + checked, 0);
     return;
@@ -149,7 +149,7 @@ async function buildServers(
   };
   const old = new Set<Node>();
   const lanes = nodesWith(cluster, role).map(async (node) => {
-    const { checked, isOld } = await reachNode(run, cluster, node);
+    const { checked, isOld } = await connectAndCompare(run, cluster, node);
     totals.checked += checked;
     if (!isOld) await setUp(node);
     else if (checked === 0) old.add(node);
@@ -176,7 +176,7 @@ async function buildServers(
 export async function setUpNodes(run: Run, cluster: Cluster, nodes: readonly Node[]): Promise<void> {
   const work: Work = { ...startWork(run, cluster), empty: true };
   await run.parallel(nodes, async (node) => {
-    if ((await reachNode(run, cluster, node)).checked > 0) return;
+    if ((await connectAndCompare(run, cluster, node)).checked > 0) return;
     for (const phase of ["base", "role"] as const) await applyPhase(work, node, phase);
   });
 }

@@ -92,7 +92,7 @@ export async function planRollout(context: PlanContext, request: RolloutRequest)
 }
 
 /** Adds the drains and failovers that these changes need on the nodes that serve now. */
-export async function completeRollout(
+async function completeRollout(
   context: PlanContext,
   cluster: Cluster,
   changes: readonly PlannedChange[],

@@ -63,7 +63,7 @@ it("restarts services that use replaced files, and the machine only if that is n
   const end = await harness.type("/cluster upgrade demo");
   expect(end.result.ok).toBe(true);
   // The balancers reload for each drain.
-  const restarted = nodesOf("nginx.service").filter((node) => !node.startsWith("lb"));
+  const restarted = nodesOf("nginx.service").filter((node) => node !== "lb1" && node !== "lb2");
   expect([restarted, nodesOf("machine")]).toEqual([["web1"], ["web2"]]);
   expect(harness.script().failed).toEqual([]);
 });

@@ -15,7 +15,7 @@ import {
 } from "../../../harness/update/site.ts";
 import type { Fault } from "../../../harness/update/faults.ts";
 import { balancerConfPath } from "../../../src/cluster/ops/facts/nginx-upstreams.ts";
-import { nodesWith, peerOf, type PairRole } from "../../../src/core/cluster/cluster.ts";
+import { nodesWith, peerOf } from "../../../src/core/cluster/cluster.ts";
 import type { Difference } from "../../../src/core/cluster/target.ts";
 import type { Plan } from "../../../src/core/run/plan.ts";
 import { reveal, type MaybeSecret } from "../../../src/core/util/secret.ts";
@@ -56,7 +56,7 @@ function isNeeded(simulated: SimulatedCluster, name: string): boolean {
     return isUsed(node.privateIp) || !nodesWith(cluster, "web").some(({ privateIp }) => isUsed(privateIp));
   }
   const isPeerAside = statesOf(simulated, peerOf(cluster, node)?.name ?? "", "standby").some(({ standby }) => standby);
-  return activeNodeOf(simulated, node.role as PairRole) === name || isPeerAside;
+  return activeNodeOf(simulated, node.role) === name || isPeerAside;
 }
 
 function describeChange(node: string, { item, have, changes }: Difference, simulated: SimulatedCluster): SeenChange {
@@ -110,7 +110,8 @@ export function openStories(): (story: Story) => Promise<Played[]> {
   async function build(commit: string | undefined): Promise<SavedSite> {
     const site = createSite(folder);
     const bot = await openSite(await getVersion(commit), site, builtCluster);
-    const { result } = await bot.type("/cluster build demo").finally(() => bot.close());
+    const { result } = await bot.type("/cluster build demo");
+    await bot.close();
     if (!result.ok) throw new Error(result.verdict);
     sites.set(commit, site);
     return site;

@@ -29,7 +29,7 @@ const afterAdding = [
   "/site remove demo blog",
 ];
 
-const sample = aCluster(builtCluster as Parameters<typeof aCluster>[0]);
+const sample = aCluster(builtCluster);
 const managedFiles = sample.nodes.flatMap((node) =>
   desiredState(sample, node, secrets)
     .flatMap(({ stages }) => stages.flatMap(({ items }) => items))
@@ -56,7 +56,9 @@ async function listProblems({ keys, byHand, commands }: Drawn, versions: Partial
 
 const holdsFor = (numRuns: number, versions: Partial<Story>) =>
   fc.check(
-    fc.asyncProperty(story, async (drawn) => void expect(await listProblems(drawn, versions)).toEqual([])),
+    fc.asyncProperty(story, async (drawn) => {
+      expect(await listProblems(drawn, versions)).toEqual([]);
+    }),
     { seed, numRuns: numRuns * rounds, endOnFailure: true, unbiased: true },
   );
 const describeFailure = (details: fc.RunDetails<[Drawn]>) =>

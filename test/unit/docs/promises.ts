@@ -141,6 +141,9 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
   "Balancers pass requests on by TLS": [
     "integration/hosting/traffic/programs/balancer/nginx.test.ts no request goes to a server that is not one of the cluster's",
   ],
+  "Balancers may do so only": [
+    "unit/cluster/desired/rollout.test.ts admin1 lets balancers power each other off only if they fence: %s",
+  ],
   "Nodes of pairs fence each other": [
     "integration/cluster/programs/fencing/service.test.ts a node can switch off its own peer, and no other machine",
     "integration/cluster/programs/fencing/service.test.ts who is no node of a pair can switch nothing off, nor can another pair",

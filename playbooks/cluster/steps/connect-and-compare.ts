@@ -18,7 +18,7 @@ const readMs = 90_000;
  * when none of them found a difference, otherwise 0. `isOld` is stored, because the node counts as set up while this run goes on,
  * and the order of its steps must not change when it is resumed.
  */
-export function reachNode(run: Run, cluster: Cluster, node: Node): Promise<ReachedNode> {
+export function connectAndCompare(run: Run, cluster: Cluster, node: Node): Promise<ReachedNode> {
   const isSetUp = node.sshPort === 322;
   // Earlier versions stored the number only.
   const stored = z.union([ReachedNode, z.int().transform((checked) => ({ checked, isOld: isSetUp }))]);
