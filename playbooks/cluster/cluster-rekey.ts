@@ -1,3 +1,4 @@
+import { addOutage } from "../steps/rollout/assess-rollout.ts";
 import type { Cluster } from "../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
 import type { PlanDetails } from "../../src/core/run/plan.ts";
@@ -47,10 +48,10 @@ async function planRekey(context: PlanContext, cluster: Cluster): Promise<PlanDe
     });
   }
   const made = `Rotates all generated keys and passwords of ${name}, node by node, while it keeps serving.`;
-  const { changes, impact } = await planExchange(context, cluster);
+  const rollout = await planExchange(context, cluster);
   return {
     summary: joinSentences(made, describeRekey(cluster), await describePendingEdits(context.services, cluster)),
-    impact: `${impact} The old keys and passwords stop working, and so do root keys that were added by hand.`,
-    changes,
+    ...addOutage(rollout, "The old keys and passwords stop working, and so do root keys that were added by hand."),
+    changes: rollout.changes,
   };
 }

@@ -84,7 +84,12 @@ function outcome(built: BuildRecord, repeated: ReadonlySet<string>): Record<stri
 
 /** The states of the nodes, by name; the same for all builds with the same secrets. */
 export function statesOfNodes(built: BuildRecord): Record<string, unknown> {
-  return z.record(z.string(), z.unknown()).parse(impersonal(built, built.states));
+  // A node that serves already has its files checked and saved before a change; neither lasts.
+  const lasting = Object.entries(built.states).map(([node, states]) => [
+    node,
+    Object.fromEntries(Object.entries(states).filter(([name]) => !/^(?:check of|saved files)\//.test(name))),
+  ]);
+  return z.record(z.string(), z.unknown()).parse(impersonal(built, Object.fromEntries(lasting)));
 }
 
 function account(built: BuildRecord): unknown {

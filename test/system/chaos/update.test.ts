@@ -42,6 +42,6 @@ test.skipIf(obstacle !== "")(
       steps.join(),
       "scale demo web 4",
     ]);
-    expect(stdout).toBe("/cluster scale demo web 4: 4 steps; 8 runs ended well, 0 when given again, 0 failed\n");
+    expect(stdout).toBe("/cluster scale demo web 4: 4 steps; 0 runs ended well, 8 when given again, 0 failed\n");
   },
 );
