@@ -44,7 +44,7 @@ export function requireNewFencing({ blueprint }: Cluster, waiting: readonly Node
   if (waiting.length === 0) return;
   throw new OpsError({
     code: "old_fencing",
-    message: `${joinWithAnd(waiting.map(({ name }) => name))} cannot fence through admin1 yet.`,
+    message: `${joinWithAnd(waiting.map(({ name }) => name).toSorted())} cannot fence through admin1 yet.`,
     state: "They keep fencing with their own tokens.",
     hint: `Repair admin1, then run /cluster build ${blueprint.name} again.`,
   });

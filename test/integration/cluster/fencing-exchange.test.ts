@@ -107,16 +107,12 @@ it("new secrets before that build reach admin1 once it has the service that need
   expect(unable).toEqual([]);
 }, 120_000);
 
-it("a rebuilt node cannot fence by way of an admin1 that is broken, and the card says so", async () => {
+it("a node is not rebuilt while admin1 cannot be prepared to fence for it", async () => {
   await age(pairs);
   watch("admin1");
-  harness.script().skipWaits = true;
-  const { card, result } = await harness.type("/node replace demo db2");
-  expect(result).toMatchObject({
-    ok: false,
-    verdict: expect.stringContaining("cannot read its sync record on admin1"),
-  });
-  const step = card.checklist.find(({ title }) => title === "Prepare admin1 for the pairs");
-  expect(step?.sentence).toBe("admin1 could not be prepared: No space left on device.");
+  const { disks } = await harness.machine("db2");
+  const { result } = await harness.type("/node replace demo db2");
+  expect(result).toMatchObject({ ok: false, verdict: "admin1: No space left on device." });
+  expect((await harness.machine("db2")).disks).toEqual(disks);
   expect(await hasToken("db1")).toBe(true);
 }, 120_000);
