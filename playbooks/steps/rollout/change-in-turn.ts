@@ -1,3 +1,4 @@
+import { drbdResource } from "../../../src/cluster/ops/drbd.ts";
 import { revertChange } from "./revert-change.ts";
 import { checkLeave } from "../../node/steps/check-leave.ts";
 import { shortId } from "../../../src/core/cards/run-summary.ts";
@@ -79,7 +80,7 @@ export async function changeInTurn(
   const work = () =>
     attempt(async () => {
       // Pacemaker has stopped services of the stages before, too.
-      await apply({ name, title }, guarded);
+      await apply({ name, title }, turn.disruption === "outage" ? guarded.map(withoutDisk) : guarded);
       await verifyHealth(run, cluster, node, name, turn);
     });
   const own = withStepSuffix(run, ` for ${name} ${node.name}`);
@@ -97,6 +98,12 @@ export async function changeInTurn(
     left: [...new Set([...left, ...(outcomes.at(-1)?.left ?? [])])],
   };
 }
+
+/** The replicated disk is down in standby, and is Pacemaker's to bring up again. */
+const withoutDisk = (stage: Stage): Stage => ({
+  ...stage,
+  items: stage.items.filter(({ operation }) => operation !== drbdResource),
+});
 
 /** @throws OpsError `not_in_plan` if the node has become active since the plan was approved */
 async function requirePlannedFailover(context: PlanContext, run: Run, cluster: Cluster, node: Node): Promise<void> {

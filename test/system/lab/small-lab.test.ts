@@ -1,4 +1,5 @@
 // @module-tag ci
+import { spawn } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { parseFault } from "../../../harness/lab/faults/fault.ts";
 import { recover } from "../../../harness/lab/faults/recover.ts";
@@ -30,6 +31,12 @@ describe.skipIf(reason !== null)("a cluster in the small lab", () => {
   it("is built and healthy, and a second build would change nothing", async () => {
     expect(await lab.harness.answer("/cluster status demo")).toMatchObject({ ok: true, verdict: "consistent" });
     expect(await lab.harness.answer("/cluster plan demo")).toMatchObject({ data: { creates: 0, changes: 0 } });
+  });
+
+  it("is still healthy beside two busy loops", async () => {
+    const loops = [1, 2].map(() => spawn("sh", ["-c", "while :; do :; done"]));
+    onTestFinished(() => loops.forEach((loop) => loop.kill()));
+    expect(await lab.harness.status()).toBe("consistent");
   });
 
   const conf = "/etc/mysql/mariadb.conf.d/90-nonet.cnf";
