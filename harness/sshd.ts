@@ -87,7 +87,7 @@ PasswordAuthentication no
 PermitRootLogin yes
 MaxStartups 100
 # Debian's bash reads ~/.bashrc for each command over SSH, but not below another shell; it may take half a second.
-SetEnv SHLVL=1
+SetEnv SHLVL=1 BASH_ENV=${folder}/bashrc
 `;
 }
 

@@ -55,7 +55,8 @@ export async function* streamFromLink(link: Link, job: Omit<ScriptJob, "stdin">)
   let isEnded = false;
   // A channel whose connection is gone says nothing more.
   const last = Promise.race([end, new Promise((resolve) => stream.once("end", resolve))]).then(() => (isEnded = true));
-  send(stream, wrap(job.script, feeds.nothing));
+  send(stream, wrap(`echo ${startMark}\n${job.script}`, feeds.nothing));
+  const skipGreeting = createGreetingFilter();
   try {
     while (!isEnded || stream.readableLength > 0) {
       const chunk = stream.read() as Buffer | null;
@@ -63,13 +64,30 @@ export async function* streamFromLink(link: Link, job: Omit<ScriptJob, "stdin">)
         await Promise.race([new Promise((resolve) => stream.once("readable", resolve)), last]);
         continue;
       }
-      bytes += chunk.length;
-      yield chunk;
+      const own = skipGreeting(chunk);
+      bytes += own.length;
+      if (own.length > 0) yield own;
     }
     return { stdout: "", stderr: stderr.text(), exit: await end, bytes };
   } finally {
     stream.close();
   }
+}
+
+/** The line before the bytes of a stream. */
+const startMark = "nonet-output-starts-here";
+
+/** Returns a function that drops all output up to the start mark: root's shell may print anything before it runs a command. */
+function createGreetingFilter(): (chunk: Buffer) => Buffer {
+  const mark = Buffer.from(`${startMark}\n`);
+  let skipped: Buffer | null = Buffer.alloc(0);
+  return (chunk) => {
+    if (skipped === null) return chunk;
+    const all = Buffer.concat([skipped.subarray(-mark.length), chunk]);
+    const at = all.indexOf(mark);
+    skipped = at === -1 ? all : null;
+    return all.subarray(at === -1 ? all.length : at + mark.length);
+  };
 }
 
 const isPlain = (stdin: NonNullable<ScriptJob["stdin"]>): stdin is string | Uint8Array =>

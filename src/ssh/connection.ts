@@ -64,7 +64,8 @@ const mebibyte = 1024 * 1024;
 /** A `Connection` that opens links as they are needed. */
 export class PersistentConnection implements Connection {
   readonly node: string;
-  readonly #door: SshEndpoint;
+  /** With the port that answered last. */
+  #door: SshEndpoint;
   /** The one in use first. */
   readonly #ports: number[];
   readonly #onRoundTrip: (trip: RoundTrip) => void;
@@ -73,6 +74,8 @@ export class PersistentConnection implements Connection {
   readonly #slots = createSemaphore(sessions);
   #link: Link | undefined;
   #opening: Promise<Link> | undefined;
+  /** Why the node's own port did not answer. That the others do not either is no news. */
+  #ownPortError: unknown;
 
   /**
    * @param door how to get in; its port is the first that is tried
@@ -213,8 +216,10 @@ export class PersistentConnection implements Connection {
       try {
         return (this.#link = await this.#connect(this.port, this.#closed.signal));
       } catch (error) {
+        const isUnreachable = toFailure(error).code === "unreachable";
+        if (isUnreachable && this.port === this.#door.port) this.#ownPortError = error;
         this.#ports.push(...this.#ports.splice(0, 1));
-        throw error;
+        throw isUnreachable ? (this.#ownPortError ?? error) : error;
       } finally {
         this.#opening = undefined;
       }
@@ -228,6 +233,8 @@ export class PersistentConnection implements Connection {
     try {
       const link = await openLink({ ...this.#door, port }, limit, await this.#door.loginKeys?.());
       this.#account(port, "connect", 0, started);
+      this.#door = { ...this.#door, port };
+      this.#ownPortError = undefined;
       return link;
     } catch (error) {
       // Somebody who no longer wants to connect says nothing about the node.

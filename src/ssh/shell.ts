@@ -1,3 +1,4 @@
+import { searchPath } from "../core/cluster/shell.ts";
 import type { ClientChannel } from "ssh2";
 import type { Link } from "./link.ts";
 import type { ExitReason } from "./output.ts";
@@ -8,8 +9,7 @@ export class NotStartedError extends Error {
 }
 
 /** Fixed locale: tools answer in words that parsers know. */
-const environment =
-  "export LC_ALL=C.UTF-8 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; umask 022";
+const environment = `export LC_ALL=C.UTF-8 PATH=${searchPath}; umask 022`;
 
 /**
  * The only command lines that are ever sent; what is to be done follows on standard input.

@@ -67,3 +67,9 @@ export type Action =
 export function runScript(script: Script, stdin?: MaybeSecret): Action {
   return stdin === undefined ? { kind: "run", script } : { kind: "run", script, stdin };
 }
+
+/** Programs that take the place of the usual ones for Nonet alone. */
+export const ownProgramsFolder = "/usr/lib/nonet/bin";
+
+/** `PATH` of all that Nonet runs on nodes. */
+export const searchPath = `${ownProgramsFolder}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`;

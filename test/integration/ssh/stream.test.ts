@@ -1,13 +1,15 @@
 // @module-tag ci
+import { defaultTiming } from "../../../src/ssh/retry.ts";
+import { PersistentConnection } from "../../../src/ssh/connection.ts";
 import { createHash } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { sh } from "../../../src/core/cluster/shell.ts";
 import { createFleet, type Fleet } from "../../../src/ssh/fleet.ts";
 import type { SshTarget } from "../../../src/ssh/target.ts";
 import { failure, fencingToken } from "./helpers.ts";
-import { createSshd, noSshd, type Sshd } from "../../../harness/sshd.ts";
+import { freePort, createSshd, noSshd, type Sshd } from "../../../harness/sshd.ts";
 
 const { signal } = new AbortController();
 const options = { signal, deadlineMs: 60_000 };
@@ -41,6 +43,26 @@ describe.skipIf(noSshd !== undefined)(`streams between nodes${noSshd === undefin
         .update(readFileSync(at(name)))
         .digest("hex");
     expect(sum("got")).toBe(sum("sent"));
+  });
+
+  test("what the shell of the user prints at its start is no part of it", async () => {
+    writeFileSync(at("bashrc"), "echo hello; printf 'no end of line'\n");
+    onTestFinished(() => rmSync(at("bashrc")));
+    await to.pipe(sh`cat >${at("greeted")}`, from.stream(sh`printf data`, options), changing);
+    expect(readFileSync(at("greeted"), "utf8")).toBe("data");
+  });
+
+  test("a node that is off is reported with its own port, not with the one that is tried as well", async () => {
+    const [port, other] = [await freePort(), await freePort()];
+    const endpoint = { node: "web1", host: "127.0.0.1", port, user: sshd.user, hostKey: sshd.hostKey, key: sshd.key };
+    const connection = new PersistentConnection(endpoint, [other], () => undefined, {
+      ...defaultTiming,
+      keepTryingMs: 0,
+    });
+    for (const _attempt of [port, other])
+      await expect(connection.pulse({ ...options, silenceMs: 60_000 })).rejects.toThrow(
+        `port ${port} cannot be reached`,
+      );
   });
 
   test("an empty stream is one as well", async () => {
