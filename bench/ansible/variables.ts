@@ -1,3 +1,4 @@
+import { corosyncQuorum } from "../../src/cluster/ops/corosync-quorum.ts";
 import { savedFiles } from "../../src/cluster/ops/saved-files.ts";
 import { checkedFiles } from "../../src/cluster/ops/checked-files.ts";
 import { totalmem } from "node:os";
@@ -211,6 +212,8 @@ export const kinds: ReadonlyMap<Operation<object>, Kind> = new Map<Operation<obj
   ...leaves("is kept on the storage", createdFolder, ownedLinks, folderInView),
   ...leaves("copies a database again", seededData, oldData, gtidPosition, ownWrites, upgradedTables, keptCopies),
   ...leaves("exchanges keys", hostKey),
+  // A new node never has the old option.
+  [corosyncQuorum, () => undefined],
   ...leaves("guards the change of a node that serves", checkedFiles, savedFiles),
   ...leaves("belongs to backups", backupRepository, startedBackup, stoppedBackup, backupDeletion, removedCopy),
   ...leaves("belongs to backups", restoredDatabases, loadedDatabases, restoredFiles, restoredStorage),

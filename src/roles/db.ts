@@ -1,4 +1,5 @@
 import {
+  clientStage,
   checkServerSettings,
   replicationUser,
   siteSettingsStage,
@@ -113,13 +114,14 @@ export function peerAccessStage(cluster: Cluster, node: Node, secrets: ClusterSe
 /** A database server: both replicate from one another and are read-only; Pacemaker makes one the active database. */
 export function dbStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
   const conf = "/etc/mysql/mariadb.conf.d/90-nonet.cnf";
-  const guard = describeSyncGuard(cluster, node, { peer_account: peerFile }, [
+  const guard = describeSyncGuard(cluster, node, { peer_account: peerFile, data: "/var/lib/mysql" }, [
     ...ocfAgentItems("db_writer", dbWriterAgent),
     ...dropInItems("mariadb.service", closeBeforeStop),
     resumeProgram,
     fileItem(`${toolsFolder}/accept_loss`, acceptLoss, { mode: "0700" }),
   ]);
   return [
+    clientStage,
     {
       name: "database configuration",
       items: [

@@ -90,7 +90,7 @@ const powerOffService = serviceFile(powerOffUnit, {
 /** A storage node: its replicated disk is up at the end; who is primary is for Pacemaker to say. */
 export function nfsStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
   const boot = "/etc/systemd/system/multi-user.target.wants";
-  const guard = describeSyncGuard(cluster, node, { disk: resource }, [
+  const guard = describeSyncGuard(cluster, node, { disk: resource, data: clientsFolder }, [
     ...ocfAgentItems("nfs_content", nfsContentAgent),
     fileItem(fencePeer, readNodeProgram("cluster/programs/storage/fence_peer.sh"), { mode: "0755" }),
     fileItem(`${toolsFolder}/accept_loss`, readNodeProgram("cluster/programs/storage/accept_loss.sh"), {

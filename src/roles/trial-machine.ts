@@ -20,7 +20,7 @@ import { dropInItems, loadedUnitItem } from "../cluster/ops/unit-files.ts";
 import { backupToolStages } from "../features/backups/desired/backup.ts";
 import { baseStages, firewallStage } from "../cluster/desired/base.ts";
 import { mountUnit } from "../cluster/desired/content.ts";
-import { accountStage, siteSettingsStage } from "../cluster/desired/db-accounts.ts";
+import { clientStage, accountStage, siteSettingsStage } from "../cluster/desired/db-accounts.ts";
 import { firewallRules } from "../cluster/desired/firewall.ts";
 import { exportPath } from "../cluster/desired/replicated-disk.ts";
 import { serviceFile, unitPath } from "../cluster/desired/units.ts";
@@ -138,6 +138,7 @@ export function trialStages(
         name: "database packages",
         items: [desiredItem(apt, { packages: ["mariadb-backup", "mariadb-server", "python3"] })],
       },
+      clientStage,
       ...backupToolStages(cluster, node, access, ["databases", "files"]),
       {
         name: "own storage",

@@ -1,3 +1,4 @@
+import { majorityQuorum } from "../ops/corosync-quorum.ts";
 import { nodesWith } from "../../core/cluster/cluster.ts";
 import type { Cluster, PairRole } from "../../core/cluster/cluster.ts";
 import type { Stage } from "../../core/cluster/converge.ts";
@@ -48,8 +49,6 @@ nodelist {
 ${nodes.join("")}}
 quorum {
   provider: corosync_votequorum
-  # After both were off, neither fences the other because it was up first, and none with older data goes on alone.
-  wait_for_all: 1
   device {
     model: net
     votes: 1
@@ -163,5 +162,7 @@ export function corosyncStages(cluster: Cluster, role: PairRole, secrets: Cluste
     },
     ...fencingStages(role, secrets, guard),
     { name: "pacemaker", items: [unitItem(pacemaker)] },
+    // Last: without `wait_for_all`, only the sync guard keeps a node with older data from going on alone.
+    { name: "quorum", items: [majorityQuorum] },
   ];
 }

@@ -1,3 +1,7 @@
+import { toolsFolder } from "./corosync.ts";
+import { directoryItem } from "../ops/paths.ts";
+import { ownProgramsFolder } from "../../core/cluster/shell.ts";
+import { readNodeProgram } from "../../core/cluster/node-program.ts";
 import { desiredItem } from "../../core/cluster/operation.ts";
 import { type ClusterSecrets, sitePassword } from "../../core/cluster/secrets.ts";
 import { fileItem } from "../ops/file.ts";
@@ -20,6 +24,19 @@ import { nodesWith } from "../../core/cluster/cluster.ts";
 export const replicationUser = "replication";
 /** The account of the monitoring checks, over the socket only. */
 export const monitorUser = "monitor";
+
+const asMysql = readNodeProgram("cluster/programs/database/as_mysql.sh");
+
+/** The clients with which Nonet's programs log in, whatever people do with root's account. */
+export const clientStage: Stage = {
+  name: "database clients",
+  items: [
+    ...[toolsFolder, ownProgramsFolder].map((path) => directoryItem(path)),
+    ...["", "-admin", "-backup", "-check", "-upgrade"].map((kind) =>
+      fileItem(`${ownProgramsFolder}/mariadb${kind}`, asMysql, { mode: "0755" }),
+    ),
+  ],
+};
 
 /**
  * What sites need: triggers and functions, which MariaDB forbids to their accounts while it writes a binary log, and large

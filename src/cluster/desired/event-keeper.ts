@@ -1,3 +1,4 @@
+import { searchPath } from "../../core/cluster/shell.ts";
 import { peerOf, type Cluster, type Node } from "../../core/cluster/cluster.ts";
 import type { Stage } from "../../core/cluster/converge.ts";
 import { readNodeProgram } from "../../core/cluster/node-program.ts";
@@ -28,6 +29,7 @@ export function eventKeeperStages(cluster: Cluster, node: Node): Stage[] {
     description: "Note the status of scheduled database events",
     Service: [
       `ExecStart=/usr/bin/python3 -BES ${folder}/keep_events.py ${peerOf(cluster, node)?.privateIp} ${peerFile}`,
+      `Environment=PATH=${searchPath}`,
       "TimeoutStartSec=600",
       "LogLevelMax=notice",
     ],

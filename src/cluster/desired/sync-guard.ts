@@ -1,3 +1,4 @@
+import { searchPath } from "../../core/cluster/shell.ts";
 import { peerOf, type Cluster, type Node } from "../../core/cluster/cluster.ts";
 import type { Stage } from "../../core/cluster/converge.ts";
 import { readNodeProgram } from "../../core/cluster/node-program.ts";
@@ -21,7 +22,18 @@ export const syncModuleItems = (names: readonly string[]): DesiredItem[] =>
     fileItem(`${syncPackage}/${name}.py`, readNodeProgram(`cluster/programs/sync/${name}.py`)),
   );
 
-const modules = syncModuleItems(["__main__", "client", "database", "disk", "guard", "node", "replica", "sql"]);
+const modules = syncModuleItems([
+  "__main__",
+  "client",
+  "database",
+  "disk",
+  "guard",
+  "node",
+  "pace",
+  "probe",
+  "replica",
+  "sql",
+]);
 const askGuard = fileItem(`${toolsFolder}/ask_sync_guard`, readNodeProgram("cluster/programs/sync/ask.py"), {
   mode: "0755",
 });
@@ -38,6 +50,7 @@ const service = serviceFile(unit, {
   Service: [
     "Type=notify",
     `WorkingDirectory=${toolsFolder}`,
+    `Environment=PATH=${searchPath}`,
     `ExecStart=/usr/bin/python3 -BES -m sync ${settingsPath}`,
     `ExecStopPost=/bin/rm -f ${guardFolder}/state.json`,
     "RuntimeDirectory=nonet-sync-guard",
@@ -52,8 +65,8 @@ const service = serviceFile(unit, {
   ],
 });
 
-/** What is guarded: a DRBD resource, or a database with the option file by which it asks its peer. */
-type Replica = { readonly disk: string } | { readonly peer_account: string };
+/** What is guarded: a DRBD resource, or a database with the option file by which it asks its peer. `data` is a folder on its disk. */
+type Replica = { readonly data: string } & ({ readonly disk: string } | { readonly peer_account: string });
 
 /**
  * The guard of a database or storage node.

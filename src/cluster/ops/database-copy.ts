@@ -23,7 +23,7 @@ export const sendCopy: Script = sh`set -e
 # It keeps notes there while it works.
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
-mariadb-backup --backup --stream=mbstream --user=root --target-dir="$dir"`;
+mariadb-backup --backup --stream=mbstream --target-dir="$dir"`;
 
 /**
  * Prints a running server as a compressed archive that newer versions of MariaDB can start, too: only its own version can
@@ -36,7 +36,7 @@ exec 9>${`${sentData}.lock`}
 flock 9
 trap ${`rm -rf ${sentData}`} EXIT
 rm -rf ${sentData}
-mariadb-backup --backup --user=root --target-dir=${sentData}
+mariadb-backup --backup --target-dir=${sentData}
 mariadb-backup --prepare --target-dir=${sentData}
 : >${`${sentData}/${completeFile}`}
 tar -c -C ${sentData} -I 'gzip -1' .`;

@@ -33,11 +33,11 @@ chown -R --reference=/var/lib/mysql "$dir"
 mariadbd --defaults-file="$dir/backup-my.cnf" --user="$(stat -c %U /var/lib/mysql)" --datadir="$dir" --socket="$dir/own.sock" \
   --pid-file="$dir/own.pid" --skip-networking --skip-slave-start --innodb-buffer-pool-size=64M >"$dir/log" 2>&1 </dev/null &
 server=$!
-until mariadb-admin --no-defaults --user=root --socket="$dir/own.sock" ping >/dev/null 2>&1; do
+until mariadb-admin --no-defaults --socket="$dir/own.sock" ping >/dev/null 2>&1; do
   kill -0 "$server" 2>/dev/null || { echo "MariaDB does not start with the copy: $(tail -n 5 "$dir/log")" >&2; exit 1; }
   sleep 1
 done
-faults=$(mariadb-check --no-defaults --user=root --socket="$dir/own.sock" --all-databases --silent 2>&1) || true
+faults=$(mariadb-check --no-defaults --socket="$dir/own.sock" --all-databases --silent 2>&1) || true
 [ -z "$faults" ] || { echo "The copy is damaged: $faults" >&2; exit 1; }`;
 
 /** Whole copies of databases that a node keeps. */

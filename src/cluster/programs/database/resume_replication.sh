@@ -5,6 +5,7 @@
 # Exactly one of both servers accepts writes, and the other one has nothing that this one lacks: then nothing old can
 # arrive behind newer writes.
 set -u
+PATH=/usr/lib/nonet/bin:$PATH
 peer=$1 option_file=$2
 
 own_sql() { mariadb --connect-timeout=3 --batch --skip-column-names "$@" 2>/dev/null; }

@@ -1,5 +1,6 @@
 #!/bin/sh
 # Written by Nonet. The writer role of a MariaDB pair.
+PATH=/usr/lib/nonet/bin:$PATH
 success=0 generic=1 unimplemented=3 not_installed=5 configured=6 not_running=7
 failed() {
   echo "ocf-exit-reason:$*" >&2
@@ -68,9 +69,42 @@ peer() {
   done
 }
 
+# Whether an answer is the server's own refusal, such as of a login. That server is neither down nor hung.
+is_refusal() {
+  # A wrong login, too many connections, a missing right, a limit, an expired password, no socket login, a locked account.
+  for code in 1045 1040 1227 1226 1820 1698 4151; do
+    case "$1" in *"ERROR $code "*) return 0 ;; esac
+  done
+  return 1
+}
+
+read_server_id() {
+  server_id=
+  { read -r server_id </run/mysqld/mysqld.pid; } 2>/dev/null
+}
+
+note_read_only() {
+  read_server_id
+  { echo "$1 $server_id" >/run/nonet-sync-guard/read-only; } 2>/dev/null
+  return 0
+}
+
+# Prints what is known of read_only without asking; nothing if the server was never asked. One that has restarted since is read-only.
+recall_read_only() {
+  read_server_id
+  { read -r noted noted_id </run/nonet-sync-guard/read-only; } 2>/dev/null || return 0
+  if [ "$noted_id" = "$server_id" ]; then echo "$noted"; else echo 1; fi
+}
+
 monitor() {
   answer=$(echo 'SELECT @@read_only' | local_sql)
-  case "$answer" in
+  state=$answer
+  case "$answer" in 0 | 1) note_read_only "$answer" ;; esac
+  if is_refusal "$answer"; then
+    warn "MariaDB refuses the agent, which goes by its last answer: $answer"
+    state=$(recall_read_only)
+  fi
+  case "$state" in
     0) return "$success" ;;
     1) return "$not_running" ;;
   esac
@@ -85,6 +119,17 @@ kill_where() {
   END FOR;"
 }
 clients="id <> CONNECTION_ID() AND command NOT IN ('Binlog Dump', 'Daemon', 'Slave_IO', 'Slave_SQL', 'Slave_worker') AND user NOT IN ('system user', 'event_scheduler')"
+
+# SQL that ends the sessions of clients with such locks. A standby is for takeovers, and a dump on it can be made again.
+end_lock_holders() {
+  echo "BEGIN
+    DECLARE CONTINUE HANDLER FOR SQLEXCEPTION SET @failed = 1;
+    $(kill_where "$clients AND id IN (SELECT thread_id FROM information_schema.metadata_lock_info WHERE $1)")
+  END;"
+}
+blocks_writes="lock_mode RLIKE 'FTWRL|READ_ONLY|NO_WRITE|NO_READ_WRITE'"
+is_applier_blocked="(EXISTS (SELECT 1 FROM information_schema.processlist WHERE command = 'Slave_SQL' AND state LIKE 'Waiting for%lock')
+  OR EXISTS (SELECT 1 FROM information_schema.innodb_lock_waits))"
 
 # SQL that starts the scheduler, and counts the events that came by replication, which it does not run yet. Neither a
 # broken table of events nor a scheduler that is forbidden keeps a node from its role.
@@ -101,16 +146,19 @@ apply_position() {
   local_sql <<SQL
 BEGIN NOT ATOMIC
   DECLARE applies INT DEFAULT (SELECT COUNT(*) FROM information_schema.processlist WHERE command = 'Slave_SQL');
+  DECLARE waited INT DEFAULT 0;
   DECLARE missing TEXT DEFAULT TRIM(LEADING ',' FROM
     REGEXP_REPLACE(CONCAT(',', '$1'), CONCAT(',', @@gtid_domain_id, '-[0-9]+-[0-9]+'), ''));
   DECLARE own TEXT DEFAULT CONCAT('(?<=^|,)', @@gtid_domain_id, '-[0-9]+-[0-9]+');
   IF CONCAT(0, SUBSTRING_INDEX(REGEXP_SUBSTR('$1', own), '-', -1)) + 0 >
     CONCAT(0, SUBSTRING_INDEX(REGEXP_SUBSTR(@@gtid_current_pos, own), '-', -1)) + 0 THEN
     SELECT 'behind';
-  ELSEIF missing = '' OR MASTER_GTID_WAIT(missing, IF(applies, $2, 0)) = 0 THEN
-    SELECT 'applied';
   ELSE
-    SELECT IF(applies, 'behind', 'stopped');
+    WHILE missing <> '' AND applies AND waited < $2 AND MASTER_GTID_WAIT(missing, 1) <> 0 DO
+      SET waited = waited + 1;
+      IF $is_applier_blocked THEN $(end_lock_holders TRUE) END IF;
+    END WHILE;
+    SELECT CASE WHEN missing = '' OR MASTER_GTID_WAIT(missing, 0) = 0 THEN 'applied' WHEN applies THEN 'behind' ELSE 'stopped' END;
   END IF;
 END//
 SQL
@@ -129,8 +177,10 @@ activate_events() {
 open_for_writes() {
   # Before the first write, because the last writer counts as complete even after a restart.
   crm_attribute --name last-db-writer --update "$node" || failed "Pacemaker cannot record $node as the writer" || return
+  note_read_only 0
   answer=$(local_sql <<SQL
 BEGIN NOT ATOMIC
+  $(end_lock_holders "$blocks_writes")
   $1
   SET GLOBAL rpl_semi_sync_master_wait_no_slave = ON, GLOBAL rpl_semi_sync_master_timeout = 315360000000;
   SET GLOBAL rpl_semi_sync_master_enabled = ON;
@@ -218,6 +268,7 @@ SQL
   )" = ended ]
 }
 
+# A server whose commits wait for the peer is killed, because only a crash acknowledges none of them.
 stop() {
   tries=0 failures=0
   while [ $tries -lt 15 ]; do
@@ -228,7 +279,11 @@ stop() {
       kill_where "$clients AND host <> 'localhost'"
       echo "// $stop_events// SELECT 'closed'//"
     } | local_sql)
-    if [ "$answer" = closed ] || no_server "$answer"; then return "$success"; fi
+    if [ "$answer" = closed ] || no_server "$answer"; then
+      note_read_only 1
+      return
+    fi
+    if is_refusal "$answer" && [ "$(recall_read_only)" = 1 ]; then return "$success"; fi
     warn "read_only=1 has to wait: $answer"
     case "$answer" in
       *"ERROR 1205"*) end_sessions && continue ;;
@@ -236,7 +291,7 @@ stop() {
     esac
     failures=$((failures + 1))
     [ $failures -eq 4 ] || continue
-    warn "killing MariaDB: it hangs, or its commits wait for the peer, and only a crash acknowledges none of them"
+    warn "killing MariaDB, which must take no more writes: it hangs, refuses the agent, or its commits wait for the peer"
     systemctl kill --signal=KILL --kill-whom=main mariadb
   done
   failed "MariaDB does not become read-only"

@@ -19,7 +19,7 @@ import urllib.error
 import urllib.request
 from typing import Any
 
-from sync.record import Refused
+from sync.record import READING_REQUESTS, Refused
 from sync.service import Member, Service
 from sync.store import Store
 
@@ -172,7 +172,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if refusal:
             return 403, {}, explain(refusal)
         if request := SYNC_PATH.fullmatch(self.path):
-            if self.command != "POST" and request[1] != "read":
+            if self.command != "POST" and request[1] not in READING_REQUESTS:
                 return 405, {}, explain("only a POST may change the sync record")
             return answer_guard(access["nodes"][name_of(self.client_address)], *request.groups())
         if self.command == "POST" and self.path.endswith("/shutdown") and self.is_being_fenced(access):

@@ -83,10 +83,35 @@ is_peer_outdated() {
   return 1
 }
 
+# Without this file, “exportfs -r” would end the export. It exists only where the server runs.
+exports_file=/etc/exports.d/nonet.exports
+keep_export() {
+  [ -s "$exports_file" ] || { mkdir -p "${exports_file%/*}" && echo "$export $clients($options)" >"$exports_file"; } 2>/dev/null
+  return 0
+}
+
+# The kernel remembers a client that is gone, such as a deleted web server, and the next server would wait for it for the whole grace
+# period. Forgets those whose lease has expired, and that have been silent for so many seconds.
+expire_clients() {
+  for client in /proc/fs/nfsd/clients/*; do
+    is_expired=false silent=0
+    { while IFS=: read -r name value; do
+      case $name in
+        status) [ "$value" != ' courtesy' ] || is_expired=true ;;
+        'seconds from last renew') silent=${value# } ;;
+      esac
+    done <"$client/info"; } 2>/dev/null
+    if $is_expired && [ "$silent" -ge "$1" ]; then { echo expire >"$client/ctl"; } 2>/dev/null; fi
+  done
+  return 0
+}
+
 monitor() {
   if is_mounted; then
     is_serving || failed "$directory is mounted, but the NFS server does not run" || return
     is_exported || failed "the NFS server runs, but $export is not exported" || return
+    keep_export
+    expire_clients 300
     return "$success"
   fi
   is_serving || return "$not_running"
@@ -107,6 +132,8 @@ start() {
 }
 
 stop() {
+  expire_clients 0
+  [ ! -e "$exports_file" ] || rm "$exports_file"
   # Once the server is gone, nfsdcld logs an error as fast as it can, and would slow down the rest until systemd gets to it.
   if is_serving && echo 0 >/proc/fs/nfsd/threads; then systemctl kill nfsdcld; fi
   systemctl stop nfs-server nfsdcld || failed "the NFS server does not stop; see journalctl -u nfs-server" || return
@@ -115,6 +142,8 @@ stop() {
     umount "$directory" && continue
     tries=$((tries + 1))
     [ $tries -lt 30 ] || failed "$directory is in use and cannot be unmounted" || return
+    # The sync guard has a file open for a moment every few seconds.
+    [ $tries -gt 2 ] || { sleep 0.3 && continue; }
     # Clients that the kernel remembers keep it busy, and so does whoever looks around in it.
     exportfs -f
     fuser --kill --ismountpoint --mount "$directory"

@@ -12,6 +12,7 @@ from .database import Database
 from .disk import Disk
 from .guard import Guard
 from .node import notify_systemd
+from .probe import WriteProbe
 from .record import Refused
 
 # Seconds between two looks at the local data, and at the record on admin1.
@@ -22,7 +23,9 @@ RECORD_INTERVAL, RECORD_INTERVAL_OUT_OF_SYNC = 3, 1
 def create_guard(path: Path) -> Guard:
     settings = json.loads(path.read_text(encoding="utf-8"))
     name, address, folder = settings["name"], settings["peer_address"], Path(settings["folder"])
-    replica = Disk(settings["disk"]) if "disk" in settings else Database(name, address, settings["peer_account"], folder)
+    probe = WriteProbe(Path(settings["data"]))
+    is_disk = "disk" in settings
+    replica = Disk(settings["disk"], probe) if is_disk else Database(name, address, settings["peer_account"], folder, probe)
     return Guard(name, settings["peer"], address, settings["reset_command"], folder, replica, Client(**settings["admin"]))
 
 

@@ -7,7 +7,7 @@ import ssl
 from dataclasses import dataclass
 from typing import cast
 
-from .record import Record, Refused
+from .record import READING_REQUESTS, Record, Refused
 
 # The name in the certificate of admin1. Web servers have certificates of the same authority.
 SERVICE_NAME = "Qnetd Server"
@@ -37,7 +37,7 @@ class Client:
     def ask(self, request: str, version: str = "") -> Record:
         """Returns the record after the request. Raises Refused or Unavailable."""
         try:
-            status, content = self.send("GET" if request == "read" else "POST", f"/sync/{request}/{version}")
+            status, content = self.send("GET" if request in READING_REQUESTS else "POST", f"/sync/{request}/{version}")
             answer = json.loads(content)
             if status == 200:
                 return Record(**answer)

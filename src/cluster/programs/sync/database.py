@@ -3,6 +3,8 @@ import time
 from pathlib import Path
 
 from .node import read_membership, read_output
+from .pace import Pace
+from .probe import WriteProbe
 from .replica import Replica, try_role_lock
 from .sql import Session
 
@@ -10,6 +12,8 @@ from .sql import Session
 STALL_SECONDS = 4
 # Seconds between two questions to Corosync whether the peer is still there.
 MEMBERSHIP_SECONDS = 3
+# Seconds for which its disk must have refused writes, or kept one waiting.
+FAILING_SECONDS, STUCK_SECONDS = 4, 15
 
 # Ten years. The agent db_writer sets the same.
 TIMEOUT_MS = 315_360_000_000
@@ -19,7 +23,7 @@ STOP_WAITING = "SET GLOBAL rpl_semi_sync_master_enabled = OFF"
 
 STATE = f"""SELECT @@read_only + 0 AS read_only,
   @@rpl_semi_sync_master_wait_no_slave AND @@rpl_semi_sync_master_timeout >= {TIMEOUT_MS} AS never_gives_up;
-  SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_master%'"""
+  SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_master%'; SHOW GLOBAL STATUS LIKE 'Binlog_group_commits'"""
 POSITION = "CONCAT(@@gtid_binlog_state, ',', @@gtid_slave_pos)"
 SENDER = "SELECT id AS sender FROM information_schema.processlist WHERE command = 'Binlog Dump' AND host <> 'localhost'"
 # Identifies one run of the SQL thread: the upper bits of UUID_SHORT are the server's start time.
@@ -41,11 +45,15 @@ def includes(position: str, other: str) -> bool:
 
 
 class Database(Replica):
-    def __init__(self, name: str, peer_address: str, peer_account: str, folder: Path) -> None:
+    def __init__(self, name: str, peer_address: str, peer_account: str, folder: Path, probe: WriteProbe) -> None:
         self.name = name
         self.peer_client = ("mariadb", f"--defaults-file={peer_account}", "--host", peer_address, "--batch", "--skip-column-names")
         self.folder = folder
         self.session = Session()
+        self.probe = probe
+        self.pace = Pace(peer_address)
+        # By its last answer: a server whose disk is full may give no more.
+        self.was_active = False
         self.state: dict[str, str] = {}
         self.progress_at = self.membership_at = time.monotonic()
         # The position that the peer must reach before the next step of synchronize.
@@ -58,6 +66,9 @@ class Database(Replica):
         confirmed = self.get_status("yes_tx")
         was_waiting = self.waits_for_peer()
         self.state = self.session.query(STATE)
+        if self.state:
+            self.was_active = self.is_active()
+            self.pace.note_waits(int(self.state.get("Binlog_group_commits", 0)), int(self.get_status("tx_wait_time") or 0) / 1e6)
         if self.waits_for_peer() != was_waiting:
             self.milestone = None
         if self.get_status("wait_sessions") in ("0", None) or self.get_status("yes_tx") != confirmed:
@@ -75,9 +86,16 @@ class Database(Replica):
     def is_complete(self) -> bool:
         if not self.state:
             return False
-        return self.has_caught_up() or self.is_active() or self.was_last_writer()
+        return self.has_caught_up() or self.is_active() or self.was_last_active()
 
-    def was_last_writer(self) -> bool:
+    def is_stuck(self) -> bool:
+        is_failing = self.probe.count_failing_seconds() > FAILING_SECONDS
+        return self.was_active and (is_failing or self.probe.count_stalled_seconds() > STUCK_SECONDS)
+
+    def takes_writes(self) -> bool:
+        return self.probe.count_failing_seconds() == 0 and self.probe.count_stalled_seconds() < STALL_SECONDS
+
+    def was_last_active(self) -> bool:
         return read_output("crm_attribute", "--name", "last-db-writer", "--query", "--quiet").strip() == self.name
 
     def has_caught_up(self) -> bool:
@@ -115,6 +133,8 @@ class Database(Replica):
         now = time.monotonic()
         if not self.waits_for_peer() or self.get_status("clients") == "0" or now - self.progress_at > STALL_SECONDS:
             return True
+        if self.pace.is_too_slow():
+            return True
         # Without writes, MariaDB does not notice a silent peer.
         if now - self.membership_at < MEMBERSHIP_SECONDS:
             return False
@@ -125,13 +145,15 @@ class Database(Replica):
         if not self.waits_for_peer():
             return
         self.milestone = None
+        if self.pace.is_too_slow():
+            self.pace.drop()
         sender = self.session.query(f"{STOP_WAITING}; {SENDER}").get("sender")
         # It would block on its dead connection for minutes, and keep the peer from replicating when it is back.
         if sender is not None:
             self.session.query(f"KILL {sender}")
 
     def synchronize(self) -> bool:
-        if not self.state or (self.is_active() and self.get_status("clients") == "0"):
+        if not self.state or (self.is_active() and (self.get_status("clients") == "0" or not self.pace.may_return())):
             self.milestone = None
             return False
         return self.synchronize_writer() if self.is_active() else self.compare_standby()

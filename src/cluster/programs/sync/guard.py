@@ -13,7 +13,7 @@ from pathlib import Path
 
 from .client import Client, Unavailable
 from .node import block_address, has_settled_quorum, read_membership, unblock_address
-from .record import Record, Refused
+from .record import READING_REQUESTS, Record, Refused
 from .replica import Replica, try_role_lock
 
 # Seconds between two requests to boot the peer that this node waits for.
@@ -64,7 +64,7 @@ class Guard:
             self.error = str(error)
             raise
         self.error = None
-        if request != "read":
+        if request not in READING_REQUESTS:
             print(f"admin1 accepted “{request}”; ahead: {', '.join(self.record.ahead) or 'neither node'}", flush=True)
         return self.record
 
@@ -85,7 +85,9 @@ class Guard:
                     raise Refused(f"{self.name} no longer waits for {self.peer}")
                 self.go_alone()
             case "fence":
-                self.require_complete()
+                # After a boot, Pacemaker fences a missing peer before it starts the data.
+                if not self.is_complete_once_started():
+                    self.require_complete()
                 self.shut_peer_out(request)
             case "accept-loss":
                 loses_nothing = self.replica.is_complete() and self.peer not in self.ask("read").ahead
@@ -101,6 +103,10 @@ class Guard:
                 return
             self.replica.refresh()
         raise Refused(f"{self.name} has not caught up with {self.peer}, and may lack acknowledged writes")
+
+    def is_complete_once_started(self) -> bool:
+        is_only_copy = self.record is not None and self.record.is_behind(self.peer)
+        return is_only_copy or self.replica.was_last_active()
 
     def go_alone(self) -> None:
         if not self.has_claim:
@@ -136,13 +142,29 @@ class Guard:
         if not self.has_joined:
             self.has_joined.set(self.replica.is_active() or read_membership() in ("alone", "both"))
         with contextlib.suppress(Refused, Unavailable):
-            self.follow_record(self.ask("read"))
+            self.follow_record(self.read_record())
+            if self.replica.is_stuck():
+                self.hand_over()
         if self.blocks_peer and self.error is not None and not self.replica.is_active() and read_membership() == "no quorum":
             # Without admin1, only the peer can give this node quorum again.
             self.unblock_peer()
         self.is_complete = self.replica.is_complete()
-        self.is_behind.set(not self.is_complete or (self.record is not None and self.record.is_behind(self.name)))
+        has_all_writes = self.is_complete or self.is_complete_once_started()
+        self.is_behind.set(not has_all_writes or (self.record is not None and self.record.is_behind(self.name)))
         self.write_state()
+
+    def read_record(self) -> Record:
+        """A standby that could take over says so with the same request."""
+        if self.is_complete and not self.replica.is_active() and self.replica.takes_writes():
+            # An admin1 of an earlier version does not know this request.
+            with contextlib.suppress(Refused):
+                return self.ask("ready")
+        return self.ask("read")
+
+    def hand_over(self) -> None:
+        """Makes way for a peer that can do better. An orderly stop would wait for the same disk. Raises Refused."""
+        self.ask("hand-over")
+        self.reset(f"The disk of this node takes no writes, and {self.peer} can take over")
 
     def follow_record(self, record: Record) -> None:
         if record.fenced == self.name:

@@ -4,6 +4,9 @@ import time
 from dataclasses import dataclass, field
 from typing import Literal, TypedDict
 
+# Those that leave the record as it is. Nodes send them every few seconds.
+READING_REQUESTS = ("read", "ready")
+
 
 class Refused(Exception):
     """A request is denied, for the reason in the message."""

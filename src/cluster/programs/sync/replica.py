@@ -27,6 +27,18 @@ class Replica(ABC):
     def synchronize(self) -> bool:
         """Takes a step back to synchronous writes. True once they are synchronous, and the peer has all earlier ones."""
 
+    @abstractmethod
+    def is_stuck(self) -> bool:
+        """Whether it is active, and its own disk keeps writes from making progress."""
+
+    @abstractmethod
+    def takes_writes(self) -> bool:
+        """Whether its own disk works."""
+
+    def was_last_active(self) -> bool:
+        """Whether it is complete as soon as it runs again."""
+        return False
+
     def is_frozen(self) -> bool:
         """Whether it cannot be demoted before it has its peer or a claim."""
         return False

@@ -12,6 +12,8 @@ from .store import Store
 # Seconds after which a job that Linode accepted, but has not begun, is ordered again.
 REPEAT_AFTER = 300
 POLL_SECONDS = 2
+# Seconds for which a standby counts as ready. It says so every three seconds.
+READY_SECONDS = 5
 
 # Takes method and path, and returns status and content.
 AskApi = Callable[[str, str], tuple[int, bytes]]
@@ -43,6 +45,8 @@ class Service:
         self.ask_api = ask_api
         # The last job that Linode accepted for each machine, and when.
         self.accepted: dict[int, tuple[str, float]] = {}
+        # Until when each standby counts as able to take over.
+        self.ready_until: dict[str, float] = {}
 
     def edit(self, member: Member) -> contextlib.AbstractContextManager[Record]:
         return self.store.edit(member.pair, sorted([member.name, member.peer]))
@@ -54,6 +58,11 @@ class Service:
             match request:
                 case "read":
                     pass
+                case "ready":
+                    self.ready_until[member.name] = time.monotonic() + READY_SECONDS
+                case "hand-over":
+                    if record.ahead or record.order is not None or time.monotonic() > self.ready_until.get(member.peer, 0):
+                        raise Refused(f"{member.peer} could not do better than {member.name}")
                 case "claim":
                     record.claim(member.name, member.peer)
                 case "release":

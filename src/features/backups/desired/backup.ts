@@ -1,3 +1,4 @@
+import { searchPath } from "../../../core/cluster/shell.ts";
 import { getRepositoryUrl, type BackupAccess, type BackupKind } from "../../../core/cluster/backup-access.ts";
 import { peerOf, type Cluster, type Node } from "../../../core/cluster/cluster.ts";
 import type { Stage } from "../../../core/cluster/converge.ts";
@@ -73,6 +74,7 @@ const createTimer = ({ name, title, program, schedule, timeoutHours }: Job, kind
     description: title,
     Service: [
       `ExecStart=/usr/bin/python3 ${backupTools}/${program} ${backupSettings(kind)}`,
+      `Environment=PATH=${searchPath}`,
       `TimeoutStartSec=${timeoutHours}h`,
       ...lowPriority,
       "LogLevelMax=notice",

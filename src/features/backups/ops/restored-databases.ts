@@ -10,7 +10,7 @@ import { exactDump } from "../../hosting/sites/ops/exact-dump.ts";
 export const restoredData = "/var/lib/mysql.restored";
 const pointFile = `${restoredData}/nonet-point.json`;
 const program = sh`python3 ${backupTools}/restore_databases.py ${backupSettings("databases")}`;
-const client = sh`--no-defaults --user=root --socket=${`${restoredData}/own.sock`}`;
+const client = sh`--no-defaults --socket=${`${restoredData}/own.sock`}`;
 
 /**
  * Recovery target: the start of a second since 1970, the latest state, or the moment at which the rows of all tables

@@ -78,7 +78,7 @@ def clear_database(target: Server, name: str, is_needed: bool) -> None:
 
 
 def load_all(folder: str, accounts: str) -> list[dict[str, Any]]:
-    source = Server("The temporary server", ["--no-defaults", "--user=root", f"--socket={folder}/own.sock"])
+    source = Server("The temporary server", ["--no-defaults", f"--socket={folder}/own.sock"])
     target = Server("The database of this node", [])
     with open(f"{folder}/nonet-point.json", encoding="utf-8") as file:
         point = json.load(file)

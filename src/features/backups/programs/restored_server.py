@@ -30,7 +30,7 @@ class RestoredServer:
         self.folder = f"{settings['data']}.restored"
         self.owner = os.stat(settings["data"])
         self.is_unit = settings.get("supervised", True)
-        self.client = ["--no-defaults", "--user=root", f"--socket={self.folder}/own.sock"]
+        self.client = ["--no-defaults", f"--socket={self.folder}/own.sock"]
         self.point = f"{self.folder}/nonet-point.json"
         self.relay_logs = []
         # Where the newest copy is, from which the logs lead on.

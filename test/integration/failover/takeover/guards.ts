@@ -46,6 +46,16 @@ def connect_from_node(address, timeout, _):
 socket.create_connection = connect_from_node
 `;
 
+/** Lets syncs wait while the file `frozen` exists, and fail while `full` does. */
+const syncOnNode = (folder: string) => `import errno, time
+def sync_on_node(_):
+    while os.path.exists("${folder}/frozen"):
+        time.sleep(0.1)
+    if os.path.exists("${folder}/full"):
+        raise OSError(errno.ENOSPC, "No space left on device")
+os.fsync = sync_on_node
+`;
+
 /** Waits until an assertion holds. */
 export const eventually = <T>(check: () => T | Promise<T>): Promise<T> =>
   vi.waitFor(check, { timeout: 50_000, interval: 100 });
@@ -78,6 +88,11 @@ export async function startGuards({ role, replica, environment = () => process.e
     const program = readNodeProgram(`cluster/programs/${source}`)
       .replaceAll(/\/(?:run\/nonet-sync-guard|usr\/lib\/nonet|etc\/pacemaker|proc(?=\/drbd))/g, path(index))
       .replace("admin1:8443", `127.0.0.1:${port}`)
+      .replace("import threading\n", `import threading\n${syncOnNode(path(index))}`)
+      .replace(
+        /^(STUCK_SECONDS = |SLOW_FOR_SECONDS, MAX_PAUSE_SECONDS = |FIRST_HOLD_SECONDS, MAX_HOLD_SECONDS = )\d+/gm,
+        (_, name: string) => `${name}3`,
+      )
       .replace("import http.client\n", `import http.client\n${connectFromNode(index, path(index))}`);
     write(index, name, program);
   }
@@ -119,6 +134,7 @@ export async function startGuards({ role, replica, environment = () => process.e
       peer: `${role}${3 - index}`,
       peer_address: `127.0.1.${3 - index}`,
       folder: path(index),
+      data: path(index),
       admin: { host: "127.0.0.1", port, certificate, authority },
       reset_command: [path(index, "bin/reset")],
       ...replica,
@@ -189,6 +205,18 @@ export async function startGuards({ role, replica, environment = () => process.e
       await end(children.get(index));
       for (const file of ["joined", "claimed", "caught-up", "blocks-peer", "state.json"]) {
         rmSync(path(index, file), { force: true });
+      }
+    },
+    /** Makes the disk with the data of a node full or frozen; returns how to end that. */
+    breakDisk(index: Index, how: "full" | "frozen") {
+      const file = write(index, how, "");
+      return () => rmSync(file);
+    },
+    /** Waits until a guard has gone through its record so many times. */
+    async untilLooked(index: Index, times: number) {
+      for (let time = 0; time < times; time += 1) {
+        rmSync(path(index, "state.json"), { force: true });
+        await vi.waitUntil(() => existsSync(path(index, "state.json")), { timeout: 50_000 });
       }
     },
     setAdminLink(index: Index, isUp: boolean) {

@@ -7,11 +7,11 @@ import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
 import { present } from "../../../../harness/rendered-files.ts";
 
-const model = readFileSync(join(import.meta.dirname, "takeover.pml"), "utf8");
-const guards = [...new Set(model.match(/\bNO_[A-Z_]+/g))];
+const readModel = (name: string) => readFileSync(join(import.meta.dirname, name), "utf8");
+const guards = [...new Set(readModel("takeover.pml").match(/\bNO_[A-Z_]+/g))];
 
-/** Searches all states of the model with these macros. Returns the assertion that fails, or `null`. */
-async function findViolation(...macros: readonly string[]): Promise<string | null> {
+/** Searches all states of a model with these macros. Returns the assertion that fails, or `null`. */
+async function searchModel(model: string, macros: readonly string[]): Promise<string | null> {
   const cwd = mkdtempSync(join(tmpdir(), "nonet-model-"));
   const run = (program: string, ...args: string[]) => promisify(execFile)(program, args, { cwd });
   writeFileSync(join(cwd, "model.pml"), [...macros.map((macro) => `#define ${macro}`), model].join("\n"));
@@ -24,6 +24,23 @@ async function findViolation(...macros: readonly string[]): Promise<string | nul
   expect(stdout).not.toMatch(/not completed|too small/);
   return null;
 }
+
+const findViolation = (...macros: string[]) => searchModel(readModel("takeover.pml"), macros);
+const findOutage = (...macros: string[]) => searchModel(readModel("quorum.pml"), macros);
+
+describe.runIf(["spin", "gcc"].every(present))("the model of quorum", { timeout: 180_000 }, () => {
+  test("serves whenever a node with every write reaches its peer or admin1, in any order of five faults", async () => {
+    expect(await findOutage()).toBeNull();
+  });
+
+  test.each([
+    ["wait_for_all, a standby that is off and a short gap of admin1", ["OLD_WAIT_FOR_ALL", "STANDBY_OFF", "FAULTS 2"]],
+    ["wait_for_all, no admin1 and a short gap of the link", ["OLD_WAIT_FOR_ALL", "ADMIN_GONE", "FAULTS 2"]],
+    ["a vote that takes a node which has just booted for outdated", ["OLD_HEURISTICS"]],
+  ])("stays down with %s", async (_name, macros) => {
+    expect(await findOutage(...macros)).toContain("is_needless_outage");
+  });
+});
 
 describe.runIf(["spin", "gcc"].every(present))("the model of takeovers", { timeout: 180_000 }, () => {
   describe("with a timeout in place of the record", () => {

@@ -11,12 +11,12 @@ let bench: Bench;
 let guards: Guards;
 let linodes: [number, number];
 
-function setDisk(index: 1 | 2, roles: string, disks: string): void {
+function setDisk(index: 1 | 2, roles: string, disks: string, pending = 0): void {
   const connection = roles.endsWith("Unknown") ? "WFConnection" : "Connected";
   guards.write(
     index,
     "drbd",
-    `version: 8.4.11 (api:1/proto:86-101)\n 0: cs:${connection} ro:${roles} ds:${disks} C r-----\n`,
+    `version: 8.4.11 (api:1/proto:86-101)\n 0: cs:${connection} ro:${roles} ds:${disks} C r-----\n    ns:8 nr:0 dw:8 dr:4 al:1 bm:0 lo:0 pe:${pending} ua:0 ap:0\n`,
   );
 }
 
@@ -207,4 +207,24 @@ test("a loss is not accepted onto a disk that is half copied", async () => {
   guards.write(2, "bin/drbdadm", "#!/bin/sh\necho Inconsistent/DUnknown\n");
   expect(await guards.run(2, "./accept_loss")).toEqual(refusal("The disk is Inconsistent"));
   expect(guards.listAhead()).toEqual([]);
+});
+
+test("a primary whose file system is frozen makes way, but not while it is the peer that keeps writes waiting", async () => {
+  setDisk(1, "Primary/Secondary", "UpToDate/UpToDate", 4);
+  guards.breakDisk(1, "frozen");
+  await guards.untilLooked(1, 3);
+  expect(guards.readCalls(1)).not.toContain("reset");
+  connectDisks();
+  await eventually(() => expect(guards.readCalls(1)).toContain("reset"));
+});
+
+test("the only good copy may shut a missing peer out before its disk is up", async () => {
+  guards.setMembership(1, "alone");
+  disconnectDisks();
+  expect(await guards.run(1, "./fence_peer")).toEqual(thawed);
+  await guards.powerOff(1);
+  restartPrimary();
+  await guards.untilLooked(1, 1);
+  expect(existsSync(guards.path(1, "behind"))).toBe(false);
+  expect((await guards.run(1, "./ask_sync_guard fence 5")).code).toBe(0);
 });

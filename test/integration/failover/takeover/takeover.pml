@@ -6,7 +6,7 @@
  * plain semi-synchronous replication: the writer stops waiting after a while, and the standby is promoted once the writer is off.
  *
  * Assumed: Pacemaker promotes a node only if its peer is demoted, off or fenced; and a node without its peer is demoted, for lack
- * of quorum, before admin1 is rebuilt. Only safety is checked. Lost disks and people who accept a loss are left out.
+ * of quorum, before admin1 is rebuilt. Only safety is checked; quorum.pml has availability. Lost disks and people who accept a loss are left out.
  */
 #define POWER 1
 #define PAUSE 2

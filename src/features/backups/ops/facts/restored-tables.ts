@@ -6,7 +6,7 @@ import { nonEmptyLines } from "../../../../cluster/ops/facts/unreadable-fact.ts"
 /** Tables and views of a restored database; empty if the backups had no such database. */
 export const restoredTables = (database: string): Fact<readonly string[]> => ({
   name: "restored tables",
-  script: sh`mariadb --no-defaults --user=root --socket=${`${restoredData}/own.sock`} --batch --raw --skip-column-names \
+  script: sh`mariadb --no-defaults --socket=${`${restoredData}/own.sock`} --batch --raw --skip-column-names \
   -e "SELECT table_name FROM information_schema.tables WHERE table_schema = '"${database}"' ORDER BY table_name"`,
   parse: nonEmptyLines,
   query: database,

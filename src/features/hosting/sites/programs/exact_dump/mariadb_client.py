@@ -32,7 +32,7 @@ class Account:
 
     def list_options(self) -> list[str]:
         if self.socket is not None:
-            return ["--no-defaults", "--user=root", "--protocol=socket", f"--socket={self.socket}"]
+            return ["--no-defaults", "--protocol=socket", f"--socket={self.socket}"]
         return [f"--host={os.environ.get('DB_HOST', '')}", f"--user={os.environ.get('DB_USERNAME', '')}"]
 
     def list_variables(self) -> dict[str, str]:

@@ -1,0 +1,34 @@
+import { z } from "zod";
+import { desiredItem, type DesiredItem } from "../../core/cluster/operation.ts";
+import { runScript, sh } from "../../core/cluster/shell.ts";
+import { lineOperation } from "./operation-helpers.ts";
+
+/**
+ * Whether the Corosync that runs has `wait_for_all`, as earlier versions set it up. It reads that option only when it starts, and
+ * takes Pacemaker and the quorum device through its restart.
+ */
+export const corosyncQuorum = lineOperation({
+  name: "corosync",
+  isConfiguration: true,
+  state: z.strictObject({ waitsForAll: z.boolean() }),
+  key: () => "quorum",
+  read: () => sh`corosync-quorumtool -s 2>/dev/null | grep -c '^Flags:.* WaitForAll' || true`,
+  parse: (_want, line) => ({ waitsForAll: line === "1" }),
+  diff: (have) =>
+    have?.waitsForAll === false ? [] : [{ field: "wait_for_all", have: "on", want: "off, by a restart" }],
+  disruption: () => "outage",
+  apply: () => [
+    runScript(sh`set -eu
+systemctl restart corosync
+systemctl start corosync-qdevice pacemaker
+for _ in $(seq 120); do
+  ! crm_mon -1 --output-as=xml 2>/dev/null | grep -q "<node name=\"$(uname -n)\" .*online=\"true\"" || exit 0
+  sleep 0.5
+done
+echo 'The node has not returned to its pair after the restart of Corosync.' >&2
+exit 1`),
+  ],
+});
+
+/** A running Corosync that has quorum with any two of the three votes. */
+export const majorityQuorum: DesiredItem = desiredItem(corosyncQuorum, { waitsForAll: false });
