@@ -4,7 +4,6 @@ import { inspectAfter, inspectBefore } from "../inspect/steps/compare-inspection
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { joinLines } from "../steps/join-text.ts";
 import { checkAvailability } from "../steps/machines/availability.ts";
-import { nameSome } from "../steps/rollout/plan-rollout.ts";
 import { loadNodes } from "../steps/load-cluster.ts";
 import { configure } from "./steps/configure.ts";
 import { createMachines } from "../steps/machines/create.ts";
@@ -13,7 +12,7 @@ import { planBuild } from "./steps/plan-build.ts";
 import { resizeNodes, takeOverPlans } from "../steps/machines/resize-role.ts";
 import { switchOnConfiguredBackups } from "../backups/steps/switch-on-backups.ts";
 import { verifyCluster } from "./steps/verify.ts";
-import { pluralize } from "../../src/core/util/format.ts";
+import { nameSome, pluralize } from "../../src/core/util/format.ts";
 
 /** Builds a cluster, or restores it to its blueprint, and verifies it from outside. */
 export const build = playbook({

@@ -2,8 +2,8 @@ import { z } from "zod";
 import { readFact, readNode } from "../../src/cluster/checks/collect/query-node.ts";
 import { operatingSystems, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
 import { desiredItem } from "../../src/core/cluster/operation.ts";
-import { playbook, nodeStep, type Run } from "../../src/core/run/playbook.ts";
-import { joinWithAnd, pluralize } from "../../src/core/util/format.ts";
+import { runInParallel, playbook, nodeStep, type Run } from "../../src/core/run/playbook.ts";
+import { nameSome, joinWithAnd, pluralize } from "../../src/core/util/format.ts";
 import { packageLists, aptUpgrade } from "../../src/cluster/ops/apt.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
 import { changeCluster } from "../node/steps/change-cluster.ts";
@@ -14,7 +14,7 @@ import { clusterInput } from "../inspect/steps/inspection.ts";
 import { planUpgrade } from "../node/steps/plan-upgrade.ts";
 import { planSystem, upgradeSystem } from "../node/steps/upgrade-system.ts";
 import { restarts } from "../../src/cluster/ops/facts/restarts.ts";
-import type { Update } from "../../src/cluster/ops/facts/updates.ts";
+import { deadSources, type Update } from "../../src/cluster/ops/facts/updates.ts";
 import { restartedSince, unitStartTime } from "../../src/cluster/ops/restart.ts";
 import { findDueRestarts } from "../../src/cluster/checks/alerts/updates.ts";
 import { restartMachine } from "../steps/machines/restart-machine.ts";
@@ -27,7 +27,7 @@ export const clusterUpgrade = playbook({
   name: "cluster upgrade",
   summary: "Install pending updates, one node at a time",
   access: "operator",
-  version: 3,
+  version: 4,
   input: clusterInput.extend({
     os: z
       .enum(operatingSystems)
@@ -49,7 +49,8 @@ export const clusterUpgrade = playbook({
         convergeStep(run, cluster, node, nodeStep(node, "lists", "Update package lists"), lists),
       );
       const due = await listUpdates(run, cluster, "find newer", "List the newest updates");
-      if (due.length === 0) return { unchanged: `No changes: ${name} has all updates.` };
+      const unread = await describeDeadSources(run, cluster);
+      if (due.length === 0) return { unchanged: `No changes: ${name} has all updates${unread}.` };
       if (!(await approveNewerUpdates(run, approved, due))) {
         const again = { command: `/cluster upgrade ${name}`, label: "Plan all updates" };
         return { refused: "Nothing was installed: there are newer updates, and they were not approved.", again };
@@ -60,7 +61,7 @@ export const clusterUpgrade = playbook({
         measure,
         change: ({ node }) => installUpdates(run, cluster, node, packagesOf(node)),
       });
-      return { done: formatVerdict(name, due), data: { nodes: changed, updates: countUpdates(due) } };
+      return { done: `${formatVerdict(name, due)}${unread}`, data: { nodes: changed, updates: countUpdates(due) } };
     });
   },
 });
@@ -72,6 +73,18 @@ const listUpdates = (run: Run, cluster: Cluster, name: string, title: string): P
     const sentence = `${pluralize(countUpdates(value), "update")} on ${pluralize(value.length, "node")}.`;
     return { sentence: value.length === 0 ? "No pending updates." : sentence, value };
   });
+
+/** The end of a sentence that names the sources whose updates are unknown; empty without any. */
+function describeDeadSources(run: Run, cluster: Cluster): Promise<string> {
+  return run.step({ name: "sources", title: "Check the package sources", value: z.string() }, async (context) => {
+    const dead = await runInParallel(cluster.nodes, async (node) =>
+      (await readFact(context, cluster, node, deadSources)).map((source) => `${source} on ${node.name}`),
+    );
+    const names = nameSome(dead.flat());
+    if (names === "") return { sentence: "All sources answered.", value: "" };
+    return { sentence: `Failed: ${names}.`, value: `, except from sources that failed: ${names}` };
+  });
+}
 
 const countUpdates = (due: readonly PendingUpdates[]): number =>
   due.reduce((sum, { packages }) => sum + packages.length, 0);

@@ -1,3 +1,5 @@
+import { nameSome } from "../../src/core/util/format.ts";
+import { unprotectedTables } from "../../src/cluster/ops/facts/unprotected-tables.ts";
 import { z } from "zod";
 import type { Cluster } from "../../src/core/cluster/cluster.ts";
 import { valueIfKnown } from "../../src/core/cluster/fact.ts";
@@ -12,7 +14,7 @@ import {
   toReplicationSnapshot,
 } from "../../src/cluster/checks/replication-report.ts";
 import { findDatabaseProblems } from "../../src/cluster/checks/databases.ts";
-import { createFinding } from "../../src/cluster/checks/finding.ts";
+import { type Finding, createFinding } from "../../src/cluster/checks/finding.ts";
 import { queryRole } from "../../src/cluster/checks/collect/query-node.ts";
 import { compareTables } from "../failover/steps/compare-tables.ts";
 import { inspection, clusterInput, type InspectionReport } from "./steps/inspection.ts";
@@ -59,6 +61,7 @@ export async function replicationReport(context: PlanContext, cluster: Cluster):
     database: databaseState,
     pair: pairStatus,
     sync: syncState,
+    unprotected: unprotectedTables,
   });
   const places = observations.flatMap(({ pair }) => valueIfKnown(pair)?.running["db_writer"] ?? []);
   const writers = [...new Set(places.map(({ node }) => node))];
@@ -71,6 +74,7 @@ export async function replicationReport(context: PlanContext, cluster: Cluster):
     ...findSyncProblems(name, "db", observations),
     ...findDatabaseProblems(cluster, observations, writer, before?.writer === writer ? before?.since : undefined),
     ...describeMissing(observations),
+    ...describeUnprotected(observations.flatMap(({ unprotected }) => valueIfKnown(unprotected) ?? [])),
     ...(writer === undefined ? [createFinding("unknown", "Pacemaker does not report the active database")] : []),
   ];
   // One that is slow to apply what it gets has too little of something.
@@ -81,4 +85,10 @@ export async function replicationReport(context: PlanContext, cluster: Cluster):
     table: replicationTable(observations, writer),
     diff: replicationChanges(before, now, services.clock.now() - Date.parse(last?.at ?? "")),
   };
+}
+
+function describeUnprotected(tables: readonly string[]): Finding[] {
+  if (tables.length === 0) return [];
+  const message = `not protected against lost writes, because the engine is not InnoDB: ${nameSome([...new Set(tables)])}`;
+  return [createFinding("note", `${message}; convert with ALTER TABLE … ENGINE=InnoDB`)];
 }

@@ -1,7 +1,6 @@
 import { scaleWebs } from "../cluster/steps/scale-webs.ts";
 import { planScaling } from "../cluster/steps/plan-scale.ts";
 import { adoptOwnPlan } from "../steps/rollout/own-plan.ts";
-import { nameSome } from "../steps/rollout/plan-rollout.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
 import { addServerForLoad } from "./steps/add-server.ts";
 import { returnToService } from "../node/steps/return-to-service.ts";
@@ -9,7 +8,7 @@ import { joinSentences } from "../steps/join-text.ts";
 import { proveTask } from "./steps/prove-task.ts";
 import { formatPrice } from "../../src/core/cards/plan-lines.ts";
 import { loadBlueprint, loadCluster, loadNode } from "../steps/load-cluster.ts";
-import { endSentence, formatDateTime, joinWithAnd } from "../../src/core/util/format.ts";
+import { nameSome, endSentence, formatDateTime, joinWithAnd } from "../../src/core/util/format.ts";
 import { minuteMs } from "../../src/core/util/time-units.ts";
 import { findConsent, type Consent } from "../../src/features/nights/consent.ts";
 import { unattendedActor, permitCheck } from "../../src/features/nights/records.ts";

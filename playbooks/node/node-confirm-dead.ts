@@ -1,16 +1,27 @@
+import { currentHolder } from "../../src/cluster/checks/readiness.ts";
+import { waitForCheck } from "../steps/wait-until-true.ts";
+import { pairStatus } from "../../src/cluster/ops/facts/pacemaker-status.ts";
+import { unitStates } from "../../src/cluster/ops/facts/units.ts";
 import { z } from "zod";
-import { connectNode, convergeNode, readFact, readNode } from "../../src/cluster/checks/collect/query-node.ts";
+import {
+  queryFact,
+  queryByName,
+  connectNode,
+  convergeNode,
+  readFact,
+  readNode,
+} from "../../src/cluster/checks/collect/query-node.ts";
 import { clusterTag, peerOf, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
 import { isUnreachable, OpsError, toFailure } from "../../src/core/util/errors.ts";
-import { notObserved, type Observed } from "../../src/core/cluster/fact.ts";
+import { valueIfKnown, notObserved, type Observed } from "../../src/core/cluster/fact.ts";
 import { desiredItem } from "../../src/core/cluster/operation.ts";
-import { playbook, nodeStep, type PlanContext } from "../../src/core/run/playbook.ts";
+import { type Run, playbook, nodeStep, type PlanContext } from "../../src/core/run/playbook.ts";
 import { otherPairAddresses } from "../../src/cluster/desired/fencing.ts";
 import { confirmedDead } from "../../src/cluster/ops/confirmed-dead.ts";
 import { databaseState } from "../../src/cluster/ops/facts/database.ts";
 import { arpReplies } from "../../src/cluster/ops/facts/arp.ts";
 import { quorumState } from "../../src/cluster/ops/facts/quorum.ts";
-import { loadNode } from "../steps/load-cluster.ts";
+import { findNode, loadNode } from "../steps/load-cluster.ts";
 import { inspectAfter, inspectBefore } from "../inspect/steps/compare-inspections.ts";
 import { NodeName } from "../../src/core/command/option.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
@@ -30,6 +41,8 @@ interface Silence {
   readonly peer: Node;
   /** Whether Linode reports its machine as off. */
   readonly isOff: boolean;
+  /** Whether it runs, but its MariaDB does not start. Its peer has admin1 cycle its power then, as in any takeover. */
+  readonly isBroken?: true;
   /** Whether the pair waits for the node: until it is off, or, after a start, until it is there. */
   readonly awaited: boolean;
   /** Whether the peer has quorum; one that started alone has none, and may have older data. */
@@ -48,6 +61,7 @@ export const nodeConfirmDead = playbook({
   name: "node confirm-dead",
   summary: "Confirm to Pacemaker that a node is off when fencing failed; Nonet verifies it first",
   access: "operator",
+  version: 2,
   input: clusterInput.extend({ node: NodeName }),
   risk: "dataloss",
 
@@ -66,7 +80,11 @@ export const nodeConfirmDead = playbook({
         isQuorate || lost !== null ? "" : describeAge(silence, node),
       ),
       // Who approved the death of a machine that is off has not approved that of one that may run.
-      fingerprint: [isOff ? "" : "may be running", isQuorate ? "" : "may be older", lost ?? ""].join(""),
+      fingerprint: [
+        silence.isBroken ? "broken" : isOff ? "" : "may be running",
+        isQuorate ? "" : "may be older",
+        lost ?? "",
+      ].join(""),
       changes: listChanges(silence, node),
     };
   },
@@ -77,9 +95,11 @@ export const nodeConfirmDead = playbook({
     const step = { ...nodeStep(node, "confirm", "Confirm that it is off"), value: z.string() };
     const peer = await run.step(step, async (context) => {
       // The approval may be hours old, so everything is checked again.
-      const { peer, lost } = await listenForNode(context, cluster, node);
+      const { peer, lost, isBroken } = await listenForNode(context, cluster, node);
       const accepted = lost === null ? 0 : await acceptLoss(context, { cluster, node, peer }, lost, run.id);
-      const { changed } = await convergeNode(context, cluster, peer, notAwaited(node), 120_000);
+      const { changed } = isBroken
+        ? { changed: [] }
+        : await convergeNode(context, cluster, peer, notAwaited(node), 120_000);
       const done = joinSentences(
         lost === null ? "" : `${peer.name} goes on with the data that it has.`,
         changed.length === 0 ? "" : `Confirmed to Pacemaker on ${peer.name}.`,
@@ -87,6 +107,7 @@ export const nodeConfirmDead = playbook({
       const sentence = done || `${peer.name} is not waiting for it.`;
       return { sentence, value: peer.name, changed: accepted + changed.length };
     });
+    await waitUntilActive(run, cluster, findNode(cluster, peer));
     const after = await inspectAfter(run, cluster, before);
     return {
       ok: true,
@@ -96,6 +117,23 @@ export const nodeConfirmDead = playbook({
     };
   },
 });
+
+/** @throws OpsError `not_settled` if the node that is left does not take over */
+const waitUntilActive = (run: Run, cluster: Cluster, peer: Node): Promise<void> =>
+  waitForCheck(
+    run,
+    nodeStep(peer, "active", "Wait for the takeover"),
+    async (context) => {
+      const status = await queryFact(context, cluster, peer, pairStatus);
+      const ok = status.known && currentHolder(status.value) === peer.name;
+      return { ok, sentence: `${peer.name} is ${ok ? "active" : "not active"}.` };
+    },
+    (sentence) => ({
+      code: "not_settled",
+      message: `Nothing holds the takeover back any more, but ${sentence}`,
+      hint: `See /inspect pacemaker ${cluster.blueprint.name}.`,
+    }),
+  );
 
 /** The pair of a node does not wait for it. */
 const notAwaited = ({ name }: Node) => desiredItem(confirmedDead, { node: name, awaited: false });
@@ -110,7 +148,9 @@ function listChanges({ peer, awaited, lost }: Silence, { name }: Node): PlannedC
 }
 
 /** What is known, and what would happen if the node were alive. */
-function describeSilence({ peer, status, isOff }: Silence, { name }: Node): string {
+function describeSilence({ peer, status, isOff, isBroken }: Silence, { name }: Node): string {
+  if (isBroken)
+    return `${name} runs, but its MariaDB does not start, so ${name} is powered off and on. Its files stay as they are; if you can repair MariaDB instead, nothing is lost.`;
   if (isOff)
     return `Linode reports ${name} as ${status}, and it answers neither over SSH nor on the VLAN. If it were running, the data of both nodes would diverge.`;
   const minutes = (listening.rounds * listening.pauseMs) / 60_000;
@@ -133,7 +173,7 @@ function describeAge({ peer }: Silence, { name, role }: Node): string {
 async function listenForNode(context: PlanContext, cluster: Cluster, node: Node): Promise<Silence> {
   for (let round = 0; ; round += 1) {
     const silence = await checkSilence(context, cluster, node);
-    if (silence.isOff || !isHeldBack(silence) || round === listening.rounds) return silence;
+    if (silence.isOff || silence.isBroken || !isHeldBack(silence) || round === listening.rounds) return silence;
     context.report(`${node.name} has not answered ${round + 1} of ${listening.rounds + 1} times.`);
     await context.services.clock.sleep(listening.pauseMs, context.signal);
   }
@@ -161,7 +201,16 @@ async function observeSilence(context: PlanContext, cluster: Cluster, node: Node
   const status = machines.find(({ id }) => id === node.linodeId)?.status ?? "gone";
 
   const sshReply = await askOverSsh(context, cluster, node);
-  if (sshReply !== null) return notObserved(sshReply);
+  if (sshReply !== null) {
+    const lost = (await hasBrokenDatabase(context, cluster, node))
+      ? await findLoss(context, { cluster, node, peer }, false)
+      : null;
+    if (lost === null) return notObserved(sshReply);
+    return {
+      known: true,
+      value: { peer, isOff: false, isBroken: true, awaited: false, lost, isQuorate: true, status },
+    };
+  }
 
   const others = otherPairAddresses(cluster, node.role);
   const probes = [node.privateIp, ...others].map((address) => ({ address, nic: "eth1" }));
@@ -191,4 +240,19 @@ async function askOverSsh(context: PlanContext, cluster: Cluster, node: Node): P
     const failure = toFailure(error);
     return isUnreachable(failure) ? null : `SSH failed with: ${failure.message}`;
   }
+}
+
+/** Whether Pacemaker has failed to start MariaDB there. One that is still recovering from a crash is `activating`, and not broken. */
+async function hasBrokenDatabase(context: PlanContext, cluster: Cluster, node: Node): Promise<boolean> {
+  if (node.role !== "db") return false;
+  const { units, pair } = await queryByName(context, cluster, node, {
+    units: unitStates(["mariadb"]),
+    pair: pairStatus,
+  });
+  const isDown = ["failed", "inactive"].includes(valueIfKnown(units)?.["mariadb"] ?? "");
+  const failures = valueIfKnown(pair)?.failures ?? [];
+  return (
+    isDown &&
+    failures.some((one) => one.node === node.name && one.resource.startsWith("mariadb") && one.task === "start")
+  );
 }

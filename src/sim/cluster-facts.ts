@@ -1,3 +1,6 @@
+import { deadSources } from "../cluster/ops/facts/updates.ts";
+import { unprotectedTables } from "../cluster/ops/facts/unprotected-tables.ts";
+import { diskHolders } from "../cluster/ops/facts/disk-holders.ts";
 import { nodesWith, pairRoles, peerOf, type Node } from "../core/cluster/cluster.ts";
 import type { Fact } from "../core/cluster/fact.ts";
 import { interfaces } from "../cluster/ops/facts/address.ts";
@@ -83,6 +86,9 @@ export const clusterFacts = [
   answer(drbdState, (simulated, node) =>
     node.role === "nfs" ? { connection: "Connected", ...disks(simulated, node), outOfSyncKib: 0, synced: null } : null,
   ),
+  answer(diskHolders(""), () => []),
+  answer(unprotectedTables, () => []),
+  answer(deadSources, () => []),
   answer(quorumState, (simulated, node) =>
     isRunning(simulated, node.name, "corosync") ? { quorate: true, votes: 3, expected: 3 } : null,
   ),

@@ -16,6 +16,8 @@ import { waitUntilTrue, type Condition } from "../../steps/wait-until-true.ts";
 export interface RoleMove {
   readonly checks: RoleChecks;
   readonly move: (run: Run, cluster: Cluster, move: PlannedRoleMove) => Promise<void>;
+  /** Writes what the postconditions look for, as a site would. */
+  readonly writeTestData?: (run: Run, cluster: Cluster, move: PlannedRoleMove) => Promise<void>;
   /** Checks after the move that only this role has, in this order. */
   readonly postconditions: readonly RolePostcondition[];
 }

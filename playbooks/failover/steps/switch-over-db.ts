@@ -29,7 +29,8 @@ import type { Condition } from "../../steps/wait-until-true.ts";
  */
 export const dbMove: RoleMove = {
   checks,
-  move: moveDatabase,
+  move: (run, cluster, { to }) => moveRole(run, cluster, "db", to),
+  writeTestData: writeTestRow,
   postconditions: [
     { name: "writes", title: "test row on both databases", verify: verifyTestRow },
     { name: "replication", title: "replication", verify: verifyReplication },
@@ -65,8 +66,7 @@ const testRowText = (run: string, { to }: PlannedRoleMove): string => `${run} ${
  * Writes a test row like the site does: from a web server, through the floating address, with the site's account. Uses the
  * last web server, because the first one runs the outage probes, which starting PHP would delay.
  */
-async function moveDatabase(run: Run, cluster: Cluster, move: PlannedRoleMove): Promise<void> {
-  await moveRole(run, cluster, "db", move.to);
+async function writeTestRow(run: Run, cluster: Cluster, move: PlannedRoleMove): Promise<void> {
   const web = nodesWith(cluster, "web").at(-1);
   if (web === undefined) throw new TypeError(`${cluster.blueprint.name} has no web server`);
   const step = { name: `write to ${move.to.name}`, title: `Write a test row from ${web.name}` };

@@ -1,13 +1,16 @@
+import { type Observed } from "../../../src/core/cluster/fact.ts";
+import { mountPoint } from "../../../src/cluster/desired/replicated-disk.ts";
+import { type DiskHolder, diskHolders } from "../../../src/cluster/ops/facts/disk-holders.ts";
 import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { runInParallel, nodeStep, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { pluralize } from "../../../src/core/util/format.ts";
-import { queryRole, readFact, slowQueryTimeouts } from "../../../src/cluster/checks/collect/query-node.ts";
+import { queryFact, queryRole, readFact, slowQueryTimeouts } from "../../../src/cluster/checks/collect/query-node.ts";
 import { drbdState } from "../../../src/cluster/ops/facts/drbd.ts";
 import { smallFiles } from "../../../src/cluster/ops/facts/small-files.ts";
 import { findDiskProblems } from "../../../src/cluster/checks/disks.ts";
 import { isFine, summarizeFindings } from "../../../src/cluster/checks/finding.ts";
 import type { PlannedRoleMove } from "../../../src/cluster/checks/move-preconditions.ts";
-import { blockingFinding, type Precondition } from "../../../src/cluster/checks/precondition.ts";
+import { type CheckOutcome, blockingFinding, type Precondition } from "../../../src/cluster/checks/precondition.ts";
 import { canary, canaryPath } from "../../../src/cluster/desired/content.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { moveRole, type RoleMove } from "./move-role.ts";
@@ -16,7 +19,8 @@ import type { Condition } from "../../steps/wait-until-true.ts";
 /** Failover of the storage. Open files on web servers block for a moment, then continue on the other node. */
 export const nfsMove: RoleMove = {
   checks,
-  move: moveStorage,
+  move: (run, cluster, { to }) => moveRole(run, cluster, "nfs", to),
+  writeTestData: writeTestFiles,
   postconditions: [
     { name: "disks", title: "both disks", verify: (context, cluster, { to }) => checkDisks(context, cluster, to) },
     { name: "files", title: "test files on web servers", verify: verifyTestFiles },
@@ -24,10 +28,30 @@ export const nfsMove: RoleMove = {
 };
 
 async function checks(context: PlanContext, cluster: Cluster, { from }: PlannedRoleMove): Promise<Precondition[]> {
-  const { ok, sentence } = await checkDisks(context, cluster, from);
+  const [{ ok, sentence }, holders] = await Promise.all([
+    checkDisks(context, cluster, from),
+    queryFact(context, cluster, from, diskHolders(mountPoint), slowQueryTimeouts),
+  ]);
   const hint = `See /inspect drbd ${cluster.blueprint.name}, and wait until the disks are in sync.`;
   const found = ok ? { finding: sentence } : blockingFinding("not_synced", sentence, hint);
-  return [{ name: "disks", title: "Disks in sync", ...found }];
+  return [
+    { name: "disks", title: "Disks in sync", ...found },
+    { name: "holders", title: "No other mount of the disk", ...checkHolders(from, holders) },
+  ];
+}
+
+/** A disk that is mounted elsewhere cannot be demoted: files would stand still until its node is fenced. */
+function checkHolders({ name }: Node, holders: Observed<readonly DiskHolder[]>): CheckOutcome {
+  if (!holders.known)
+    return blockingFinding("not_known", `The mounts of ${name} are unknown: ${holders.why}`, "Run the command again.");
+  const [holder] = holders.value;
+  if (holder === undefined) return { finding: `Only Pacemaker has mounted it on ${name}.` };
+  const { path, pid } = holder;
+  return blockingFinding(
+    "busy",
+    `The disk of ${name} is also mounted at ${path}${pid === null ? "" : `, by process ${pid}`}.`,
+    `${pid === null ? "Unmount it there" : "End that process"}, then run the command again.`,
+  );
 }
 
 /** Both nodes report connected, up-to-date disks, no resynchronization, and the expected primary. */
@@ -42,8 +66,7 @@ async function checkDisks(context: PlanContext, cluster: Cluster, primary: Node)
 /** Content of the test files; the same at every replay. */
 const testFileText = (run: string, { to }: PlannedRoleMove): string => `${run} ${to.name}`;
 
-async function moveStorage(run: Run, cluster: Cluster, move: PlannedRoleMove): Promise<void> {
-  await moveRole(run, cluster, "nfs", move.to);
+async function writeTestFiles(run: Run, cluster: Cluster, move: PlannedRoleMove): Promise<void> {
   await run.parallel(nodesWith(cluster, "web"), (web) => {
     const step = nodeStep(web, `write to ${move.to.name}`, "Write a test file");
     return convergeStep(run, cluster, web, step, canary(web, testFileText(run.id, move)));

@@ -1,3 +1,4 @@
+import { toFailure, OpsError, isUnreachable } from "../../../src/core/util/errors.ts";
 import { connectNode, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
 import { activeRoleLabels } from "../../../src/cluster/checks/movable-resources.ts";
 import { nodesWith, type Cluster, type Node, type PairRole } from "../../../src/core/cluster/cluster.ts";
@@ -22,9 +23,19 @@ export const roleMoves: Readonly<Record<PairRole, RoleMove>> = { lb: lbMove, db:
  */
 export async function switchRole(run: Run, cluster: Cluster, role: PairRole, to: Node): Promise<void> {
   const move = moveToNode(cluster, role, to.name);
-  const { checks, move: moveTo, postconditions } = roleMoves[role];
+  const { checks, move: moveTo, writeTestData, postconditions } = roleMoves[role];
   await checkMove(run, cluster, move, checks);
   await moveTo(run, cluster, move);
+  await writeTestData?.(run, cluster, move).catch((error: unknown) => {
+    const failure = toFailure(error);
+    if (!isUnreachable(failure) && failure.code !== "action_failed") throw error;
+    throw new OpsError({
+      code: "not_proven",
+      message: `${to.name} is now the active ${activeRoleLabels[role]}, but whether sites can write to it could not be checked from ${failure.node ?? "a web server"}: ${failure.message}`,
+      state: `${to.name} stays active.`,
+      hint: `See /cluster status ${cluster.blueprint.name}.`,
+    });
+  });
   for (const { name, title, verify: check } of [arrival, ...postconditions]) {
     await waitForCheck(
       run,

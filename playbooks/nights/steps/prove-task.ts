@@ -1,7 +1,6 @@
 import { findNode } from "../../steps/load-cluster.ts";
-import { formatDuration } from "../../../src/core/util/format.ts";
+import { nameSome, formatDuration } from "../../../src/core/util/format.ts";
 import { planScaling } from "../../cluster/steps/plan-scale.ts";
-import { nameSome } from "../../steps/rollout/plan-rollout.ts";
 import { observeValue } from "../../../src/cluster/checks/collect/query-node.ts";
 import { hourMs, minuteMs } from "../../../src/core/util/time-units.ts";
 import {

@@ -1,3 +1,4 @@
+import { bootId } from "../../../src/cluster/ops/reboot.ts";
 import { nodesWith, pairRoles, peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { Fact } from "../../../src/core/cluster/fact.ts";
@@ -71,8 +72,12 @@ async function checkRole(context: PlanContext, cluster: Cluster, node: Node): Pr
   const query = <T>(of: Node, fact: Fact<T>) => queryFact(context, cluster, of, fact, slowQueryTimeouts);
   if (node.role === "admin") {
     const pairs = pairRoles.flatMap((role) => nodesWith(cluster, role));
-    const votes = await Promise.all(pairs.map(async (one) => [one.name, await query(one, quorumState)] as const));
-    return checkAdminLeave(cluster, node, Object.fromEntries(votes));
+    const facts = { pair: pairStatus, quorum: quorumState };
+    const [own, views] = await Promise.all([
+      queryByName(context, cluster, node, { boot: bootId }),
+      Promise.all(pairs.map((one) => queryByName(context, cluster, one, facts, slowQueryTimeouts))),
+    ]);
+    return checkAdminLeave(cluster, node, views, own.failure !== null);
   }
   if (node.role === "web") {
     const others = nodesWith(cluster, "web").filter(({ name }) => name !== node.name);

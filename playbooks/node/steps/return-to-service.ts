@@ -1,19 +1,22 @@
+import { isAhead, findLastRecord } from "../../../src/cluster/checks/sync/record.ts";
+import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
+import { syncState } from "../../../src/cluster/ops/facts/sync-state.ts";
 import { z } from "zod";
 import { activeRoleLabels } from "../../../src/cluster/checks/movable-resources.ts";
 import { SuggestedCommand } from "../../../src/core/command/action.ts";
 import { type Cluster, type Node, peerOf } from "../../../src/core/cluster/cluster.ts";
-import { OpsError } from "../../../src/core/util/errors.ts";
+import { toFailure, OpsError } from "../../../src/core/util/errors.ts";
 import { endSentence } from "../../../src/core/util/format.ts";
 import { nodeStep, type PlanContext, type HelpfulResult, type Run } from "../../../src/core/run/playbook.ts";
 import { diskSpaceRows, findHelp } from "../../../src/cluster/checks/alerts/consistency.ts";
 import { observeCluster } from "../../../src/cluster/checks/collect/observe-cluster.ts";
-import { convergeNode, queryNode, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { queryByName, convergeNode, queryNode, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
 import { nodeConsistency } from "../../../src/cluster/checks/consistency/rows.ts";
 import { isFine, summarizeFindings, type Finding } from "../../../src/cluster/checks/finding.ts";
 import { currentHolder } from "../../../src/cluster/checks/readiness.ts";
 import { findWayOut } from "../../../src/cluster/checks/ways-out.ts";
 import { fileSystems } from "../../../src/cluster/ops/facts/file-systems.ts";
-import { pairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
+import { formatFailure, pairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
 import { findObstacles, usableNode } from "../../../src/cluster/ops/pacemaker-obstacles.ts";
 import { bootId } from "../../../src/cluster/ops/reboot.ts";
 import type { RejoinOutcome } from "../../failover/steps/compare-tables.ts";
@@ -66,7 +69,8 @@ async function rejoin(run: Run, cluster: Cluster, node: Node): Promise<RejoinOut
   const silent = await findSilentPeer(run, cluster, peer);
   if (silent !== null) return { ok: false, said: `${node.name} runs, but ${peer.name} does not answer`, next: silent };
   await joinPair(run, cluster, role, node);
-  await removeObstacles(run, cluster, node);
+  const relapse = await removeObstacles(run, cluster, node, peer);
+  if (relapse !== null) return { ok: false, ...relapse };
   await waitForPairService(run, cluster, role);
   const active = await findActiveNode(run, cluster, node);
   if (active === node.name) return { ok: true, said: `it is the active ${activeRoleLabels[role]}` };
@@ -108,14 +112,37 @@ export async function findSilence(context: PlanContext, cluster: Cluster, node: 
   return (await queryNode(context, cluster, node, [bootId])).failure;
 }
 
-/** Ends standby and maintenance of a node, and has Pacemaker forget what failed there. */
-async function removeObstacles(run: Run, cluster: Cluster, node: Node): Promise<void> {
-  const title = `Enable ${node.name} in Pacemaker`;
-  await run.step({ name: "usable", title, node: node.name }, async (context) => {
+/** What fails again on a node, and the commands that lead on from there. */
+const Relapse = z.object({ said: z.string(), next: z.array(SuggestedCommand) });
+
+/** Ends standby and maintenance of a node, and has Pacemaker forget what failed there; `null` if it can use the node now. */
+function removeObstacles(run: Run, cluster: Cluster, node: Node, peer: Node): Promise<z.infer<typeof Relapse> | null> {
+  const { name } = cluster.blueprint;
+  // Runs of earlier versions stored no value.
+  const step = {
+    name: "usable",
+    title: `Enable ${node.name} in Pacemaker`,
+    node: node.name,
+    value: Relapse.nullable().default(null),
+  };
+  return run.step(step, async (context) => {
     const obstacles = findObstacles(await readFact(context, cluster, node, pairStatus, 20_000), node.name);
-    if (obstacles.length === 0) return { sentence: `Nothing keeps Pacemaker from using ${node.name}.` };
-    await convergeNode(context, cluster, node, usableNode(node.name));
-    return { sentence: `Removed: ${obstacles.join(", ")}.`, changed: obstacles.length };
+    if (obstacles.length === 0) return { sentence: `Nothing keeps Pacemaker from using ${node.name}.`, value: null };
+    try {
+      await convergeNode(context, cluster, node, usableNode(node.name));
+      return { sentence: `Removed: ${obstacles.join(", ")}.`, changed: obstacles.length, value: null };
+    } catch (error) {
+      const { pair, sync } = await queryByName(context, cluster, peer, { pair: pairStatus, sync: syncState });
+      const failure = valueIfKnown(pair)?.failures.find((one) => one.node === node.name && one.task === "start");
+      if (toFailure(error).code !== "not_converged" || failure === undefined) throw error;
+      const isOnlyCopy = isAhead(findLastRecord([sync]), node.name);
+      const logs = { command: `/inspect logs ${name} ${node.name}`, label: "Show the log" };
+      const said = `Pacemaker tried again, but ${formatFailure(failure)}`;
+      return {
+        sentence: `${said}.`,
+        value: { said, next: [logs, findWayOut(isOnlyCopy ? "lost" : "unwritable", name, node.name)] },
+      };
+    }
   });
 }
 

@@ -10,7 +10,7 @@ import { digestItem } from "../../../src/core/run/plan-coverage.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { isUnreachable, OpsError, toFailure } from "../../../src/core/util/errors.ts";
-import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
+import { nameSome, pluralize } from "../../../src/core/util/format.ts";
 import { assessRollout, type Rollout } from "./assess-rollout.ts";
 import { joinSentences } from "../join-text.ts";
 import { describePendingEdits } from "./pending-edits.ts";
@@ -165,10 +165,6 @@ function toPlannedChange(
     ...(!isTentative && { digest: digestItem(item) }),
   };
 }
-
-/** The first few, and how many more there are. */
-export const nameSome = (names: readonly string[]): string =>
-  names.length <= 3 ? joinWithAnd(names) : `${names.slice(0, 2).join(", ")} and ${names.length - 2} more`;
 
 function describeLeft({ blueprint }: Cluster, found: readonly { node: Node; left: readonly Difference[] }[]): string {
   const names = found.flatMap(({ node, left }) => left.map(({ item }) => `${item.key} on ${node.name}`));

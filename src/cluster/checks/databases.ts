@@ -1,6 +1,6 @@
 import { peerOf, type Cluster, type Node } from "../../core/cluster/cluster.ts";
 import { valueIfKnown } from "../../core/cluster/fact.ts";
-import { joinWithAnd } from "../../core/util/format.ts";
+import { pluralize, joinWithAnd } from "../../core/util/format.ts";
 import type { DatabaseState, SqlError } from "../ops/facts/database.ts";
 import { countTransactions, difference, formatGtidRange, locallyWritten, positions } from "../ops/gtid.ts";
 import {
@@ -51,10 +51,21 @@ function checkWriters(observations: readonly DatabaseObservation[], active: stri
     const message = `${only} accepts writes, but ${active} is the active database in Pacemaker`;
     return [createFinding("split", message, "stray")];
   }
+  const backlogs = only === undefined ? databaseStates(observations).flatMap(describeBacklog) : [];
+  if (backlogs.length > 0) return [degraded(`no database accepts writes: ${backlogs.join("; ")}`, "none")];
   const isComplete = observations.every(({ failure, database }) => failure === null && database?.known === true);
   if (only !== undefined || !isComplete) return [];
   const answers = observations.some(({ node, database }) => node.name === active && valueIfKnown(database) !== null);
   return [degraded(answers ? `${active} is the active database, but read-only` : "no database accepts writes", "none")];
+}
+
+/** What a database has received and still has to apply; it takes over only after that. */
+function describeBacklog({ node, state: { source, applied } }: { node: Node; state: DatabaseState }): string[] {
+  const left =
+    source?.applies === "Yes"
+      ? Number(countTransactions(difference(positions(source.received), positions(applied))))
+      : 0;
+  return left === 0 ? [] : [`${node.name} has ${pluralize(left, "transaction")} left to apply before it can take over`];
 }
 
 const describeError = (error: SqlError | null): string =>

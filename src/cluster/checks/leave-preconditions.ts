@@ -1,13 +1,13 @@
 import { z } from "zod";
 import { pairRoles, type Cluster, type Node, type PairRole } from "../../core/cluster/cluster.ts";
-import { notObserved, type Observed } from "../../core/cluster/fact.ts";
+import { valueIfKnown, type Observed } from "../../core/cluster/fact.ts";
 import { joinWithAnd } from "../../core/util/format.ts";
 import type { DrbdState } from "../ops/facts/drbd.ts";
 import type { PairStatus } from "../ops/facts/pacemaker-status.ts";
 import type { QuorumState } from "../ops/facts/quorum.ts";
 import { hasWholeCopy } from "./disks.ts";
 import { isFine } from "./finding.ts";
-import { findMemberProblems, findPairProblems } from "./pairs.ts";
+import { type PairObservation, findMemberProblems, findPairProblems } from "./pairs.ts";
 import { blockingFinding, findStop, Refusal, pendingFencing } from "./precondition.ts";
 import { currentHolder } from "./readiness.ts";
 import { wayOutCommand, type Trouble } from "./ways-out.ts";
@@ -116,21 +116,40 @@ export function checkWebLeave(
   );
 }
 
-/** Checks that the pairs keep quorum without the quorum server. @param votes as each node of a pair reports them */
+/**
+ * Checks that no pair needs the vote of the quorum server.
+ * @param views what each node of a pair reports
+ * @param isGone whether admin1 does not answer: a pair that lacks a node then has lost quorum already, and only a new admin1 helps
+ */
 export function checkAdminLeave(
   cluster: Cluster,
   node: Node,
-  votes: Readonly<Record<string, Observed<QuorumState | null>>>,
+  views: readonly PairObservation[],
+  isGone: boolean,
 ): LeaveAssessment {
-  for (const voter of cluster.nodes) {
-    const { name, role } = voter;
-    const report = { node: voter, failure: null, quorum: votes[name] ?? notObserved("it was not queried") };
-    if (!isPair(role) || isFine(findMemberProblems(cluster, role, [report]))) continue;
-    const finding = `Without ${node.name}, the ${role} pair could lose its quorum: ${name} does not see all votes.`;
-    const hint = `Repair the ${role} pair first: without ${node.name}, it needs both of its nodes for quorum.`;
-    return blockingFinding("no_quorum", finding, hint);
+  const incomplete = pairRoles.filter((role) => {
+    const own = views.filter((view) => view.node.role === role);
+    // Only admin1's own vote is missing then.
+    const problems = findMemberProblems(cluster, role, own).filter(({ about }) => about?.startsWith("votes ") !== true);
+    return !isFine(problems);
+  });
+  // With both of its nodes, a pair has quorum without admin1.
+  const livesOnVote = ({ pair }: PairObservation) => {
+    const status = valueIfKnown(pair);
+    return status?.quorate === true && Object.values(status.online).filter(Boolean).length < 2;
+  };
+  const hasQuorum = (role: PairRole) => views.some((view) => view.node.role === role && livesOnVote(view));
+  const dependent = incomplete.find((role) => !isGone || hasQuorum(role));
+  if (dependent !== undefined) {
+    const finding = `Without ${node.name}, the ${dependent} pair could lose its quorum, because not both of its nodes are in service.`;
+    return blockingFinding(
+      "no_quorum",
+      finding,
+      `Repair the ${dependent} pair first; see /cluster status ${cluster.blueprint.name}.`,
+    );
   }
-  return { finding: "All pairs are complete and keep quorum without it." };
+  if (incomplete.length === 0) return { finding: "All pairs are complete and keep quorum without it." };
+  return { finding: `It does not answer, and ${joinWithAnd(incomplete)} cannot get quorum without it.` };
 }
 
 const isPair = (role: Node["role"]): role is PairRole => pairRoles.some((one) => one === role);

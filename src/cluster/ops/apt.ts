@@ -57,7 +57,11 @@ if [ ! -e "$policy" ] || grep -qs '^# by nonet$' "$policy"; then
   trap 'exit 1' HUP INT TERM PIPE
 fi`);
 
-const fetch = includeScript(sh`apt-get -q $net -o APT::Update::Error-Mode=any update`);
+/** Where a node lists the sources of other vendors that failed at the last fetch. */
+export const deadSourcesPath = "/run/nonet/dead-sources";
+
+const fetch = includeScript(sh`${includeScript(readShellFunctions("cluster/programs/shell/fetch_package_lists.sh"))}
+fetch_package_lists ${deadSourcesPath} $net`);
 const install = includeScript(
   sh`apt-get -q -y $net --no-install-recommends -o Dpkg::Options::=--force-confold install`,
 );

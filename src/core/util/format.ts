@@ -77,3 +77,7 @@ export function formatSize(bytes: number): string {
 /** `85 ms`, `1.5 s`. */
 export const formatLatency = (milliseconds: number): string =>
   milliseconds < 1000 ? `${Math.round(milliseconds)} ms` : `${(milliseconds / 1000).toFixed(1)} s`;
+
+/** The first few, and how many more there are. */
+export const nameSome = (names: readonly string[]): string =>
+  names.length <= 3 ? joinWithAnd(names) : `${names.slice(0, 2).join(", ")} and ${names.length - 2} more`;

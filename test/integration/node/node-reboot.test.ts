@@ -94,7 +94,7 @@ it.each([
     { "quorum state": { quorate: true, votes: 2, expected: 3 } },
     "would lose quorum.",
   ],
-  ["admin1", "while a pair lacks a vote", { "quorum state": { quorate: true, votes: 2, expected: 3 } }, "its quorum"],
+  ["admin1", "while Corosync is down in a pair", { "quorum state": null }, "its quorum"],
   [
     "nfs1",
     "while the other disk is behind",

@@ -151,6 +151,11 @@ async function openRejoinStage() {
       return observeCluster(context, cluster, { disks: fileSystems });
     },
     type,
+    /** Severities of the notices whose title has these words. */
+    async listSeverities(words: string) {
+      const rows = await state?.store.all("select severity from notices where title like ?", [`%${words}%`]);
+      return rows?.map(({ severity }) => severity);
+    },
     /** As the fence agent leaves a machine. */
     async switchOff(name: string) {
       const node = (await nodesOf())[name];

@@ -105,7 +105,7 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
   storage: disagreement,
   "sync * waits": {
     severity: "critical",
-    text: "No node is active, because a takeover could lose acknowledged writes. Bring the other node back. If it is dead, /node confirm-dead accepts the loss.",
+    text: "No node is active, because a takeover could lose acknowledged writes. Bring the other node back. If it is dead, or its database does not start, /node confirm-dead accepts the loss.",
     trouble: "unused",
   },
   "sync * copy": {
@@ -136,7 +136,7 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
   },
   "pair * quorum": {
     severity: "critical",
-    text: "Without quorum, the pair stops its resources and starts none. If the other node is dead, /node confirm-dead lets this one continue alone.",
+    text: "Without quorum, the pair stops its resources and starts none. It serves again as soon as a node reaches its peer or admin1.",
     trouble: "different",
   },
   "pair * corosync": {

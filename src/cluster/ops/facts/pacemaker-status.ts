@@ -65,6 +65,12 @@ export const pairStatus: Fact<PairStatus> = {
       throw unreadableFactError("crm_mon did not print its status as XML.");
     }
     const resources = findElements(root, "resource");
+    // Pacemaker lists a failed fencing for ever, also when its node has returned by itself and nothing waits for it any more.
+    const isObsolete = ({ status, target }: FencingEvent) =>
+      status === "failed" &&
+      members.some(
+        ({ attributes: { name, online, unclean } }) => name === target && online === "true" && unclean === "false",
+      );
     return {
       quorate: coordinator?.attributes["with_quorum"] === "true",
       online: Object.fromEntries(members.map(({ attributes: { name = "", online } }) => [name, online === "true"])),
@@ -79,7 +85,9 @@ export const pairStatus: Fact<PairStatus> = {
       failures: findElements(root, "failure").map(failure),
       fencing: options?.attributes["stonith-enabled"] === "true",
       maintenance: options?.attributes["maintenance-mode"] === "true",
-      fenced: findElements(root, "fence_event").map(toFencingEvent),
+      fenced: findElements(root, "fence_event")
+        .map(toFencingEvent)
+        .filter((event) => !isObsolete(event)),
     };
   },
 };

@@ -1,3 +1,4 @@
+import { deadSourcesPath } from "../apt.ts";
 import { z } from "zod";
 import type { Fact } from "../../../core/cluster/fact.ts";
 import { sh } from "../../../core/cluster/shell.ts";
@@ -86,5 +87,12 @@ function ageOf(line: string): number {
 export const heldPackages: Fact<readonly string[]> = {
   name: "held packages",
   script: sh`apt-mark showhold`,
+  parse: nonEmptyLines,
+};
+
+/** Sources of other vendors that failed when Nonet last fetched the package lists. */
+export const deadSources: Fact<readonly string[]> = {
+  name: "dead sources",
+  script: sh`cat ${deadSourcesPath} 2>/dev/null || true`,
   parse: nonEmptyLines,
 };

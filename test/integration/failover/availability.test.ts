@@ -1,0 +1,106 @@
+// @module-tag ci
+import { describe, expect, it } from "vitest";
+import { aloneSince, createReport } from "../../../harness/fixtures/sync-state.ts";
+import type { DatabaseState } from "../../../src/cluster/ops/facts/database.ts";
+import type { PairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
+import { buildSyncStage } from "./sync-harness.ts";
+
+const harness = await buildSyncStage();
+const tell = (what: string, answer: (usual: never) => unknown) => harness.play().told.set(what, answer);
+const readQuestion = async (command: string) => (await harness.type(command, ["no"])).asked[0]?.question?.text;
+
+describe("/node replace of admin1", () => {
+  const command = "/node replace demo admin1";
+  const loseDb2 = (quorate: boolean) => {
+    harness.loseNode("db2");
+    tell("db1 pacemaker status", (status: PairStatus) => ({ ...status, quorate, online: { db1: true, db2: false } }));
+  };
+
+  it("is planned although every pair lacks its vote", async () => {
+    harness.loseNode("admin1");
+    for (const node of ["lb1", "lb2", "db1", "db2", "nfs1", "nfs2"])
+      tell(`${node} quorum state`, () => ({ quorate: true, votes: 2, expected: 3 }));
+    expect(await readQuestion(command)).toContain("All pairs are complete");
+  });
+
+  it("is planned when a pair waits for it", async () => {
+    harness.loseNode("admin1");
+    loseDb2(false);
+    expect(await readQuestion(command)).toContain("db cannot get quorum without it");
+  });
+
+  it("is refused while a database serves by its vote, even if Nonet cannot reach it", async () => {
+    harness.loseNode("admin1");
+    loseDb2(true);
+    expect(await harness.readVerdict(command)).toContain("the db pair could lose its quorum");
+  });
+});
+
+describe("/node confirm-dead of the only good copy, which answers over SSH", () => {
+  const command = "/node confirm-dead demo db1";
+  function breakMariadb(state: string): void {
+    const failure = { resource: "mariadb", task: "start", node: "db1", result: "error", reason: "", at: "" };
+    harness.tellSync("db", createReport({ ahead: { db1: aloneSince } }));
+    tell("db1 unit states", (units: object) => ({ ...units, mariadb: state }));
+    tell("db1 pacemaker status", (status: PairStatus) => ({ ...status, failures: [failure] }));
+  }
+
+  it("gives up a MariaDB that does not start, with the approvals for losing data", async () => {
+    breakMariadb("failed");
+    const { asked } = await harness.type(command);
+    expect(asked[0]?.question).toMatchObject({
+      approveWith: "demo",
+      text: expect.stringContaining("powered off and on"),
+    });
+    expect(harness.play().changes).toEqual(["db2 accepted loss db1"]);
+  });
+
+  it("does not give up one that is still recovering", async () => {
+    breakMariadb("activating");
+    expect(await harness.readVerdict(command)).toContain("it answers over SSH");
+  });
+});
+
+it("status says how much a standby has left to apply", async () => {
+  harness.loseNode("db1");
+  tell("db2 database state", (state: DatabaseState) => ({
+    ...state,
+    applied: "1-1-100",
+    source: { ...state.source, received: "1-1-142" },
+  }));
+  expect(await harness.readVerdict("/cluster status demo")).toContain("db2 has 42 transactions left to apply");
+});
+
+it("/failover nfs names another mount of the disk, and changes nothing", async () => {
+  tell("nfs1 disk holders", () => [{ path: "/mnt/b", pid: null }]);
+  expect(await harness.readVerdict("/failover nfs demo")).toContain("The disk of nfs1 is also mounted at /mnt/b.");
+  expect(harness.play().changes).toEqual([]);
+});
+
+it("/inspect replication names tables that are not protected", async () => {
+  tell("db1 unprotected tables", () => ["site.sessions"]);
+  const { result } = await harness.type("/inspect replication demo");
+  expect(result.text).toMatch(/not protected against lost writes.*site\.sessions/);
+});
+
+it("/cluster upgrade names a source that failed", async () => {
+  tell("web1 dead sources", () => ["https://vendor.example.org/apt"]);
+  const { result } = await harness.type("/cluster upgrade demo");
+  expect(result).toMatchObject({
+    ok: true,
+    verdict: expect.stringContaining("https://vendor.example.org/apt on web1"),
+  });
+});
+
+it("a drill that refuses raises no critical notice", async () => {
+  harness.loseNode("db2");
+  expect((await harness.type("/cluster drill demo")).result.ok).toBe(false);
+  expect(await harness.listSeverities("drill")).toEqual(["warning"]);
+});
+
+it("/failover db without web servers says that the role has moved, and what was not checked", async () => {
+  for (const web of ["web1", "web2"]) harness.loseNode(web);
+  expect(await harness.readVerdict("/failover db demo")).toMatch(
+    /^db2 is now the active database, but .* could not be checked/,
+  );
+});
