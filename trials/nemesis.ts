@@ -1,3 +1,4 @@
+import { findNeedlessOutage } from "../harness/lab/faults/availability.ts";
 import { randomInt } from "node:crypto";
 import { parseArgs } from "node:util";
 import { z } from "zod";
@@ -12,8 +13,8 @@ import { report } from "../harness/lab/open-lab.ts";
 /**
  * `npm run trial -- nemesis [--rounds 30] [--seed N] [--from ROUND] [--hold SECONDS] [--list] [--keep-going]`: breaks one
  * cluster again and again under writers, and mends it with the commands that its cards offer. A line of JSON for each round
- * says whether an acknowledged write is missing. These replace the drawn rounds, and may be repeated:
- * `--during "/cluster build demo"`, `--case 1`, `--faults standby-db:pause,active-db:power@15`.
+ * says whether an acknowledged write is missing, or a pair did not serve although it could. These replace the drawn rounds, and may be repeated:
+ * `--during "/cluster build demo"`, `--case 1`, `--faults standby-db:pause,active-db:power@15-40`.
  */
 const { values } = parseArgs({
   options: {
@@ -71,6 +72,20 @@ async function playCommand(stage: Stage, command: string) {
   return { ...result, ok: result.ok && hasEndedWell };
 }
 
+/** Begins and ends one fault at a time, and expects service after each step wherever that is possible. */
+async function playFaults(stage: Stage, faults: readonly Fault[]) {
+  const outages: string[] = [];
+  const afterStep = async (lasting: readonly Fault[]) => {
+    const outage = await findNeedlessOutage(stage, lasting);
+    if (outage === null) return;
+    report(outage);
+    outages.push(outage);
+  };
+  const isOpenEnded = faults.some(({ until }) => until === undefined);
+  const result = await playRound(stage, { faults, hold: isOpenEnded ? hold : 0, afterStep });
+  return { ...result, outages, ok: result.ok && outages.length === 0 };
+}
+
 async function playRounds(stage: Stage, plan: readonly Planned[]): Promise<void> {
   for (const planned of plan) {
     const { round, faults, command } = planned;
@@ -79,7 +94,7 @@ async function playRounds(stage: Stage, plan: readonly Planned[]): Promise<void>
     if (isSkipped) continue;
     // A machine that has restarted has lost its share of the processor, and Nagios checks again.
     await shareProcessor(stage.harness);
-    const playing = command === undefined ? playRound(stage, { faults, hold }) : playCommand(stage, command);
+    const playing = command === undefined ? playFaults(stage, faults) : playCommand(stage, command);
     const result = await playing.catch((error: unknown) => ({ ok: false, error: String(error) }));
     console.log(JSON.stringify({ trial: "nemesis", seed: planned.seed, round, ...result, at: new Date() }));
     if (result.ok) continue;

@@ -4,7 +4,7 @@ import { directions, kindsOf, type Fault, type Kind } from "../../harness/lab/fa
 const allKinds = [...new Set(Object.values(kindsOf).flat())];
 const laterSeconds = 15;
 
-/** Each kind leads one of 30 rounds. In the others, a standby falls behind and then the active node dies. */
+/** Each kind leads one round of a pass through the deck. In the others, a standby falls behind and then the active node dies. */
 const deck = [...allKinds, "behind-db", "behind-db", "behind-nfs"] as const;
 
 /** The same key gives the same order. */
@@ -50,8 +50,17 @@ function drawAround(key: string, kind: Kind): Fault[] {
   return [drawFault(key, one, [kind], 0), ...second];
 }
 
-/** The one or two faults of a round, which count from 1. They depend on nothing but the arguments. */
-export function drawRound(seed: number, round: number): Fault[] {
+/** The one or two faults of a round, which count from 1, and when each ends. They depend on nothing but the arguments. */
+export const drawRound = (seed: number, round: number): Fault[] =>
+  drawFaults(seed, round).map((fault, index) => ({
+    ...fault,
+    until: fault.at + pick(`${seed} ${round} end ${index}`, [20, 40]),
+  }));
+
+/** The number of rounds after which each kind has led one. */
+export const roundsPerPass = deck.length;
+
+function drawFaults(seed: number, round: number): Fault[] {
   const key = `${seed} ${round}`;
   const pass = Math.floor((round - 1) / deck.length);
   const card = shuffle(`${seed} deck ${pass}`, deck)[(round - 1) % deck.length];

@@ -1,10 +1,11 @@
+import { mustServe } from "../../harness/lab/faults/availability.ts";
 import { describe, expect, it } from "vitest";
 import { selectCells } from "../takeovers/cells.ts";
-import { drawRound } from "./draw.ts";
+import { drawRound, roundsPerPass } from "./draw.ts";
 import { formatFault, kindsOf, parseFault } from "../../harness/lab/faults/fault.ts";
 import { chooseCommand } from "../../harness/lab/faults/recover.ts";
 
-const drawRun = (seed: number) => Array.from({ length: 30 }, (_, index) => drawRound(seed, index + 1));
+const drawRun = (seed: number) => Array.from({ length: roundsPerPass }, (_, index) => drawRound(seed, index + 1));
 const runs = Array.from({ length: 20 }, (_, seed) => drawRun(seed));
 
 describe("drawn faults", () => {
@@ -13,7 +14,7 @@ describe("drawn faults", () => {
     expect(runs[2]).not.toEqual(runs[1]);
   });
 
-  it("cover every kind in 30 rounds", () => {
+  it("cover every kind in one pass", () => {
     const all = new Set(Object.values(kindsOf).flat());
     for (const run of runs) expect(new Set(run.flat().map(({ kind }) => kind))).toEqual(all);
   });
@@ -28,6 +29,11 @@ describe("drawn faults", () => {
     for (const fault of runs.flat(2)) expect(parseFault(formatFault(fault))).toEqual(fault);
   });
 
+  it("end in the order in which they began, and in the other one", () => {
+    const orders = runs.flat().map(([first, second]) => Math.sign((second?.until ?? NaN) - (first?.until ?? NaN)));
+    expect(orders).toEqual(expect.arrayContaining([1, -1]));
+  });
+
   it("hit the storage in about a quarter of the rounds", () => {
     const hits = runs.flat().filter((round) => round.some(({ target }) => target.endsWith("nfs")));
     expect(hits.length / runs.flat().length).toBeCloseTo(0.25, 1);
@@ -39,6 +45,17 @@ describe("faults named by hand", () => {
     expect(() => parseFault("nfs1:pause-mariadb")).toThrow("nfs1 has no fault");
     expect(() => parseFault("db1:cut-peer:up")).toThrow("is not TARGET:KIND");
   });
+});
+
+it.each([
+  [true, "db2:host-down", "db1"],
+  [false, "db1:host-down", "db1"],
+  [false, "db2:host-down,admin1:stop-qnetd", "db1"],
+  [true, "admin1:host-down", ""],
+  [true, "db1:cut-peer,db2:cut-admin", "db1"],
+  [false, "db1:cut-peer,db1:cut-admin", "db1"],
+])("the databases must serve: %s, beside %s, if %s has every write", (isDue, faults, complete) => {
+  expect(mustServe("db", faults.split(",").map(parseFault), (node) => node === complete)).toBe(isDue);
 });
 
 describe("the way back", () => {

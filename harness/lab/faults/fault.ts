@@ -12,10 +12,10 @@ const ofPairs = [
   "stop-pacemaker",
   "stop-qdevice",
 ] as const;
-const ofData = [...ofPairs, "cut-replication", "pause-guard", "stop-guard"] as const;
+const ofData = [...ofPairs, "cut-replication", "slow", "pause-guard", "stop-guard"] as const;
 export const kindsOf = {
-  db: [...ofData, "pause-mariadb", "stop-mariadb"],
-  nfs: ofData,
+  db: [...ofData, "pause-mariadb", "stop-mariadb", "lock-tables"],
+  nfs: [...ofData, "freeze-disk"],
   lb: ofPairs,
   admin: [...ofMachines, "pause-qnetd", "pause-fencing", "stop-qnetd", "stop-fencing"],
   api: ["slow", "down"],
@@ -38,20 +38,23 @@ export interface Fault {
   readonly link?: { readonly ms: number; readonly loss: number };
   /** Seconds after the round begins. */
   readonly at: number;
+  /** Likewise, when it ends. Without it, it lasts until the round heals all that are left. */
+  readonly until?: number;
 }
 
 const faultPattern =
-  /^(api|bot|admin1|web\d+|(?:active|standby)-(?:db|nfs|lb)|(?:db|nfs|lb)[12]):([a-z-]+)(?::([a-z]+)|:([\d.]+)ms(?::(\d+)%)?)?(?:@(\d+))?$/;
+  /^(api|bot|admin1|web\d+|(?:active|standby)-(?:db|nfs|lb)|(?:db|nfs|lb)[12]):([a-z-]+)(?::([a-z]+)|:([\d.]+)ms(?::(\d+)%)?)?(?:@(\d+)(?:-(\d+))?)?$/;
 
 function listKinds(target: string): readonly Kind[] {
   if (target === "bot") return ["offline"];
-  const own = Object.entries(kindsOf).find(([role]) => target.includes(role))?.[1] ?? [];
+  const own =
+    Object.entries(kindsOf).find(([role]) => target.replace(/^(?:active|standby)-/, "").startsWith(role))?.[1] ?? [];
   return target === "api" ? own : [...new Set([...own, ...ofAnyNode])];
 }
 
-/** Reads `TARGET:KIND[:DIRECTION][@SECONDS]`, such as `standby-db:cut-peer:in@15`, or `db2:slow:400ms:5%`. */
+/** Reads `TARGET:KIND[:DIRECTION][@SECONDS[-END]]`, such as `standby-db:cut-peer:in@15-40`, or `db2:slow:400ms:5%`. */
 export function parseFault(text: string): Fault {
-  const [, target, named, way = "both", ms, loss = "0", at = "0"] = faultPattern.exec(text) ?? [];
+  const [, target, named, way = "both", ms, loss = "0", at = "0", until] = faultPattern.exec(text) ?? [];
   const direction = directions.find((one) => one === way);
   if (target === undefined || direction === undefined)
     throw new Error(`“${text}” is not TARGET:KIND[:in|out][@SECONDS], such as standby-db:cut-peer:in@15.`);
@@ -59,12 +62,13 @@ export function parseFault(text: string): Fault {
   const kind = known.find((one) => one === named);
   if (kind === undefined) throw new Error(`${target} has no fault “${named}”. Known: ${known.join(", ")}.`);
   const link = ms === undefined ? {} : { link: { ms: Number(ms), loss: Number(loss) } };
-  return { target, kind, direction, ...link, at: Number(at) };
+  return { target, kind, direction, ...link, at: Number(at), ...(until !== undefined && { until: Number(until) }) };
 }
 
 /** The reverse of `parseFault`. */
-export function formatFault({ target, kind, direction, link, at }: Fault): string {
+export function formatFault({ target, kind, direction, link, at, until }: Fault): string {
   const way = direction === "both" ? "" : `:${direction}`;
   const amount = link === undefined ? "" : `:${link.ms}ms${link.loss === 0 ? "" : `:${link.loss}%`}`;
-  return `${target}:${kind}${way}${amount}${at === 0 ? "" : `@${at}`}`;
+  const time = until === undefined ? (at === 0 ? "" : `@${at}`) : `@${at}-${until}`;
+  return `${target}:${kind}${way}${amount}${time}`;
 }

@@ -71,6 +71,15 @@ async function breakService(stateDir: string, { target, kind }: Fault): Promise<
   };
 }
 
+/** Faults that a command on the node begins, and another one ends. */
+const commandFaults: Partial<Record<Kind, readonly [begin: string, end: string]>> = {
+  "lock-tables": [
+    "systemd-run --quiet --collect --unit lab-lock mariadb -e 'FLUSH TABLES WITH READ LOCK; DO SLEEP(3600)'",
+    "systemctl stop lab-lock || true",
+  ],
+  "freeze-disk": ["! mountpoint -q /srv/nfs || fsfreeze --freeze /srv/nfs", "fsfreeze --unfreeze /srv/nfs || true"],
+};
+
 /** Begins a fault whose target is the API, the bot or the name of a node. Trials, benchmarks and lab tests break things only here. */
 export async function injectFault(place: LabPlace, fault: Fault): Promise<Undo> {
   const { stateDir, lab } = place;
@@ -88,6 +97,12 @@ export async function injectFault(place: LabPlace, fault: Fault): Promise<Undo> 
   if (breakMachine !== undefined) {
     await breakMachine(stateDir, lab, record, fault);
     return () => healMachine(place, target);
+  }
+  const [begin, end] = commandFaults[kind] ?? [];
+  if (begin !== undefined && end !== undefined) {
+    await onNode(stateDir, target, ["sh", "-c", begin]);
+    // A restart of the machine has ended the fault.
+    return async () => void (isAlive(record.process) && (await onNode(stateDir, target, ["sh", "-c", end])));
   }
   if (kind === "pause") return pauseMachine(record);
   if (kind === "fill-disk") {

@@ -21,6 +21,8 @@ interface Round {
   /** How long the pairs may try by themselves, before cards are followed. */
   readonly settleSeconds?: number;
   readonly recoverSeconds?: number;
+  /** Runs after each fault has begun or ended, with those that last. Later steps wait for it. */
+  readonly afterStep?: (lasting: readonly Fault[]) => Promise<void>;
 }
 
 /** Heals the newest fault first. Those that cannot be healed yet, such as a full disk without power, stay in the list. */
@@ -42,35 +44,54 @@ async function keepHealing(undos: Undo[], seconds: number): Promise<void> {
   }
 }
 
-/** Returns the faults that found nothing to break, because their machine or service did not run. */
-async function injectFaults({ harness, signal }: Stage, faults: readonly Fault[], undos: Undo[]): Promise<string[]> {
+/** Begins and ends faults at their times. Returns those that found nothing to break, because their machine or service did not run. */
+async function playFaults({ harness, signal }: Stage, { faults, afterStep }: Round, undos: Undo[]): Promise<string[]> {
   const resolved: Fault[] = [];
   for (const fault of faults) resolved.push(await harness.resolveTarget(fault));
+  const steps = resolved.flatMap((fault) => [
+    { fault, at: fault.at, begins: true },
+    ...(fault.until === undefined ? [] : [{ fault, at: fault.until, begins: false }]),
+  ]);
   const skipped: string[] = [];
-  const begun = performance.now();
-  for (const fault of resolved.toSorted((a, b) => a.at - b.at)) {
-    await setTimeout(Math.max(0, begun + fault.at * 1000 - performance.now()), undefined, { signal });
+  const lasting = new Map<Fault, Undo>();
+  async function begin(fault: Fault): Promise<void> {
     try {
-      undos.push(await injectFault(harness, fault));
+      const undo = await injectFault(harness, fault);
+      undos.push(undo);
+      lasting.set(fault, undo);
       report(`fault ${formatFault(fault)}`);
     } catch (error) {
-      const isExcused = undos.length > 0 || fault.kind.endsWith("-guard");
+      const isExcused = fault.at > 0 || undos.length > 0 || fault.kind.endsWith("-guard");
       if (!isExcused) throw error;
       report(`skipped ${formatFault(fault)}: ${String(error)}`);
       skipped.push(formatFault(fault));
     }
   }
+  async function end(fault: Fault): Promise<void> {
+    const due = undos.filter((undo) => undo === lasting.get(fault));
+    const others = undos.filter((undo) => !due.includes(undo));
+    await healFaults(due);
+    undos.splice(0, Infinity, ...others, ...due);
+    if (due.length === 0 && lasting.delete(fault)) report(`healed ${formatFault(fault)}`);
+  }
+  const begun = performance.now();
+  for (const { fault, at, begins } of steps.toSorted((a, b) => a.at - b.at)) {
+    await setTimeout(Math.max(0, begun + at * 1000 - performance.now()), undefined, { signal });
+    await (begins ? begin : end)(fault);
+    await afterStep?.([...lasting.keys()]);
+  }
   return skipped;
 }
 
 /** Breaks the cluster, heals the faults, follows the cards, and looks for every acknowledged write. */
-export async function playRound(stage: Stage, { faults, hold, settleSeconds = 0, recoverSeconds = 480 }: Round) {
+export async function playRound(stage: Stage, round: Round) {
+  const { faults, hold, settleSeconds = 0, recoverSeconds = 480 } = round;
   const { harness, writers, signal } = stage;
   const begun = performance.now();
   const undos: Undo[] = [];
   const breakCluster = async () => {
     try {
-      const skipped = await injectFaults(stage, faults, undos);
+      const skipped = await playFaults(stage, round, undos);
       await (typeof hold === "number" ? setTimeout(hold * 1000, undefined, { signal }) : hold());
       return { skipped, gaps_until_healed_s: await writers.readGaps() };
     } finally {
