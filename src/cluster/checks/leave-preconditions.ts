@@ -129,8 +129,10 @@ export function checkAdminLeave(
 ): LeaveAssessment {
   const incomplete = pairRoles.filter((role) => {
     const own = views.filter((view) => view.node.role === role);
-    // Only admin1's own vote is missing then.
-    const problems = findMemberProblems(cluster, role, own).filter(({ about }) => about?.startsWith("votes ") !== true);
+    // A vote that is missing beside two members is admin1's own, and a node in standby votes all the same.
+    const problems = findMemberProblems(cluster, role, own).filter(
+      ({ about = "" }) => !/^(?:votes|aside|unscored) /.test(about),
+    );
     return !isFine(problems);
   });
   // With both of its nodes, a pair has quorum without admin1.
@@ -138,10 +140,10 @@ export function checkAdminLeave(
     const status = valueIfKnown(pair);
     return status?.quorate === true && Object.values(status.online).filter(Boolean).length < 2;
   };
-  const hasQuorum = (role: PairRole) => views.some((view) => view.node.role === role && livesOnVote(view));
-  const dependent = incomplete.find((role) => !isGone || hasQuorum(role));
+  const needsVote = (role: PairRole) => views.some((view) => view.node.role === role && livesOnVote(view));
+  const dependent = incomplete.find((role) => !isGone || needsVote(role));
   if (dependent !== undefined) {
-    const finding = `Without ${node.name}, the ${dependent} pair could lose its quorum, because not both of its nodes are in service.`;
+    const finding = `Without ${node.name}, the ${dependent} pair could lose its quorum, because not both of its nodes are online.`;
     return blockingFinding(
       "no_quorum",
       finding,

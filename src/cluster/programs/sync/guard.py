@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from .client import Client, Unavailable
-from .node import block_address, has_settled_quorum, read_membership, unblock_address
+from .node import block_address, has_settled_quorum, read_membership, unblock_address, would_peer_take_over
 from .record import READING_REQUESTS, Record, Refused
 from .replica import Replica, try_role_lock
 
@@ -143,7 +143,7 @@ class Guard:
             self.has_joined.set(self.replica.is_active() or read_membership() in ("alone", "both"))
         with contextlib.suppress(Refused, Unavailable):
             self.follow_record(self.read_record())
-            if self.replica.is_stuck():
+            if self.replica.is_stuck() and would_peer_take_over():
                 self.hand_over()
         if self.blocks_peer and self.error is not None and not self.replica.is_active() and read_membership() == "no quorum":
             # Without admin1, only the peer can give this node quorum again.

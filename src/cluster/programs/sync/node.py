@@ -31,6 +31,13 @@ def has_settled_quorum() -> bool:
     return membership == "alone"
 
 
+def would_peer_take_over() -> bool:
+    """Whether the peer would keep quorum without this node, and Pacemaker would act."""
+    have_vote = len(re.findall(r" A,V,", read_output("corosync-quorumtool", "-s"))) == 2
+    maintenance = read_output("crm_attribute", "--name", "maintenance-mode", "--query", "--quiet")
+    return have_vote and maintenance.strip().lower() not in ("true", "yes", "on", "y", "1")
+
+
 def block_address(address: str) -> None:
     """Ends Corosync's link and all replication with an address. A route is no change to the firewall, and ends with a reboot."""
     subprocess.run(["ip", "route", "replace", "unreachable", address], check=True)

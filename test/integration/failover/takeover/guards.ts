@@ -98,9 +98,14 @@ export async function startGuards({ role, replica, environment = () => process.e
   }
 
   /** @param view "cut off" is a node that has lost its link, and is still a member */
-  function setMembership(index: Index, view: "both" | "alone" | "cut off" | "no quorum"): void {
+  function setMembership(index: Index, view: "both" | "alone" | "cut off" | "no quorum", device = "A,V,NMW"): void {
     const nodes = view === "both" || view === "cut off" ? 2 : 1;
-    write(index, "quorum", `Nodes:            ${nodes}\nQuorate:          ${view === "no quorum" ? "No" : "Yes"}\n`);
+    const members = both.slice(0, nodes).map((id) => `         ${id}          1    ${device} ${role}${id}\n`);
+    write(
+      index,
+      "quorum",
+      `Nodes:            ${nodes}\nQuorate:          ${view === "no quorum" ? "No" : "Yes"}\n${members.join("")}`,
+    );
     write(index, "links", view === "both" ? `nodeid: ${3 - index} reachable\n` : "");
   }
 

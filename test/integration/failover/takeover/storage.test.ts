@@ -209,12 +209,15 @@ test("a loss is not accepted onto a disk that is half copied", async () => {
   expect(guards.listAhead()).toEqual([]);
 });
 
-test("a primary whose file system is frozen makes way, but not while it is the peer that keeps writes waiting", async () => {
+test("a primary whose file system is frozen makes way, but only for a peer that is not the cause, and would have quorum", async () => {
   setDisk(1, "Primary/Secondary", "UpToDate/UpToDate", 4);
   guards.breakDisk(1, "frozen");
   await guards.untilLooked(1, 3);
-  expect(guards.readCalls(1)).not.toContain("reset");
+  guards.setMembership(1, "both", "A,NV,NMW");
   connectDisks();
+  await guards.untilLooked(1, 3);
+  expect(guards.readCalls(1)).not.toContain("reset");
+  guards.setMembership(1, "both");
   await eventually(() => expect(guards.readCalls(1)).toContain("reset"));
 });
 
