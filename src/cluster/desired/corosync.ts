@@ -109,6 +109,13 @@ export const membershipStages: readonly Stage[] = [corosync, quorumDevice, pacem
   items: [procedureItem(unitItem(unit))],
 }));
 
+/** The services that Pacemaker starts and stops. */
+const managedServices: Readonly<Record<PairRole, readonly string[]>> = {
+  lb: ["nginx.service"],
+  db: ["mariadb.service"],
+  nfs: ["nfs-server.service", "nfsdcld.service"],
+};
+
 const corosyncKey = "/etc/corosync/authkey";
 const onlyRoot = { mode: "0400", owner: "root", group: "root" };
 
@@ -163,6 +170,6 @@ export function corosyncStages(cluster: Cluster, role: PairRole, secrets: Cluste
     ...fencingStages(role, secrets, guard),
     { name: "pacemaker", items: [unitItem(pacemaker)] },
     // Last: without `wait_for_all`, only the sync guard keeps a node with older data from going on alone.
-    { name: "quorum", items: [majorityQuorum] },
+    { name: "quorum", items: [majorityQuorum(managedServices[role])] },
   ];
 }

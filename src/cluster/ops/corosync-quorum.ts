@@ -10,12 +10,12 @@ import { lineOperation } from "./operation-helpers.ts";
 export const corosyncQuorum = lineOperation({
   name: "corosync",
   isConfiguration: true,
-  state: z.strictObject({ waitsForAll: z.boolean() }),
-  key: () => "quorum",
+  state: z.strictObject({ waitsForAll: z.boolean(), services: z.array(z.string()) }),
+  key: ({ services }) => ["corosync.service", "pacemaker.service", ...services].join(", "),
   read: () => sh`corosync-quorumtool -s 2>/dev/null | grep -c '^Flags:.* WaitForAll' || true`,
-  parse: (_want, line) => ({ waitsForAll: line === "1" }),
+  parse: (want, line) => ({ ...want, waitsForAll: line === "1" }),
   diff: (have) =>
-    have?.waitsForAll === false ? [] : [{ field: "wait_for_all", have: "on", want: "off, by a restart" }],
+    have?.waitsForAll === false ? [] : [{ field: "configuration", have: "waits for all votes", want: "restart" }],
   disruption: () => "outage",
   apply: () => [
     runScript(sh`set -eu
@@ -30,5 +30,6 @@ exit 1`),
   ],
 });
 
-/** A running Corosync that has quorum with any two of the three votes. */
-export const majorityQuorum: DesiredItem = desiredItem(corosyncQuorum, { waitsForAll: false });
+/** A running Corosync that has quorum with any two of the three votes. @param services what Pacemaker runs on the node */
+export const majorityQuorum = (services: readonly string[]): DesiredItem =>
+  desiredItem(corosyncQuorum, { services: [...services], waitsForAll: false });

@@ -66,7 +66,7 @@ function describeDecisive(planned: PlannedChange): PlannedAction[] {
 
 /** `restart`, `reload` or `stop`, if a change does that to a service that runs. */
 function findRestart({ operation, changes }: PlannedChange): string | undefined {
-  if (operation !== "systemd unit") return undefined;
+  if (operation !== "systemd unit" && operation !== "corosync") return undefined;
   if (changes.some(({ have, want }) => have === "running" && want === "stopped")) return "stop";
   return changes.find(({ field }) => field === "configuration")?.want;
 }

@@ -1,3 +1,4 @@
+import { summarizePlan } from "../../../src/core/cards/plan-summary.ts";
 import { describe, expect, test } from "vitest";
 import { pendingUpdates, type Fault } from "../../../harness/update/faults.ts";
 import { hasCommit } from "../../../harness/update/old-version.ts";
@@ -91,6 +92,9 @@ describe("a build", () => {
       expect(built.result.ok).toBe(true);
       expect(listPlannedRestarts(built)).toEqual(
         expect.arrayContaining(["web1 site-shop-pages.service", "nfs2 corosync-qdevice.service"]),
+      );
+      expect(summarizePlan(built.plan!).lines).toContainEqual(
+        expect.stringMatching(/^db1, db2: restart .*mariadb\.service/),
       );
     },
   );
