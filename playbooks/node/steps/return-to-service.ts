@@ -69,8 +69,8 @@ async function rejoin(run: Run, cluster: Cluster, node: Node): Promise<RejoinOut
   const silent = await findSilentPeer(run, cluster, peer);
   if (silent !== null) return { ok: false, said: `${node.name} runs, but ${peer.name} does not answer`, next: silent };
   await joinPair(run, cluster, role, node);
-  const relapse = await removeObstacles(run, cluster, node, peer);
-  if (relapse !== null) return { ok: false, ...relapse };
+  const repeated = await removeObstacles(run, cluster, node, peer);
+  if (repeated !== null) return { ok: false, ...repeated };
   await waitForPairService(run, cluster, role);
   const active = await findActiveNode(run, cluster, node);
   if (active === node.name) return { ok: true, said: `it is the active ${activeRoleLabels[role]}` };
@@ -96,7 +96,7 @@ function findActiveNode(run: Run, cluster: Cluster, node: Node): Promise<string>
   });
 }
 
-/** What helps a peer that does not answer, without which a pair that has just started does nothing; `null` when it answers. */
+/** What helps a peer that does not answer, without which the pair cannot become complete; `null` when it answers. */
 function findSilentPeer(run: Run, cluster: Cluster, peer: Node): Promise<SuggestedCommand[] | null> {
   const title = `Check that ${peer.name} answers`;
   return run.step({ name: "peer", title, value: z.array(SuggestedCommand).nullable() }, async (context) => {
@@ -113,17 +113,22 @@ export async function findSilence(context: PlanContext, cluster: Cluster, node: 
 }
 
 /** What fails again on a node, and the commands that lead on from there. */
-const Relapse = z.object({ said: z.string(), next: z.array(SuggestedCommand) });
+const RepeatedFailure = z.object({ said: z.string(), next: z.array(SuggestedCommand) });
 
 /** Ends standby and maintenance of a node, and has Pacemaker forget what failed there; `null` if it can use the node now. */
-function removeObstacles(run: Run, cluster: Cluster, node: Node, peer: Node): Promise<z.infer<typeof Relapse> | null> {
+function removeObstacles(
+  run: Run,
+  cluster: Cluster,
+  node: Node,
+  peer: Node,
+): Promise<z.infer<typeof RepeatedFailure> | null> {
   const { name } = cluster.blueprint;
   // Runs of earlier versions stored no value.
   const step = {
     name: "usable",
     title: `Enable ${node.name} in Pacemaker`,
     node: node.name,
-    value: Relapse.nullable().default(null),
+    value: RepeatedFailure.nullable().default(null),
   };
   return run.step(step, async (context) => {
     const obstacles = findObstacles(await readFact(context, cluster, node, pairStatus, 20_000), node.name);
