@@ -1,3 +1,4 @@
+import { prefer } from "../harness/lab/prefer.ts";
 import { buildWithRelease } from "../harness/lab/built-by-release.ts";
 import { parseArgs } from "node:util";
 import { z } from "zod";
@@ -40,9 +41,13 @@ async function listStarts(): Promise<string[]> {
 
 /** Builds under writers, and finds the services that restarted although the plan did not say so. */
 async function buildUnderWriters() {
-  const [writers, before] = [await startWriters(harness, { rowsPerSecond: 20 }), await listStarts()];
+  // Emulated nodes have little time left beside the build's own probes, so Nagios pauses.
+  const resumeNagios = await prefer(lab.stateDir, []);
+  const writers = await startWriters(harness, { rowsPerSecond: harness.lab.isSmall ? 20 : 3 });
+  const before = await listStarts();
   const built = await type("/cluster build demo");
   const written = await writers.finish();
+  await resumeNagios();
   const after = await listStarts();
   report(built.plan);
   const restarted = before.filter((start) => !after.includes(start)).map((start) => start.split(" ", 2));

@@ -1,3 +1,4 @@
+import { livenessPath } from "../cluster/desired/nginx.ts";
 import { nodesWith, type Node } from "../core/cluster/cluster.ts";
 import { notObserved } from "../core/cluster/fact.ts";
 import { reveal, type MaybeSecret } from "../core/util/secret.ts";
@@ -180,19 +181,19 @@ function outageAt(simulated: SimulatedCluster, { name }: Node, id: string): Prob
 
 /** Replies to HTTP requests, from one web server or load-balanced, if the firewall of each hop allows them. */
 function pages(simulated: SimulatedCluster, from: Node, { url, times }: { url: string; times: number }) {
-  const { hostname, protocol } = new URL(url);
+  const { hostname, protocol, pathname } = new URL(url);
   if (hostname === "127.0.0.1") return [{ status: isRunning(simulated, from.name, "nginx") ? 200 : 0, body: "" }];
   const port = protocol === "https:" ? 443 : 80;
   const asked = nodeAt(simulated, hostname)?.node;
   const source = sourceFor(from, hostname, simulated.cluster.blueprint.network.vlan);
   const entered = asked?.name === from.name || probePort(simulated, source, hostname, port) === "open";
   if (asked === undefined || !entered) return Array.from({ length: times }, () => ({ status: 0, body: "" }));
-  if (asked.role === "web") return Array.from({ length: times }, () => pageOf(simulated, asked));
+  if (asked.role === "web") return Array.from({ length: times }, () => pageOf(simulated, asked, pathname));
   const webs = servedBy(simulated, asked).flatMap((address) => nodeAt(simulated, address)?.node ?? []);
   return Array.from({ length: times }, (_, at) => {
     const web = webs[at % webs.length];
     const open = web !== undefined && probePort(simulated, asked.privateIp ?? "", web.privateIp ?? "", 80) === "open";
-    return open ? pageOf(simulated, web) : { status: 502, body: "" };
+    return open ? pageOf(simulated, web, pathname) : { status: 502, body: "" };
   });
 }
 
@@ -202,8 +203,9 @@ function servedBy(simulated: SimulatedCluster, { name }: Node): readonly string[
   return conf === "" ? [] : activeUpstreams.parse(conf);
 }
 
-function pageOf(simulated: SimulatedCluster, web: Node) {
+function pageOf(simulated: SimulatedCluster, web: Node, path: string) {
   if (!isRunning(simulated, web.name, "nginx")) return { status: 0, body: "" };
+  if (path === livenessPath) return { status: 200, body: "ok\n" };
   if (!isRunning(simulated, web.name, systems[web.os].phpUnit)) return { status: 502, body: "" };
   const { db, nfs } = simulated.cluster.floating;
   const reached = (address: string, target: number) =>

@@ -1,3 +1,4 @@
+import { livenessPath } from "../../../src/cluster/desired/nginx.ts";
 import { type Condition, waitUntilTrue } from "../wait-until-true.ts";
 import { queryNode, type QueryTimeouts } from "../../../src/cluster/checks/collect/query-node.ts";
 import { requiredUnits } from "../../../src/cluster/desired/debian.ts";
@@ -37,6 +38,12 @@ const checkUnit = (node: Node, unit: string): HealthCheck =>
 const checkStatusPage = (node: Node): HealthCheck =>
   check("page", node, httpGet(`http://${node.privateIp}/?json`, 1, 5), (answers) => findMissing(answers)[0] ?? null);
 
+/** Asks for no page, so that a slow database or PHP is not blamed on a load balancer's change. */
+const checkForwarding = (node: Node): HealthCheck =>
+  check("page", node, httpGet(`http://${node.privateIp}${livenessPath}`, 1, 10), ([answer]) =>
+    answer?.status === 200 ? null : `It reaches no web server (status ${answer?.status ?? 0}).`,
+  );
+
 const checkQuorum = (node: Node): HealthCheck =>
   check("votes", node, quorumState, (quorum) => {
     if (quorum === null) return "Corosync does not answer.";
@@ -67,7 +74,7 @@ function listRoleChecks(cluster: Cluster, node: Node, running: readonly string[]
     case "lb":
       return [
         checkQuorum(node),
-        checkStatusPage(node),
+        checkForwarding(node),
         check("BGP", node, bgpSessionCount, (count) =>
           count > 0 ? null : "No BGP session with a route server opens.",
         ),

@@ -113,7 +113,7 @@ export const membershipStages: readonly Stage[] = [corosync, quorumDevice, pacem
 const managedServices: Readonly<Record<PairRole, readonly string[]>> = {
   lb: ["nginx.service"],
   db: ["mariadb.service"],
-  nfs: ["nfs-server.service", "nfsdcld.service"],
+  nfs: ["nfs-server.service", "nfs-mountd.service", "nfsdcld.service"],
 };
 
 const corosyncKey = "/etc/corosync/authkey";

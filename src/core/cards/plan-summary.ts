@@ -65,10 +65,10 @@ function describeDecisive(planned: PlannedChange): PlannedAction[] {
 }
 
 /** `restart`, `reload` or `stop`, if a change does that to a service that runs. */
-function findRestart({ operation, changes }: PlannedChange): string | undefined {
-  if (operation !== "systemd unit" && operation !== "corosync") return undefined;
-  if (changes.some(({ have, want }) => have === "running" && want === "stopped")) return "stop";
-  return changes.find(({ field }) => field === "configuration")?.want;
+function findRestart({ changes }: PlannedChange): string | undefined {
+  if (changes.some(({ field, have, want }) => field === "state" && have === "running" && want === "stopped"))
+    return "stop";
+  return changes.find(({ field, want }) => field === "configuration" && ["restart", "reload"].includes(want))?.want;
 }
 
 /** All of them by name, a line for each node and verb. */

@@ -1,7 +1,7 @@
 // @module-tag ci
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";
-import { builtStage, titles } from "../main/cluster-harness.ts";
+import { builtStage, openHarness, titles } from "../main/cluster-harness.ts";
 
 const harness = await builtStage();
 const read = () => harness.vault().backups.read("demo");
@@ -64,4 +64,17 @@ test("a destroy names the buckets that it keeps, also after backups were switche
   const { verdict } = (await harness.type("/cluster destroy demo")).result;
   expect(verdict).toContain("demo is deleted. No machine is left. Its backups are kept and still cost money.");
   expect(verdict).toContain("Billing ends only when you cancel Object Storage");
+});
+
+test("the first plan names the machines first, and its price has the object storage in it", async () => {
+  const fresh = await openHarness();
+  onTestFinished(() => fresh.remove());
+  const readPlan = async () => JSON.stringify((await fresh.type("/cluster build demo", ["no"])).asked[0]);
+  const readPrice = (plan: string) => Number(/"Cost","\$(\d+\.\d\d) a month/.exec(plan)?.[1]);
+  const without = await readPlan();
+  await fresh.close();
+  await fresh.reopen(withKey);
+  const plan = await readPlan();
+  expect(plan).toMatch(/"Creates 9 machines\..*Switches backups on/);
+  expect(readPrice(plan) - readPrice(without)).toBe(5);
 });

@@ -1,4 +1,6 @@
 // @module-tag ci
+import { systems } from "../../../src/cluster/desired/debian.ts";
+import { unitItem } from "../../../src/cluster/ops/systemd.ts";
 import { expect, test } from "vitest";
 import { bgpSessionCount } from "../../../src/cluster/ops/facts/bgp-sessions.ts";
 import { builtStage } from "../main/cluster-harness.ts";
@@ -37,4 +39,18 @@ test("a data centre whose route servers do not answer is tried on the standby al
   expect(listChanges(/frr\.service/)).toEqual(["lb2 frr.service", "lb2 frr.service"]);
   expect(listChanges(/^lb1/)).toEqual([]);
   expect(harness.script().failed).toEqual([]);
+});
+
+test("a load balancer's change is not taken back because PHP fails meanwhile", async () => {
+  await harness.close();
+  await harness.reopen((blueprint) => ({ ...blueprint, network: { ...blueprint.network, dataCentre: 7 } }));
+  harness.script().skipWaits = true;
+  harness.script().afterChange = async (_target, changed, changing) => {
+    if (!changed.includes("frr.service")) return;
+    const php = unitItem(systems.debian13.phpUnit, { running: false });
+    for (const web of ["web1", "web2"])
+      await (await harness.node(web)).apply([{ item: php, have: undefined, changes: [] }], changing);
+  };
+  await harness.type("/cluster build demo");
+  expect(listChanges(/^lb2 frr\.service/)).toHaveLength(1);
 });

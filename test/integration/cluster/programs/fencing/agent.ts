@@ -32,7 +32,8 @@ export interface Agent {
   /** Who answers on the VLAN each time the agent asks; the last time counts for all later ones. */
   giveReplies(...rounds: readonly (readonly string[])[]): void;
   /**
-   * Starts it as Pacemaker does: options on standard input. `api_url` is where the service finds the API.
+   * Starts it as Pacemaker does: options on standard input. `api_url` is where the service finds the API, and `pair`
+   * the one that it counts the node to.
    * @param peer the Linode that db2 may switch; the one of the option `plug` if left out
    * @param own the Linode of db2 itself
    */
@@ -99,15 +100,13 @@ export async function installAgent(): Promise<Agent> {
     access,
     giveToken: (token) => void write("token", `${token}\n`),
     giveReplies: (...rounds) => void write("rounds", rounds.map((addresses) => `${addresses.join(" ")}\n`).join("")),
-    run({ api_url, ...options }, peer = Number(options["plug"]), own) {
+    run({ api_url, pair = "prod-db", ...options }, peer = Number(options["plug"]), own) {
       const nodes =
-        peer === null
-          ? {}
-          : { "127.0.0.1": { name: "db2", pair: "prod-db", peer, peer_name: "db1", peer_label: "prod-db1" } };
+        peer === null ? {} : { "127.0.0.1": { name: "db2", pair, peer, peer_name: "db1", peer_label: "prod-db1" } };
       const other =
         own === undefined
           ? {}
-          : { "192.0.2.1": { name: "db1", pair: "prod-db", peer: own, peer_name: "db2", peer_label: "prod-db2" } };
+          : { "192.0.2.1": { name: "db1", pair, peer: own, peer_name: "db2", peer_label: "prod-db2" } };
       write("peers.json", JSON.stringify({ api_url, nodes: { ...nodes, ...other } }));
       const all = Object.entries({ ...access, nodename: "db1", ...options });
       return start([], all.map(([name, value]) => `${name}=${value}\n`).join(""));

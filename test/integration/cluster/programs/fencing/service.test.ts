@@ -2,6 +2,7 @@
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
+import { createServer as createHttpServer, type ServerResponse } from "node:http";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { promisify } from "node:util";
@@ -104,4 +105,29 @@ test("of two nodes that fence each other, the one that asked first stays on", as
   // Once it is back, it can fence like any other.
   await agent.run({ action: "on", plug: other, api_url: bench.url }, other, one);
   expect(await fence(one, other, 60)).toMatchObject({ code: 0 });
+});
+
+test("a pair that waits for Linode's answer keeps no other pair from fencing", async () => {
+  const [slow, late, other] = [9001, 9002, 9003];
+  const [held, ordered] = [Promise.withResolvers<ServerResponse>(), Promise.withResolvers<void>()];
+  let isSlow = false;
+  const api = createHttpServer(({ url = "" }, response) => {
+    if (isSlow && url.endsWith(`/${slow}`)) return held.resolve(response);
+    if (url.endsWith(`/${other}/shutdown`)) ordered.resolve();
+    response.end(JSON.stringify({ id: Number(url.split("/")[4]), status: "running" }));
+  });
+  await once(api.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => api.close().closeAllConnections());
+  const options = { action: "off", api_url: `http://127.0.0.1:${(api.address() as AddressInfo).port}` };
+  await agent.run({ ...options, plug: slow, power_timeout: 1 }, slow, late);
+  isSlow = true;
+  // The service asks Linode whether this node is still being shut down.
+  const waiting = agent.run({ ...options, plug: late, power_timeout: 8 }, late, slow);
+  const question = await held.promise;
+  const certificate_file = fileWith(agent.secrets.qdevice.nfs);
+  const fencing = agent.run({ ...options, plug: other, power_timeout: 1, pair: "prod-nfs", certificate_file });
+  await ordered.promise;
+  expect(question.closed).toBe(false);
+  question.end("{}");
+  await Promise.all([waiting, fencing]);
 });
