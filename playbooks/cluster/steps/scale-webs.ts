@@ -1,3 +1,6 @@
+import { observeValue, convergeNode } from "../../../src/cluster/checks/collect/query-node.ts";
+import { desiredItem } from "../../../src/core/cluster/operation.ts";
+import { unmountedContent } from "../../../src/cluster/ops/unmounted-content.ts";
 import { handOverMail } from "../../mail/steps/hand-over-mail.ts";
 import {
   createCluster,
@@ -47,7 +50,10 @@ export async function scaleWebs(run: Run, cluster: string, count: number): Promi
     const undrained = await drain(run, wide, named(set.alive));
     if (undrained.length > 0) return reportUndrained(set, undrained);
     // While they still reach the storage.
-    await run.parallel(named(set.alive), (web) => handOverMail(run, wide, web));
+    await run.parallel(named(set.alive), async (web) => {
+      await handOverMail(run, wide, web);
+      await unmountContent(run, wide, web);
+    });
     await updateOthers(run, target, set);
     const gone = named(set.gone).map(({ name }) => name);
     await remove(run, set, gone);
@@ -117,6 +123,17 @@ async function setUpWebs(run: Run, wide: Cluster, fresh: readonly Node[]): Promi
   await run.parallel(lanes, (lane) => lane);
   await mountContent(run, wide, fresh);
   await run.parallel(fresh, (node) => waitUntilServing(run, wide, node));
+}
+
+/** A server that cannot do this is deleted all the same: the storage forgets it after five minutes. */
+function unmountContent(run: Run, cluster: Cluster, web: Node): Promise<void> {
+  return run.step(nodeStep(web, "unmount", "Unmount the storage"), async (context) => {
+    const item = desiredItem(unmountedContent, { isMounted: false });
+    const done = await observeValue(context, () => convergeNode(context, cluster, web, item, 60_000));
+    return done.known
+      ? { sentence: "Unmounted.", changed: done.value.changed.length }
+      : { sentence: `Not unmounted: ${done.why}` };
+  });
 }
 
 /** One node after the other, so that a mistake in the rules hits only one node of a pair. */

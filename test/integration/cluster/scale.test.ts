@@ -105,6 +105,7 @@ it("removes two web servers: from the load balancers, without connections, from 
     "Use web1 and web2 on lb2",
     "Use web1 and web2 on lb1",
     "Drain connections on web4",
+    "Unmount the storage on web4",
     "Update Nagios on admin1",
     "Close unused access on db1",
     "Save the number of web servers",
