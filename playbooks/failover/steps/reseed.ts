@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { pipeNodes, readFact, uninterruptible } from "../../../src/cluster/checks/collect/query-node.ts";
-import { OpsError } from "../../../src/core/util/errors.ts";
+import { toFailure, OpsError } from "../../../src/core/util/errors.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import { nodeStep, type Run } from "../../../src/core/run/playbook.ts";
 import { pluralize } from "../../../src/core/util/format.ts";
@@ -14,7 +14,14 @@ import {
   AffectedTables,
 } from "../../../src/cluster/ops/facts/orphaned-transactions.ts";
 import { countTransactions, formatGtidRange, type GtidRange } from "../../../src/cluster/ops/gtid.ts";
-import { receiveCopy, seededData, sendCompleteCopy, sendCopy } from "../../../src/cluster/ops/database-copy.ts";
+import {
+  sendSample,
+  receiveSample,
+  receiveCopy,
+  seededData,
+  sendCompleteCopy,
+  sendCopy,
+} from "../../../src/cluster/ops/database-copy.ts";
 import type { Divergence, OrphanLocation } from "../../../src/cluster/checks/divergence.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { waitForCheck } from "../../steps/wait-until-true.ts";
@@ -76,6 +83,21 @@ export async function saveOrphans(
     return { sentence, value: { path, touched }, changed: 2 };
   });
   return { ...file, count, purged };
+}
+
+/** Has the active database send a small copy through the bot to itself, before a node that will need one loses its disks. */
+export function tryCopy(run: Run, { cluster, node, from }: ReturningNode): Promise<void> {
+  return run.step(
+    { name: `try copy for ${node.name}`, title: `Try a copy of ${from.name}`, node: from.name },
+    async (context) => {
+      await pipeNodes(context, cluster, [from, sendSample], [from, receiveSample], decodeMs).catch((error: unknown) => {
+        const failure = toFailure(error);
+        const message = `It cannot be copied, so ${node.name} keeps its disks: ${failure.message}`;
+        throw new OpsError({ ...failure, message, cause: error });
+      });
+      return { sentence: "A copy of its system tables arrived whole." };
+    },
+  );
 }
 
 /** Whether a version of MariaDB comes before another one: `10.11.19` before `11.8.9`. */

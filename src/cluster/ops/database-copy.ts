@@ -18,12 +18,24 @@ const seedFile = "nonet-seed";
 /** In a copy that needs no more work, and may come from an older version. */
 const completeFile = "nonet-complete";
 
-/** Prints a running server as a stream: a copy of one moment, for which writes stop for a moment at its end. */
-export const sendCopy: Script = sh`set -e
+const streamServer = (options: readonly string[]): Script => sh`set -e
 # It keeps notes there while it works.
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
-mariadb-backup --backup --stream=mbstream --target-dir="$dir"`;
+mariadb-backup --backup --stream=mbstream --target-dir="$dir" ${options}`;
+
+/** Prints a running server as a stream: a copy of one moment, for which writes stop for a moment at its end. */
+export const sendCopy: Script = streamServer([]);
+
+/** The same with the system tables only, to try the way of a copy. */
+export const sendSample: Script = streamServer(["--databases=mysql"]);
+
+/** Unpacks that, and deletes it again. */
+export const receiveSample: Script = sh`set -e
+dir=$(mktemp -d -p /var/tmp)
+trap 'rm -rf "$dir"' EXIT
+mbstream -x -C "$dir"
+[ -d "$dir/mysql" ] || { echo 'The copy has no system tables.' >&2; exit 1; }`;
 
 /**
  * Prints a running server as a compressed archive that newer versions of MariaDB can start, too: only its own version can

@@ -20,6 +20,7 @@ it("rebuilds the standby database, and copies the data of the active one", { tim
   expect(plan).toContain("Rebuilds db2 of demo and deletes everything on its disks");
   expect(plan).toContain("db1 has all data of db2, and the only copy until the rebuild is done.");
   expect(end.result).toMatchObject({ ok: true, verdict: "db2 was rebuilt and is back in service; all checks passed." });
+  expect(inOrder(end, ["Try a copy of db1", "Shut down db2"])).toEqual(["Try a copy of db1", "Shut down db2"]);
   const wanted = [
     "Stop MariaDB on db2",
     "Shut down db2",
