@@ -44,8 +44,15 @@ const dbWriterAgent = readNodeProgram("cluster/programs/pacemaker/db_writer.sh")
 
 const acceptLoss = readNodeProgram("cluster/programs/database/accept_loss.sh");
 
-/** MariaDB acknowledges waiting commits when it shuts down, so it is closed first, whoever stops it. */
-const closeBeforeStop = "[Service]\nExecStop=-+/usr/lib/ocf/resource.d/nonet/db_writer stop\n";
+/**
+ * MariaDB acknowledges waiting commits when it shuts down, so it is closed first, whoever stops it. A start that follows no orderly
+ * stop leaves a file for `resume_replication`.
+ */
+const serviceHooks = `[Service]
+ExecStartPre=-+/bin/sh -c 'cd /var/lib/mysql && { [ ! -e nonet-running ] || touch nonet-crashed; touch nonet-running; sync .; }'
+ExecStop=-+/usr/lib/ocf/resource.d/nonet/db_writer stop
+ExecStopPost=-+/bin/sh -c '[ "$$SERVICE_RESULT" != success ] || rm -f /var/lib/mysql/nonet-running'
+`;
 
 /**
  * Settings of one server: read-only until it becomes the active database, replicating by GTID with a domain of its own. After
@@ -116,7 +123,7 @@ export function dbStages(cluster: Cluster, node: Node, secrets: ClusterSecrets):
   const conf = "/etc/mysql/mariadb.conf.d/90-nonet.cnf";
   const guard = describeSyncGuard(cluster, node, { peer_account: peerFile, data: "/var/lib/mysql" }, [
     ...ocfAgentItems("db_writer", dbWriterAgent),
-    ...dropInItems("mariadb.service", closeBeforeStop),
+    ...dropInItems("mariadb.service", serviceHooks),
     resumeProgram,
     fileItem(`${toolsFolder}/accept_loss`, acceptLoss, { mode: "0700" }),
   ]);

@@ -93,6 +93,21 @@ describe.skipIf((await findLabObstacle()) !== null)("where a healthy copy exists
     expect(await writers.finish()).toMatchObject({ lost: 0 });
   });
 
+  it("rows that a crash took from a MyISAM table are found before the standby counts again", async () => {
+    const { harness } = lab;
+    const [active, standby] = [await harness.active("db"), await harness.standby("db")];
+    const sql = (node: string, text: string) => run(node, `/usr/lib/nonet/bin/mariadb -Ne '${text}'`);
+    await sql(active.name, "CREATE DATABASE old; CREATE TABLE old.t (a INT) ENGINE=MyISAM");
+    await untilTrueOn(standby.name, "[ -e /var/lib/mysql/old/t.MYD ] && sync");
+    await sql(active.name, "INSERT INTO old.t VALUES (1), (2), (3)");
+    await expect.poll(() => sql(standby.name, "SELECT COUNT(*) FROM old.t"), { timeout: 30_000 }).toBe("3\n");
+    const heal = await harness.inject("standby-db:power");
+    await heal();
+    const rejoin = async () => (await harness.answer(`/node rejoin demo ${standby.name}`)).verdict;
+    await expect.poll(rejoin, { timeout: 240_000 }).toMatch(/tables differ.*old\.t/);
+    await sql(active.name, "DROP DATABASE old");
+  });
+
   it("a password for MariaDB's root and a talkative shell disturb neither a failover nor a copy", async () => {
     const { harness } = lab;
     const [active, standby] = [await harness.active("db"), await harness.standby("db")];

@@ -1,4 +1,5 @@
 // @module-tag full
+import { testStorageFaults } from "./storage-faults.ts";
 import { spawn, type ChildProcess } from "node:child_process";
 import { on, once } from "node:events";
 import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
@@ -180,6 +181,8 @@ describe.skipIf(reason !== null)("npm run demo", () => {
     await expect.poll(countRestarts, { timeout: 60_000, interval: 1000 }).toBeGreaterThan(before);
     await untilConsistent();
   });
+
+  testStorageFaults(() => openHarness(join(folder, "nonet-demo"), env));
 
   it(
     "serves the content from the other storage node when the active one loses power",

@@ -1,12 +1,12 @@
 #!/bin/sh
 # Written by Nonet. Starts replication that was stopped by a restart or a failover, unless a person has to decide.
-# Usage: resume_replication PEER OPTION_FILE
+# Usage: resume_replication PEER OPTION_FILE [DATA_FOLDER]
 #
 # Exactly one of both servers accepts writes, and the other one has nothing that this one lacks: then nothing old can
 # arrive behind newer writes.
 set -u
 PATH=/usr/lib/nonet/bin:$PATH
-peer=$1 option_file=$2
+peer=$1 option_file=$2 data=${3:-/var/lib/mysql}
 
 own_sql() { mariadb --connect-timeout=3 --batch --skip-column-names "$@" 2>/dev/null; }
 peer_sql() { mariadb --defaults-file="$option_file" --connect-timeout=3 -h "$peer" --batch --skip-column-names "$@" 2>/dev/null; }
@@ -30,6 +30,15 @@ has_all() {
   }'
 }
 
+# A crash can take rows from tables other than InnoDB's, and leave the position as it is. /node rejoin compares them.
+may_lack_rows() {
+  [ -e "$data/nonet-crashed" ] || return 1
+  for file in "$data"/*/*.MYD "$data"/*/*.MAD "$data"/*/*.CSV "$data"/*/*.ARZ; do
+    case ${file#"$data"/} in mysql/* | sys/* | '*'* | */'#'*) ;; *) return 0 ;; esac
+  done
+  return 1
+}
+
 read_position() {
   IFS='|' read -r closed has received <<END
 $1
@@ -39,7 +48,11 @@ END
 status=$(mariadb --connect-timeout=3 -e 'SHOW SLAVE STATUS\G' 2>/dev/null)
 field() { echo "$status" | awk -v name="$1:" '$1 == name { print $2 }'; }
 
-case "$(field Slave_IO_Running) $(field Slave_SQL_Running)" in *No*) ;; *) exit 0 ;; esac
+case "$(field Slave_IO_Running) $(field Slave_SQL_Running)" in
+  *No*) ;;
+  'Yes Yes') [ ! -e "$data/nonet-crashed" ] || rm "$data/nonet-crashed"; exit 0 ;;
+  *) exit 0 ;;
+esac
 # Errors that lost connections leave behind; all others are for people.
 case "$(field Last_SQL_Errno) $(field Last_IO_Errno)" in "0 0" | "0 20"[01]?) ;; *) exit 0 ;; esac
 
@@ -52,7 +65,7 @@ read_position "$other"
 peer_closed=$closed peer_has=$has
 read_position "$own"
 case "$closed$peer_closed" in
-  10) has_all "$has" "$peer_has" || exit 0 ;;
+  10) has_all "$has" "$peer_has" && ! may_lack_rows || exit 0 ;;
   01)
     read_position "$later"
     # MariaDB sends only to a server whose last position it knows.

@@ -25,7 +25,7 @@ def create_guard(path: Path) -> Guard:
     name, address, folder = settings["name"], settings["peer_address"], Path(settings["folder"])
     probe = WriteProbe(Path(settings["data"]))
     is_disk = "disk" in settings
-    replica = Disk(settings["disk"], probe) if is_disk else Database(name, address, settings["peer_account"], folder, probe)
+    replica = Disk(settings["disk"], address, folder, probe) if is_disk else Database(name, address, settings["peer_account"], folder, probe)
     return Guard(name, settings["peer"], address, settings["reset_command"], folder, replica, Client(**settings["admin"]))
 
 

@@ -14,6 +14,8 @@ STALL_SECONDS = 4
 MEMBERSHIP_SECONDS = 3
 # Seconds for which its disk must have refused writes, or kept one waiting.
 FAILING_SECONDS, STUCK_SECONDS = 4, 15
+# A confirmation takes about a millisecond on a VLAN.
+SLOW_SECONDS = 0.2
 
 # Ten years. The agent db_writer sets the same.
 TIMEOUT_MS = 315_360_000_000
@@ -52,6 +54,8 @@ class Database(Replica):
         self.session = Session()
         self.probe = probe
         self.pace = Pace(peer_address)
+        # Groups of commits, each of which waits for one confirmation, and the seconds that they have waited.
+        self.waits = (0, 0.0)
         # By its last answer: a server whose disk is full may give no more.
         self.was_active = False
         self.state: dict[str, str] = {}
@@ -68,11 +72,20 @@ class Database(Replica):
         self.state = self.session.query(STATE)
         if self.state:
             self.was_active = self.is_active()
-            self.pace.note_waits(int(self.state.get("Binlog_group_commits", 0)), int(self.get_status("tx_wait_time") or 0) / 1e6)
+            self.note_waits()
         if self.waits_for_peer() != was_waiting:
             self.milestone = None
         if self.get_status("wait_sessions") in ("0", None) or self.get_status("yes_tx") != confirmed:
             self.progress_at = time.monotonic()
+
+    def note_waits(self) -> None:
+        """The server adds a wait to its total only when it ends."""
+        if not self.pace.start_sample():
+            return
+        count, seconds = self.waits
+        self.waits = (int(self.state.get("Binlog_group_commits", 0)), int(self.get_status("tx_wait_time") or 0) / 1e6)
+        if self.waits[0] > count:
+            self.pace.note_writes(are_slow=(self.waits[1] - seconds) / (self.waits[0] - count) >= SLOW_SECONDS)
 
     def is_active(self) -> bool:
         return self.state.get("read_only") == "0"

@@ -12,28 +12,12 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from .client import Client, Unavailable
-from .node import block_address, has_settled_quorum, read_membership, unblock_address, would_peer_take_over
+from .node import Flag, block_address, has_settled_quorum, read_membership, unblock_address, would_peer_take_over
 from .record import READING_REQUESTS, Record, Refused
 from .replica import Replica, try_role_lock
 
 # Seconds between two requests to boot the peer that this node waits for.
 BOOT_SECONDS = 300
-
-
-class Flag:
-    """Outlasts a restart of the guard, but not one of the machine."""
-
-    def __init__(self, path: Path) -> None:
-        self.path = path
-
-    def __bool__(self) -> bool:
-        return self.path.exists()
-
-    def set(self, value: bool) -> None:
-        if value:
-            self.path.touch()
-        else:
-            self.path.unlink(missing_ok=True)
 
 
 @dataclasses.dataclass
@@ -167,6 +151,10 @@ class Guard:
         self.reset(f"The disk of this node takes no writes, and {self.peer} can take over")
 
     def follow_record(self, record: Record) -> None:
+        if record.is_shutting_down(self.name) and not self.has_joined:
+            # A machine that boots misses the signal. If it joined now, it would lose its power as a member, and be fenced again.
+            self.reset("Linode is waiting for this node to shut down")
+            return
         if record.fenced == self.name:
             self.restart(record)
             return

@@ -3,7 +3,24 @@ import os
 import re
 import socket
 import subprocess
+from pathlib import Path
 from typing import Literal
+
+
+class Flag:
+    """Outlasts a restart of the guard, but not one of the machine."""
+
+    def __init__(self, path: Path) -> None:
+        self.path = path
+
+    def __bool__(self) -> bool:
+        return self.path.exists()
+
+    def set(self, value: bool) -> None:
+        if value:
+            self.path.touch()
+        else:
+            self.path.unlink(missing_ok=True)
 
 
 def read_output(*command: str, seconds: float = 5) -> str:
@@ -45,6 +62,12 @@ def block_address(address: str) -> None:
 
 def unblock_address(address: str) -> None:
     read_output("ip", "route", "delete", "unreachable", address)
+
+
+def set_port_blocked(address: str, port: int, is_blocked: bool) -> None:
+    """Ends the connections of one service with an address, in both directions."""
+    for side in ("dport", "sport"):
+        read_output("ip", "rule", "add" if is_blocked else "delete", *f"to {address} ipproto tcp {side} {port} prohibit".split())
 
 
 def notify_systemd(message: str) -> None:

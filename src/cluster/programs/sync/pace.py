@@ -1,39 +1,37 @@
-"""Decides when a standby slows writes down so much that the database is better off without it, and when it may return."""
-import contextlib
-import socket
+"""Decides when a standby slows writes down so much that its peer is better off without it, and when it may return."""
+import sys
 import time
 
-# A confirmation takes about a millisecond on a VLAN.
-SLOW_SECONDS = 0.2
-QUICK_SECONDS = 0.05
-# The server adds a wait to its total only when it ends.
+from .node import read_output
+
+# It waits 0.2 s for a reply; a packet takes less than a millisecond on a VLAN.
+ASK_ARP = "/usr/lib/nonet/ask_arp.py"
 SAMPLE_SECONDS = 2
 # How long every write must have been slow; a longer pause between two writes starts the count again.
 SLOW_FOR_SECONDS, MAX_PAUSE_SECONDS = 20, 10
 # How long the link must have been quick. It doubles with each drop, because the cause may be another one.
 FIRST_HOLD_SECONDS, MAX_HOLD_SECONDS = 10, 1800
-PORT = 3306
 
 
 class Pace:
     def __init__(self, peer_address: str) -> None:
         self.peer_address = peer_address
-        self.totals = (0, 0.0)
-        self.totals_at = self.slow_since = self.slow_at = 0.0
+        self.sampled_at = self.probed_at = self.slow_since = self.slow_at = 0.0
         self.is_dropped = False
         self.quick_since = self.dropped_at = -float("inf")
         self.hold_seconds = FIRST_HOLD_SECONDS
 
-    def note_waits(self, count: int, seconds: float) -> None:
-        """Takes the server's totals: groups of commits, each of which waits for one confirmation, and the time that they waited."""
+    def start_sample(self) -> bool:
+        """False while the last one is recent."""
         now = time.monotonic()
-        if now - self.totals_at < SAMPLE_SECONDS:
-            return
-        new_count, new_seconds = count - self.totals[0], seconds - self.totals[1]
-        self.totals, self.totals_at = (count, seconds), now
-        if new_count <= 0:
-            return
-        if new_seconds / new_count < SLOW_SECONDS or now - self.slow_at > MAX_PAUSE_SECONDS:
+        if now - self.sampled_at < SAMPLE_SECONDS:
+            return False
+        self.sampled_at = now
+        return True
+
+    def note_writes(self, are_slow: bool) -> None:
+        now = time.monotonic()
+        if not are_slow or now - self.slow_at > MAX_PAUSE_SECONDS:
             self.slow_since = now
         self.slow_at = now
 
@@ -47,18 +45,17 @@ class Pace:
         self.hold_seconds = min(2 * self.hold_seconds, MAX_HOLD_SECONDS) if is_repeated else FIRST_HOLD_SECONDS
         self.is_dropped = True
         self.dropped_at = self.quick_since = self.slow_since = now
-        print(f"Every commit has waited over {SLOW_SECONDS} s for the standby: going on without it until it is quick", flush=True)
+        print(f"The standby has slowed every write for {SLOW_FOR_SECONDS} s: going on without it until it is quick", flush=True)
 
     def may_return(self) -> bool:
-        if self.is_dropped and not self.is_link_quick():
-            self.quick_since = time.monotonic()
-        self.is_dropped = self.is_dropped and time.monotonic() - self.quick_since < self.hold_seconds
+        now = time.monotonic()
+        if self.is_dropped and now - self.probed_at >= SAMPLE_SECONDS:
+            self.probed_at = now
+            if not self.is_link_quick():
+                self.quick_since = now
+            self.is_dropped = now - self.quick_since < self.hold_seconds
         return not self.is_dropped
 
     def is_link_quick(self) -> bool:
-        with socket.socket() as connection, contextlib.suppress(OSError):
-            connection.settimeout(QUICK_SECONDS)
-            with contextlib.suppress(ConnectionRefusedError):
-                connection.connect((self.peer_address, PORT))
-            return True
-        return False
+        """ARP needs no open port, and disturbs no service."""
+        return ":" in read_output(sys.executable, "-BES", ASK_ARP, f"{self.peer_address}@eth1")

@@ -17,12 +17,14 @@ class WriteProbe:
         self.folder = folder
         self.begun_at: float | None = None
         self.failing_since: float | None = None
+        self.last_seconds = 0.0
         threading.Thread(target=self.repeat, daemon=True).start()
 
     def repeat(self) -> NoReturn:
         while True:
             self.begun_at = time.monotonic()
             self.failing_since = None if self.write() else self.failing_since or self.begun_at
+            self.last_seconds = self.count_stalled_seconds()
             self.begun_at = None
             time.sleep(INTERVAL_SECONDS)
 
@@ -38,6 +40,9 @@ class WriteProbe:
 
     def count_stalled_seconds(self) -> float:
         return count_seconds_since(self.begun_at)
+
+    def read_latency(self) -> float:
+        return max(self.last_seconds, self.count_stalled_seconds())
 
     def count_failing_seconds(self) -> float:
         return count_seconds_since(self.failing_since)

@@ -2,7 +2,7 @@
 import secrets
 import time
 from dataclasses import dataclass, field
-from typing import Literal, TypedDict
+from typing import Literal, NotRequired, TypedDict
 
 # Those that leave the record as it is. Nodes send them every few seconds.
 READING_REQUESTS = ("read", "ready")
@@ -20,6 +20,8 @@ class Order(TypedDict):
     step: Literal["shutdown", "boot"]
     # Linode may have accepted a shutdown, and may carry it out at any time.
     sent: bool
+    # Linode has begun the shutdown, and cuts the power if the machine does not react.
+    underway: NotRequired[bool]
 
 
 class Loss(TypedDict):
@@ -50,6 +52,9 @@ class Record:
     def is_being_fenced(self, node: str) -> bool:
         awaits_shutdown = self.order is not None and self.order["node"] == node and self.order["step"] == "shutdown"
         return self.fenced == node or awaits_shutdown
+
+    def is_shutting_down(self, node: str) -> bool:
+        return self.order is not None and self.order["node"] == node and self.order.get("underway", False)
 
     def claim(self, node: str, peer: str) -> None:
         """Lets a node go on without its peer. First come, first served."""

@@ -121,6 +121,7 @@ def advance_order(record: Record, status: str) -> str | None:
     order = record.order
     if order is None:
         return None
+    order["underway"] = status == "shutting_down" and order["step"] == "shutdown"
     if status in ("replaced", "rebuilding", "provisioning"):
         record.fenced = record.order = None
     elif status == "offline":

@@ -165,6 +165,17 @@ test("while a shutdown waits at Linode, its node can neither serve nor fence, ev
   expect(guards.readRecord().order).toMatchObject({ node: "nfs1", step: "shutdown", sent: true });
 });
 
+test("a node that boots while Linode shuts it down powers off before it joins, so that it is not fenced again and again", async () => {
+  const linode = JSON.stringify({ id: linodes[0], label: "prod-nfs1", status: "shutting_down" });
+  bench.trouble = () => ({ status: 200, body: linode });
+  isolatePrimary();
+  expect((await fencePeer(2)).code).toBe(0);
+  await guards.powerOff(1);
+  await eventually(() => expect(guards.readRecord().order).toMatchObject({ underway: true }));
+  restartPrimary();
+  await eventually(() => expect(guards.readCalls(1)).toContain("reset"));
+});
+
 test("a node whose shutdown Linode has accepted does not become the only good copy", async () => {
   bench.trouble = (method) => (method === "POST" ? { status: 200, body: "{}" } : null);
   await guards.run(2, `./fence_linode -o off -n ${linodes[0]} --power-timeout 2`);
@@ -209,14 +220,24 @@ test("a loss is not accepted onto a disk that is half copied", async () => {
   expect(guards.listAhead()).toEqual([]);
 });
 
-test("a primary whose file system is frozen makes way, but only for a peer that is not the cause, and would have quorum", async () => {
+test("a standby that keeps every write waiting is dropped, on record, and returns by itself", async () => {
   setDisk(1, "Primary/Secondary", "UpToDate/UpToDate", 4);
+  const thaw = guards.breakDisk(1, "frozen");
+  await eventually(() => expect(guards.readCalls(1)).toMatch(/ip rule add to 127\.0\.1\.2 .* dport 7788 prohibit/));
+  expect(guards.listAhead()).toEqual(["nfs1"]);
+  thaw();
+  disconnectDisks();
+  await eventually(() => expect(guards.readCalls(1)).toContain("ip rule delete"));
+  connectDisks();
+  await guards.untilInSync();
+  expect(guards.readCalls(1)).not.toContain("reset");
+});
+
+test("a primary whose file system is frozen makes way, but only for a peer that would have quorum", async () => {
+  guards.setMembership(1, "both", "A,NV,NMW");
   guards.breakDisk(1, "frozen");
   await guards.untilLooked(1, 3);
-  guards.setMembership(1, "both", "A,NV,NMW");
-  connectDisks();
-  await guards.untilLooked(1, 3);
-  expect(guards.readCalls(1)).not.toContain("reset");
+  expect(guards.readCalls(1)).toBe("");
   guards.setMembership(1, "both");
   await eventually(() => expect(guards.readCalls(1)).toContain("reset"));
 });

@@ -1,4 +1,6 @@
 // @module-tag ci
+import { tableChecksums } from "../../../../../src/cluster/ops/facts/checksums.ts";
+import { existsSync, writeFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Index } from "../../../../../harness/mariadb-pair.ts";
@@ -36,6 +38,20 @@ describe.runIf(here)("two databases, of which one is healthy", { timeout: 120_00
     pair.query(1, "CREATE TABLE site.old (a INT) ENGINE=MyISAM PARTITION BY HASH (a) PARTITIONS 2");
     pair.query(1, "CREATE TABLE site.notes (a INT) ENGINE=Aria");
     expect(pair.read(1, unprotectedTables)).toEqual(["site.old", "site.notes"]);
+  });
+
+  test("a standby with such tables waits for their comparison after a crash", async () => {
+    const crashed = `${pair.query(2, "SELECT @@datadir")}nonet-crashed`;
+    await eventually(() => expect(pair.query(2, "SELECT COUNT(*) FROM site.notes")).toBe("0"));
+    pair.query(2, "STOP SLAVE");
+    writeFileSync(crashed, "");
+    pair.resume(2);
+    expect(pair.readThreads(2)).toBe("No No");
+    expect(Object.keys(pair.read(2, tableChecksums("other")))).toEqual(["site.notes", "site.old"]);
+    pair.query(2, "START SLAVE");
+    await pair.untilBothReplicate();
+    pair.resume(2);
+    expect(existsSync(crashed)).toBe(false);
   });
 
   test("a full disk hands over only to a peer that has room", { tags: "full" }, async () => {

@@ -18,6 +18,7 @@ export async function startGuardedPair() {
   const replica = { peer_account: pair.peerAccess };
   const guards = await startGuards({ role: "db", replica, environment: pair.environment });
   const pidFiles = new Map(([1, 2] as const).map((index) => [index, query(index, "SELECT @@pid_file")]));
+  const dataFolders = new Map(([1, 2] as const).map((index) => [index, query(index, "SELECT @@datadir").slice(0, -1)]));
   for (const [index, file] of pidFiles) guards.write(index, "bin/systemctl", `#!/bin/sh\nkill -KILL $(cat ${file})\n`);
   for (const index of [1, 2] as const) {
     for (const source of eventKeeperPrograms)
@@ -28,7 +29,10 @@ export async function startGuardedPair() {
 
   /** Starts replication again, as the timer on a node does. */
   const resume = (index: Index) =>
-    pair.on(index, `${guards.path(index, "resume_replication")} ${pair.address(3 - index)} ${pair.peerAccess}`);
+    pair.on(
+      index,
+      `${guards.path(index, "resume_replication")} ${pair.address(3 - index)} ${pair.peerAccess} ${dataFolders.get(index)}`,
+    );
 
   /** What the threads of a server do that receive and apply. */
   function readThreads(index: Index): string {

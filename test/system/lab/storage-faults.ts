@@ -1,0 +1,53 @@
+import { expect, it, onTestFinished } from "vitest";
+import type { Harness } from "../../../harness/lab/cluster.ts";
+import { recover } from "../../../harness/lab/faults/recover.ts";
+import { onNode } from "../../../harness/lab/on-nodes.ts";
+import { waitUntil } from "../../../harness/lab/open-lab.ts";
+import { shareProcessor } from "../../../harness/lab/stage.ts";
+import { startWriters } from "../../../harness/lab/writers.ts";
+
+/** Tests that need real storage nodes. They share the nine machines of another file, whose build takes minutes. */
+export function testStorageFaults(open: () => Promise<Harness>): void {
+  async function openStorage() {
+    const harness = await open();
+    onTestFinished(await shareProcessor(harness));
+    expect(await recover(harness)).toMatchObject({ status: "consistent" });
+    const [active, standby] = [await harness.active("nfs"), await harness.standby("nfs")];
+    const run = (node: string, script: string) => onNode(harness.stateDir, node, ["sh", "-ec", script]);
+    return { harness, active, standby, run };
+  }
+
+  it("keeps the export when somebody runs exportfs -ra", async () => {
+    const { active, run } = await openStorage();
+    expect(await run(active.name, "exportfs -ra; cat /var/lib/nfs/etab")).toContain("/srv/nfs/www");
+  });
+
+  it("drops a slow storage standby, on record, and takes it back when it is quick", async () => {
+    const { harness, active, run } = await openStorage();
+    const writers = await startWriters(harness, { rowsPerSecond: 1 });
+    const heal = await harness.inject("standby-nfs:slow:400ms");
+    onTestFinished(heal);
+    const isAhead = async () =>
+      (await run("admin1", "cat /var/lib/nonet-fencing/demo-nfs.json")).includes(`"ahead": {"${active.name}"`);
+    const isAlone = async () => (await run(active.name, "cat /proc/drbd")).includes("ro:Primary/Unknown");
+    expect(await waitUntil(120, async () => (await isAhead()) && (await isAlone()))).not.toBeNull();
+    expect(await writers.waitForWrites(60)).toBe(true);
+    await heal();
+    expect(await waitUntil(180, async () => !(await isAhead()))).not.toBeNull();
+    expect(await harness.active("nfs")).toEqual(active);
+    expect(await writers.count()).toMatchObject({ lost: { rows: 0, files: 0 } });
+    await writers.stop();
+  });
+
+  it("hands the storage over when its file system is frozen, and loses no file", async () => {
+    const { harness, active, run } = await openStorage();
+    const writers = await startWriters(harness, { rowsPerSecond: 1 });
+    await harness.inject("active-nfs:freeze-disk");
+    await harness.takenOver("nfs", active);
+    expect(await writers.waitForWrites(120)).toBe(true);
+    expect(await writers.count()).toMatchObject({ lost: { rows: 0, files: 0 } });
+    await writers.stop();
+    expect(await recover(harness)).toMatchObject({ status: "consistent" });
+    expect(await run("admin1", "cat /var/lib/nonet-fencing/demo-nfs.json")).toContain('"order": null');
+  });
+}
