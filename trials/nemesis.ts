@@ -1,4 +1,4 @@
-import { findNeedlessOutage } from "../harness/lab/faults/availability.ts";
+import { findNeedlessOutages } from "../harness/lab/faults/availability.ts";
 import { randomInt } from "node:crypto";
 import { parseArgs } from "node:util";
 import { z } from "zod";
@@ -76,10 +76,9 @@ async function playCommand(stage: Stage, command: string) {
 async function playFaults(stage: Stage, faults: readonly Fault[]) {
   const outages: string[] = [];
   const afterStep = async (lasting: readonly Fault[]) => {
-    const outage = await findNeedlessOutage(stage, lasting);
-    if (outage === null) return;
-    report(outage);
-    outages.push(outage);
+    const found = await findNeedlessOutages(stage, lasting);
+    found.forEach((outage) => report(outage));
+    outages.push(...found);
   };
   const isOpenEnded = faults.some(({ until }) => until === undefined);
   const result = await playRound(stage, { faults, hold: isOpenEnded ? hold : 0, afterStep });

@@ -50,6 +50,7 @@ export async function startWriters(
 ) {
   const run = (script: string, input = "") => onNode(stateDir, node, ["sh", "-c", script], input);
   const command = `/usr/bin/python3 -I ${folder}/writers.py ${folder} ${statusSettings} ${contentPath} ${rowsPerSecond} ${filesPerSecond}`;
+  const written: readonly ("rows" | "files")[] = filesPerSecond === 0 ? ["rows"] : ["rows", "files"];
   const unitFile = `/etc/systemd/system/${unit}.service`;
 
   async function readReport(name: string): Promise<unknown> {
@@ -79,13 +80,13 @@ rm -rf ${folder} ${unitFile}`);
   }
 
   /** Whether writes that are begun from now on are acknowledged within so many seconds. */
-  async function waitForWrites(seconds: number, signal?: AbortSignal): Promise<boolean> {
+  async function waitForWrites(seconds: number, signal?: AbortSignal, kinds = written): Promise<boolean> {
     const until = performance.now() + seconds * 1000;
     const { now } = await readProgress();
     while (performance.now() < until) {
       await setTimeout(1000, undefined, { signal });
-      const { rows, files } = await readProgress();
-      if (rows.lastBegun > now && (files.lastBegun > now || filesPerSecond === 0)) return true;
+      const progress = await readProgress();
+      if (kinds.every((kind) => progress[kind].lastBegun > now)) return true;
     }
     return false;
   }

@@ -52,10 +52,9 @@ function drawAround(key: string, kind: Kind): Fault[] {
 
 /** The one or two faults of a round, which count from 1, and when each ends. They depend on nothing but the arguments. */
 export const drawRound = (seed: number, round: number): Fault[] =>
-  drawFaults(seed, round).map((fault, index) => ({
-    ...fault,
-    until: fault.at + pick(`${seed} ${round} end ${index}`, [20, 40]),
-  }));
+  drawFaults(seed, round).map((fault, index) =>
+    fault.kind === "lost" ? fault : { ...fault, until: fault.at + pick(`${seed} ${round} end ${index}`, [20, 40]) },
+  );
 
 /** The number of rounds after which each kind has led one. */
 export const roundsPerPass = deck.length;

@@ -52,6 +52,7 @@ it.each([
   [false, "db1:host-down", "db1"],
   [false, "db2:host-down,admin1:stop-qnetd", "db1"],
   [true, "admin1:host-down", ""],
+  [true, "db2:lock-tables,db1:power", "db2"],
   [true, "db1:cut-peer,db2:cut-admin", "db1"],
   [false, "db1:cut-peer,db1:cut-admin", "db1"],
 ])("the databases must serve: %s, beside %s, if %s has every write", (isDue, faults, complete) => {

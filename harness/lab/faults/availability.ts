@@ -1,3 +1,4 @@
+import { livenessPath } from "../../../src/cluster/desired/nginx.ts";
 import { syncState, type SyncState } from "../../../src/cluster/ops/facts/sync-state.ts";
 import { pairRoles, type PairRole } from "../../../src/core/cluster/cluster.ts";
 import { onNode } from "../on-nodes.ts";
@@ -7,10 +8,10 @@ import { formatFault, type Fault, type Kind } from "./fault.ts";
 import type { Stage } from "./round.ts";
 
 /** Faults that leave their node able to serve. */
-const ofLinks: readonly Kind[] = ["cut-peer", "cut-admin", "cut-replication"];
+const harmless: readonly Kind[] = ["cut-peer", "cut-admin", "cut-replication", "lock-tables"];
 
 /** Seconds within which a pair serves again; storage also has the time of a planned move. */
-const limitSeconds = { real: 60, small: 30 };
+const limitSeconds = { db: 30, lb: 30, nfs: 50 };
 
 /**
  * Whether a pair must serve beside these faults: a node without one has every write, and reaches its peer or admin1.
@@ -19,11 +20,9 @@ const limitSeconds = { real: 60, small: 30 };
 export function mustServe(role: PairRole, faults: readonly Fault[], hasAllWrites: (node: string) => boolean): boolean {
   const nodes = [`${role}1`, `${role}2`];
   const kindsOn = (node: string) => faults.flatMap(({ target, kind }) => (target === node ? kind : []));
-  const isAble = (node: string) => kindsOn(node).every((kind) => ofLinks.includes(kind));
+  const isAble = (node: string) => kindsOn(node).every((kind) => harmless.includes(kind));
   const reachesAdmin = (node: string) => kindsOn("admin1").length === 0 && !kindsOn(node).includes("cut-admin");
-  const areConnected = nodes.flatMap(kindsOn).every((kind) => kind === "cut-admin");
-  // A lock on the active database is its user's own doing, and no reason to take over.
-  if (nodes.flatMap(kindsOn).includes("lock-tables")) return false;
+  const areConnected = nodes.flatMap(kindsOn).every((kind) => kind === "cut-admin" || kind === "lock-tables");
   return areConnected || nodes.some((node) => isAble(node) && reachesAdmin(node) && hasAllWrites(node));
 }
 
@@ -34,30 +33,40 @@ function hasAllWrites(state: SyncState | undefined, node: string): boolean {
   return ahead.length === 0 ? state.complete : ahead.join() === node;
 }
 
-async function listDuePairs({ harness }: Stage, faults: readonly Fault[]): Promise<PairRole[]> {
+/** A lock on the active database is its user's own doing, and no reason to take over. */
+async function isWriterLocked({ harness }: Stage, faults: readonly Fault[]): Promise<boolean> {
+  const locked = faults.filter(({ kind }) => kind === "lock-tables");
+  const script = "systemctl is-active --quiet lab-lock && mariadb -Ne 'SELECT @@read_only + 0'";
+  const answers = locked.map(({ target }) => onNode(harness.stateDir, target, ["sh", "-c", script]).catch(() => ""));
+  return (await Promise.all(answers)).includes("0\n");
+}
+
+async function isDue(stage: Stage, role: PairRole, faults: readonly Fault[]): Promise<boolean> {
+  const { harness } = stage;
   const states = new Map<string, SyncState>();
-  for (const node of [...harness.names("db"), ...harness.names("nfs")]) {
-    if (faults.some(({ target, kind }) => target === node && !ofLinks.includes(kind))) continue;
+  for (const node of role === "lb" ? [] : harness.names(role)) {
+    if (faults.some(({ target, kind }) => target === node && !harmless.includes(kind))) continue;
     const output = await onNode(harness.stateDir, node, ["sh", "-c", syncState.script]).catch(() => "stopped");
     states.set(node, syncState.parse(output));
   }
-  return pairRoles.filter((role) => mustServe(role, faults, (node) => hasAllWrites(states.get(node), node)));
+  if (!mustServe(role, faults, (node) => hasAllWrites(states.get(node), node))) return false;
+  return role !== "db" || !(await isWriterLocked(stage, faults));
 }
 
-/** Waits until all serves that must. Returns what did not in time; `null` if nothing. */
-export async function findNeedlessOutage(stage: Stage, faults: readonly Fault[]): Promise<string | null> {
-  const { harness, writers, signal } = stage;
-  const seconds = limitSeconds[harness.lab.isSmall ? "small" : "real"];
-  const isDue = async (...roles: PairRole[]) => {
-    const due = await listDuePairs(stage, faults);
-    return roles.every((role) => due.includes(role));
-  };
-  const beside = `beside ${faults.map(formatFault).join() || "no fault"}`;
-  // The record may have changed meanwhile, so that the node which is left must not serve after all.
-  if ((await isDue("db", "nfs")) && !(await writers.waitForWrites(seconds, signal)) && (await isDue("db", "nfs")))
-    return `no writes for ${seconds} s ${beside}`;
-  const isServed = async () => (await findPageFailure(`http://${harness.address}/`)) === null;
-  if ((await isDue(...pairRoles)) && (await waitUntil(seconds, isServed)) === null && (await isDue(...pairRoles)))
-    return `no page for ${seconds} s ${beside}`;
-  return null;
+async function waitForService({ harness, writers, signal }: Stage, role: PairRole): Promise<boolean> {
+  if (role !== "lb") return writers.waitForWrites(limitSeconds[role], signal, [role === "db" ? "rows" : "files"]);
+  const isServed = async () => (await findPageFailure(`http://${harness.address}${livenessPath}`)) === null;
+  return (await waitUntil(limitSeconds.lb, isServed)) !== null;
+}
+
+/** Waits until each pair serves that must. Says which did not in time. */
+export async function findNeedlessOutages(stage: Stage, faults: readonly Fault[]): Promise<string[]> {
+  const beside = faults.map(formatFault).join() || "no fault";
+  const outages = pairRoles.map(async (role) => {
+    // The record may have changed meanwhile, so that the node which is left must not serve after all.
+    const isNeedless =
+      (await isDue(stage, role, faults)) && !(await waitForService(stage, role)) && (await isDue(stage, role, faults));
+    return isNeedless ? [`${role} did not serve for ${limitSeconds[role]} s beside ${beside}`] : [];
+  });
+  return (await Promise.all(outages)).flat();
 }

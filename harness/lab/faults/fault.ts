@@ -17,7 +17,7 @@ export const kindsOf = {
   db: [...ofData, "pause-mariadb", "stop-mariadb", "lock-tables"],
   nfs: [...ofData, "freeze-disk"],
   lb: ofPairs,
-  admin: [...ofMachines, "pause-qnetd", "pause-fencing", "stop-qnetd", "stop-fencing"],
+  admin: [...ofMachines, "pause-qnetd", "pause-fencing", "stop-qnetd", "stop-fencing", "lost"],
   api: ["slow", "down"],
 } as const;
 

@@ -77,6 +77,11 @@ const commandFaults: Partial<Record<Kind, readonly [begin: string, end: string]>
     "systemd-run --quiet --collect --unit lab-lock mariadb -e 'FLUSH TABLES WITH READ LOCK; DO SLEEP(3600)'",
     "systemctl stop lab-lock || true",
   ],
+  // Only /node replace ends it.
+  lost: [
+    "iptables -I INPUT -j DROP; ip6tables -I INPUT -j DROP; systemctl stop nonet-fencing; rm -f /var/lib/nonet-fencing/*",
+    "true",
+  ],
   "freeze-disk": ["! mountpoint -q /srv/nfs || fsfreeze --freeze /srv/nfs", "fsfreeze --unfreeze /srv/nfs || true"],
 };
 

@@ -1,6 +1,7 @@
+import { onNode } from "../on-nodes.ts";
 import { setTimeout } from "node:timers/promises";
 import type { Harness } from "../cluster.ts";
-import { report } from "../open-lab.ts";
+import { waitUntil, report } from "../open-lab.ts";
 import { injectFault, type Undo } from "./inject.ts";
 import { formatFault, type Fault } from "./fault.ts";
 import { recover, waitUntilInSync } from "./recover.ts";
@@ -83,6 +84,15 @@ async function playFaults({ harness, signal }: Stage, { faults, afterStep }: Rou
   return skipped;
 }
 
+/** It is refused while a pair still lives on the old one's vote, or a node is on its way back. */
+async function replaceAdmin({ harness, signal }: Stage): Promise<void> {
+  await waitUntil(300, async () => {
+    const { ok, verdict } = await harness.answer("/node replace demo admin1", signal);
+    report(verdict);
+    return ok || (await onNode(harness.stateDir, "admin1", ["iptables", "-S", "INPUT", "1"])) !== "-A INPUT -j DROP\n";
+  });
+}
+
 /** Breaks the cluster, heals the faults, follows the cards, and looks for every acknowledged write. */
 export async function playRound(stage: Stage, round: Round) {
   const { faults, hold, settleSeconds = 0, recoverSeconds = 480 } = round;
@@ -100,6 +110,7 @@ export async function playRound(stage: Stage, round: Round) {
   };
   const broken = await breakCluster();
   report("faults are healed");
+  if (faults.some(({ kind }) => kind === "lost")) await replaceAdmin(stage);
   if (settleSeconds > 0) await waitUntilInSync(harness, settleSeconds);
   const [recovery] = await Promise.all([recover(harness, signal, recoverSeconds), keepHealing(undos, recoverSeconds)]);
   const isHealthy = recovery.status === "consistent" && undos.length === 0;
