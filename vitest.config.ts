@@ -11,7 +11,7 @@ Object.assign(process.env, compileCache);
  * Many tests wait for servers, so more of them run at once than there are cores. Those of `npm test` wait less, and each worker has
  * to load all modules.
  */
-const sideBySide = { maxWorkers: process.argv.includes("quick") ? 3 : 5, sequence: { groupOrder: 1 } };
+const sideBySide = { maxWorkers: process.argv.includes("quick") ? 3 : 5, sequence: { groupOrder: 2 } };
 
 const withServers = {
   ...sideBySide,
@@ -67,7 +67,7 @@ const chaos = {
   },
 };
 
-/** Runs last and alone, because Pacemaker's time limits are real. */
+/** Runs alone, because Pacemaker's time limits are real, and first, because its failures take longest to find. */
 const lab = {
   test: {
     name: "lab",
@@ -77,7 +77,7 @@ const lab = {
     fileParallelism: false,
     testTimeout: 1_200_000,
     hookTimeout: 1_200_000,
-    sequence: { groupOrder: 2 },
+    sequence: { groupOrder: 1 },
   },
 };
 

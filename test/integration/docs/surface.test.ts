@@ -1,3 +1,4 @@
+// @module-tag ci
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeAll, expect, test, vi } from "vitest";

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { beforeEach, describe, expect, it } from "vitest";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { DatabaseState } from "../../../src/cluster/ops/facts/database.ts";

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { expect, it } from "vitest";
 import { movableResources } from "../../../src/cluster/checks/movable-resources.ts";
 import { bootId } from "../../../src/cluster/ops/reboot.ts";

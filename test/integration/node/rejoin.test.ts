@@ -1,3 +1,4 @@
+// @module-tag ci
 import { beforeEach, describe, expect, it } from "vitest";
 import type { DatabaseState } from "../../../src/cluster/ops/facts/database.ts";
 import type { DiskUse, DrbdState } from "../../../src/cluster/ops/facts/drbd.ts";

@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { applyRetention } from "../../../../src/features/backups/retention.ts";
 import { storedSnapshots } from "../../../../src/features/backups/ops/backup-cleaning.ts";

@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
