@@ -3,6 +3,9 @@ import { desiredItem, type DesiredItem } from "../../core/cluster/operation.ts";
 import { runScript, sh } from "../../core/cluster/shell.ts";
 import { lineOperation } from "./operation-helpers.ts";
 
+/** Asking takes 30 ms, so each run of Corosync is asked once. */
+const checkedStamp = "/run/nonet/majority-quorum";
+
 /**
  * Whether the Corosync that runs has `wait_for_all`, as earlier versions set it up. It reads that option only when it starts, and
  * takes Pacemaker and the quorum device through its restart.
@@ -12,7 +15,13 @@ export const corosyncQuorum = lineOperation({
   isConfiguration: true,
   state: z.strictObject({ waitsForAll: z.boolean(), services: z.array(z.string()) }),
   key: ({ services }) => ["corosync.service", "pacemaker.service", ...services].join(", "),
-  read: () => sh`corosync-quorumtool -s 2>/dev/null | grep -c '^Flags:.* WaitForAll' || true`,
+  read: () => sh`if [ ${checkedStamp} -nt /run/corosync.pid ]; then echo 0; else
+  case $(corosync-quorumtool -s 2>/dev/null) in
+    *WaitForAll*) echo 1 ;;
+    *Flags:*) echo 0; touch ${checkedStamp} 2>/dev/null || true ;;
+    *) echo 0 ;;
+  esac
+fi`,
   parse: (want, line) => ({ ...want, waitsForAll: line === "1" }),
   diff: (have) =>
     have?.waitsForAll === false ? [] : [{ field: "configuration", have: "waits for all votes", want: "restart" }],

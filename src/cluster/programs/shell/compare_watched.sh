@@ -23,11 +23,11 @@ note_watched() {
 }
 
 # Prints the id of each unit whose files were touched, but not changed. WATCHES has a line for each unit: the number of its block
-# in SHOWN, its name, an id, and its paths, separated by tabs.
+# in SHOWN, its name, an id, and its paths, separated by tabs. Every Debian has mawk, which starts in half the time of gawk.
 # list_unchanged FOLDER SHOWN TIMES WATCHES
 list_unchanged() {
   folder=$1
-  printf '%s\n@times\n%s\n@watches\n%s\n' "$2" "$3" "$4" | awk -v folder="$folder" '
+  printf '%s\n@times\n%s\n@watches\n%s\n' "$2" "$3" "$4" | LC_ALL=C mawk -v folder="$folder" '
     /^@/ { part = $0; FS = part == "@times" ? " " : "\t"; next }
     part == "" && $0 == "" { block++ }
     part == "" && /^ActiveState=(active|reloading)/ { runs[block + 0] = 1 }
