@@ -38,7 +38,7 @@ export const pathReader: StateReader<Question, PathState | undefined> = {
     const summed = questions.filter(({ sum }) => sum !== null);
     const shown = summed.filter(({ shown }) => shown).flatMap(({ sum, path }) => [sum ?? "", path]);
     return joinScripts([
-      sh`stat -c 'stat %f %U %G %s %n' -- ${questions.map(({ path }) => path)} 2>/dev/null || true`,
+      sh`LC_ALL=C stat -c 'stat %f %U %G %s %n' -- ${questions.map(({ path }) => path)} 2>/dev/null || true`,
       ...(summed.length === 0
         ? []
         : [

@@ -84,13 +84,13 @@ const distinct = (names: readonly string[]): string[] => [...new Set(names)];
 
 /** One block per unit in the order asked for, with an empty line between two. */
 const properties = (names: readonly string[]): Script =>
-  sh`shown=$(systemctl show --timestamp=unix -p LoadState -p ActiveState -p UnitFileState -p InactiveExitTimestamp -p NeedDaemonReload -p DropInPaths -- ${names}); printf '%s\n' "$shown"`;
+  sh`shown=$(LC_ALL=C systemctl show --timestamp=unix -p LoadState -p ActiveState -p UnitFileState -p InactiveExitTimestamp -p NeedDaemonReload -p DropInPaths -- ${names}); printf '%s\n' "$shown"`;
 
 /** When paths, and all that lies in those that are folders, last changed, and when the stamps were written. */
 const times = (paths: readonly string[]): Script => sh`echo @times
 set -- ${paths}
 for path do set -- "$@" "$path"/*; done
-times=$(stat -c '%.9Z %.9Y %n' -- "$@" ${folder}/*.stamp 2>/dev/null || true); printf '%s\n' "$times"`;
+times=$(LC_ALL=C exec stat -c '%.9Z %.9Y %n' -- "$@" ${folder}/*.stamp 2>/dev/null); printf '%s\n' "$times"`;
 
 const links: Script = sh`printf '%s\n' @links /etc/systemd/system/*.wants/* /etc/systemd/system/*.requires/* /etc/systemd/system/*.d/*.conf`;
 

@@ -9,7 +9,7 @@ print_checksums() {
   nl='
 '
   sums=
-  if [ $# -gt 0 ]; then sums=$nl$(sha256sum -- "$@")$nl; fi
+  if [ $# -gt 0 ]; then sums=$nl$(LC_ALL=C sha256sum -- "$@")$nl; fi
   echo "$sums"
 }
 
