@@ -1,3 +1,4 @@
+import { unmountedContent } from "../../src/cluster/ops/unmounted-content.ts";
 import { corosyncQuorum } from "../../src/cluster/ops/corosync-quorum.ts";
 import { savedFiles } from "../../src/cluster/ops/saved-files.ts";
 import { checkedFiles } from "../../src/cluster/ops/checked-files.ts";
@@ -212,6 +213,7 @@ export const kinds: ReadonlyMap<Operation<object>, Kind> = new Map<Operation<obj
   ...leaves("is kept on the storage", createdFolder, ownedLinks, folderInView),
   ...leaves("copies a database again", seededData, oldData, gtidPosition, ownWrites, upgradedTables, keptCopies),
   ...leaves("exchanges keys", hostKey),
+  ...leaves("prepares the deletion of a web server", unmountedContent),
   // A new node never has the old option.
   [corosyncQuorum, () => undefined],
   ...leaves("guards the change of a node that serves", checkedFiles, savedFiles),

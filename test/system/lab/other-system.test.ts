@@ -49,7 +49,7 @@ describe.skipIf(reason !== null).each(others)("nine containers with %s", (os) =>
     const way = await nodes.open();
     await setUp(way.run, { ...cluster, blueprint });
     way.close();
-    const intruder = await readFile(join(import.meta.dirname, "intruder.php"), "utf8");
+    const intruder = await readFile(join(import.meta.dirname, "../../../harness/lab/intruder.php"), "utf8");
     const folders = {
       "site-blog": "sites/blog/files/site",
       "site-news": "sites/news/files/site",

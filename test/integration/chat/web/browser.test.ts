@@ -53,7 +53,8 @@ describe.skipIf(browserPath === undefined)(`in a browser${why}`, () => {
     expect(wider, `${name} is wider than the screen`).toBeLessThanOrEqual(0);
   }
 
-  it("is accessible and works by keyboard and on a phone", { timeout: 240_000 }, async () => {
+  // Its 24 checks of accessibility take four minutes beside other test files.
+  it("is accessible and works by keyboard and on a phone", { timeout: 600_000 }, async () => {
     const page = await browsing.open(await harness.linkFor("U0ALICE"));
     expect(page.url()).toBe(`${harness.url}/sign-in`);
     const phone = await browsing.open(await harness.linkFor("U0BOB"), { viewport: { width: 360, height: 780 } });
