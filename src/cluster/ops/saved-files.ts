@@ -28,7 +28,10 @@ export const savedFiles = lineOperation({
       return [
         runScript(sh`set -eu; rm -rf ${folder}; mkdir -p ${folder}/files; chmod 700 ${folder}
 for path in ${paths}; do
-  if [ -f "$path" ] || [ -L "$path" ]; then cp -a --parents -- "$path" ${folder}/files; fi
+  [ -f "$path" ] || [ -L "$path" ] || continue
+  # On Debian 12, cp -a --parents fails for an absolute path.
+  mkdir -p ${folder}/files"\${path%/*}"
+  cp -a -- "$path" ${folder}/files"$path"
 done
 echo saved >${`${folder}/${id}`}`),
       ];
