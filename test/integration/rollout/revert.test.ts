@@ -3,7 +3,7 @@ import { systems } from "../../../src/cluster/desired/debian.ts";
 import { unitItem } from "../../../src/cluster/ops/systemd.ts";
 import { expect, test } from "vitest";
 import { bgpSessionCount } from "../../../src/cluster/ops/facts/bgp-sessions.ts";
-import { builtStage } from "../main/cluster-harness.ts";
+import { builtStage, titles } from "../main/cluster-harness.ts";
 
 const harness = await builtStage();
 
@@ -47,10 +47,10 @@ test("a load balancer's change is not taken back because PHP fails meanwhile", a
   harness.script().skipWaits = true;
   harness.script().afterChange = async (_target, changed, changing) => {
     if (!changed.includes("frr.service")) return;
-    const php = unitItem(systems.debian13.phpUnit, { running: false });
+    const php = unitItem(`${systems.debian13.phpUnit}.service`, { running: false });
     for (const web of ["web1", "web2"])
       await (await harness.node(web)).apply([{ item: php, have: undefined, changes: [] }], changing);
   };
-  await harness.type("/cluster build demo");
+  expect(titles(await harness.type("/cluster build demo"))).toContain("Check the services on lb2");
   expect(listChanges(/^lb2 frr\.service/)).toHaveLength(1);
 });
