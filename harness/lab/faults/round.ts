@@ -84,7 +84,7 @@ async function playFaults({ harness, signal }: Stage, { faults, afterStep }: Rou
   return skipped;
 }
 
-/** It is refused while a pair still lives on the old one's vote, or a node is on its way back. */
+/** Repeats `/node replace` until admin1 is rebuilt, because it is refused while a pair depends on the old one's vote. */
 async function replaceAdmin({ harness, signal }: Stage): Promise<void> {
   await waitUntil(300, async () => {
     const { ok, verdict } = await harness.answer("/node replace demo admin1", signal);

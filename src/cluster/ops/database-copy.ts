@@ -27,10 +27,10 @@ mariadb-backup --backup --stream=mbstream --target-dir="$dir" ${options}`;
 /** Prints a running server as a stream: a copy of one moment, for which writes stop for a moment at its end. */
 export const sendCopy: Script = streamServer([]);
 
-/** The same with the system tables only, to try the way of a copy. */
+/** Streams only the system tables, to test that a copy would work. */
 export const sendSample: Script = streamServer(["--databases=mysql"]);
 
-/** Unpacks that, and deletes it again. */
+/** Checks that the stream of `sendSample` can be unpacked, and keeps nothing of it. */
 export const receiveSample: Script = sh`set -e
 dir=$(mktemp -d -p /var/tmp)
 trap 'rm -rf "$dir"' EXIT

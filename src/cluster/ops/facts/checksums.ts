@@ -13,8 +13,8 @@ WHERE table_type = 'BASE TABLE' AND (table_schema = '%s'
   OR engine IN ('MyISAM', 'Aria', 'CSV', 'ARCHIVE') AND table_schema NOT IN ('mysql', 'sys')) ORDER BY 1`;
 
 /**
- * Checksums of all tables of a database, and of those of other databases that a crash can damage unnoticed. Every row is read, so each table has 20 seconds at most, and the server has a
- * rest between two of them.
+ * Checksums of all tables of a database, and of those of other databases that a crash can damage unnoticed. Every row is read,
+ * so each table has 20 seconds at most, and the server has a rest between two of them.
  */
 export function tableChecksums(database: string): Fact<Checksums> {
   return {
