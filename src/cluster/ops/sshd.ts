@@ -30,9 +30,8 @@ export const sshd = operation<Sshd>({
   state: Sshd,
   key: () => "sshd",
   read: () => sh`${includeScript(functions)}
-print_sshd_ports
 read_small_file ${dropIn}
-printf %s "$text"`,
+print_sshd_ports && printf %s "$text"`,
   parse(output, wants) {
     const [, listening = "", text = ""] = /^ports(.*)\n([^]*)$/.exec(output) ?? [];
     const ports = [...new Set(listening.split(" ").slice(1).map(Number))].toSorted((a, b) => a - b);
