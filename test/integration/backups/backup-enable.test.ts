@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { expect, onTestFinished, test } from "vitest";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";
 import { builtStage, openHarness, titles } from "../main/cluster-harness.ts";

@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { expect, test } from "vitest";
 import { findCommand, readOptions } from "../../../src/core/command/parser.ts";
 import { openRegistry } from "../../../src/config/registry/registry.ts";

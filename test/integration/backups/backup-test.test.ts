@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { beforeEach, expect, test } from "vitest";
 import { backupTestSnapshot } from "../../../src/core/cluster/backup-access.ts";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";

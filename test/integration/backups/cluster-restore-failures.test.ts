@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { expect, test } from "vitest";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";
 import { storeBackups } from "../../../harness/backed-up-cluster.ts";

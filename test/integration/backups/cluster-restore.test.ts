@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { expect, onTestFinished, test } from "vitest";
 import { consoleCaller } from "../../../src/core/command/caller.ts";
 import type { Result } from "../../../src/core/run/playbook.ts";

@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { beforeEach, expect, test } from "vitest";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";

@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { formatUtcTime } from "../../../src/core/util/format.ts";
 import { activeFlags } from "../../../src/features/hosting/traffic/ops/flag-files.ts";
 import { type Traffic, noTraffic } from "../../../src/features/hosting/traffic/ops/facts/site-logs.ts";

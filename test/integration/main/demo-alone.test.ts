@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { consoleCaller } from "../../../../src/core/command/caller.ts";
 import { ClusterName } from "../../../../src/core/cluster/cluster.ts";
