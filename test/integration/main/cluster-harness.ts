@@ -85,6 +85,10 @@ export async function openHarness(extensions: string | null = null, usual = (blu
             );
           }) as never;
         },
+        pipe: (...given) =>
+          script.breaksStreams
+            ? Promise.reject(new OpsError({ code: "script_failed", node: node.name, message: "wrong chunk magic." }))
+            : target.pipe(...given),
         async apply(found, changing) {
           await target.apply(found, changing);
           const changed = found

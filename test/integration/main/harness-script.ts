@@ -24,6 +24,8 @@ export interface Script {
   facts: Readonly<Record<string, unknown>>;
   /** Facts of single nodes, by name of the node. */
   factsByNode: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+  /** Nodes fail to take a stream, such as the copy of a database. */
+  breaksStreams: boolean;
   /** The provider does not answer. */
   apiDown: boolean;
   /** What the provider announces instead of its own. */
@@ -43,6 +45,7 @@ export const defaultScript = (): Script => ({
   refused: null,
   facts: {},
   factsByNode: {},
+  breaksStreams: false,
   apiDown: false,
   announcements: null,
 });

@@ -13,6 +13,16 @@ const status = async () => (await harness.type("/cluster status demo")).result.v
 const inOrder = (end: Parameters<typeof titles>[0], wanted: readonly string[]) =>
   titles(end).filter((title) => wanted.includes(title));
 
+it("leaves the standby database as it is when the active one cannot be copied", async () => {
+  const before = await harness.machine("db2");
+  harness.script().breaksStreams = true;
+  const { result } = await harness.type("/node replace demo db2");
+  expect(result.verdict).toContain("It cannot be copied, so db2 keeps its disks: wrong chunk magic.");
+  expect(changesOf("db2")).toEqual([]);
+  expect(await harness.machine("db2")).toEqual(before);
+  expect(await status()).toBe("consistent");
+});
+
 it("rebuilds the standby database, and copies the data of the active one", { timeout: timeoutMs }, async () => {
   const before = await harness.machine("db2");
   const end = await harness.type("/node replace demo db2");
