@@ -107,7 +107,8 @@ function check(slashCommands: readonly SlashCommand[]): void {
     ...(command.length > limits.name ? [`${command} is longer than ${limits.name} characters`] : []),
     ...(description.length > limits.description ? [`the description of ${command} is too long`] : []),
   ]);
-  if (slashCommands.length > limits.commands) problems.push(`${slashCommands.length} slash commands are more than 50`);
+  if (slashCommands.length > limits.commands)
+    problems.push(`${slashCommands.length} slash commands are more than ${limits.commands}`);
   if (problems.length === 0) return;
   throw new OpsError({ code: "bad_manifest", message: `Slack would reject the app: ${problems.join("; ")}.` });
 }

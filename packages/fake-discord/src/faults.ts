@@ -4,6 +4,8 @@ export type Fault =
   | { readonly kind: "down" }
   /** An answer of a proxy instead of Discord's, before anything happens. */
   | { readonly kind: "error"; readonly status: 500 | 502 | 503 | 504 }
+  /** A body that the documentation allows is refused as invalid (discord/discord-api-docs #7529). */
+  | { readonly kind: "refused" }
   /** 429 whatever the buckets say. */
   | { readonly kind: "storm"; readonly retryAfterMs: number; readonly scope: "user" | "global" | "shared" }
   /** Answers after `until` resolves. */

@@ -28,6 +28,8 @@ export class MessageRecord {
   readonly pings: Pings;
   /** Every earlier state, oldest first. */
   readonly history: APIMessage[] = [];
+  /** All attachments. The API does not list those that a component shows. */
+  attachments: APIAttachment[] = [];
   /** By the id of the attachment. */
   readonly files = new Map<string, Upload>();
   deleted = false;
@@ -58,13 +60,13 @@ export class MessageRecord {
 
   /** What an edit has to reckon with. */
   get before(): Before {
-    const { flags, content, embeds, components, attachments } = this.wire;
+    const { flags, content, embeds, components } = this.wire;
     return {
       flags: flags ?? 0,
       content,
       embeds: embeds.length,
       components: components?.length ?? 0,
-      files: attachments.map(({ filename }) => filename),
+      files: this.attachments.map(({ filename }) => filename),
     };
   }
 }
@@ -197,6 +199,8 @@ export class Messages {
     }
     this.#attach(message, form, uploads);
     if (form.components !== undefined) wire.components = this.#finish(message, form.components ?? []);
+    // Components V2 show every file; see the field in developers/resources/message.mdx.
+    wire.attachments = ((wire.flags ?? 0) & MessageFlags.IsComponentsV2) === 0 ? message.attachments : [];
   }
 
   /** Attachments that an edit lists stay, those it does not list go, uploads come; without a list all stay. */
@@ -204,8 +208,8 @@ export class Messages {
     const listed = form.attachments;
     const kept =
       listed === undefined
-        ? message.wire.attachments
-        : message.wire.attachments.filter(({ id }) => (listed ?? []).some((each) => each.id === id));
+        ? message.attachments
+        : message.attachments.filter(({ id }) => (listed ?? []).some((each) => each.id === id));
     const added = uploads.map((upload): APIAttachment => {
       const entry = listed?.find(({ id }) => id === upload.index);
       const id = this.#options.snowflakes.next();
@@ -215,11 +219,11 @@ export class Messages {
       const attachment = { id, filename, size: upload.bytes.length, url, proxy_url: url, content_type: upload.type };
       return entry?.description == null ? attachment : { ...attachment, description: entry.description };
     });
-    message.wire.attachments = [...kept, ...added];
+    message.attachments = [...kept, ...added];
   }
 
   #finish(message: MessageRecord, components: readonly unknown[]): NonNullable<APIMessage["components"]> {
-    const { attachments, flags } = message.wire;
+    const [{ attachments }, { flags }] = [message, message.wire];
     const { visible, shown } = componentsView(components, attachments);
     const v2 = ((flags ?? 0) & MessageFlags.IsComponentsV2) !== 0;
     for (const { id, filename } of attachments)

@@ -3,7 +3,7 @@ import { Hono } from "hono";
 import type { Context } from "hono";
 import type { ContentfulStatusCode } from "hono/utils/http-status";
 import { barePath } from "./body.ts";
-import { DiscordError, refusals } from "./errors.ts";
+import { invalidForm, DiscordError, refusals } from "./errors.ts";
 import type { Fault, Faults } from "./faults.ts";
 import type { BucketKind } from "./limits.ts";
 import { tooManyRequests } from "./limits.ts";
@@ -58,6 +58,7 @@ function disconnect(context: Context<{ Bindings: HttpBindings }>): Response {
 async function play(fault: Fault | null, context: Context<{ Bindings: HttpBindings }>): Promise<Response | null> {
   if (fault?.kind === "down") return disconnect(context);
   if (fault?.kind === "storm") throw tooManyRequests(fault.retryAfterMs, fault.scope);
+  if (fault?.kind === "refused") throw invalidForm([]);
   if (fault?.kind === "slow") await fault.until;
   if (fault?.kind === "error") return context.html(`<html><title>${String(fault.status)}</title></html>`, fault.status);
   return null;

@@ -150,12 +150,13 @@ test("files come along, are shown under an address, and go when an edit does not
   const files = [{ name: "plan.png", data: Buffer.from("picture"), contentType: "image/png" }];
   await rest.post(messagesOf, { body: { flags: v2, components: [gallery] }, files });
   const [message] = discord.messages(ids.ops);
-  const [attachment] = message!.wire.attachments;
+  const [attachment] = message!.attachments;
+  expect(message?.wire.attachments).toEqual([]);
   expect(message?.wire.components?.[0]).toMatchObject({ items: [{ media: { url: attachment?.url } }] });
   expect(await (await fetch(attachment!.url)).text()).toBe("picture");
   const path = Routes.channelMessage(ids.ops, message!.id);
   await rest.patch(path, { body: { components: [text("gone")], attachments: [] } });
-  expect(discord.messages(ids.ops)[0]?.wire.attachments).toEqual([]);
+  expect(discord.messages(ids.ops)[0]?.attachments).toEqual([]);
 });
 
 test("a nonce makes a message once, for some minutes", async () => {

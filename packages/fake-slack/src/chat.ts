@@ -1,4 +1,4 @@
-import { newBlockTypes, tablesIn, wrongInMessage } from "./blocks/check.ts";
+import { tablesIn, wrongInMessage } from "./blocks/check.ts";
 import { channelOf, writableChannel, type Call } from "./call.ts";
 import type { Population } from "./people.ts";
 import { Refusal, refuseFor } from "./refusal.ts";
@@ -30,14 +30,28 @@ function blocksOf({ args, workspace }: Call): Shape[] | undefined {
     throw new Refusal("markdown_text_conflict");
   const blocks = checkedBlocks(args.json("blocks", "invalid_blocks_format"));
   checkPictures(workspace, blocks ?? []);
-  const unknown = workspace.hasNewBlocks ? undefined : blocks?.find(({ type }) => newBlockTypes.includes(String(type)));
+  const unknown = blocks?.find(({ type }) => workspace.refusedBlocks.includes(String(type)));
   if (unknown !== undefined) throw refuseFor("invalid_blocks", [`unsupported type: ${String(unknown.type)}`]);
   return blocks;
 }
 
+const listPictures = (blocks: readonly Shape[]): string[] =>
+  blocks.flatMap(({ slack_file: file }) => textOf(file, "id") ?? []);
+
+/** An update that adds a file which is not shared in the channel succeeds, and shows a placeholder (slackapi/java-slack-sdk #1441). */
+function breakUnsharedPictures(workspace: Workspace, message: FakeMessage, blocks: readonly Shape[]): void {
+  const others = workspace.messages.filter(({ channel }) => channel === message.channel);
+  const shared = others.flatMap((other) => [...other.files.map(({ id }) => id), ...listPictures(other.blocks)]);
+  for (const file of listPictures(blocks).flatMap((id) => workspace.files.get(id) ?? [])) {
+    if (shared.includes(file.id)) continue;
+    file.isBroken = true;
+    workspace.problems.push(`the update of ${message.ts} shows a placeholder for ${file.id}, which is not shared`);
+  }
+}
+
 /** Slack shows files that were uploaded, and that it has looked at. */
 function checkPictures(workspace: Workspace, blocks: readonly Shape[]): void {
-  const ids = blocks.flatMap(({ slack_file: file }) => textOf(file, "id") ?? []);
+  const ids = listPictures(blocks);
   if (ids.length === 0) return;
   const unseen = workspace.unseenPictures > 0;
   if (unseen) workspace.unseenPictures -= 1;
@@ -169,6 +183,7 @@ export function update(call: Call): Shape {
   )
     throw new Refusal("block_mismatch");
   message.metadata = metadataOf(call) ?? message.metadata;
+  breakUnsharedPictures(workspace, message, blocks ?? []);
   // Without blocks the old ones go: the text takes their place.
   workspace.edit(message, text, blocks ?? [], linksNames(call));
   return { channel: message.channel, ts: message.ts, text, message: messageShape(message, workspace.population) };

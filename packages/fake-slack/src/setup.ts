@@ -7,7 +7,11 @@ import type { FakeSlack, FakeSlackOptions } from "./slack.ts";
 const Manifest = z.object({
   features: z.object({
     shortcuts: z.array(z.object({ type: z.string(), callback_id: z.string(), name: z.string() })).default([]),
-    slash_commands: z.array(z.object({ command: z.string() })).default([]),
+    // The schema allows 50, but Slack has been seen to refuse more than 25 (openclaw/openclaw #32499).
+    slash_commands: z
+      .array(z.object({ command: z.string() }))
+      .max(25)
+      .default([]),
   }),
   oauth_config: z.object({ scopes: z.object({ bot: z.array(z.string()) }) }),
   settings: z.object({ event_subscriptions: z.object({ bot_events: z.array(z.string()) }) }),

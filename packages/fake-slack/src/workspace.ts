@@ -41,6 +41,8 @@ export interface FakeFile {
   readonly length: number;
   content: Buffer | null;
   title: string | null;
+  /** Blocks show a placeholder instead. */
+  isBroken?: true;
 }
 
 /** A modal or Home tab that a user has open. */
@@ -79,8 +81,8 @@ export class Workspace {
   readonly files = new Map<string, FakeFile>();
   /** How many messages with an uploaded picture are refused from now on: Slack takes a moment to look at a new file. */
   unseenPictures = 0;
-  /** Whether it takes `plan`, `task_card` and `data_table`, which Slack began to offer as a preview. */
-  hasNewBlocks = true;
+  /** Kinds of blocks that it refuses although they are valid: Slack offers new ones as a preview, and has bugs. */
+  refusedBlocks: readonly string[] = [];
   readonly pings: Ping[] = [];
   /** What the app did that Slack lets pass but should not be done. */
   readonly problems: string[] = [];
@@ -175,8 +177,14 @@ export class Workspace {
   /** Shows something else in its place. Slack asks for new block ids each time, and does not enforce it. */
   edit(message: FakeMessage, text: string, blocks: Shape[], linkNames = false): void {
     const before = new Set(message.blocks.map(({ block_id: id }) => id));
-    for (const { block_id: id } of blocks)
-      if (before.has(id)) this.problems.push(`the update of ${message.ts} repeats the block_id ${String(id)}`);
+    const hadPlan = message.blocks.some(({ type }) => type === "plan");
+    for (const { type, block_id: id } of blocks) {
+      if (type !== "plan" && before.has(id))
+        this.problems.push(`the update of ${message.ts} repeats the block_id ${String(id)}`);
+      // slackapi/node-slack-sdk #2701
+      if (type === "plan" && hadPlan && !before.has(id))
+        this.problems.push(`the update of ${message.ts} folds its plan shut, by a new block_id`);
+    }
     message.text = text;
     message.blocks = this.#withIds(blocks);
     message.versions.push({ text, blocks: message.blocks });

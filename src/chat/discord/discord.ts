@@ -4,7 +4,7 @@ import type { Command } from "../../core/command/command.ts";
 import type { BotApi } from "../../core/command/bot-api.ts";
 import { OpsError, toFailure } from "../../core/util/errors.ts";
 import type { Log } from "../../core/util/log.ts";
-import { RateLimitedError, type Notifier } from "../../core/run/notifier.ts";
+import { UndeliverableError, RateLimitedError, type Notifier } from "../../core/run/notifier.ts";
 import { cached } from "../cached.ts";
 import { discordCommands } from "./commands.ts";
 import { DiscordRejectedError } from "./errors.ts";
@@ -14,7 +14,6 @@ import type { AllowedServer } from "./interaction.ts";
 import { isInServer } from "./members.ts";
 import { PerUserQueue } from "./per-user-queue.ts";
 import { DiscordNotifier } from "./notifier.ts";
-import { Pictures } from "./pictures.ts";
 import { CommandRegistration } from "./register.ts";
 import { DiscordRest, type DiscordRestOptions } from "./rest.ts";
 import { type TextStore, Session } from "./session.ts";
@@ -63,8 +62,8 @@ export function openDiscord(options: DiscordOptions): Discord {
     void retryUntilDone(task, pause, closing.signal).catch((error: unknown) => {
       log.warn({ reason: toFailure(error).message }, "a background task in Discord was given up");
     });
-  const [threads, pictures] = [new Threads(rest), new Pictures(log)];
-  const notifier = new DiscordNotifier({ ...options, rest, threads, pictures, retryLater });
+  const threads = new Threads(rest);
+  const notifier = new DiscordNotifier({ ...options, rest, threads, retryLater });
   let registration: CommandRegistration | undefined;
   let gateway: Gateway | undefined;
   let dispatcher: InteractionDispatcher | undefined;
@@ -114,7 +113,8 @@ async function retryUntilDone(
       await task();
       return;
     } catch (error) {
-      if (error instanceof DiscordRejectedError || attempt === retries.count) throw error;
+      const isFinal = error instanceof DiscordRejectedError || error instanceof UndeliverableError;
+      if (isFinal || attempt === retries.count) throw error;
       await pause(Math.max(retries.pauseMs, error instanceof RateLimitedError ? error.afterMs : 0));
     }
   }

@@ -30,12 +30,6 @@ const maxInlineText = 2500;
 export const cardMessage = (card: Card, now: number, picture: ChatFile | null = null): OutgoingMessage =>
   withAttachments(discordMessage(card, { now, hasPicture: picture !== null }), picture === null ? [] : [picture]);
 
-/** An update of a card that keeps the picture already attached to its message. */
-export const cardMessageWithPicture = (card: Card, now: number, attachment: string): OutgoingMessage => ({
-  body: { ...discordMessage(card, { now, hasPicture: true }), attachments: [{ id: attachment }] },
-  files: [],
-});
-
 /** The answer to a command. Text that the card truncates is attached as a file. */
 export function resultMessage(card: Card, now: number): OutgoingMessage {
   const long = [card.text ?? "", card.diff.join("\n")].filter((text) => text.length > maxInlineText);

@@ -9,10 +9,19 @@ import {
   type PostedCard,
   type TextMessage,
 } from "../../core/run/notifier.ts";
+import type { Log } from "../../core/util/log.ts";
 import { isDetail } from "../../render/message/text-message.ts";
+import { sendOrShorten } from "../short-card.ts";
 import { toDeliveryError, isRejectedWith } from "./errors.ts";
-import { headlineMessage, movedMessage, postMessage, textMessage, type OutgoingMessage } from "./messages.ts";
-import type { Pictures } from "./pictures.ts";
+import {
+  cardMessage,
+  headlineMessage,
+  movedMessage,
+  postMessage,
+  textMessage,
+  type OutgoingMessage,
+} from "./messages.ts";
+import { renderPicture } from "./pictures.ts";
 import type { DiscordRest } from "./rest.ts";
 import type { Threads } from "./threads.ts";
 
@@ -27,7 +36,7 @@ const retryMs = 1000;
 export interface DiscordNotifierOptions {
   readonly rest: DiscordRest;
   readonly threads: Threads;
-  readonly pictures: Pictures;
+  readonly log: Pick<Log, "warn">;
   readonly guild: string;
   /** A person's user id in Discord; `undefined` when the configuration has none. */
   readonly idOf: (name: string) => string | undefined;
@@ -55,6 +64,10 @@ export class DiscordNotifier implements Notifier {
   }
 
   update(messageId: string, card: Card, delivery: Delivery): Promise<string> {
+    return sendOrShorten(card, (sent) => this.#update(messageId, sent, delivery));
+  }
+
+  #update(messageId: string, card: Card, delivery: Delivery): Promise<string> {
     return deliver(async () => {
       const age = this.#options.now() - SnowflakeUtil.timestampFrom(messageId);
       if (card.endedAt === null && age >= maxMessageAgeMs) return this.#continueInNewMessage(messageId, card, delivery);
@@ -85,7 +98,10 @@ export class DiscordNotifier implements Notifier {
       const posted = await this.#post(channel, headlineMessage(card, now()), delivery, false);
       const { id: messageId } = Snowflake.parse(posted);
       const channelRef = `discord:${channel}`;
-      const complete = () => this.#editCard(messageId, card, { ...delivery, channelRef }, false);
+      const complete = () =>
+        sendOrShorten(card, (sent) =>
+          deliver(() => this.#editCard(messageId, sent, { ...delivery, channelRef }, false)),
+        );
       await complete().catch(() => retryLater(complete));
       return { channelRef, messageId };
     });
@@ -93,9 +109,9 @@ export class DiscordNotifier implements Notifier {
 
   reply(text: TextMessage, messageId: string, delivery: Delivery): Promise<void> {
     return deliver(async () => {
-      const { idOf, threads, pictures } = this.#options;
+      const { idOf, threads, log } = this.#options;
       const mentionIds = text.mentions.flatMap((name) => idOf(name) ?? []);
-      const picture = text.drawing === undefined ? null : await pictures.render(text.drawing);
+      const picture = await renderPicture(text.drawing ?? null, log);
       const { body, files } = textMessage(text, mentionIds, picture);
       const channel = channelOf(delivery);
       const send = (target: string, reference: object = {}) =>
@@ -123,11 +139,9 @@ export class DiscordNotifier implements Notifier {
   }
 
   async #postCard(card: Card, delivery: Delivery): Promise<string> {
-    const { pictures, now } = this.#options;
-    const message = await pictures.addTo(card, now(), null);
-    const sent = await this.#post(channelOf(delivery), message, delivery, false);
+    const sent = await this.#post(channelOf(delivery), await this.#render(card), delivery, false);
     const { id } = Snowflake.parse(sent);
-    this.#remember(id, card, sent);
+    this.#options.threads.setTitle(id, card.title);
     return id;
   }
 
@@ -137,16 +151,16 @@ export class DiscordNotifier implements Notifier {
     delivery: Delivery,
     isProgress = card.question === null && card.endedAt === null,
   ): Promise<void> {
-    const { rest, pictures, threads, now } = this.#options;
+    const { rest, threads } = this.#options;
     const { signal } = delivery;
     const channel = channelOf(delivery);
-    const { body, files } = await pictures.addTo(card, now(), messageId);
+    const { body, files } = await this.#render(card);
     const route = Routes.channelMessage(channel, messageId);
-    const sent = await threads.unarchiveAndRetry(channel, signal, () =>
+    await threads.unarchiveAndRetry(channel, signal, () =>
       // A message with components may have no text.
       rest.send({ method: RequestMethod.Patch, route, body: { ...body, content: null }, files, signal, isProgress }),
     );
-    this.#remember(messageId, card, sent);
+    threads.setTitle(messageId, card.title);
   }
 
   /** Posts the card again, and replaces the old one by a link as soon as Discord allows the edit. */
@@ -161,9 +175,10 @@ export class DiscordNotifier implements Notifier {
     return newId;
   }
 
-  #remember(messageId: string, card: Card, sent: unknown): void {
-    this.#options.pictures.remember(messageId, card, sent);
-    this.#options.threads.setTitle(messageId, card.title);
+  /** Each edit uploads the picture again, because only a card that has ended has one. */
+  async #render(card: Card): Promise<OutgoingMessage> {
+    const { now, log } = this.#options;
+    return cardMessage(card, now(), await renderPicture(card.picture, log));
   }
 
   #post(channel: string, message: OutgoingMessage, { key, signal }: Delivery, isProgress: boolean): Promise<unknown> {

@@ -59,10 +59,12 @@ export function slackMessage(card: Card, options: Options): SlackMessage {
   const table = canHaveTable ? slackTable(card.table, card.title, { maxBytes, usesNewBlocks }) : undefined;
   const plan = usesNewBlocks ? createPlanBlock(card) : undefined;
   const planSize = plan === undefined ? 0 : slackSize(JSON.stringify(plan.tasks?.map((task) => task["title"])));
-  const description = sanitizeLine(pictureText(card, pictureFileId !== undefined), maxAltLength);
-  const alt = truncate(description, maxAltLength, slackSize);
+  const describePicture = (isShown: boolean) =>
+    truncate(sanitizeLine(pictureText(card, isShown), maxAltLength), maxAltLength, slackSize);
+  // The description stays beside the picture, which Slack may fail to show.
+  const [description, alt] = [describePicture(false), pictureFileId === undefined ? "" : describePicture(true)];
   const parts = cardText(table === undefined ? card : { ...card, table: null }, {
-    room: maxBytes - planSize - (table?.size ?? 0) - slackSize(alt),
+    room: maxBytes - planSize - (table?.size ?? 0) - slackSize(description + alt),
     prose: slackSize,
     code: slackSize,
     markup: 2,
@@ -86,11 +88,12 @@ export function slackMessage(card: Card, options: Options): SlackMessage {
     ...proseBlocks(parts.rows, { splitTimes }),
     ...codeBlocks(parts.diff),
     ...codeBlocks(parts.text),
-    ...(pictureFileId === undefined || alt === "" ? contextBlocks([alt]) : [imageBlock(pictureFileId, alt)]),
+    ...(pictureFileId === undefined || alt === "" ? [] : [imageBlock(pictureFileId, alt)]),
+    ...contextBlocks([description]),
     ...contextBlocks([parts.notice, parts.footer]),
   ];
   return {
-    blocks: blocks.map((block, index) => ({ ...block, block_id: `${revision}.${index}` })),
+    blocks: blocks.map((block, index) => ({ block_id: `${revision}.${index}`, ...block })),
     text: escapeMrkdwn(notificationText(card, now, maxFallback, (text) => escapeMrkdwn(text).length)),
   };
 }

@@ -1,3 +1,4 @@
+import { sha256 } from "../../core/util/hash.ts";
 import type { DataTableBlock, KnownBlock, PlanBlock, RawTextElement, TaskCardBlock } from "@slack/types";
 import type { Card, CardState } from "../../core/cards/card.ts";
 import { countSteps, groupStages } from "../../render/message/stages.ts";
@@ -22,14 +23,18 @@ const taskStatuses: Readonly<Record<CardState, TaskCardBlock["status"]>> = {
 export function createPlanBlock({ state, checklist }: Card): PlanBlock | undefined {
   const stages = state === "running" ? groupStages(checklist) : [];
   if (stages.length < 2) return undefined;
-  const tasks = stages.slice(-maxTasks).map((stage, index): TaskCardBlock => {
+  const tasks = stages.slice(-maxTasks).map((stage): TaskCardBlock => {
     const title = [sanitizeLine(stage.title, maxTaskTitle).trim() || "…", countSteps(stage)]
       .filter(Boolean)
       .join(" · ");
-    return { type: "task_card", task_id: String(index), title, status: taskStatuses[stage.state] };
+    // The title of a stage changes with its second step; its first step stays.
+    const id = sha256(stage.steps[0]?.title ?? "").slice(0, 12);
+    return { type: "task_card", task_id: id, title, status: taskStatuses[stage.state] };
   });
   const done = stages.filter((stage) => stage.state === "done").length;
-  return { type: "plan", title: `Stages: ${done} done, ${stages.length - done} in progress`, tasks };
+  const title = `Stages: ${done} done, ${stages.length - done} in progress`;
+  // With a new id, Slack would fold the list shut at each update (slackapi/node-slack-sdk#2701).
+  return { type: "plan", block_id: "stages", title, tasks };
 }
 
 /** A table that people can sort and leaf through. */

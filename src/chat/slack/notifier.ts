@@ -13,6 +13,7 @@ import {
 import { withTimeout } from "../../core/util/with-timeout.ts";
 import { pictureFile } from "../../render/message/files.ts";
 import { isDetail } from "../../render/message/text-message.ts";
+import { sendOrShorten } from "../short-card.ts";
 import { slackMessage, type SlackMessage } from "./card.ts";
 import type { Slack } from "./client.ts";
 import { postDirectMessage } from "./direct-message.ts";
@@ -22,6 +23,7 @@ import { NewBlocks } from "./new-blocks.ts";
 import { Pictures } from "./pictures.ts";
 import { RateBudget } from "./rate-budget.ts";
 import { toSlackTextMessage } from "./text-message.ts";
+import { sendToThread } from "./threads.ts";
 
 export interface SlackNotifierOptions {
   readonly slack: Slack;
@@ -47,11 +49,6 @@ const pictureMs = 2000;
 
 /** The message was deleted, is too old, or belongs to another app: the card continues in a new one. */
 const notEditable: ReadonlySet<string> = new Set(["message_not_found", "edit_window_closed", "cant_update_message"]);
-/** The message of the thread is gone, or the channel or the thread is closed for replies. */
-const noThread: ReadonlySet<string> = new Set([
-  ...["thread_not_found", "message_not_found", "cannot_reply_to_message"],
-  ...["restricted_action_non_threadable_channel", "restricted_action_thread_locked"],
-]);
 
 /** Without previews of links, which might show internal pages in the channel. */
 const withoutPreviews = { unfurl_links: false, unfurl_media: false, mrkdwn: false };
@@ -66,9 +63,11 @@ export function createSlackNotifier(options: SlackNotifierOptions): Notifier {
   return {
     kind: "slack",
     minUpdateIntervalMs,
-    post: (card, delivery) => deliver(sender.postCard(card, delivery)),
-    update: (messageId, card, delivery) => deliver(sender.updateCard(messageId, card, delivery)),
-    postDirect: (card, user, delivery) => deliver(postDirectMessage(options, card, user, delivery)),
+    post: (card, delivery) => sendOrShorten(card, (sent) => deliver(sender.postCard(sent, delivery))),
+    update: (messageId, card, delivery) =>
+      sendOrShorten(card, (sent) => deliver(sender.updateCard(messageId, sent, delivery))),
+    postDirect: (card, user, delivery) =>
+      sendOrShorten(card, (sent) => deliver(postDirectMessage(options, sent, user, delivery))),
     reply: (message, messageId, delivery) => deliver(sender.reply(message, messageId, delivery)),
   };
 }
@@ -101,7 +100,7 @@ class Sender {
   /** `key` identifies the message, where that is not the key of the delivery. */
   postCard(card: Card, delivery: Delivery, key = delivery.key): Promise<string> {
     const location = { channel: channelOf(delivery), thread: null };
-    return this.#sendCard(card, delivery, async (message) => {
+    return this.#sendCard(card, null, delivery, async (message) => {
       const post = { location, key, isUrgent: isUrgent(card), send: postMessage(location, key, message) };
       const messageId = await this.#post(post, delivery);
       if (delivery.runId !== null) this.#options.onCard(delivery.runId, location.channel, messageId);
@@ -114,7 +113,7 @@ class Sender {
     const urgent = isUrgent(card);
     takeFrom(this.#updateBudget, urgent);
     try {
-      return await this.#sendCard(card, delivery, async (message) => {
+      return await this.#sendCard(card, ts, delivery, async (message) => {
         await this.#call(this.#updateBudget, urgent, delivery, (web) => web.chat.update({ channel, ts, ...message }));
         return ts;
       });
@@ -183,9 +182,15 @@ class Sender {
   /**
    * Sends a card; `send` returns the id of its message. The text does not wait for the picture: until that is uploaded, the
    * card is sent without it, and `PartialDeliveryError` makes the outbox send it again.
+   * @param ts the message that shows the card so far
    */
-  async #sendCard(card: Card, { key }: Delivery, send: (message: SlackMessage) => Promise<string>): Promise<string> {
-    const upload = card.picture === null ? null : this.#pictures.uploadOf(card.picture);
+  async #sendCard(
+    card: Card,
+    ts: string | null,
+    delivery: Delivery,
+    send: (message: SlackMessage) => Promise<string>,
+  ): Promise<string> {
+    const [{ key }, { picture }, channel] = [delivery, card, channelOf(delivery)];
     const sendWith = (pictureFileId: string | null) => {
       const now = this.#options.now();
       // Slack wants new block ids at each update, also when one is sent again.
@@ -194,29 +199,21 @@ class Sender {
       if (pictureFileId !== null) return send(slackMessage(card, { now, revision, pictureFileId }));
       return this.#newBlocks.send((usesNewBlocks) => slackMessage(card, { now, revision, usesNewBlocks }), send);
     };
-    if (upload === null || upload.retriesLeft === 0) return sendWith(null);
-    if (upload.id !== null) {
+    if (picture === null) return sendWith(null);
+    const started = ts === null ? undefined : this.#pictures.find(picture, { channel, ts });
+    if (started?.id != null && started.retriesLeft > 0) {
       try {
-        return await sendWith(upload.id);
+        return await sendWith(started.id);
       } catch (error) {
         if (slackErrorCode(error) !== "invalid_blocks") throw error;
       }
     }
     const messageId = await sendWith(null);
-    // The upload may have failed in the meantime.
+    const message = { channel, ts: messageId };
+    const upload = this.#pictures.find(picture, message) ?? this.#pictures.start(picture, message);
     if (upload.retriesLeft === 0) return messageId;
     upload.retriesLeft -= 1;
     throw new PartialDeliveryError(pictureMs, messageId);
-  }
-}
-
-/** Sends to a thread, or to the channel (`null`) where Slack accepts no replies. */
-async function sendToThread(thread: string | null, send: (thread: string | null) => Promise<void>): Promise<void> {
-  try {
-    await send(thread);
-  } catch (error) {
-    if (thread === null || !noThread.has(slackErrorCode(error) ?? "")) throw error;
-    await send(null);
   }
 }
 

@@ -5,6 +5,7 @@ import { altText } from "../../render/pictures/draw.ts";
 import { drawingHash, pictureFile } from "../../render/message/files.ts";
 import { BoundedMap } from "../bounded-map.ts";
 import type { Slack } from "./client.ts";
+import { sendToThread } from "./threads.ts";
 
 /** Uploaded pictures that are remembered, so that each is uploaded once. */
 const maxPictures = 50;
@@ -19,11 +20,18 @@ interface Upload {
   retriesLeft: number;
 }
 
+/** The message of a card. */
+interface CardMessage {
+  readonly channel: string;
+  readonly ts: string;
+}
+
+const identify = (drawing: Drawing, { channel, ts }: CardMessage): string => `${channel} ${ts} ${drawingHash(drawing)}`;
+
 /** Uploads the pictures of cards, each once. */
 export class Pictures {
   readonly #slack: Slack;
   readonly #log: Pick<Log, "warn">;
-  /** By the drawing's hash. */
   readonly #uploads = new BoundedMap<string, Upload>(maxPictures);
 
   constructor(slack: Slack, log: Pick<Log, "warn">) {
@@ -31,14 +39,14 @@ export class Pictures {
     this.#log = log;
   }
 
-  /** The upload of a drawing; the first call starts it. */
-  uploadOf(drawing: Drawing): Upload {
-    const hash = drawingHash(drawing);
-    const known = this.#uploads.get(hash);
-    if (known !== undefined) return known;
+  find(drawing: Drawing, message: CardMessage): Upload | undefined {
+    return this.#uploads.get(identify(drawing, message));
+  }
+
+  start(drawing: Drawing, message: CardMessage): Upload {
     const upload: Upload = { id: null, retriesLeft: maxRetries };
-    this.#uploads.set(hash, upload);
-    this.#upload(drawing).then(
+    this.#uploads.set(identify(drawing, message), upload);
+    this.#upload(drawing, message).then(
       (id) => {
         upload.id = id;
       },
@@ -51,12 +59,19 @@ export class Pictures {
     return upload;
   }
 
-  /** The file stays private to the bot until a message shows it. */
-  async #upload(drawing: Drawing): Promise<string> {
+  /**
+   * Shares the file in the card's thread. Of a file that is shared nowhere, an update of a message shows only a placeholder
+   * (slackapi/java-slack-sdk#1441).
+   */
+  async #upload(drawing: Drawing, { channel, ts }: CardMessage): Promise<string> {
     const file = await pictureFile(drawing, "light");
     if (file === null) throw new Error("the picture is too large");
-    const upload = { filename: file.name, file: file.data, alt_text: altText(drawing) };
-    const { files } = await this.#slack.call("lossy", (web) => web.filesUploadV2(upload));
+    const upload = { channel_id: channel, filename: file.name, file: file.data, alt_text: altText(drawing) };
+    const { files } = await sendToThread(ts, (thread) =>
+      this.#slack.call("lossy", (web) =>
+        web.filesUploadV2(thread === null ? upload : { ...upload, thread_ts: thread }),
+      ),
+    );
     const id = files[0]?.files?.[0]?.id;
     if (id === undefined) throw new Error("Slack returned no id for the uploaded picture");
     return id;

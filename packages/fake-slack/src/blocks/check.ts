@@ -87,9 +87,7 @@ function crossChecks(blocks: readonly Shape[], surface: Surface, root: string): 
   return found;
 }
 
-/** The blocks of 2026, which a workspace may lack. */
-export const newBlockTypes = ["data_table", "plan", "task_card"];
-const onlyInMessages = ["table", "markdown", ...newBlockTypes];
+const onlyInMessages = ["table", "markdown", "data_table", "plan", "task_card"];
 
 function misplaced(block: Shape, surface: Surface, at: string): string[] {
   const { type } = block;

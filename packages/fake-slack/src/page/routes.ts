@@ -87,8 +87,8 @@ export function pageRoutes(slack: FakeSlack): Hono<{ Bindings: HttpBindings }> {
     context.body(file("./client.js"), 200, { "content-type": "text/javascript" }),
   );
   app.get("/page/files/:id", (context) => {
-    const content = slack.workspace.files.get(context.req.param("id"))?.content ?? null;
-    if (content === null) return context.notFound();
+    const { content = null, isBroken = false } = slack.workspace.files.get(context.req.param("id")) ?? {};
+    if (content === null || isBroken) return context.notFound();
     context.header("cache-control", "max-age=3600");
     return context.body(new Uint8Array(content), 200, {
       "content-type": "image/png",

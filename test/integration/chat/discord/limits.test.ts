@@ -140,14 +140,13 @@ it("uploads a picture once, and attaches long output to the thread as a file, al
   const id = await notifier.post(card, delivery("picture"));
   expect(await notifier.post(card, delivery("picture"))).toBe(id);
   const message = discord.messages(ids.ops).find((each) => each.id === id);
-  const [first] = message?.wire.attachments ?? [];
-  await notifier.update(id, { ...card, verdict: "it goes on" }, delivery("picture 2"));
-  expect(message?.wire.attachments).toEqual([first]);
-  await notifier.update(id, { ...card, picture: clusters.split }, delivery("another picture"));
-  expect(message?.wire.attachments).toHaveLength(1);
-  expect(message?.wire.attachments[0]?.id).not.toBe(first?.id);
+  for (const picture of [clusters.healthy, clusters.split]) {
+    await notifier.update(id, { ...card, picture }, delivery(`picture ${picture.verdict}`));
+    expect(message?.attachments).toHaveLength(1);
+    expect(JSON.stringify(message?.wire.components)).toContain(`"attachment_id":"${message?.attachments[0]?.id}"`);
+  }
   await notifier.update(id, { ...card, picture: null }, delivery("picture 3"));
-  expect(message?.wire.attachments).toEqual([]);
+  expect(message?.attachments).toEqual([]);
   await notifier.reply({ text: "line\n".repeat(2000), tone: "file", mentions: [] }, id, delivery("file"));
   await notifier.reply({ text: "in the thread", tone: "log", mentions: [] }, id, delivery("log"));
   discord.admin.closeThread(id, { archived: true });
@@ -156,4 +155,15 @@ it("uploads a picture once, and attaches long output to the thread as a file, al
   expect(file?.wire.attachments).toHaveLength(1);
   expect([read(log), news?.pings.users]).toEqual(["in the thread", [ids.bob]]);
   expect(discord.problems).toEqual([]);
+});
+
+it("sends only text and buttons when Discord refuses a card", async () => {
+  const team = await openTeam();
+  const { card, runId } = await asking(team);
+  const { urgent } = await cardsOf(team, runId);
+  team.discord.inflict({ kind: "refused" }, { method: "PATCH", times: 1 });
+  await team.bot.notifier.update(card.id, { ...urgent, text: "a long output" }, delivery("refused"));
+  expect(read(card)).toContain("The chat refused the full card.");
+  expect(read(card)).not.toContain("a long output");
+  expect(JSON.stringify(card.wire.components)).toContain('"label":"Approve');
 });

@@ -165,7 +165,7 @@ it("shows the description of a picture until it is uploaded", () => {
   });
   // The details of a run list its steps.
   expect(message({ ...card, picture: timeline }).blocks).toHaveLength(2);
-  expect(slackMessage(card, { now, revision: 1, pictureFileId: "F1" }).blocks.at(-1)).toMatchObject({
+  expect(slackMessage(card, { now, revision: 1, pictureFileId: "F1" }).blocks.at(-2)).toMatchObject({
     type: "image",
     slack_file: { id: "F1" },
     alt_text: altText(clusters.healthy),

@@ -57,8 +57,8 @@ it("declares the request URL for commands, events and clicks", () => {
 });
 
 it("rejects commands that exceed Slack's limits", () => {
-  const many = Array.from({ length: 50 }, (_, index) => named(`word${index}`));
-  expect(() => slackManifest(many, { kind: "socket" })).toThrow("51 slash commands are more than 50");
+  const many = Array.from({ length: 25 }, (_, index) => named(`word${index}`));
+  expect(() => slackManifest(many, { kind: "socket" })).toThrow("26 slash commands are more than 25");
   expect(() => slackManifest([named("w".repeat(32))], { kind: "socket" })).toThrow("longer than 32 characters");
   const long = Array.from({ length: 60 }, (_, index) => named(`cluster subcommand${index}`));
   const [cluster] = slackManifest(long, { kind: "socket" }).features?.slash_commands ?? [];

@@ -54,6 +54,33 @@ it("posts a card at once and adds its picture after the upload", async () => {
   expect(methods().filter((method) => method === "files.getUploadURLExternal")).toHaveLength(1);
   const [file] = slack.workspace.files.keys();
   expect(message !== undefined && shows(message, file ?? "none")).toBe(true);
+  expect(JSON.stringify(message?.blocks.at(-2))).toContain("Cluster demo at 25 Nov 2026");
+  expect(slack.workspace.messages.find(({ files }) => files.length > 0)?.threadTs).toBe(id);
+  expect(slack.workspace.problems).toEqual([]);
+});
+
+it("keeps the list of stages unfolded, and each stage in its place", async () => {
+  const step = { state: "done", sentence: "", startedAt: 1, endedAt: 2, usualMs: null } as const;
+  const steps = Array.from({ length: 22 }, (_, at) => ({ ...step, title: `Stage ${at}` }));
+  const listIds = () => {
+    const plan = slack.messages("C0OPS")[0]?.blocks.find(({ type }) => type === "plan");
+    return (plan?.["tasks"] as { task_id: string }[]).map(({ task_id }) => task_id);
+  };
+  const id = await notifier.post(card({ state: "running", checklist: steps.slice(0, 21) }), delivery("card:1"));
+  const before = listIds();
+  await notifier.update(id, card({ state: "running", checklist: steps }), delivery("card:2"));
+  expect(listIds().slice(0, -1)).toEqual(before.slice(1));
+  expect(slack.workspace.problems).toEqual([]);
+});
+
+it("sends only text and buttons when Slack refuses a card", async () => {
+  const actions = [{ id: "next", label: "Rejoin db1", style: "primary", fields: [] }] as const;
+  const full = { ...ended, table: { columns: ["node"], rows: [["db1"]] }, actions };
+  slack.workspace.refusedBlocks = ["table"];
+  const id = await notifier.post(full, delivery("card:1"));
+  expect(await notifier.update(id, { ...full, verdict: "db1 is back" }, delivery("card:2"))).toBe(id);
+  const blocks = JSON.stringify(slack.messages("C0OPS").map((message) => message.blocks));
+  expect(blocks).toMatch(/db1 is back.*Rejoin db1.*The chat refused the full card/);
 });
 
 /** Repeats the update, as the outbox does, until the picture is uploaded. */
@@ -107,7 +134,7 @@ it("gives a long table pages, and does without them once Slack has refused that"
   const id = await notifier.post(card({ table }), delivery("card:1"));
   const listTypes = () => slack.messages("C0OPS")[0]?.blocks?.map(({ type }) => type);
   expect(listTypes()).toContain("data_table");
-  slack.workspace.hasNewBlocks = false;
+  slack.workspace.refusedBlocks = ["plan", "data_table"];
   await notifier.update(id, card({ table }), delivery("card:2"));
   await notifier.update(id, card({ table }), delivery("card:3"));
   expect(listTypes()).toContain("table");
