@@ -50,8 +50,8 @@ function requireOurs(linode: LinodeResponse, spec: NodeSpec): void {
   });
 }
 
-function createBody(spec: NodeSpec, placementGroup: number | null): Record<string, unknown> {
-  const body = {
+function createBody(spec: NodeSpec, placementGroup: number | null, rootMb: number | null): Record<string, unknown> {
+  return {
     label: spec.label,
     region: spec.region,
     type: spec.type,
@@ -64,19 +64,23 @@ function createBody(spec: NodeSpec, placementGroup: number | null): Record<strin
     // None: else the account's default firewall is put before it, and closes the ports of the cluster.
     firewall_id: -1,
     metadata: { user_data: Buffer.from(spec.userData, "utf8").toString("base64") },
+    image: spec.image,
+    authorized_keys: spec.authorizedKeys,
+    interfaces: interfacesOf(spec),
     ...(placementGroup === null ? {} : { placement_group: { id: placementGroup } }),
+    ...(rootMb === null ? {} : { boot_size: rootMb }),
   };
-  if (spec.dataDiskMb !== null) return body;
-  return { ...body, image: spec.image, authorized_keys: spec.authorizedKeys, interfaces: interfacesOf(spec) };
+}
+
+/** The size of the root disk that leaves room for the data disk; `null` without one. Throws when the plan is too small. */
+async function findRootSize(client: LinodeClient, what: string, spec: NodeSpec): Promise<number | null> {
+  if (spec.dataDiskMb === null) return null;
+  return rootSizeMb((await client.call(what, planSchema, () => getType(spec.type))).disk, spec);
 }
 
 async function create(client: LinodeClient, spec: NodeSpec): Promise<LinodeResponse> {
   const what = `create the Linode ${spec.label}`;
-  if (spec.dataDiskMb !== null) {
-    // Known before anything is made: the type exists, and everything fits on it.
-    const type = await client.call(what, planSchema, () => getType(spec.type));
-    rootSizeMb(type.disk, spec);
-  }
+  const rootMb = await findRootSize(client, what, spec);
   const group = spec.placementGroup === null ? null : await placementGroupId(client, spec.placementGroup);
   const found = async (): Promise<LinodeResponse | null> => {
     const linode = await findByLabel(client, spec.label);
@@ -84,7 +88,7 @@ async function create(client: LinodeClient, spec: NodeSpec): Promise<LinodeRespo
     return linode;
   };
   // Not `createLinode`: it refuses an image without a root password, which the API takes (keys are enough).
-  const send = async () => (await requestRaw("POST", "/linode/instances", createBody(spec, group))).data;
+  const send = async () => (await requestRaw("POST", "/linode/instances", createBody(spec, group, rootMb))).data;
   try {
     return await client.call(what, linodeSchema, send, found);
   } catch (error) {

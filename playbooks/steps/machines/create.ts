@@ -131,26 +131,27 @@ async function saveNode(context: PlanContext, blueprint: Blueprint, plan: NodeTo
 }
 
 /** Gives a load balancer the public floating address. @throws OpsError `cloud_quota` with the text of a support ticket */
-async function allocateAddress(context: PlanContext, { name }: Blueprint, holder: NodePlan) {
-  const { services } = context;
+async function allocateAddress(context: PlanContext, blueprint: Blueprint, holder: NodePlan) {
+  const [{ services }, { name }] = [context, blueprint];
   const node = (await services.clusters.inventory(name))?.nodes[holder.name];
   if (node === undefined) throw new Error(`${holder.name} is not in the inventory`);
   const known = await readKnownAddresses(services, name, node.linodeId);
   const address = await services.cloud.ensureExtraIpv4(node.linodeId, context, known).catch((error: unknown) => {
     const failure = toFailure(error);
-    throw failure.code === "cloud_quota" ? ticketError(failure, name, node) : error;
+    throw failure.code === "cloud_quota" ? ticketError(failure, blueprint, node) : error;
   });
   const publicAddress = { address, prefix: node.ipv4.prefix };
   await updateInventory(services, name, (inventory) => ({ ...inventory, publicAddress }));
   return { sentence: `The public address is ${address}.` };
 }
 
-function ticketError(failure: Failure, cluster: string, { label, linodeId }: InventoryNode): OpsError {
-  const request = `Please allow one additional public IPv4 address for ${label} (Linode ${linodeId}). Two load balancers share it for failover.`;
+/** Asks for the machines as well: a new account's limit would show only after the first ticket. */
+function ticketError(failure: Failure, blueprint: Blueprint, { label, linodeId }: InventoryNode): OpsError {
+  const request = `Please allow one additional public IPv4 address for ${label} (Linode ${linodeId}). Two load balancers share it for failover. Please also make sure that the account may have ${plannedNodes(blueprint).length} Linodes for this cluster, in addition to its others.`;
   return new OpsError({
     ...failure,
     state: `${label} exists and costs money; no further machine was created.`,
-    hint: `Open a ticket at https://cloud.linode.com/support/tickets: “${request}” Once it is granted, run /cluster build ${cluster} again; it continues here.`,
+    hint: `Open a ticket at https://cloud.linode.com/support/tickets: “${request}” Once it is granted, run /cluster build ${blueprint.name} again; it continues here.`,
   });
 }
 

@@ -69,6 +69,7 @@ it("stops after one machine where Linode wants a ticket, and resumes once it is 
   const card = JSON.stringify(refused.card);
   expect(card).toContain("demo-lb1 exists and costs money; no further machine was created.");
   expect(card).toMatch(/“Please allow one additional public IPv4 address for demo-lb1 \(Linode \d+\)\./);
+  expect(card).toContain("the account may have 9 Linodes for this cluster, in addition to its others.”");
   expect(await machines()).toEqual(["demo-lb1"]);
 
   await faultApi(bench.apiDir, {});

@@ -72,6 +72,12 @@ describe("ensureNode", () => {
     expect(at(configs.body, "data.0.kernel")).toBe("linode/grub2");
   });
 
+  test("creates such a node with its image and user data, like all others, and resizes nothing", async () => {
+    await cloudOn(bench).ensureNode(dbSpec, testContext());
+    const posts = bench.exchanges.filter(({ method }) => method === "POST");
+    expect(posts.map(({ path }) => path.split("/").at(-1))).toEqual(["instances", "disks", "boot"]);
+  });
+
   test("creates one Linode when the answer is lost", async () => {
     let lost = 0;
     bench.trouble = (method, path) =>
@@ -85,20 +91,31 @@ describe("ensureNode", () => {
   test("creates no second one when any answer to a change is lost", async () => {
     const lost = new Set<string>();
     bench.trouble = (method, path) => {
-      const key = `${method} ${path} ${String(bench.exchanges.filter((e) => e.method === "POST" && e.path === path).length)}`;
-      if (method === "GET" || lost.has(key) || lost.size > 8) return null;
+      const key = `${method} ${path}`;
+      if (method === "GET" || lost.has(key)) return null;
       lost.add(key);
       return "lose-answer";
     };
     const node = await cloudOn(bench).ensureNode(dbSpec, testContext());
     expect(node.status).toBe("running");
-    expect(lost.size).toBeGreaterThan(4);
+    expect(lost.size).toBe(4);
+    expect(await account()).toEqual({
+      linodes: 1,
+      disks: [expect.any(String), expect.any(String), "data"],
+      configs: 1,
+    });
+  });
+
+  test("completes a Linode that an earlier version created without disks", async () => {
+    const { label, region, type, tags } = dbSpec;
+    await bench.raw("POST", "/v4/linode/instances", { label, region, type, tags });
+    expect(await cloudOn(bench).ensureNode(dbSpec, testContext())).toMatchObject({ created: false, status: "running" });
     expect(await account()).toEqual({ linodes: 1, disks: ["root", "swap", "data"], configs: 1 });
   });
 
   test.each<[string, NodeSpec, number]>([
     ["image", webSpec, 3],
-    ["data disk", dbSpec, 6],
+    ["data disk", dbSpec, 5],
   ])("carries on after an interruption at each change (%s)", async (_name, spec, changes) => {
     for (let stop = 1; stop <= changes; stop += 1) {
       const fresh = await startBench();

@@ -114,14 +114,19 @@ export function newConfig(context: ApiContext, linode: LinodeRecord, label: stri
   };
 }
 
-/** An image deploy: a root disk as large as the plan allows, a swap disk and a configuration, as the API makes them. */
+/** An image deploy: a root disk, by default as large as the plan allows, a swap disk and a configuration, as the API makes them. */
 export function deployImage(
   context: ApiContext,
   linode: LinodeRecord,
-  deploy: Login & { readonly image: string; readonly swapMb: number; readonly interfaces: readonly InterfaceInput[] },
+  deploy: Login & {
+    readonly image: string;
+    readonly rootMb?: number;
+    readonly swapMb: number;
+    readonly interfaces: readonly InterfaceInput[];
+  },
 ): ConfigRecord {
   const label = images.find((image) => image.id === deploy.image)?.label ?? deploy.image;
-  const rootMb = planById(linode.type).disk - deploy.swapMb;
+  const rootMb = deploy.rootMb ?? planById(linode.type).disk - deploy.swapMb;
   const root = addDisk(context, linode, {
     label: `${label} Disk`,
     sizeMb: rootMb,

@@ -50,6 +50,8 @@ const createBody = z.strictObject({
   tags: tagsSchema.optional(),
   group: z.string().optional(),
   private_ip: z.literal(false, { error: "The lab has no private addresses" }).optional(),
+  // Newer than the specification; recorded in TestInstance_TestCreateLinodeWithKernelAndBootSizeThenAddDiskAndRebuild.
+  boot_size: z.number().int().positive().optional(),
   swap_size: z.number().int().min(0).optional(),
   backups_enabled: z.literal(false, { error: "The lab has no backups" }).optional(),
   metadata,
@@ -148,6 +150,9 @@ function create(context: ApiContext, body: z.infer<typeof createBody>): LinodeRe
   if (body.placement_group !== undefined) checkRoom(context, body.placement_group.id, region.id);
   const swapMb = body.swap_size ?? 512;
   if (swapMb >= plan.disk) throw badRequest("Insufficient storage space for the swap disk.", "swap_size");
+  const rootMb = body.boot_size ?? plan.disk - swapMb;
+  // In the lab's own words, because nobody has published Linode's.
+  if (rootMb + swapMb > plan.disk) throw badRequest("Insufficient storage space for the boot disk.", "boot_size");
   checkInterfaces(context, region.id, body.interfaces);
   const linode = newLinode(context, body);
   allocateIpv4(context.store, region, linode.id);
@@ -157,7 +162,7 @@ function create(context: ApiContext, body: z.infer<typeof createBody>): LinodeRe
     linode.status = "offline";
     return linode;
   }
-  const config = deployImage(context, linode, { ...body, image, swapMb, interfaces: body.interfaces });
+  const config = deployImage(context, linode, { ...body, image, rootMb, swapMb, interfaces: body.interfaces });
   const deploy = {
     action: "linode_create",
     secondary: imageEntity(image),
