@@ -26,6 +26,8 @@ export interface WatchedNodes {
   tell<T extends object>(node: string, fact: string, change: (value: T) => unknown): void;
   /** A fact cannot be read from now on. */
   hide(node: string, fact: string): void;
+  /** Somebody adds a line to a file. Apart from that, nodes are as their build left them. */
+  append(node: string, path: string, line: string): void;
   /** All as it was at first. */
   heal(): void;
   /** Round trips so far, by node. */
@@ -40,6 +42,7 @@ export function watchedNodes(cluster: Cluster): WatchedNodes {
   const [dead, slow] = [new Set<string>(), new Set<string>()];
   const machines = new Map<string, string>();
   const changes = new Map<string, (observed: Observed<unknown>) => Observed<unknown>>();
+  const added = new Map<string, string>();
   const trips = new Map<string, number>();
   const connect: Services["connect"] = (_cluster, { name }) => {
     const node = cluster.nodes.find((one) => one.name === name);
@@ -53,6 +56,15 @@ export function watchedNodes(cluster: Cluster): WatchedNodes {
       async ping(options) {
         reached();
         await target.ping(options);
+      },
+      async check(items) {
+        reached();
+        return items.map(({ key, want }) => {
+          const line = added.get(`${name} ${key}`);
+          return line !== undefined && "content" in want
+            ? { ...want, content: `${String(want.content)}${line}\n` }
+            : want;
+        });
       },
       async read(facts, options) {
         trips.set(name, (trips.get(name) ?? 0) + 1);
@@ -90,7 +102,8 @@ export function watchedNodes(cluster: Cluster): WatchedNodes {
         observed.known ? { known: true, value: change(observed.value as never) } : observed,
       ),
     hide: (node, fact) => void changes.set(`${node} ${fact}`, () => ({ known: false, why: "it cannot be read" })),
-    heal: () => [dead, slow, machines, changes].forEach((each) => each.clear()),
+    append: (node, path, line) => void added.set(`${node} ${path}`, line),
+    heal: () => [dead, slow, machines, changes, added].forEach((each) => each.clear()),
   };
   return nodes;
 }

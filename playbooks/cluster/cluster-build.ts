@@ -1,6 +1,6 @@
 import { Blueprint } from "../../src/core/cluster/cluster.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
-import { inspectAfter, inspectBefore } from "../inspect/steps/compare-inspections.ts";
+import { formatChecked, inspectAfter, inspectBefore } from "../inspect/steps/compare-inspections.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { joinLines } from "../steps/join-text.ts";
 import { checkAvailability } from "../steps/machines/availability.ts";
@@ -10,7 +10,7 @@ import { createMachines } from "../steps/machines/create.ts";
 import { withOutageMeasurementPerNode } from "../node/steps/measure-outage.ts";
 import { planBuild } from "./steps/plan-build.ts";
 import { resizeNodes, takeOverPlans } from "../steps/machines/resize-role.ts";
-import { switchOnConfiguredBackups } from "../backups/steps/switch-on-backups.ts";
+import { describeSheetStep, switchOnConfiguredBackups } from "../backups/steps/switch-on-backups.ts";
 import { verifyCluster } from "./steps/verify.ts";
 import { nameSome, pluralize } from "../../src/core/util/format.ts";
 
@@ -43,7 +43,7 @@ export const build = playbook({
       const backups = await switchOnConfiguredBackups(run, cluster);
       const verification = await verifyCluster(run, cluster);
       const after = await inspectAfter(run, cluster, before);
-      const built = `${input.cluster} runs on ${pluralize(cluster.nodes.length, "node")}; all checks passed.`;
+      const built = formatChecked(`${input.cluster} runs on ${pluralize(cluster.nodes.length, "node")}`, after);
       const address = `Public address: ${cluster.floating.lb.address}.`;
       const again = `/cluster build ${input.cluster}`;
       const rest =
@@ -58,6 +58,7 @@ export const build = playbook({
           ? `${built} ${changed === 0 ? "No changes" : pluralize(changed, "change")} (${pluralize(checked, "check")}). ${address}`
           : `${input.cluster} is built, but these checks failed: ${verification.failed.join(" ")}`,
         ...after,
+        ...(backups !== "" && { manualStep: describeSheetStep(input.cluster) }),
         text: joinLines(rest, backups, after.text),
         next: [...verification.next, ...(rest ? [{ command: again, label: "Build again" }] : [])],
         data: { checked, changed, nodes: cluster.nodes.length, proof: verification.results },

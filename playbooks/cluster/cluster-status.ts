@@ -1,3 +1,4 @@
+import { severities } from "../../src/core/monitoring/notice.ts";
 import { z } from "zod";
 import { describeLock } from "../../src/core/cards/run-queue-position.ts";
 import type { TopologyDrawing } from "../../src/core/cards/drawing.ts";
@@ -6,7 +7,13 @@ import { Table } from "../../src/core/cards/table.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
-import { isFine, summarizeFindings, remainingFindings, type Finding } from "../../src/cluster/checks/finding.ts";
+import {
+  findWorstLevel,
+  isFine,
+  summarizeFindings,
+  remainingFindings,
+  type Finding,
+} from "../../src/cluster/checks/finding.ts";
 import { topologyDrawing } from "../../src/cluster/checks/consistency/drawing.ts";
 import { clusterConsistency } from "../../src/cluster/checks/consistency/rows.ts";
 import { observeCluster } from "../../src/cluster/checks/collect/observe-cluster.ts";
@@ -43,6 +50,8 @@ const Health = z.object({
   next: z.array(SuggestedCommand).readonly().exactOptional(),
   /** A line about backups; none where there is nothing to say. */
   backups: z.array(z.string()).default([]),
+  /** Titles of the alerts that are open, the worst first. */
+  alerts: z.array(z.string()).default([]),
   /** When each pair last proved that it can fail over. A run of an earlier version has none. */
   failovers: z.object({ proofs: FailoverProofs, sentence: z.string() }).exactOptional(),
 });
@@ -74,7 +83,8 @@ export const status = playbook({
       const now = run.services.clock.now();
       const drawing = topologyDrawing(observation, rows, now);
       const all = rows.flatMap((row) => row.findings);
-      const verdict = verdictSince(summarizeFindings(all), rows, await run.services.monitor.round(name), now);
+      const round = await run.services.monitor.round(name);
+      const verdict = verdictSince(summarizeFindings(all), rows, round, now);
       const help = helpfulCommands(observation);
       // A disk can refuse to be written to without saying so.
       const [broken] = help.every(({ command }) => command.startsWith("/inspect ")) ? unused : [];
@@ -86,24 +96,36 @@ export const status = playbook({
         drawing,
         glance: nodeTable(drawing, observation.observations),
         next: isFine(all) ? [] : next,
+        alerts: listOpenAlerts(round),
         backups: backups.known ? backups.value : [],
         failovers: { proofs, sentence: describeFailoverProofs(proofs, now) },
       };
       return { sentence: `${answered} of ${observation.observations.length} nodes answered.`, value };
     });
     const findings = health.rows.flatMap((row) => row.findings);
-    const text = [...remainingFindings(findings), ...health.locks, ...health.backups];
-    if (health.failovers !== undefined) text.push(health.failovers.sentence);
     const ok = isFine(findings);
-    const healthy = `${name} is healthy: all ${health.drawing.nodes.length} nodes are up.`;
+    // Monitoring reads more than a status does: firewalls, keys, drift, backups.
+    const alerts = ok ? health.alerts : [];
+    const text = [
+      ...alerts.map((title) => `open alert: ${title}`).slice(1),
+      ...remainingFindings(findings),
+      ...health.locks,
+      ...health.backups,
+    ];
+    if (health.failovers !== undefined) text.push(health.failovers.sentence);
+    const up = `all ${health.drawing.nodes.length} nodes are up`;
+    const summary =
+      alerts.length === 0
+        ? `${name} is healthy: ${up}.`
+        : `${name} serves and ${up}, but an alert is open: ${alerts[0]}.`;
     return {
       ok,
       verdict: health.verdict,
       table: toTable(health.rows),
-      brief: { verdict: ok ? healthy : health.verdict, table: health.glance ?? nodeTable(health.drawing, []) },
+      brief: { verdict: ok ? summary : health.verdict, table: health.glance ?? nodeTable(health.drawing, []) },
       ...(text.length === 0 ? {} : { text: text.join("\n") }),
       drawing: health.drawing,
-      next: health.next ?? [],
+      next: alerts.length > 0 ? [{ command: `/watch status ${name}`, label: "Show the alerts" }] : (health.next ?? []),
       data: {
         truth: health.rows.map(({ findings: own, ...row }) => ({
           ...row,
@@ -115,6 +137,12 @@ export const status = playbook({
     };
   },
 });
+
+const listOpenAlerts = (round: CheckRound | undefined): string[] =>
+  (round?.open ?? [])
+    .filter(({ severity }) => severity !== "info")
+    .toSorted((a, b) => severities.indexOf(b.severity) - severities.indexOf(a.severity))
+    .map(({ title }) => title);
 
 /** What each source reports, a line for each subject. */
 const toTable = (rows: readonly ConsistencyRow[]): Table => ({
@@ -133,7 +161,7 @@ function verdictSince(
   now: number,
 ): string {
   if (round === undefined || now - round.at > staleMs) return verdict;
-  const worst = (["split", "degraded", "unknown"] as const).find((level) => verdict.startsWith(`${level}:`));
+  const worst = findWorstLevel(rows.flatMap(({ findings }) => findings));
   const keys = new Set(
     rows.flatMap((row) => row.findings.flatMap((one) => (one.level === worst ? findAlertKeys(row, one) : []))),
   );

@@ -1,9 +1,13 @@
 import type { Cluster, Node } from "../../src/core/cluster/cluster.ts";
 import { NodeName } from "../../src/core/command/option.ts";
-import { notObserved, type Observed } from "../../src/core/cluster/fact.ts";
+import { notObserved, valueIfKnown, type Observed } from "../../src/core/cluster/fact.ts";
 import type { PlanContext } from "../../src/core/run/playbook.ts";
 import { firewallState, type FirewallState } from "../../src/cluster/ops/facts/firewall.ts";
-import { firewallReport, type FirewallReport } from "../../src/cluster/checks/firewall-report.ts";
+import {
+  firewallReport,
+  suggestFirewallRepair,
+  type FirewallReport,
+} from "../../src/cluster/checks/firewall-report.ts";
 import { firewallRules } from "../../src/cluster/desired/firewall.ts";
 import { queryNode, slowQueryTimeouts } from "../../src/cluster/checks/collect/query-node.ts";
 import { inspection, clusterInput, type InspectionReport } from "./steps/inspection.ts";
@@ -66,11 +70,12 @@ export async function inspectFirewall(
   const diff = formatHunks(
     observations.flatMap(({ node, observed }) => (observed.known ? diffFirewall(cluster, node, observed.value) : [])),
   );
-  const command = `/repair firewall ${cluster.blueprint.name}`;
+  const states = observations.flatMap(({ observed }) => valueIfKnown(observed) ?? []);
+  const isRepairable = diff.length > 0 || states.some(({ lacksLoader }) => lacksLoader);
   return {
     findings: findings.map(({ level, message }) => ({ level, message })),
     diff,
-    ...(diff.length === 0 ? {} : { next: [{ command, label: "Restore the declared rules" }] }),
+    ...(isRepairable && { next: [suggestFirewallRepair(cluster, states)] }),
     data: { findings: findings.map(({ level, message, rank }) => ({ level, message, rank })) },
   };
 }

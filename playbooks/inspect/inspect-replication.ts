@@ -1,3 +1,7 @@
+import { databaseStates } from "../../src/cluster/checks/consistency/observation.ts";
+import { toFindings } from "../../src/cluster/checks/alerts/alert.ts";
+import { checkDatabaseVariables } from "../../src/cluster/checks/alerts/database-variables.ts";
+import { databaseVariables } from "../../src/cluster/ops/facts/database-variables.ts";
 import { nameSome } from "../../src/core/util/format.ts";
 import { unprotectedTables } from "../../src/cluster/ops/facts/unprotected-tables.ts";
 import { z } from "zod";
@@ -62,7 +66,9 @@ export async function replicationReport(context: PlanContext, cluster: Cluster):
     pair: pairStatus,
     sync: syncState,
     unprotected: unprotectedTables,
+    variables: databaseVariables,
   });
+  const settings = checkDatabaseVariables(name, observations);
   const places = observations.flatMap(({ pair }) => valueIfKnown(pair)?.running["db_writer"] ?? []);
   const writers = [...new Set(places.map(({ node }) => node))];
   const writer = writers.length === 1 ? writers[0] : undefined;
@@ -73,6 +79,8 @@ export async function replicationReport(context: PlanContext, cluster: Cluster):
   const findings = [
     ...findSyncProblems(name, "db", observations),
     ...findDatabaseProblems(cluster, observations, writer, before?.writer === writer ? before?.since : undefined),
+    // A database that does not answer is named already.
+    ...toFindings(databaseStates(observations).length === 2 ? settings : { ...settings, unknownReasons: [] }),
     ...describeMissing(observations),
     ...describeUnprotected(observations.flatMap(({ unprotected }) => valueIfKnown(unprotected) ?? [])),
     ...(writer === undefined ? [createFinding("unknown", "Pacemaker does not report the active database")] : []),
@@ -81,9 +89,15 @@ export async function replicationReport(context: PlanContext, cluster: Cluster):
   const slow = observations.filter((reply) => findings.some(({ about }) => about === `lag ${reply.node.name}`));
   return {
     findings,
-    next: slow.map(({ node }) => ({ command: `/inspect node ${name} ${node.name}`, label: `Inspect ${node.name}` })),
+    next: [
+      ...settings.alerts.flatMap(({ next }) => next ?? []),
+      ...slow.map(({ node }) => ({ command: `/inspect node ${name} ${node.name}`, label: `Inspect ${node.name}` })),
+    ],
     table: replicationTable(observations, writer),
-    diff: replicationChanges(before, now, services.clock.now() - Date.parse(last?.at ?? "")),
+    diff: [
+      ...settings.alerts.flatMap(({ diff = [] }) => diff),
+      ...replicationChanges(before, now, services.clock.now() - Date.parse(last?.at ?? "")),
+    ],
   };
 }
 

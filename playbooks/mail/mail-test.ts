@@ -59,8 +59,14 @@ export const mailTest = playbook({
     const { ok, sentence } = await waitForRelay(run, cluster, web, name);
 
     if (ok) {
-      const text = joinLines("Check the inbox and the spam folder.", ...dnsFindings);
-      return { ok, verdict: `The mail to ${to} was sent: ${sentence}`, text, next: [] };
+      const manualStep = `check the inbox and the spam folder${dnsFindings.length > 0 ? ", and the DNS records below" : ""}.`;
+      return {
+        ok,
+        verdict: `The mail to ${to} was sent: ${sentence}`,
+        text: joinLines(...dnsFindings),
+        manualStep,
+        next: [],
+      };
     }
 
     const advice = `After a change of “mail” or its password, run /cluster build ${options.cluster}.`;

@@ -108,11 +108,12 @@ export const nodeConfirmDead = playbook({
       return { sentence, value: peer.name, changed: accepted + changed.length };
     });
     await waitUntilActive(run, cluster, findNode(cluster, peer));
-    const after = await inspectAfter(run, cluster, before);
+    const { text, diff } = await inspectAfter(run, cluster, before);
     return {
       ok: true,
       verdict: `${peer} is active without ${node.name}. Once ${node.name} can run again, rejoin it.`,
-      ...after,
+      text,
+      diff,
       next: [{ command: `/node rejoin ${input.cluster} ${node.name}`, label: `Rejoin ${node.name}` }],
     };
   },

@@ -1,3 +1,7 @@
+import { joinSentences } from "../steps/join-text.ts";
+import { nameDrift } from "../../src/cluster/checks/alerts/drift.ts";
+import { findDrift } from "../steps/rollout/find-drift.ts";
+import { valueIfKnown } from "../../src/core/cluster/fact.ts";
 import { z } from "zod";
 import { nodeStep, playbook } from "../../src/core/run/playbook.ts";
 import { bootId } from "../../src/cluster/ops/reboot.ts";
@@ -10,7 +14,7 @@ import { withNodeInMaintenance } from "./steps/with-node-in-maintenance.ts";
 import { planPowerRestart, restartByPower } from "../steps/machines/power-restart.ts";
 import { findSilence } from "./steps/return-to-service.ts";
 import { restartMachine } from "../steps/machines/restart-machine.ts";
-import { readFact } from "../../src/cluster/checks/collect/query-node.ts";
+import { observeValue, readFact } from "../../src/cluster/checks/collect/query-node.ts";
 
 /** Takes a node out of service, restarts it, and verifies that it is back. One that does not answer is restarted by its power. */
 export const nodeReboot = playbook({
@@ -28,8 +32,13 @@ export const nodeReboot = playbook({
     const leave = await planLeave(context, cluster, node);
     const boot = await readFact(context, cluster, node, bootId);
     const restart = { field: "boot", have: boot, want: "a new boot" };
+    const drift =
+      valueIfKnown(await observeValue(context, () => findDrift(context, input.cluster, node, 90_000))) ?? [];
+    const warning =
+      drift.length > 0 &&
+      `Careful: ${node.name} may not come back as it is now, because it differs from the last build in ${nameDrift(drift)}; /cluster plan ${input.cluster} shows how.`;
     return {
-      summary: `Restarts ${node.name} of ${input.cluster}. ${leave.finding}`,
+      summary: joinSentences(warning, `Restarts ${node.name} of ${input.cluster}. ${leave.finding}`),
       impact: describeLeaveImpact(node, leave),
       changes: [
         ...plannedRoleChange(cluster, node, leave),

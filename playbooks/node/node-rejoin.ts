@@ -82,7 +82,7 @@ export const nodeRejoin = playbook({
     const { cluster, node } = await loadNode(run.services, input);
     const before = await inspectBefore(run, cluster.blueprint);
     const result = await returnToService(run, cluster, node);
-    return { ...result, ...(await inspectAfter(run, cluster, before)) };
+    return { ...(await inspectAfter(run, cluster, before)), ...result };
   },
 });
 

@@ -202,7 +202,11 @@ async function serveFirstContent(
   const live = `${name} serves ${site.name} at https://${domains}`;
   if (source !== wordpressUrl) return { ok, verdict: ok ? live : `${site.name} exists: ${verdict}`, text, next };
   if (ok) {
-    return { ok, verdict: live, text: "Finish the WordPress setup now: until then, any visitor can become admin." };
+    return {
+      ok,
+      verdict: live,
+      manualStep: "finish the WordPress setup now: until then, any visitor can become admin.",
+    };
   }
 
   // Not a failure: people who move an existing site here upload their own files next.

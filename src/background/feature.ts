@@ -9,7 +9,7 @@ import type { Engine } from "../engine/engine.ts";
 import type { MonitoredFeature } from "../monitor/monitored-feature.ts";
 import type { Routes } from "../telemetry/http.ts";
 
-/** How hosting, backups and nights connect to a running bot. Private: extensions add commands and playbooks only. */
+/** How drift detection, hosting, backups and nights connect to a running bot. Private: extensions add commands and playbooks only. */
 export interface Feature extends MonitoredFeature {
   createBackgroundJob?(context: FeatureContext): BackgroundJob;
   createRoutes?(context: Pick<FeatureContext, "services" | "engine" | "log">): Routes;

@@ -1,3 +1,4 @@
+import { drift } from "../background/drift/feature.ts";
 import { backups } from "../background/backups/feature.ts";
 import { availability } from "../background/availability/feature.ts";
 import { hosting } from "../background/hosting/feature.ts";
@@ -5,4 +6,4 @@ import { nights } from "../background/nights/feature.ts";
 import type { Feature } from "../background/feature.ts";
 
 /** Each may use those before it. */
-export const features: readonly Feature[] = [hosting, availability, backups, nights];
+export const features: readonly Feature[] = [drift, hosting, availability, backups, nights];

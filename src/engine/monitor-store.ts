@@ -28,7 +28,7 @@ export function openMonitorStore(store: Store, journal: Journal, self: () => str
       );
       return row && (JSON.parse(String(row["memory"] ?? "null")) as Json);
     },
-    keep: (cluster, { state: memory, round, states: words, raised, resolved }) =>
+    keep: (cluster, { state: memory, round, states: words, raised, rewritten = [], resolved }) =>
       journal.transaction(async (transaction) => {
         const held = await transaction.get(
           "update watches set memory = ?, round = ? where cluster = ? and holder = ? returning cluster",
@@ -37,6 +37,7 @@ export function openMonitorStore(store: Store, journal: Journal, self: () => str
         if (held === undefined) return false;
         await writeStateSamples(transaction, cluster, words, round.at);
         for (const notice of raised) await transaction.raiseNotice(notice);
+        for (const notice of rewritten) await transaction.rewriteNotice(notice);
         for (const { key, ...resolution } of resolved) await transaction.resolveNotice(key, resolution);
         return true;
       }),

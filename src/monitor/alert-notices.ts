@@ -7,15 +7,15 @@ import { movedTitle, type PlannedMove } from "../cluster/checks/alerts/role-loca
 type Raise = Extract<AlertTransition, { kind: "raise" }>;
 type Resolve = Extract<AlertTransition, { kind: "resolve" }>;
 
-export function alertNotice(cluster: string, { alert, since }: Raise): NoticeInput {
-  const { key, severity, title, text, facts = [], next, more = [] } = alert;
+export function alertNotice(cluster: string, { alert, since }: Pick<Raise, "alert" | "since">): NoticeInput {
+  const { key, severity, title, text, facts = [], diff, next, more = [] } = alert;
   const mute = {
     command: `/notices mute ${cluster} 1h "${key}" Muted for an hour with the button of its notice.`,
     label: "Mute 1 h",
   };
   return {
     ...{ topic: "watch", key: alertNoticeKey(cluster, key), severity, cluster, title: `${cluster}: ${title}`, text },
-    facts: [...facts, ["since", formatUtcTime(since)]],
+    facts: [...facts, ...(diff ? [["diff", diff.join("\n")] as const] : []), ["since", formatUtcTime(since)]],
     next: [...(next ? [next] : []), ...more, mute],
   };
 }

@@ -17,6 +17,7 @@ import type { ClusterObservation } from "../cluster/checks/consistency/observati
 import { mergeResults } from "../cluster/checks/alerts/alert.ts";
 import {
   type CheckContext,
+  findOutdated,
   updateAlerts,
   activeAlerts,
   type AlertStates,
@@ -100,7 +101,8 @@ export async function runCheckRound(
     asked: [...times.keys()],
     explainedBy,
   });
-  const { memory, transitions } = updateAlerts(before.alerts, result, circumstances);
+  const { memory: updated, transitions } = updateAlerts(before.alerts, result, circumstances);
+  const { memory, outdated } = findOutdated(updated, now);
   const { name } = cluster.blueprint;
   const snapshot = isComplete ? createSnapshot(observation, now) : before.snapshot;
   const isUnsure = isNew || isUncertain(memory, silent);
@@ -118,6 +120,7 @@ export async function runCheckRound(
     },
     states: [...stateSamples(observation), ...sampleMonitoringBreak(Object.values(before.asked), now)],
     ...toNotices(name, moves.planned, transitions, now),
+    rewritten: outdated.map((one) => alertNotice(name, one)),
   };
   return { kept, samples: [...metricSamples(observation, times), ...periodic.samples], isUnsure };
 }

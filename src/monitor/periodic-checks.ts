@@ -1,3 +1,5 @@
+import { checkDatabaseVariables } from "../cluster/checks/alerts/database-variables.ts";
+import { databaseVariables } from "../cluster/ops/facts/database-variables.ts";
 import { valueIfKnown } from "../core/cluster/fact.ts";
 import type { MetricSample } from "../core/monitoring/metric-history.ts";
 import { certificates } from "../cluster/ops/facts/certificates.ts";
@@ -88,10 +90,10 @@ const disks = periodicCheck({
 
 const hosts = periodicCheck({
   name: "machines",
-  keyPrefixes: ["memory", "oom", "units"],
+  keyPrefixes: ["memory", "oom", "units", "variables"],
   everyMs: minuteMs,
-  facts: () => [hostState],
-  evaluate: (readings, { before }) => {
+  facts: (_cluster, { role }) => (role === "db" ? ([hostState, databaseVariables] as const) : ([hostState] as const)),
+  evaluate: (readings, { cluster, before }) => {
     // Only this check writes it.
     const last = (before ?? {}) as Readonly<Record<string, PreviousHostState>>;
     const results = readings.map(({ node, observed: [host] }) => checkHost(node.name, host, last[node.name] ?? null));
@@ -99,8 +101,9 @@ const hosts = periodicCheck({
       host.known ? [{ name, ...host.value }] : [],
     );
     const seen = known.map(({ name, uptimeSeconds, outOfMemory }) => [name, { uptimeSeconds, outOfMemory }] as const);
+    const databases = readings.flatMap(({ node, observed: [, variables] }) => (variables ? { node, variables } : []));
     return {
-      results,
+      results: [...results, checkDatabaseVariables(cluster.blueprint.name, databases)],
       samples: known.map(({ name: node, load: value }) => ({ node, metric: "load", value })),
       keep: { ...last, ...Object.fromEntries(seen) },
     };

@@ -1,7 +1,7 @@
 import { yieldToEventLoop } from "../core/util/event-loop.ts";
 import { peerOf, type Cluster, type Node } from "../core/cluster/cluster.ts";
 import { notObserved, type Fact, type Observed } from "../core/cluster/fact.ts";
-import { queryNode } from "../cluster/checks/collect/query-node.ts";
+import { observeValue, queryNode } from "../cluster/checks/collect/query-node.ts";
 import { toNodeObservation, statusFacts } from "../cluster/checks/collect/observe-cluster.ts";
 import { reachableCorosyncPeers } from "../cluster/ops/facts/corosync-peers.ts";
 import type { NodeObservation } from "../cluster/checks/consistency/observation.ts";
@@ -81,13 +81,13 @@ async function queryOne(
     const timeouts = timeoutsFor(before.pace[node.name], additional.length > 0);
     const { failure, observed } = await queryNode({ services, signal }, cluster, node, facts, timeouts);
     const answered = services.clock.now();
-
+    const readMore = mayBeDown || failure !== null ? undefined : due?.readAfterwards;
+    const own = readMore
+      ? [await observeValue({ signal }, () => readMore({ services, signal }, cluster, node))]
+      : observed.slice(status.length, status.length + additional.length);
     return {
       observation: toNodeObservation(node, parts, failure, observed),
-      reading:
-        additional.length === 0
-          ? null
-          : { node, observed: observed.slice(status.length, status.length + additional.length), asked, answered },
+      reading: own.length === 0 ? null : { node, observed: own, asked, answered },
       askedAt: asked,
       tookMs: answered - asked,
     };

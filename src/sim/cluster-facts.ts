@@ -1,3 +1,5 @@
+import { durableSettings } from "../cluster/checks/alerts/database-variables.ts";
+import { databaseVariables } from "../cluster/ops/facts/database-variables.ts";
 import { deadSources } from "../cluster/ops/facts/updates.ts";
 import { unprotectedTables } from "../cluster/ops/facts/unprotected-tables.ts";
 import { diskHolders } from "../cluster/ops/facts/disk-holders.ts";
@@ -83,6 +85,9 @@ export const clusterFacts = [
       },
     };
   }),
+  answer(databaseVariables, () =>
+    Object.fromEntries(Object.entries(durableSettings).map(([name, value]) => [name, { value, origin: "CONFIG" }])),
+  ),
   answer(drbdState, (simulated, node) =>
     node.role === "nfs" ? { connection: "Connected", ...disks(simulated, node), outOfSyncKib: 0, synced: null } : null,
   ),

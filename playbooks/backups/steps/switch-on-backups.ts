@@ -85,6 +85,10 @@ export async function switchOnConfiguredBackups(run: Run, cluster: Cluster): Pro
 export const lockOf = (blueprint: Blueprint, { lock }: BackupChoice): BackupLock =>
   lock ?? resolveBackupSettings(blueprint).lock;
 
+/** What a person must do once backups are on. */
+export const describeSheetStep = (cluster: string): string =>
+  `print the recovery sheet now and keep it elsewhere: nonet recovery-sheet ${cluster}. If Nonet is lost, nobody can read the backups without it.`;
+
 /** Switches backups on, from the first bucket to the first backup. Returns notes for the user. */
 export async function switchOnBackups(run: Run, cluster: Cluster, choice: BackupChoice = {}): Promise<string> {
   const { name } = cluster.blueprint;
@@ -95,8 +99,6 @@ export async function switchOnBackups(run: Run, cluster: Cluster, choice: Backup
   return joinLines(
     "The first backups have started: a few GB take minutes, 100 GB take hours. " +
       `/backup status ${name} shows the progress.`,
-    `Print the recovery sheet now and keep it elsewhere: nonet recovery-sheet ${name}. ` +
-      "If Nonet is lost, nobody can read the backups without it.",
     !isLocked && unlockedWarning,
   );
 }

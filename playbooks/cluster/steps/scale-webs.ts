@@ -61,7 +61,7 @@ export async function scaleWebs(run: Run, cluster: string, count: number): Promi
     const after = await inspectAfter(run, target, before);
     return {
       ok: verification.ok,
-      verdict: formatVerified(formatVerdict(set), verification),
+      verdict: formatVerified(formatVerdict(set), verification, after),
       ...after,
       next: verification.next,
       data: { web: count, added: set.fresh.length, removed: set.gone.length, proof: verification.results },

@@ -5,6 +5,7 @@ import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { type Run, type PlanContext, runInParallel } from "../../../src/core/run/playbook.ts";
 import { isFine, summarizeFindings } from "../../../src/cluster/checks/finding.ts";
 import { findProblems } from "../../../src/cluster/checks/collect/observe-cluster.ts";
+import { formatChecked, type LastInspection } from "../../inspect/steps/compare-inspections.ts";
 import { adminOf } from "../../steps/load-cluster.ts";
 import { fetchPages } from "../../steps/status-page.ts";
 import { waitUntilTrue, Condition } from "../../steps/wait-until-true.ts";
@@ -45,8 +46,8 @@ function patiently(check: Verify): Verify {
 }
 
 /** What a run has done, with the result of the verification. */
-export const formatVerified = (done: string, { ok, failed }: VerificationResult): string =>
-  ok ? `${done}; all checks passed.` : `${done}, but these checks failed: ${failed.join(" ")}`;
+export const formatVerified = (done: string, { ok, failed }: VerificationResult, last: LastInspection): string =>
+  ok ? formatChecked(done, last) : `${done}, but these checks failed: ${failed.join(" ")}`;
 
 /**
  * Verifies the cluster: addresses and replication, the page, Nagios and the firewalls. A failed check is a result, not an

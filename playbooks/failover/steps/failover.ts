@@ -1,3 +1,7 @@
+import { slowQueryTimeouts, queryRole } from "../../../src/cluster/checks/collect/query-node.ts";
+import { toFindings } from "../../../src/cluster/checks/alerts/alert.ts";
+import { checkDatabaseVariables } from "../../../src/cluster/checks/alerts/database-variables.ts";
+import { databaseVariables } from "../../../src/cluster/ops/facts/database-variables.ts";
 import { failoverImpact } from "./failover-impact.ts";
 import { z } from "zod";
 import { ClusterName, type Cluster, type Node, type PairRole } from "../../../src/core/cluster/cluster.ts";
@@ -7,7 +11,7 @@ import { stateMetrics } from "../../../src/core/monitoring/metric-history.ts";
 import { playbook, type PlanContext, type HelpfulResult, type Run } from "../../../src/core/run/playbook.ts";
 import { movableResources, activeRoleLabels } from "../../../src/cluster/checks/movable-resources.ts";
 import { loadCluster } from "../../steps/load-cluster.ts";
-import { inspectAfter, inspectBefore } from "../../inspect/steps/compare-inspections.ts";
+import { formatChecked, inspectAfter, inspectBefore } from "../../inspect/steps/compare-inspections.ts";
 import { isActive } from "./active-nodes.ts";
 import { findMove, planMove, moveToNode } from "./check-move.ts";
 import { withOutageMeasurement } from "../../node/steps/measure-outage.ts";
@@ -46,14 +50,24 @@ async function planFailover(context: PlanContext, { name, role, to }: FailoverOp
     return { summary: describeActive(role, move.to) };
   }
   await planMove(context, cluster, move, roleMoves[role].checks);
+  const differences = role === "db" ? await describeOtherSettings(context, cluster) : "";
   const change = { field: "runs on", have: move.from.name, want: move.to.name };
   return {
     // A run of an earlier version has not settled it, and is approved as it was asked for.
     ...(context.isAgain !== true && { input: { cluster: name, to: move.to.name } }),
-    summary: `Makes ${move.to.name} the active ${activeRoleLabels[role]} of ${name}, instead of ${move.from.name}. All checks passed.${await describeLastMove(context, name, role)}`,
+    summary: `Makes ${move.to.name} the active ${activeRoleLabels[role]} of ${name}, instead of ${move.from.name}. ${differences || "All checks passed."}${await describeLastMove(context, name, role)}`,
     impact: failoverImpact[role],
     changes: [{ node: move.to.name, operation: "placement", key: movableResources[role].resource, changes: [change] }],
   };
+}
+
+/** Settings that differ stop no failover, because that is how they are changed without an outage. */
+async function describeOtherSettings(context: PlanContext, cluster: Cluster): Promise<string> {
+  const { name } = cluster.blueprint;
+  const readings = await queryRole(context, cluster, "db", { variables: databaseVariables }, slowQueryTimeouts);
+  const findings = toFindings(checkDatabaseVariables(name, readings));
+  if (findings.length === 0) return "";
+  return `Careful: ${findings.map(({ message }) => message).join("; ")}. /inspect replication ${name} shows the values.`;
 }
 
 /** Milliseconds after a failover in which another one may lead back to the node that had failed. */
@@ -76,14 +90,14 @@ async function runFailover(run: Run, { name, role, to }: FailoverOptions): Promi
   const target = await chooseTarget(run, cluster, { name, role, to });
   if (target === null) return { ok: true, verdict: describeActive(role, moveToNode(cluster, role, to ?? "").to) };
   const before = await inspectBefore(run, cluster.blueprint);
+  const done = `${target.name} is now the active ${activeRoleLabels[role]}`;
   // Measures only the move, because an inspection is work for the nodes, too.
   const moved = await withOutageMeasurement(run, cluster, async () => {
     await switchRole(run, cluster, role, target);
-    const verdict = `${target.name} is now the active ${activeRoleLabels[role]}; all checks passed.`;
-    return { ok: true, verdict, data: { role, to: target.name } };
+    return { ok: true, verdict: done, data: { role, to: target.name } };
   });
   const after = await inspectAfter(run, cluster, before);
-  return { ...moved, ...after, text: joinLines(after.text, moved.text) };
+  return { ...moved, ...after, verdict: formatChecked(done, after), text: joinLines(after.text, moved.text) };
 }
 
 /** `null` when the wanted node is active already. Chosen in a step of its own: after the move, the standby is the other node. */

@@ -45,15 +45,17 @@ export async function rejoinDatabase(run: Run, pair: ReturningNode): Promise<Rej
   await prepareReplication(run, pair, "at first");
   const histories = await compare(run, pair);
   const difference = divergence(histories.node, histories.writer);
-  if (canCatchUp(difference)) return synchronize(run, pair, "caught up with");
+  if (canCatchUp(difference) && !histories.wasFiltered) return synchronize(run, pair, "caught up with");
 
   const location = locateOrphans(histories.node, histories.writer);
   const saved = difference.orphans.length === 0 ? null : await saveOrphans(run, pair, difference, location);
   const file = saved !== null && saved.count > 0 ? saved.path : null;
   const isOlder = await checkDiskSpace(run, pair);
-  if (!(await confirmReseed(run, pair, difference, saved, histories.acknowledged))) {
+  if (!(await confirmReseed(run, pair, difference, saved, histories))) {
     const kept = file === null ? "" : ` Its own logged transactions are saved in ${file}, also on ${active.name}.`;
-    const said = `${node.name} runs, but does not replicate: ${describeDivergence(difference, node, active)}.${kept}`;
+    const said = histories.wasFiltered
+      ? `${node.name} runs, but cannot take over: it may lack rows, because of a replication filter.${kept}`
+      : `${node.name} runs, but does not replicate: ${describeDivergence(difference, node, active)}.${kept}`;
     return { ok: false, said };
   }
   await copy(run, pair, isOlder);
@@ -154,6 +156,7 @@ const Histories = z.object({
   writer: ReplicaHistory,
   /** Missing in runs that earlier versions stored. */
   acknowledged: LostWrites.default("unknown"),
+  wasFiltered: z.boolean().default(false),
 });
 
 async function compare(run: Run, pair: ReturningNode): Promise<z.infer<typeof Histories>> {
@@ -168,7 +171,12 @@ async function compare(run: Run, pair: ReturningNode): Promise<z.infer<typeof Hi
     const [ofNode, ofWriter] = await Promise.all([readHistory(node, own), readHistory(from, writer)]);
     const found = divergence(ofNode, ofWriter);
     const acknowledged: LostWrites = canCatchUp(found) ? "none" : await checkReplaceable(context, pair);
-    const value = { node: ofNode, writer: ofWriter, acknowledged };
+    const value = {
+      node: ofNode,
+      writer: ofWriter,
+      acknowledged,
+      wasFiltered: own.wasFiltered ?? own.source?.filters !== undefined,
+    };
     return { sentence: `${describeDivergence(found, node, from)}.`, value };
   });
 }

@@ -185,7 +185,7 @@ export async function confirmReseed(
   { node, from }: ReturningNode,
   { orphans, missing, forgotten }: Divergence,
   saved: SavedOrphans | null,
-  acknowledged: LostWrites,
+  { acknowledged, wasFiltered }: { readonly acknowledged: LostWrites; readonly wasFiltered: boolean },
 ): Promise<boolean> {
   const count = (ranges: readonly GtidRange[]) =>
     ranges.length === 0 ? "nothing" : `${countTransactions(ranges)} (${formatGtidRange(ranges)})`;
@@ -193,6 +193,7 @@ export async function confirmReseed(
     [`only on ${node.name}`, count(orphans)],
     [`only on ${from.name}`, count(missing)],
   ];
+  if (wasFiltered) facts.push(["why", `a replication filter on ${node.name} may have skipped rows`]);
   if (forgotten.length > 0) facts.push(["no longer in binary logs", count(forgotten)]);
   if (saved !== null) {
     facts.push(["saved in", `${saved.path} on both nodes, readable by root only`]);
@@ -208,7 +209,7 @@ export async function confirmReseed(
     risk: "dataloss",
     evidence: { facts, ...table },
     question: `Replace all data of ${node.name} with a copy of ${from.name}?${lost}`,
-    otherwise: `${node.name} keeps its data and does not replicate`,
+    otherwise: `${node.name} keeps its data and ${wasFiltered ? "cannot take over" : "does not replicate"}`,
   });
   return outcome === "approved";
 }

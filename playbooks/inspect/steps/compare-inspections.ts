@@ -1,3 +1,4 @@
+import { joinWithAnd } from "../../../src/core/util/format.ts";
 import { z } from "zod";
 import { joinInventory, type Blueprint, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
@@ -25,7 +26,12 @@ const inspection = {
 const comparison = {
   name: "inspect after",
   title: "Compare with the first inspection",
-  value: z.object({ text: z.string(), diff: z.array(z.string()).readonly() }),
+  value: z.object({
+    text: z.string(),
+    diff: z.array(z.string()).readonly(),
+    /** What has a problem, or could not be read: `the firewall`. */
+    doubts: z.array(z.string()).default([]),
+  }),
 };
 
 /**
@@ -44,13 +50,20 @@ export async function inspectBefore(run: Run, blueprint: Blueprint): Promise<Ins
   });
 }
 
+/** What the last inspection of a run adds to its result; a manual step unless all is well. */
+export type LastInspection = Required<Pick<Result, "text" | "diff">> & Pick<Result, "manualStep">;
+
+/** The verdict of a run whose own checks have passed. @param done without a full stop */
+export const formatChecked = (done: string, { manualStep }: LastInspection): string =>
+  manualStep === undefined ? `${done}; all checks passed.` : `${done}, but its last inspection did not pass.`;
+
 /** Inspects again, and describes what the run has changed in firewall and replication. */
 export async function inspectAfter(
   run: Run,
   cluster: Cluster,
   before: InspectionSnapshot | null,
-): Promise<Required<Pick<Result, "text" | "diff">>> {
-  return run.step(comparison, async (context) => {
+): Promise<LastInspection> {
+  const { doubts, ...details } = await run.step(comparison, async (context) => {
     const { snapshot, changes } = await takeSnapshot(context, cluster);
     const hunks = before === null ? [] : cluster.nodes.flatMap((node) => compareRules(cluster, node, before, snapshot));
     const lines = [
@@ -58,8 +71,12 @@ export async function inspectAfter(
       ...compareVerdicts("Replication", before?.replication ?? [], snapshot.replication),
     ];
     const diff = [...formatHunks(hunks), ...(before === null ? [] : changes)];
-    return { sentence: formatSnapshot(snapshot), value: { text: lines.join("\n"), diff } };
+    const subjects = { "the firewall": snapshot.firewall, replication: snapshot.replication };
+    const unconfirmed = Object.entries(subjects).flatMap(([subject, findings]) => (isFine(findings) ? [] : subject));
+    return { sentence: formatSnapshot(snapshot), value: { text: lines.join("\n"), diff, doubts: unconfirmed } };
   });
+  if (doubts.length === 0) return details;
+  return { ...details, manualStep: `check ${joinWithAnd(doubts)} with /inspect all ${cluster.blueprint.name}` };
 }
 
 async function takeSnapshot(

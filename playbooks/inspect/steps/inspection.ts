@@ -72,7 +72,7 @@ export const reportUnknown = (message: string): InspectionReport => ({ findings:
 /** Commands offered for the problems of one inspection. */
 const maxCommands = 4;
 
-/** The commands that end the problems of a cluster, and those of its report; none when all is well. */
+/** The commands of a report, then those that end other problems of the cluster; none when all is well. */
 async function findNext(
   context: PlanContext,
   cluster: Cluster,
@@ -81,7 +81,7 @@ async function findNext(
 ): Promise<readonly SuggestedCommand[]> {
   if (isFine(findings)) return next;
   const observation = await observeCluster(context, cluster, { disks: fileSystems });
-  return listNext([...findRepairs(observation), ...next], otherwise);
+  return listNext([...next, ...findRepairs(observation)], otherwise);
 }
 
 /** What ends the problems of a cluster. Another inspection would send people in circles. */

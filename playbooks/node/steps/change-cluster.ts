@@ -34,10 +34,11 @@ export async function changeCluster(
     }
     const { done, after = cluster, fresh, data } = change;
     const verification = await verifyCluster(run, after, fresh);
+    const last = await inspectAfter(run, after, before);
     return {
       ok: verification.ok,
-      verdict: formatVerified(done, verification),
-      ...(await inspectAfter(run, after, before)),
+      verdict: formatVerified(done, verification, last),
+      ...last,
       next: verification.next,
       data: { ...data, proof: verification.results },
     };

@@ -67,7 +67,11 @@ async function rejoin(run: Run, cluster: Cluster, node: Node): Promise<RejoinOut
   }
   if (peer === undefined || !isPairRole(role)) return { ok: true, said: "it is online" };
   const silent = await findSilentPeer(run, cluster, peer);
-  if (silent !== null) return { ok: false, said: `${node.name} runs, but ${peer.name} does not answer`, next: silent };
+  if (silent !== null) {
+    // A balancer has no data to compare, and may be the only one that can serve.
+    if (role === "lb") await removeObstacles(run, cluster, node, peer);
+    return { ok: false, said: `${node.name} runs, but ${peer.name} does not answer`, next: silent };
+  }
   await joinPair(run, cluster, role, node);
   const repeated = await removeObstacles(run, cluster, node, peer);
   if (repeated !== null) return { ok: false, ...repeated };

@@ -106,13 +106,10 @@ function isCurrent(intent: Intent, { task, node }: Task, now: number): boolean {
 /** Notes for the morning report why a task was left alone. */
 function addNote({ blueprint }: Cluster, log: NightLog, task: Task, { code, why }: Obstacle): NightLog {
   const note = writeNote(blueprint.name, task, why, { isBootUseless: code === "not_offline" });
-  return { ...log, notes: { ...log.notes, [noteKeyOf(task)]: note } };
+  return { ...log, notes: { ...log.notes, [noteKeyOf(task)]: { ...note, code } } };
 }
 
-/** Has to compare texts, because a stored note has no code. */
-function wasUndelivered({ notes }: NightLog, task: Task): boolean {
-  return notes[noteKeyOf(task)]?.text.includes(undelivered.why) === true;
-}
+const wasUndelivered = ({ notes }: NightLog, task: Task): boolean => notes[noteKeyOf(task)]?.code === undelivered.code;
 
 /**
  * Takes a proven task one step further: waits, announces it, waits again, and starts it.

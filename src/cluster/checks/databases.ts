@@ -35,6 +35,7 @@ export function findDatabaseProblems(
       valueIfKnown(database) === null ? [degraded(`MariaDB does not answer on ${name}`, `server ${name}`)] : [],
     ),
     ...states.flatMap(({ node, state }) => [
+      ...checkFilters(node, state),
       ...checkReplication(cluster, node, state),
       ...findOwnWrites(node, state, states.find((one) => one.node.name === active)?.state, active, earlier[node.name]),
       ...checkSettings(node, state),
@@ -70,6 +71,15 @@ function describeBacklog({ node, state: { source, applied } }: { node: Node; sta
 
 const describeError = (error: SqlError | null): string =>
   error === null ? "" : `: ${error.text} (error ${error.code})`;
+
+/** Filtered writes count as applied, so no position shows that they are missing. */
+function checkFilters({ name }: Node, { readOnly, source, wasFiltered }: DatabaseState): Finding[] {
+  const reason = source?.filters?.join(", ");
+  if (!readOnly) return reason ? [{ ...degraded(`${name} has a replication filter`, `filter ${name}`), reason }] : [];
+  if (reason === undefined && wasFiltered === undefined) return [];
+  const finding = degraded(`${name} cannot take over, because it may lack rows`, `filtered ${name}`);
+  return [{ ...finding, reason: reason ? `it has the replication filter ${reason}` : "it had a replication filter" }];
+}
 
 /** Why a database does not replicate, or not as it should. */
 function checkReplication(cluster: Cluster, node: Node, { source }: DatabaseState): Finding[] {

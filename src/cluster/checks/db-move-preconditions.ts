@@ -90,7 +90,11 @@ function checkWriter({ cluster, from, to, findings }: Pair) {
 
 function checkReplication({ cluster, to, findings }: Pair) {
   const way = `Synchronize both databases: ${findWayOut("unused", cluster, to.node.name).command}. /inspect replication ${cluster} shows the cause.`;
-  const stop = findStop(findings, [["replication", "not_replicating", () => way]]);
+  const copy = `Remove the filter from its configuration files, if it is there, and give it a new copy: ${findWayOut("unused", cluster, to.node.name).command}.`;
+  const stop = findStop(findings, [
+    ["filtered", "filtered", () => copy],
+    ["replication", "not_replicating", () => way],
+  ]);
   return stop ?? { finding: "All four replication threads run." };
 }
 

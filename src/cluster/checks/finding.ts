@@ -28,6 +28,10 @@ export const createFinding = (level: Level, message: string, about?: string): Fi
 /** A problem that leaves the cluster running, with less redundancy. */
 export const degraded = (message: string, about?: string): Finding => createFinding("degraded", message, about);
 
+/** The worst level of a problem or an unknown value among these. */
+export const findWorstLevel = (findings: readonly Finding[]): Level | undefined =>
+  problemLevels.find((level) => findings.some((finding) => finding.level === level));
+
 /** Whether there is neither a problem nor an unknown value. */
 export const isFine = (findings: readonly Finding[]): boolean => findings.every(({ level }) => level === "note");
 
@@ -52,7 +56,7 @@ export function remainingFindings(findings: readonly Finding[]): string[] {
  */
 export function summarizeFindings(findings: readonly Finding[]): string {
   const of = (level: Level) => [...new Set(findings.flatMap((one) => (one.level === level ? [one.message] : [])))];
-  const worst = problemLevels.find((level) => of(level).length > 0);
+  const worst = findWorstLevel(findings);
   if (worst === undefined) return "consistent";
   const all = problemLevels.flatMap(of);
   const rest = all.length > maxNamed ? [`and ${all.length - maxNamed} more`] : [];

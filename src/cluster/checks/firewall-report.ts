@@ -1,3 +1,5 @@
+import { findWayOut } from "./ways-out.ts";
+import { type SuggestedCommand } from "../../core/command/action.ts";
 import type { Cluster, Node } from "../../core/cluster/cluster.ts";
 import { pluralize } from "../../core/util/format.ts";
 import { ipFamilies, type IpFamily, type FirewallState, type FirewallTables } from "../ops/facts/firewall.ts";
@@ -11,7 +13,11 @@ export interface FirewallReport {
 }
 
 export function firewallReport(cluster: Cluster, node: Node, state: FirewallState): FirewallReport {
-  const found = [...describeEffects(cluster, node, state), ...findForeignRules(state)];
+  const found = [
+    ...(state.lacksLoader ? [noLoader] : []),
+    ...describeEffects(cluster, node, state),
+    ...findForeignRules(state),
+  ];
   return {
     findings: found
       .map(({ rank, message, level }) => ({ rank, level, message: `${node.name}: ${message}` }))
@@ -19,7 +25,22 @@ export function firewallReport(cluster: Cluster, node: Node, state: FirewallStat
   };
 }
 
+/** Only a build installs packages. */
+export function suggestFirewallRepair(
+  { blueprint: { name } }: Cluster,
+  states: readonly FirewallState[],
+): SuggestedCommand {
+  if (states.some(({ lacksLoader }) => lacksLoader)) return findWayOut("different", name, "");
+  return { command: `/repair firewall ${name}`, label: "Restore the declared rules" };
+}
+
 type FirewallFinding = Pick<FirewallEffect, "rank" | "message"> & Pick<Finding, "level">;
+
+const noLoader: FirewallFinding = {
+  rank: 1,
+  level: "degraded",
+  message: "no firewall after the next restart, because netfilter-persistent is removed or disabled",
+};
 
 /** The effects of running and saved rules; merges those that are the same for IPv4 and IPv6. */
 function describeEffects(cluster: Cluster, node: Node, { declared, running, saved }: FirewallState): FirewallFinding[] {

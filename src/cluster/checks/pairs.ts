@@ -35,7 +35,7 @@ export function findMemberProblems(
       return state === undefined ? [] : checkQuorum(node.name, state);
     }),
     ...views.flatMap(({ by, status }) => checkView(by, status, names)),
-    ...views.slice(0, 1).flatMap(({ status }) => checkPromotion(status, names)),
+    ...views.slice(0, 1).flatMap(({ status }) => [...checkPromotion(status, names), ...checkBans(status)]),
   ];
 }
 
@@ -83,6 +83,13 @@ const checkPromotion = (status: PairStatus, names: readonly string[]): Finding[]
   names
     .filter((name) => findObstacles(status, name).includes("no promotion score"))
     .map((name) => degraded(`Pacemaker would not promote ${name}: it has no promotion score`, `unscored ${name}`));
+
+/** Nodes that a constraint keeps from taking over. */
+const checkBans = ({ bans = [] }: PairStatus): Finding[] =>
+  [...Map.groupBy(bans, ({ node }) => node)].map(([node, own]) => ({
+    ...degraded(`${node} cannot take over`, `banned ${node}`),
+    reason: own.map(({ id, resource }) => `the constraint ${id} keeps ${resource} off it`).join("; "),
+  }));
 
 /** Whether the nodes of a pair can be fenced as declared, and Pacemaker acts at all. */
 export function findFencingProblems(cluster: Cluster, role: PairRole, status: PairStatus): Finding[] {

@@ -1,3 +1,4 @@
+import { type NodeContext } from "./collect/query-node.ts";
 import type { Cluster, Node } from "../../core/cluster/cluster.ts";
 import type { Fact, Observed } from "../../core/cluster/fact.ts";
 import type { StepContext } from "../../core/run/playbook.ts";
@@ -46,6 +47,11 @@ export interface PeriodicCheck {
   readonly readExternal?: (services: Services, cluster: Cluster, context: StepContext) => Promise<unknown>;
   /** Facts to read from a node; none when the check does not apply to it. */
   readonly facts: (cluster: Cluster, node: Node, now: number) => readonly Fact<unknown>[];
+  /**
+   * Instead of `facts`, for a script that is too long for them: a second round trip to each node that has answered. Its value is
+   * the only one of the reading.
+   */
+  readonly readAfterwards?: (context: NodeContext, cluster: Cluster, node: Node) => Promise<unknown>;
   /** Pure. `readings` has only nodes that were queried for facts. */
   readonly evaluate: (readings: readonly CheckReading[], input: CheckInput) => PeriodicCheckResult;
 }

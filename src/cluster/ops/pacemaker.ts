@@ -43,7 +43,7 @@ const values = (root: Element, tag: string): Record<string, string> =>
   );
 
 /** How the constraint begins that DRBD's fence handler keeps a side with older data from being promoted with. */
-const handlerConstraintPrefix = "drbd-fence-by-handler-";
+export const handlerConstraintPrefix = "drbd-fence-by-handler-";
 /** How the constraint begins that moves a resource, before the name of the resource. */
 export const moveConstraintPrefix = "cli-prefer-";
 

@@ -9,7 +9,7 @@ import { describeNextSteps, shortId } from "./run-summary.ts";
 const nothing = "No action is needed.";
 const onCall = "whoever is on call";
 
-/** What a run needs now, and from whom; `null` while its question says it. */
+/** What a run needs now, and from whom; `null` while its question says it, and where no check has shown that nothing is needed. */
 export function nextStepOfRun(view: RunView): string | null {
   const { state, actor, failure, result, approval } = view;
   const behind = view.waits?.behind;
@@ -17,13 +17,13 @@ export function nextStepOfRun(view: RunView): string | null {
   const forActor = (step: string): string => `Next step for ${who}: ${step}`;
   switch (state) {
     case "queued":
-      if (behind === undefined) return nothing;
+      if (behind === undefined) return null;
       if (behind.kind === "lock")
         return `It starts after ${behind.cluster === null ? "/unfreeze" : `/unlock ${behind.cluster}`}.`;
       return `It starts when that run has ended; /runs show ${shortId(behind.id)} shows what it is waiting for.`;
     case "running":
     case "rejected":
-      return nothing;
+      return null;
     case "waiting":
       return approval?.plan ? describeHiddenPlan(summarizePlan(approval.plan)) : null;
     case "expired":
@@ -59,6 +59,8 @@ export function nextStepOfNotice(notice: Notice): string | null {
   if (topic === "failed" && severity === "info" && help !== undefined && actor !== null)
     return `Next step for ${actor}: ${help.command}`;
   if (isTaken(notice)) return `${acknowledgedBy} is handling it${help === undefined ? "." : `: ${help.command}`}`;
+  // A newer notice has replaced it.
+  if (!open && severity !== "info" && acknowledgedBy === null && resolvedAt === null) return null;
   if (!open || severity === "info")
     return acknowledgedBy === null || resolvedAt !== null ? nothing : `${acknowledgedBy} is handling it.`;
   const who = topic === "glass" && actor !== null ? `anybody but ${actor}` : onCall;

@@ -11,13 +11,14 @@ const isUnacknowledged = ({ open, severity }: Notice): boolean => open && severi
 export function noticeCard(notice: Notice): Card {
   return {
     ...emptyCard,
-    title: notice.title,
+    title: notice.resolvedAt !== null && notice.topic === "watch" ? `Resolved: ${notice.title}` : notice.title,
     state: stateOf(notice),
     // What was wrong is a fact once it is over.
     verdict: notice.resolvedAt === null ? notice.text : (new Map(notice.facts).get("outcome") ?? "Resolved."),
     nextStep: nextStepOfNotice(notice),
     facts: factsOf(notice),
     table: notice.table,
+    diff: notice.resolvedAt === null ? (new Map(notice.facts).get("diff")?.split("\n") ?? []) : [],
     actions: [
       ...(isUnacknowledged(notice) || isTaken(notice) ? [...notice.actions, ...commandActions(notice)] : []),
       ...(isUnacknowledged(notice) ? [acknowledgeAction(notice)] : []),
@@ -54,9 +55,11 @@ function factsOf(notice: Notice): Card["facts"] {
   // This says from when to when.
   const hasLasted = notice.facts.some(([name]) => name === "lasted");
   const facts = notice.facts.flatMap(([name, value]): [string, string][] =>
-    (hasLasted && name === "since") || (resolvedAt !== null && name === "outcome") ? [] : [[name, value]],
+    name === "diff" || (hasLasted && name === "since") || (resolvedAt !== null && name === "outcome")
+      ? []
+      : [[name, value]],
   );
-  if (resolvedAt !== null) facts.unshift(["was", notice.text]);
+  if (resolvedAt !== null) facts.unshift(["reported as", notice.text]);
   if (severity !== "info") facts.push(["severity", severity]);
   if (cluster !== null && !notice.title.split(/[ :,]+/).includes(cluster)) facts.push(["cluster", cluster]);
   if (count > 1)

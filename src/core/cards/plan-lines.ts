@@ -22,7 +22,7 @@ export function formatPlan(plan: Plan): string[] {
 }
 
 /** What changes in the files, rules, packages and services of nodes, as a diff. Firewalls come first. */
-export function formatPlanDiff({ changes }: Plan): string[] {
+export function formatPlanDiff({ changes }: Pick<Plan, "changes">): string[] {
   const onNodes = changes.filter((planned) => describeAction(planned) === undefined);
   const hunks = onNodes.flatMap(toHunks);
   const byRank = hunks.toSorted((a, b) => Number(isFirewall(b)) - Number(isFirewall(a)));

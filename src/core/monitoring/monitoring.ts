@@ -171,6 +171,8 @@ export interface CheckRoundRecord {
   readonly round: CheckRound;
   readonly states: readonly StateSample[];
   readonly raised: readonly NoticeInput[];
+  /** Open notices with new words. That is no repetition, and calls nobody. */
+  readonly rewritten?: readonly NoticeInput[];
   readonly resolved: readonly ({ readonly key: string } & NoticeResolution)[];
 }
 

@@ -28,6 +28,7 @@ export interface NoticeInput {
   readonly title: string;
   /** One or two sentences. */
   readonly text: string;
+  /** The card shows the one named `diff` as its diff. */
   readonly facts?: readonly (readonly [name: string, value: string])[];
   /** Buttons of the run's card, shown while the notice is open. */
   readonly actions?: readonly CardAction[];

@@ -4,7 +4,7 @@ import type { ChannelRef } from "../../core/run/notifier.ts";
 import type { NoticeResolution, NoticeInput } from "../../core/monitoring/notice.ts";
 import { toAuditEntry } from "./audit-entries.ts";
 import { appendToChain } from "./audit-chain.ts";
-import { raiseNotice, resolveNotice, type RoutesFor } from "../notices/raise-notice.ts";
+import { raiseNotice, resolveNotice, rewriteNotice, type RoutesFor } from "../notices/raise-notice.ts";
 import { raiseNoticesFor } from "../notices/run-notices.ts";
 import { textOrNull, type Row, type Transaction } from "../../store/sql/store.ts";
 import { enqueueMessages, subscribeChannel, type JournalEntry } from "../outbox/writes.ts";
@@ -31,6 +31,8 @@ export interface JournalTransaction extends Transaction {
   showCard(runId: string, channelRef: ChannelRef): Promise<void>;
   /** Notifies the channels that the configuration names. */
   raiseNotice(notice: NoticeInput): Promise<void>;
+  /** Changes the words of the unresolved notices with its key. */
+  rewriteNotice(notice: NoticeInput): Promise<void>;
   /** Resolves the notices of this key; their cards show `resolution`. */
   resolveNotice(key: string, resolution?: NoticeResolution): Promise<void>;
 }
@@ -77,6 +79,7 @@ export function beginJournalTransaction(sql: Transaction, options: JournalTransa
     audit: (entry) => void audit(entry),
     showCard: (runId, channelRef) => subscribeChannel(sql, runId, channelRef, at),
     raiseNotice: (notice) => raiseNotice(sql, scrubDeep(notice, scrub), context),
+    rewriteNotice: (notice) => rewriteNotice(sql, scrubDeep(notice, scrub), at),
     resolveNotice: (key, resolution) => resolveNotice(sql, key, at, resolution && scrubDeep(resolution, scrub)),
   };
   const close = async (): Promise<readonly JournalEntry[]> => {

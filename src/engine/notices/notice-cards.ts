@@ -49,6 +49,8 @@ interface Reply {
   /** Each is sent once. */
   readonly name: string;
   readonly text: string;
+  /** A `result` goes to the channel, `news` to the thread. */
+  readonly tone?: "news" | "result";
   readonly mentions?: readonly string[];
   /** Milliseconds since 1970 before which it waits, for `releaseCalls`. */
   readonly notBefore?: number;
@@ -59,14 +61,14 @@ export async function storeReply(
   sql: Sql,
   { id, seq }: Notice,
   channelRef: ChannelRef,
-  { name, text, mentions = [], notBefore }: Reply,
+  { name, text, tone = "news", mentions = [], notBefore }: Reply,
   at: number,
 ): Promise<void> {
   await sql.run(
     `insert into outbox (id, place, notice_id, seq, kind, text, tone, mentions, at, next_at)
-       values (?, ?, ?, ?, 'line', ?, 'news', ?, ?, ?) on conflict (id) do nothing`,
+       values (?, ?, ?, ?, 'line', ?, ?, ?, ?, ?) on conflict (id) do nothing`,
     [
-      ...[`line:${id}:${name}:${channelRef}`, channelRef, id, seq, text, JSON.stringify([...new Set(mentions)])],
+      ...[`line:${id}:${name}:${channelRef}`, channelRef, id, seq, text, tone, JSON.stringify([...new Set(mentions)])],
       ...[notBefore ?? at, notBefore ?? 0],
     ],
   );

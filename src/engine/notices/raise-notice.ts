@@ -100,6 +100,16 @@ async function reportRepetitions(sql: Sql, row: Row, routes: readonly Route[], a
     await storeReply(sql, notice, channelRef, { name: String(notice.seq), text }, at);
 }
 
+/** Gives the unresolved notices of a key the words that are true now. */
+export async function rewriteNotice(sql: Sql, notice: NoticeInput, at: number): Promise<void> {
+  const { key, title, text, facts = [], next = [] } = notice;
+  const rows = await sql.all(
+    `update notices set title = ?, text = ?, facts = ?, offers = ?, seq = seq + 1 where key = ? and ${isUnresolved} returning *`,
+    [title, text, JSON.stringify(facts), JSON.stringify(next), key],
+  );
+  for (const row of rows) await updateCards(sql, noticeFromRow(row), at);
+}
+
 /** Resolves the notices of this key: their cards show it, with further `facts`, and `line` is sent below them. */
 export async function resolveNotice(
   sql: Sql,
@@ -122,7 +132,9 @@ export async function resolveNotice(
     await updateCards(sql, notice, at, true);
     if (line === null) continue;
     for (const channelRef of await listChannels(sql, notice.id)) {
-      await storeReply(sql, notice, channelRef, { name: "resolved", text: line }, at);
+      // The card may have scrolled away.
+      const tone = notice.severity === "info" ? "news" : "result";
+      await storeReply(sql, notice, channelRef, { name: "resolved", text: line, tone }, at);
     }
   }
 }

@@ -83,7 +83,10 @@ const NightLog = z.object({
     })
     .nullable(),
   /** Notes for the morning report, by subject: why Nonet left it alone, and what people can do. */
-  notes: z.record(z.string(), z.object({ text: z.string(), next: SuggestedCommand.nullable() })),
+  notes: z.record(
+    z.string(),
+    z.object({ text: z.string(), next: SuggestedCommand.nullable(), code: z.string().exactOptional() }),
+  ),
   /** Runs up to this time were in a report. */
   reportedAt: z.number(),
 });

@@ -13,7 +13,7 @@ test("backups are switched on and off, and keep their buckets and the recovery s
   expect(question(on)).toMatch(/new buckets in us-ord\..* For 35 days nobody can delete them/);
   expect(question(on)).toContain("$5 a month for the whole account with 250 GB");
   expect(on.result).toMatchObject({ ok: true, verdict: "Backups of demo are on" });
-  expect(on.result.text).toContain("nonet recovery-sheet demo");
+  expect(on.card.nextStep).toContain("nonet recovery-sheet demo");
   expect(on.result.text).not.toContain("can delete the backups");
   const first = await read();
   expect(first).toMatchObject({ region: "us-ord", lock: "COMPLIANCE" });

@@ -162,7 +162,7 @@ describe("mail", () => {
     expect(first.asked).toHaveLength(1);
     expect(first.result.text).toContain('Added at Linode: _dmarc.shop.example.org TXT "v=DMARC1; p=none"');
     const second = await type("/mail test ops@example.org shop");
-    expect([second.asked, second.result.text]).toEqual([[], "Check the inbox and the spam folder."]);
+    expect([second.asked, second.result.manualStep]).toEqual([[], "check the inbox and the spam folder."]);
   });
 
   test("held mails are counted before they are sent, on the web servers that have some", async () => {

@@ -27,6 +27,14 @@ const listPlannedRestarts = ({ plan }: Played) =>
 const listInterruptions = ({ changes }: Played) =>
   changes.flatMap((one) => (one.operation === "placement" ? "failover" : one.isInterruption ? nameChange(one) : []));
 
+test("a restart says first that a file was changed by hand, and edits of nonet.yaml do not count", async () => {
+  const faults = [editByHand(["lb2"], "/etc/nginx/nginx.conf", (text) => `${text}oops;\n`)];
+  const commands = ["/node reboot demo lb2", "/node reboot demo web1"];
+  const [changed, untouched] = await playStory({ faults, cluster: editCluster(["network.dataCentre"]), commands });
+  expect(changed?.plan?.summary).toMatch(/^Careful: lb2 may not come back .* in \/etc\/nginx\/nginx\.conf/);
+  expect(untouched?.plan?.summary).toMatch(/^Restarts web1/);
+});
+
 describe("a build", () => {
   test("restarts the standby database, fails over, restarts the other one, and says so beforehand", async () => {
     const built = await play({ faults: [tuned], commands: [build] });

@@ -1,3 +1,4 @@
+import { sha256 } from "../../../core/util/hash.ts";
 import { isAtLeast, type Severity } from "../../../core/monitoring/notice.ts";
 import { matchesKeyPrefix } from "../../../core/monitoring/monitoring.ts";
 import type { Alert, CheckResult } from "./alert.ts";
@@ -28,6 +29,8 @@ export interface AlertState {
   readonly flaps: boolean;
   /** How it was last reported; `null` before it is reported, and after its end is. */
   readonly told: { readonly severity: Severity; readonly flaps: boolean; readonly cause?: string } | null;
+  /** What its notice says, and since when. */
+  readonly shown?: { readonly words: string; readonly at: number };
 }
 
 /** Alert states of a cluster, by key. */
@@ -74,6 +77,29 @@ export function updateAlerts(
     if (after !== undefined && !isExpired(after, context.now)) next[key] = after;
   }
   return { memory: next, transitions };
+}
+
+/** Milliseconds between two rewrites of a notice: a figure in its title may change in every round. */
+const rewriteMs = minuteMs;
+
+const listWords = ({ title, text, diff, next }: Alert): string => JSON.stringify([title, text, diff, next?.command]);
+
+/** Finds the open alerts whose notices no longer say what is true, and notes that they are rewritten. */
+export function findOutdated(
+  states: AlertStates,
+  now: number,
+): { readonly memory: AlertStates; readonly outdated: readonly AlertState[] } {
+  const outdated: AlertState[] = [];
+  const memory = Object.entries(states).map(([key, state]): [string, AlertState] => {
+    const { shown, ...rest } = state;
+    if (state.told === null || state.flaps) return [key, rest];
+    const words = sha256(listWords(state.alert)).slice(0, 12);
+    if (shown === undefined) return [key, { ...rest, shown: { words, at: now - rewriteMs } }];
+    if (shown.words === words || now - shown.at < rewriteMs) return [key, state];
+    outdated.push(state);
+    return [key, { ...rest, shown: { words, at: now } }];
+  });
+  return { memory: Object.fromEntries(memory), outdated };
 }
 
 export const activeAlerts = (states: AlertStates): AlertState[] => Object.values(states).filter(({ open }) => open);

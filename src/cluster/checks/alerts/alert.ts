@@ -13,6 +13,8 @@ export interface Alert {
   /** Impact and next step, one or two sentences. */
   readonly text: string;
   readonly facts?: readonly (readonly [name: string, value: string])[];
+  /** As in `Card`. */
+  readonly diff?: readonly string[];
   /** A command that helps; offered as a button, never run automatically. */
   readonly next?: SuggestedCommand | null;
   /** Further ones, where people have a choice. */

@@ -1,3 +1,4 @@
+import { matchesKeyPrefix } from "../../../core/monitoring/monitoring.ts";
 import { peerOf } from "../../../core/cluster/cluster.ts";
 import { severities } from "../../../core/monitoring/notice.ts";
 import type { SuggestedCommand } from "../../../core/command/action.ts";
@@ -32,7 +33,8 @@ export function checkConsistency(observation: ClusterObservation): CheckResult {
       alerts.push(toAlert(observation, row, finding, key));
     }
   }
-  return { alerts, unknown };
+  const explained = alerts.slice(unreachable.alerts.length).flatMap(({ key }) => findRule(key).explains ?? []);
+  return { alerts: alerts.filter(({ key }) => !explained.some((prefix) => matchesKeyPrefix(prefix, key))), unknown };
 }
 
 /** The alert key of a finding; `undefined` when it raises no alert. */

@@ -1,8 +1,8 @@
 import type { Cluster, Node } from "../../../core/cluster/cluster.ts";
 import type { Observed } from "../../../core/cluster/fact.ts";
 import type { FirewallState } from "../../ops/facts/firewall.ts";
-import { firewallReport } from "../firewall-report.ts";
-import type { CheckResult } from "./alert.ts";
+import { firewallReport, suggestFirewallRepair } from "../firewall-report.ts";
+import type { Alert, CheckResult } from "./alert.ts";
 
 const maxFindings = 5;
 
@@ -12,15 +12,18 @@ export function checkFirewall(cluster: Cluster, node: Node, observed: Observed<F
   if (!observed.known) return { alerts: [], unknown: [key] };
   const { findings } = firewallReport(cluster, node, observed.value);
   const problems = findings.filter(({ level }) => level !== "note");
-  if (problems.length === 0) return { alerts: [], unknown: [] };
-  const { name } = cluster.blueprint;
-  const alert = {
+  const [worst, ...others] = problems;
+  if (worst === undefined) return { alerts: [], unknown: [] };
+  const isExposed = worst.rank === 0;
+  const alert: Alert = {
     key,
-    severity: "warning",
-    title: `the firewall of ${node.name} differs from the declared rules`,
-    text: "It was changed outside of Nonet.",
-    facts: problems.slice(0, maxFindings).map(({ message }, at) => [at === 0 ? "difference" : "and", message] as const),
-    next: { command: `/repair firewall ${name}`, label: "Restore the declared rules" },
-  } as const;
+    severity: isExposed ? "critical" : "warning",
+    title: isExposed ? worst.message : `the firewall of ${node.name} differs from the declared rules`,
+    text: `${isExposed ? "The firewall" : "It"} was changed outside of Nonet.`,
+    facts: (isExposed ? others : problems)
+      .slice(0, maxFindings)
+      .map(({ message }, at) => [at === 0 ? "difference" : "and", message] as const),
+    next: suggestFirewallRepair(cluster, [observed.value]),
+  };
   return { alerts: [alert], unknown: [] };
 }

@@ -50,7 +50,7 @@ export function roleHolder(observation: ClusterObservation, role: PairRole): str
 
 /**
  * Finds unplanned failovers. One is planned if a run that can move this role was under way, also when it is only seen after that run, unless
- * the old node failed. After a later run that can move the role, the new place counts as the normal one.
+ * the old node failed. Once the old node answers again, the new place counts as the normal one after a day, or a run that can move the role.
  */
 export function checkRoleMoves(
   observation: ClusterObservation,
@@ -87,7 +87,9 @@ export function checkRoleMoves(
       }
     }
     const at = home.moved?.to === holder ? home.moved.at : now;
-    const isSettled = now - at >= settledMs || runs.some(({ beganAt }) => beganAt > at);
+    // A command alone proves nothing: it may have been rejected, or have failed.
+    const isBack = observation.observations.some(({ node, failure }) => node.name === from && failure === null);
+    const isSettled = isBack && (now - at >= settledMs || runs.some(({ beganAt }) => beganAt > at));
     next[role] = isSettled ? settled : { ...home, moved: { to: holder, at } };
     if (!isSettled) alerts.push(failoverAlert(observation, role, { from, to: holder, at, last }));
   }

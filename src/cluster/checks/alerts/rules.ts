@@ -16,6 +16,8 @@ interface AlertRule {
    */
   readonly confirmations?: number;
   readonly always?: true;
+  /** First words of the keys of alerts that only follow from this one. */
+  readonly explains?: string;
 }
 
 /** Rules that several keys share. */
@@ -70,6 +72,17 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
     text: "A failover now would lose transactions that are not replicated.",
     trouble: "unused",
     of: "standby",
+  },
+  "database filtered": {
+    severity: "critical",
+    text: "It takes over from nobody until it has a new copy of the data. Remove the filter from its configuration files, if it is there, and rejoin it.",
+    trouble: "unused",
+    of: "standby",
+    explains: "sync db copy",
+  },
+  "database filter": {
+    severity: "warning",
+    text: "After a failover it would skip writes, and need a new copy. Remove the filter while its replication is stopped.",
   },
   "database errant": {
     severity: "warning",
@@ -149,6 +162,11 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
   "pair * aside": {
     severity: "warning",
     text: "The pair may not survive another failure. Once the work on it is done, return it to service.",
+    trouble: "unused",
+  },
+  "pair * banned": {
+    severity: "warning",
+    text: "If its peer failed now, the site would be down. Rejoining the node removes the constraint.",
     trouble: "unused",
   },
   pair: { ...noRedundancy, trouble: "unused" },

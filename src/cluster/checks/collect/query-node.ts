@@ -96,7 +96,10 @@ export const queryRole = <F extends NamedFacts>(
   Promise.all(nodesWith(cluster, role).map((node) => queryByName(context, cluster, node, facts, timeouts)));
 
 /** A value, or why it is unknown. @throws when the step is cancelled */
-export async function observeValue<T>({ signal }: StepContext, work: () => Promise<T>): Promise<Observed<T>> {
+export async function observeValue<T>(
+  { signal }: Pick<StepContext, "signal">,
+  work: () => Promise<T>,
+): Promise<Observed<T>> {
   try {
     return { known: true, value: await work() };
   } catch (error) {

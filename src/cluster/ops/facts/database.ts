@@ -23,6 +23,8 @@ interface ReplicationSource {
   readonly received: string;
   /** The event that is applied next: file and position in the source's binary log. */
   readonly at: string;
+  /** Settings by which it skips or redirects writes: `replicate_ignore_db = shop`. Absent without any. */
+  readonly filters?: readonly string[];
 }
 
 /** Role, position and replication of a database server. */
@@ -40,6 +42,8 @@ export interface DatabaseState {
   readonly semiSync: { readonly source: string; readonly replica: string };
   /** `null` when it does not replicate. */
   readonly source: ReplicationSource | null;
+  /** It has replicated with a filter since it got its data, so it may lack rows although its position is right. */
+  readonly wasFiltered?: true;
 }
 
 /** Both replication threads run. */
@@ -60,7 +64,8 @@ SELECT 'yes' AS complete\\G`;
 export const databaseState: Fact<DatabaseState | null> = {
   name: "database state",
   // TLS on the local socket protects nothing, and doubles the client's processor time.
-  script: sh`mariadb --skip-ssl --batch --connect-timeout=3 -e ${question} 2>&1 || true`,
+  script: sh`mariadb --skip-ssl --batch --connect-timeout=3 -e ${question} 2>&1 || true
+[ ! -e /var/lib/mysql/nonet-filtered ] || echo "was_filtered: yes"`,
   parse(output) {
     if (/^ERROR 200[23] /m.test(output)) return null;
     const refused = /^ERROR .*$/m.exec(output)?.[0];
@@ -92,6 +97,7 @@ export const databaseState: Fact<DatabaseState | null> = {
         replica: semi("semi_replica", found.get("RPL_SEMI_SYNC_SLAVE_STATUS") === "ON"),
       },
       source: sourceOf(found, text, number),
+      ...(found.has("was_filtered") && { wasFiltered: true }),
     };
   },
 };
@@ -122,6 +128,9 @@ function sourceOf(
   const error = (code: string, words: string): SqlError | null =>
     number(code) === 0 ? null : { code: number(code), text: text(words) };
   const lag = text("Seconds_Behind_Master");
+  const filters = [...found].flatMap(([name, value]) =>
+    name.startsWith("Replicate_") && value !== "" ? `${name.toLowerCase()} = ${value}` : [],
+  );
   return {
     host: text("Master_Host"),
     receives: text("Slave_IO_Running"),
@@ -132,6 +141,7 @@ function sourceOf(
     applyError: error("Last_SQL_Errno", "Last_SQL_Error"),
     received: text("Gtid_IO_Pos"),
     at: `${text("Relay_Master_Log_File")}:${text("Exec_Master_Log_Pos")}`,
+    ...(filters.length > 0 && { filters }),
   };
 }
 

@@ -17,6 +17,8 @@ export interface FirewallState {
   readonly running: FirewallTables;
   /** What is loaded at boot. */
   readonly saved: FirewallTables;
+  /** Nothing would load them. */
+  readonly lacksLoader?: true;
   /** Tables beside those, with their number of rules: `nat (ip, 3 rules)`, `nft inet fail2ban`. */
   readonly others: readonly string[];
 }
@@ -49,6 +51,7 @@ if [ -s ${`/etc/iptables/rules.${family}`} ]; then ${includeScript(spelled(famil
   command -v $tool-save >/dev/null || { echo "$tool is missing" >&2; exit 1; }
 done
 ${includeScript(joinScripts(parts))}
+[ -x /usr/sbin/netfilter-persistent ] && [ -e /etc/systemd/system/multi-user.target.wants/netfilter-persistent.service ] || echo @no loader
 echo @tables; python3 -c ${listNftables} || exit 1
 sed 's/^/legacy ip /' /proc/net/ip_tables_names 2>/dev/null; sed 's/^/legacy ip6 /' /proc/net/ip6_tables_names 2>/dev/null
 echo @end`,
@@ -82,6 +85,7 @@ function parseFilter(output: string, intended: FirewallTables): FirewallState {
     declared,
     running: tables("running"),
     saved: tables("saved"),
+    ...(parts.has("no loader") && { lacksLoader: true }),
     others: [...ipFamilies.flatMap((family) => otherTables(family, part(`all ${family}`))), ...foreign(part("tables"))],
   };
 }

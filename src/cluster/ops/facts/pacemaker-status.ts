@@ -1,3 +1,4 @@
+import { handlerConstraintPrefix } from "../pacemaker.ts";
 import type { Fact } from "../../../core/cluster/fact.ts";
 import { sh } from "../../../core/cluster/shell.ts";
 import { parseXml, type Element } from "../xml.ts";
@@ -29,6 +30,14 @@ export interface FencingEvent {
   readonly by?: string;
 }
 
+/** A constraint that keeps a resource off a node. */
+interface Ban {
+  /** Of the constraint, or of its rule. */
+  readonly id: string;
+  readonly resource: string;
+  readonly node: string;
+}
+
 /** A pair as one of its nodes sees it. */
 export interface PairStatus {
   readonly quorate: boolean;
@@ -36,6 +45,8 @@ export interface PairStatus {
   readonly online: Readonly<Record<string, boolean>>;
   /** Nodes that may run nothing: in standby or maintenance. */
   readonly aside: readonly string[];
+  /** Absent without any. Those that belong to the pair's design are left out. */
+  readonly bans?: readonly Ban[];
   /** Resource id -> nodes it runs on, with the role there: `Started`, `Promoted`, `Unpromoted`. */
   readonly running: Readonly<Record<string, readonly { readonly node: string; readonly role: string }[]>>;
   /** Nodes with a promotion score; Pacemaker promotes nothing on others. */
@@ -65,6 +76,7 @@ export const pairStatus: Fact<PairStatus> = {
       throw unreadableFactError("crm_mon did not print its status as XML.");
     }
     const resources = findElements(root, "resource");
+    const bans = findElements(root, "ban").flatMap(toBan);
     // Pacemaker lists a failed fencing for ever, also when its node has returned by itself and nothing waits for it any more.
     const isObsolete = ({ status, target }: FencingEvent) =>
       status === "failed" &&
@@ -77,6 +89,7 @@ export const pairStatus: Fact<PairStatus> = {
       aside: members.flatMap(({ attributes: { name = "", standby, maintenance } }) =>
         standby === "true" || maintenance === "true" ? [name] : [],
       ),
+      ...(bans.length > 0 && { bans }),
       running: activeNodesOf(resources),
       promotable: findElements(root, "node_attributes").flatMap(({ children }) => children.flatMap(nodeWithScore)),
       broken: resources.flatMap(({ attributes: { id = "", failed, blocked } }) =>
@@ -91,6 +104,10 @@ export const pairStatus: Fact<PairStatus> = {
     };
   },
 };
+
+/** A fence device avoids its own node, and DRBD's fence handler keeps outdated data from being promoted. */
+const toBan = ({ attributes: { id = "", resource = "", node = "" } }: Element): Ban[] =>
+  id === `${resource}-avoids-${node}` || id.startsWith(handlerConstraintPrefix) ? [] : [{ id, resource, node }];
 
 /** The name of a node where a promotion score is set, by whatever agent. */
 const nodeWithScore = ({ attributes: { name = "" }, children }: Element): string[] =>

@@ -23,9 +23,10 @@ RECORD_INTERVAL, RECORD_INTERVAL_OUT_OF_SYNC = 3, 1
 def create_guard(path: Path) -> Guard:
     settings = json.loads(path.read_text(encoding="utf-8"))
     name, address, folder = settings["name"], settings["peer_address"], Path(settings["folder"])
-    probe = WriteProbe(Path(settings["data"]))
+    data = Path(settings["data"])
+    probe = WriteProbe(data)
     is_disk = "disk" in settings
-    replica = Disk(settings["disk"], address, folder, probe) if is_disk else Database(name, address, settings["peer_account"], folder, probe)
+    replica = Disk(settings["disk"], address, folder, probe) if is_disk else Database(name, address, settings["peer_account"], folder, data, probe)
     return Guard(name, settings["peer"], address, settings["reset_command"], folder, replica, Client(**settings["admin"]))
 
 

@@ -1,4 +1,6 @@
 """The database of this node. Its commits wait for the peer without a timeout, until the guard switches that off."""
+import contextlib
+import os
 import time
 from pathlib import Path
 
@@ -47,10 +49,12 @@ def includes(position: str, other: str) -> bool:
 
 
 class Database(Replica):
-    def __init__(self, name: str, peer_address: str, peer_account: str, folder: Path, probe: WriteProbe) -> None:
+    def __init__(self, name: str, peer_address: str, peer_account: str, folder: Path, data: Path, probe: WriteProbe) -> None:
         self.name = name
         self.peer_client = ("mariadb", f"--defaults-file={peer_account}", "--host", peer_address, "--batch", "--skip-column-names")
         self.folder = folder
+        # It lasts as long as the data does.
+        self.filter_mark = data / "nonet-filtered"
         self.session = Session()
         self.probe = probe
         self.pace = Pace(peer_address)
@@ -73,6 +77,10 @@ class Database(Replica):
         if self.state:
             self.was_active = self.is_active()
             self.note_waits()
+        if self.is_active() and self.filter_mark.exists():
+            # People have accepted the loss, and this copy is the right one now.
+            with contextlib.suppress(OSError):
+                self.filter_mark.unlink()
         if self.waits_for_peer() != was_waiting:
             self.milestone = None
         if self.get_status("wait_sessions") in ("0", None) or self.get_status("yes_tx") != confirmed:
@@ -118,10 +126,12 @@ class Database(Replica):
         """
         applier = self.session.query(APPLIER).get("applier")
         proof = self.folder / "caught-up"
-        if applier is None:
+        if applier is None or self.filter_mark.exists():
             return False
         if proof.exists() and proof.read_text(encoding="ascii") == applier:
             return True
+        if self.notice_filter():
+            return False
         peer = self.ask_peer()
         own = self.session.query(f"SHOW SLAVE STATUS; SELECT {POSITION} AS position; {APPLIER}")
         if peer is None or own.get("applier") != applier:
@@ -131,6 +141,15 @@ class Database(Replica):
             return False
         proof.write_text(applier, encoding="ascii")
         return True
+
+    def notice_filter(self) -> bool:
+        """Filtered writes count as applied, so no position shows their loss. A new filter needs a new run of the SQL thread."""
+        status = self.session.query("SHOW SLAVE STATUS")
+        has_filter = any(name.startswith("Replicate_") and value for name, value in status.items())
+        if has_filter and not self.is_active():
+            with contextlib.suppress(OSError), open(self.filter_mark, "wb") as mark:
+                os.fsync(mark.fileno())
+        return has_filter or not status
 
     def ask_peer(self) -> tuple[bool, str] | None:
         """Whether the peer takes writes, and which transactions it has applied."""

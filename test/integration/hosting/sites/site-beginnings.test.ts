@@ -32,8 +32,8 @@ test("a site with a repository takes what its releases share and its database th
 });
 
 test("a new WordPress warns that its setup is open to all", async () => {
-  expect((await ended("/site add demo fresh fresh.example.org wordpress")).text).toContain(
-    "Finish the WordPress setup now: until then, any visitor can become admin.",
+  expect((await ended("/site add demo fresh fresh.example.org wordpress")).manualStep).toContain(
+    "finish the WordPress setup now: until then, any visitor can become admin.",
   );
 });
 

@@ -24,7 +24,7 @@ it("says first that it is over, once it is", () => {
   expect(noticeCard({ ...notice, open: false, resolvedAt: 0 })).toMatchObject({
     ...{ state: "done", verdict: "Resolved.", nextStep: "No action is needed.", actions: [] },
     facts: [
-      ["was", notice.text],
+      ["reported as", notice.text],
       ["severity", "critical"],
       ["resolved", "at 00:00 UTC"],
     ],

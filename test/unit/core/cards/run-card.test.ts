@@ -129,7 +129,7 @@ it.each([
     "db2 was not promoted.",
     "Next step for alice: /cluster status demo",
   ],
-  ["a run in progress", [], "", "No action is needed."],
+  ["a run in progress", [], "", null],
   [
     "a run behind a lock",
     [

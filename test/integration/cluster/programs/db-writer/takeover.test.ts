@@ -1,5 +1,9 @@
 // @module-tag ci
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { databaseState } from "../../../../../src/cluster/ops/facts/database.ts";
+import { checkDatabaseVariables } from "../../../../../src/cluster/checks/alerts/database-variables.ts";
+import { databaseVariables } from "../../../../../src/cluster/ops/facts/database-variables.ts";
+import { existsSync } from "node:fs";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { present } from "../../../../../harness/rendered-files.ts";
 import { eventually } from "../../../failover/takeover/guards.ts";
 import { startGuardedPair, type GuardedPair } from "./guarded-pair.ts";
@@ -142,5 +146,39 @@ describe.runIf(here)("two databases, one fault after the other", { timeout: 120_
     await pair.start(2);
     pair.query(1, "RESET MASTER; SET GLOBAL gtid_slave_pos = ''");
     expectRefusal(1, "it would lose writes");
+  });
+});
+
+describe.runIf(here)("changes by hand", { timeout: 120_000 }, () => {
+  test("other settings are found, and a standby that had a replication filter is not promoted", async () => {
+    const pair = await startGuardedPair();
+    onTestFinished(() => pair.remove());
+    const setFilter = (tables: string) =>
+      pair.query(2, `STOP SLAVE; SET GLOBAL replicate_wild_ignore_table = '${tables}'; START SLAVE`);
+    pair.setSources();
+    pair.agent(1, "start");
+    pair.query(1, "CREATE DATABASE pub; CREATE TABLE pub.t (a INT)");
+    await pair.untilBothReplicate();
+    const compare = () => {
+      const read = (index: Index) => ({ known: true, value: pair.read(index, databaseVariables) }) as const;
+      const readings = ([1, 2] as const).map((index) => ({ node: { name: `db${index}` }, variables: read(index) }));
+      // Both servers share a machine, so their files and addresses differ.
+      return checkDatabaseVariables("prod", readings).alerts.flatMap(({ diff = [] }) =>
+        diff.filter((line) => !/\/|127\.0/.test(line)),
+      );
+    };
+    pair.query(1, "SET GLOBAL time_zone = '+02:00'");
+    expect(compare()).toEqual(["  # MariaDB: - db1, + db2", "- time_zone = +02:00", "+ time_zone = SYSTEM"]);
+    setFilter("pub.t");
+    expect(pair.read(2, databaseState)?.source?.filters).toEqual(["replicate_wild_ignore_table = pub.t"]);
+    pair.query(1, "INSERT INTO pub.t VALUES (1), (2), (3)");
+    await eventually(() => expect(existsSync(pair.guards.path(2, "nonet-filtered"))).toBe(true));
+    setFilter("");
+    await pair.kill(1);
+    expect(pair.query(2, "SELECT COUNT(*) FROM pub.t")).toBe("0");
+    expect(pair.agent(2, "start")).toMatchObject({
+      code: 1,
+      said: expect.stringContaining("may lack acknowledged writes"),
+    });
   });
 });

@@ -1,0 +1,55 @@
+import { formatPlanDiff } from "../../../core/cards/plan-lines.ts";
+import type { Cluster, Node } from "../../../core/cluster/cluster.ts";
+import { valueIfKnown, type Observed } from "../../../core/cluster/fact.ts";
+import type { PlannedChange } from "../../../core/run/plan.ts";
+import { nameSome, pluralize } from "../../../core/util/format.ts";
+import { requiredUnits } from "../../desired/debian.ts";
+import { pacemaker } from "../../ops/pacemaker.ts";
+import { unit } from "../../ops/systemd.ts";
+import { findWayOut } from "../ways-out.ts";
+import type { Alert, CheckResult } from "./alert.ts";
+
+const maxDiffLines = 40;
+
+/** What differs, for a title: `/etc/nginx/nginx.conf and chrony`. */
+export function nameDrift(found: readonly PlannedChange[]): string {
+  const names = found.flatMap(({ operation, key, changes }) => {
+    if (operation === "apt packages") return changes.map(({ field }) => field);
+    return operation === pacemaker.name ? "the configuration of Pacemaker" : key;
+  });
+  return nameSome([...new Set(names)]);
+}
+
+interface DriftReading {
+  readonly node: Node;
+  readonly changes: Observed<readonly PlannedChange[]>;
+}
+
+/** One alert for all nodes that differ from the last build, because one build mends them. Its key is `drift`. */
+export function checkDrift({ blueprint, nodes }: Cluster, readings: readonly DriftReading[]): CheckResult {
+  const changes = readings.flatMap(({ node, changes: observed }) =>
+    (valueIfKnown(observed) ?? []).filter((change) => !isStoppedService(node, change)),
+  );
+  if (changes.length === 0) {
+    const isComplete = readings.filter((reading) => reading.changes.known).length === nodes.length;
+    return { alerts: [], unknown: isComplete ? [] : ["drift"] };
+  }
+  const names = [...new Set(changes.map(({ node }) => node))];
+  const lines = formatPlanDiff({ changes });
+  const rest = lines.length - maxDiffLines;
+  const alert: Alert = {
+    key: "drift",
+    severity: "warning",
+    title: `${nameSome(names)} ${names.length === 1 ? "differs" : "differ"} from the last build in ${nameDrift(changes)}`,
+    text: "Somebody changed that by hand, or Nonet was updated. A changed file may keep its service from starting again. A build would apply the diff.",
+    diff: rest > 0 ? [...lines.slice(0, maxDiffLines), `  … ${pluralize(rest, "line")} more`] : lines,
+    next: findWayOut("different", blueprint.name, ""),
+  };
+  return { alerts: [alert], unknown: [] };
+}
+
+/** Every round reports those. */
+const isStoppedService = (node: Node, { operation, key, changes }: PlannedChange): boolean =>
+  operation === unit.name &&
+  changes.every(({ field }) => field === "state") &&
+  requiredUnits(node).some((name) => key === name || key === `${name}.service`);

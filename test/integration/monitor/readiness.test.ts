@@ -1,0 +1,145 @@
+import { expect, test } from "vitest";
+import { freshDir } from "../../../harness/engine.ts";
+import { features } from "../../../src/bot/features.ts";
+import { durableSettings } from "../../../src/cluster/checks/alerts/database-variables.ts";
+import type { DatabaseVariables } from "../../../src/cluster/ops/facts/database-variables.ts";
+import type { DatabaseState } from "../../../src/cluster/ops/facts/database.ts";
+import type { FirewallState } from "../../../src/cluster/ops/facts/firewall.ts";
+import type { PairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
+import { listPeriodicChecks } from "../../../src/monitor/periodic-checks.ts";
+import { mariadbConf } from "../../../src/roles/db.ts";
+import { failOver, openWatched } from "./monitored-bot.ts";
+
+/** Each round has one of the checks that are due. */
+const rounds = listPeriodicChecks(features).length;
+
+async function watch() {
+  const watched = await openWatched({ stateDir: freshDir(), databaseUrl: null });
+  const listCards = () =>
+    watched.notifier.messages.flatMap(({ runId, cards }) => (runId === null ? cards.slice(-1) : []));
+  async function findCard(words: string) {
+    const find = () => listCards().find((card) => JSON.stringify(card).includes(words));
+    await watched.notifier.waitUntil(() => find() !== undefined);
+    return find();
+  }
+  const listOpen = () => watched.rounds.at(-1)?.open.map(({ key }) => key);
+  return { ...watched, findCard, listOpen };
+}
+
+const withVariable = (name: string, value: string, origin: string) => (all: DatabaseVariables) => ({
+  ...all,
+  [name]: { value, origin },
+});
+
+test("a standby with a replication filter is named with its filter, also after that is gone", async () => {
+  const { nodes, look, findCard, listOpen, result } = await watch();
+  const filters = ["replicate_wild_ignore_table = pub.t"];
+  nodes.tell<DatabaseState>("db2", "database state", (state) => ({ ...state, source: { ...state.source, filters } }));
+  await look(2);
+  const card = await findCard("db2 cannot take over, because it may lack rows");
+  expect(card?.facts).toContainEqual(["error", "it has the replication filter replicate_wild_ignore_table = pub.t"]);
+  expect(card?.nextStep).toContain("/node rejoin demo db2");
+  nodes.tell<DatabaseState>("db2", "database state", (state) => ({ ...state, wasFiltered: true }));
+  await look(2);
+  expect(listOpen()).toEqual(["database filtered db2"]);
+  expect(await result("/inspect replication demo")).toMatchObject({ ok: false });
+});
+
+test("settings that differ between the databases are shown as a diff, and status is not healthy meanwhile", async () => {
+  const { nodes, look, findCard, result } = await watch();
+  nodes.tell("db1", "database variables", withVariable("time_zone", "+02:00", "SQL"));
+  nodes.tell("db2", "database variables", withVariable("time_zone", "SYSTEM", "COMPILE-TIME"));
+  await look(rounds);
+  const diff = ["  # MariaDB: - db1, + db2", "- time_zone = +02:00", "+ time_zone = SYSTEM"];
+  const card = await findCard("a failover would change time_zone");
+  expect(card).toMatchObject({ diff, nextStep: expect.stringContaining("/node reboot demo db1") });
+  expect(await result("/inspect replication demo")).toMatchObject({ ok: false, diff });
+  expect((await result("/cluster status demo"))?.brief?.verdict).toBe(
+    "demo serves and all 9 nodes are up, but an alert is open: a failover would change time_zone.",
+  );
+});
+
+test("a setting that the guarantee rests on is critical, also where both databases have it", async () => {
+  const { nodes, look, rounds: seen } = await watch();
+  for (const db of ["db1", "db2"]) nodes.tell(db, "database variables", withVariable("sync_binlog", "0", "CONFIG"));
+  await look(rounds);
+  expect(seen.at(-1)?.open).toMatchObject([
+    { key: "variables unsafe db1", severity: "critical" },
+    { key: "variables unsafe db2", severity: "critical" },
+  ]);
+  const declared = mariadbConf({ index: 1, os: "debian12" }).split("\n");
+  for (const [name, value] of Object.entries(durableSettings)) expect(declared).toContain(`${name} = ${value}`);
+});
+
+test("a constraint that keeps the standby from taking over is named in the second round", async () => {
+  const { nodes, look, findCard } = await watch();
+  const bans = [{ id: "cli-ban-vip-on-lb2", resource: "vip", node: "lb2" }];
+  for (const lb of ["lb1", "lb2"]) nodes.tell<PairStatus>(lb, "pacemaker status", (status) => ({ ...status, bans }));
+  await look(2);
+  const card = await findCard("lb2 cannot take over");
+  expect(card?.facts).toContainEqual(["error", "the constraint cli-ban-vip-on-lb2 keeps vip off it"]);
+  expect(card?.actions[0]?.label).toBe("Rejoin lb2");
+});
+
+test("rules that nothing would load are no firewall at boot, and only a build mends that", async () => {
+  const { nodes, result } = await watch();
+  nodes.tell<FirewallState>("db2", "packet filter", (state) => ({ ...state, lacksLoader: true }));
+  nodes.dead.add("web1");
+  nodes.machines.set("web1", "offline");
+  const found = await result("/inspect iptables demo db2");
+  expect(found?.verdict).toContain("db2: no firewall after the next restart");
+  // The step for what the card is about comes first.
+  expect(found?.next?.map(({ command }) => command)).toEqual(["/cluster build demo", "/node rejoin demo web1"]);
+});
+
+test("the alert of a takeover stays while the old node is off, and says what is true once it is back", async () => {
+  const watched = await watch();
+  const { nodes, look, clock, findCard, listOpen } = watched;
+  await look();
+  failOver(watched);
+  nodes.dead.add("db1");
+  nodes.machines.set("db1", "offline");
+  await look(2);
+  await findCard("db1 is still powered off");
+  clock.pass(25 * 3_600_000);
+  await look(2);
+  expect(listOpen()).toContain("moved db");
+});
+
+test("an open card says what is true now, without counting as a repetition", async () => {
+  const watched = await watch();
+  const { nodes, look, findCard } = watched;
+  await look();
+  failOver(watched);
+  nodes.dead.add("db1");
+  nodes.machines.set("db1", "offline");
+  await look(2);
+  await findCard("db1 is still powered off");
+  nodes.dead.clear();
+  nodes.machines.clear();
+  await look(3);
+  const card = await findCard("Find out why db1 failed");
+  expect(card?.facts.map(([name]) => name)).not.toContain("occurred");
+  expect(await findCard("Resolved: demo: db1 is offline at Linode")).toMatchObject({ state: "done" });
+});
+
+test("what differs from the last build is noticed without a command, and shown as a diff", async () => {
+  const { nodes, look, findCard } = await watch();
+  nodes.append("lb2", "/etc/nginx/nginx.conf", "oops;");
+  await look(rounds);
+  const card = await findCard("lb2 differs from the last build in /etc/nginx/nginx.conf");
+  expect(card?.diff).toEqual(expect.arrayContaining(["  # lb2: /etc/nginx/nginx.conf", "- oops;"]));
+  expect(card?.nextStep).toContain("/cluster build demo");
+});
+
+test("a port that is open to the internet is critical, and the title says which", async () => {
+  const { nodes, look, findCard } = await watch();
+  const opened = (rules: string) => rules.replace(/^(?=-A )/m, "-A INPUT -p tcp -m tcp --dport 3306 -j ACCEPT\n");
+  nodes.tell<FirewallState>("db1", "packet filter", (state) => ({
+    ...state,
+    running: { ...state.running, v4: opened(state.running.v4) },
+  }));
+  await look(rounds);
+  const card = await findCard("demo: db1: MariaDB (TCP 3306)");
+  expect(card?.facts).toContainEqual(["severity", "critical"]);
+});
