@@ -1,3 +1,4 @@
+import { tryCopy } from "../failover/steps/reseed.ts";
 import { z } from "zod";
 import { type Cluster, type Node, peerOf } from "../../src/core/cluster/cluster.ts";
 import type { PlanDetails } from "../../src/core/run/plan.ts";
@@ -60,6 +61,7 @@ export const nodeReplace = playbook({
       await replaceMachine(run, cluster, node);
     };
     return changeCluster(run, cluster, async (measure) => {
+      await tryCopy(run, cluster, node);
       await prepareServers(run, cluster, measure);
       await measure(node, () => withNodeInMaintenance(run, cluster, node, replace, "/node replace"));
       if (why === "compromised") await exchangeSecrets(run, cluster);

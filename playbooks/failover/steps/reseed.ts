@@ -1,3 +1,4 @@
+import { type Node, type Cluster, peerOf } from "../../../src/core/cluster/cluster.ts";
 import { z } from "zod";
 import { pipeNodes, readFact, uninterruptible } from "../../../src/cluster/checks/collect/query-node.ts";
 import { toFailure, OpsError } from "../../../src/core/util/errors.ts";
@@ -85,9 +86,11 @@ export async function saveOrphans(
   return { ...file, count, purged };
 }
 
-/** Has the active database send a small copy through the bot to itself, before a node that will need one loses its disks. */
-export function tryCopy(run: Run, { cluster, node, from }: ReturningNode): Promise<void> {
-  return run.step(
+/** Before a database leaves service to be rebuilt, has its peer send a small copy through the bot to itself. */
+export async function tryCopy(run: Run, cluster: Cluster, node: Node): Promise<void> {
+  const from = peerOf(cluster, node);
+  if (from?.role !== "db") return;
+  await run.step(
     { name: `try copy for ${node.name}`, title: `Try a copy of ${from.name}`, node: from.name },
     async (context) => {
       await pipeNodes(context, cluster, [from, sendSample], [from, receiveSample], decodeMs).catch((error: unknown) => {

@@ -1,3 +1,4 @@
+import { tryCopy } from "../../failover/steps/reseed.ts";
 import { z } from "zod";
 import {
   nodesWith,
@@ -134,7 +135,8 @@ export async function upgradeSystem(run: Run, name: string, os: OperatingSystem)
     let isCopyDue = movesData(cluster, nodes);
     const changed = await changeNodes(run, cluster, nodes, {
       measure,
-      async prepare({ node }) {
+      async prepare({ run: steps, cluster: then, node }) {
+        await tryCopy(steps, then, node);
         if (node.role !== "db" || !isCopyDue) return;
         isCopyDue = false;
         // It is the standby, which does not keep anybody waiting.

@@ -16,7 +16,7 @@ import { removeFirewalls } from "./remove-firewalls.ts";
 import type { ReturningNode } from "../../failover/steps/compare-tables.ts";
 import { seedDatabase } from "../../failover/steps/rejoin-db.ts";
 import { rejoinStorage } from "../../failover/steps/rejoin-nfs.ts";
-import { tryCopy, allowDatabase } from "../../failover/steps/reseed.ts";
+import { allowDatabase } from "../../failover/steps/reseed.ts";
 import { waitForMembership } from "../../failover/steps/wait-for-pair.ts";
 import { waitUntilTrue, type Condition } from "../wait-until-true.ts";
 
@@ -35,7 +35,6 @@ export async function replaceMachine(run: Run, cluster: Cluster, node: Node): Pr
     return { sentence: `${node.name} has the disks ${value.join(" and ")}.`, value };
   });
   const peer = peerOf(cluster, node);
-  if (peer?.role === "db") await tryCopy(run, { cluster, node, from: peer });
   if (peer !== undefined) await allowService(run, { cluster, node, from: peer }, false);
   await handOverMail(run, cluster, node);
   await shutDown(run, cluster, node);
