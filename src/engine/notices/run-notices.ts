@@ -97,7 +97,13 @@ const isSuccess = ({ outcome, result }: FinishedEvent): boolean => outcome === "
 const isRejected = ({ outcome }: FinishedEvent): boolean => outcome === "rejected" || outcome === "expired";
 
 /** Errors about a typed value that only a node or the backups can check. They concern nobody but who typed it. */
-const mistakes: ReadonlySet<string> = new Set(["bad_time", "no_such_release", "same_size", "unknown_version"]);
+const mistakes: ReadonlySet<string> = new Set([
+  "bad_time",
+  "no_heavy_client",
+  "no_such_release",
+  "same_size",
+  "unknown_version",
+]);
 const isMistake = ({ failure, changed }: FinishedEvent): boolean => changed === 0 && mistakes.has(failure?.code ?? "");
 
 function describeRun({ run }: JournalEntry) {

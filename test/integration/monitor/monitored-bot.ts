@@ -119,7 +119,7 @@ export async function openWatched(
       close,
     },
     /** Looks so many times, one interval apart. */
-    async look(times = 1) {
+    async look(this: void, times = 1) {
       for (let at = 0; at < times; at += 1) {
         world.clock.pass(5000);
         await monitor.begin();
@@ -133,7 +133,7 @@ export async function openWatched(
       return submitted.result;
     },
     /** What a run that only looks comes to. */
-    async result(text: string): Promise<Result | null> {
+    async result(this: void, text: string): Promise<Result | null> {
       const submitted = await api.submit(text, alice);
       if (submitted.kind !== "run") throw new Error("it started nothing");
       await engine.finished(submitted.runId, never);

@@ -1,3 +1,5 @@
+import { arpReplies } from "../../../src/cluster/ops/facts/arp.ts";
+import { type Interfaces } from "../../../src/cluster/ops/facts/address.ts";
 import { expect, test } from "vitest";
 import { freshDir } from "../../../harness/engine.ts";
 import { features } from "../../../src/bot/features.ts";
@@ -142,4 +144,20 @@ test("a port that is open to the internet is critical, and the title says which"
   await look(rounds);
   const card = await findCard("demo: db1: MariaDB (TCP 3306)");
   expect(card?.facts).toContainEqual(["severity", "critical"]);
+});
+
+test("after a power cut, status begins with the site, then the cause and its risk, and lists the consequences below", async () => {
+  const watched = await watch();
+  failOver(watched);
+  watched.nodes.tell<Interfaces>("db2", "interfaces", (own) => ({
+    ...own,
+    addresses: [...own.addresses, { nic: "eth1", address: "10.10.0.20" }],
+  }));
+  // The simulated pair still has its address on db1.
+  for (const node of ["lb1", "lb2", "db2"]) watched.nodes.hide(node, arpReplies([]).name);
+  watched.nodes.dead.add("db1");
+  watched.nodes.machines.set("db1", "offline");
+  const status = await watched.result("/cluster status demo");
+  expect(status?.brief?.verdict).toMatch(/^The site is up\. demo is degraded: db1 is offline at Linode\. db2 /);
+  expect(status?.text).toContain("db1 is unreachable");
 });

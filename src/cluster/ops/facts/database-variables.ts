@@ -4,7 +4,7 @@ import { sh } from "../../../core/cluster/shell.ts";
 import { completeLines } from "./unreadable-fact.ts";
 
 /** A global variable of a running MariaDB. */
-export interface DatabaseVariable {
+interface DatabaseVariable {
   readonly value: string;
   /** `SQL` for one that was set at run time, `AUTO` for one that follows from others, `CONFIG`, `COMPILE-TIME` … */
   readonly origin: string;

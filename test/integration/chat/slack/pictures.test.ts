@@ -64,7 +64,7 @@ it("keeps the list of stages unfolded, and each stage in its place", async () =>
   const steps = Array.from({ length: 22 }, (_, at) => ({ ...step, title: `Stage ${at}` }));
   const listIds = () => {
     const plan = slack.messages("C0OPS")[0]?.blocks.find(({ type }) => type === "plan");
-    return (plan?.["tasks"] as { task_id: string }[]).map(({ task_id }) => task_id);
+    return ((plan?.["tasks"] ?? []) as { task_id: string }[]).map(({ task_id }) => task_id);
   };
   const id = await notifier.post(card({ state: "running", checklist: steps.slice(0, 21) }), delivery("card:1"));
   const before = listIds();

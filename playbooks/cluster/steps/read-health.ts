@@ -1,0 +1,126 @@
+import { findCause, describeSite } from "../../../src/cluster/checks/consistency/incident.ts";
+import { severities } from "../../../src/core/monitoring/notice.ts";
+import { z } from "zod";
+import { describeLock } from "../../../src/core/cards/run-queue-position.ts";
+import type { TopologyDrawing } from "../../../src/core/cards/drawing.ts";
+import { SuggestedCommand } from "../../../src/core/command/action.ts";
+import { Table } from "../../../src/core/cards/table.ts";
+import { findWorstLevel, isFine, summarizeFindings, type Finding } from "../../../src/cluster/checks/finding.ts";
+import { topologyDrawing } from "../../../src/cluster/checks/consistency/drawing.ts";
+import { clusterConsistency } from "../../../src/cluster/checks/consistency/rows.ts";
+import { observeCluster } from "../../../src/cluster/checks/collect/observe-cluster.ts";
+import { describeBackups } from "../../../src/features/backups/checks/observe-backups.ts";
+import { observeValue } from "../../../src/cluster/checks/collect/query-node.ts";
+import { findFailingSites } from "../../../src/features/hosting/sites/checks/failing-sites.ts";
+import type { ActiveAlert, CheckRound } from "../../../src/core/monitoring/monitoring.ts";
+import { formatDuration, formatUtcTime } from "../../../src/core/util/format.ts";
+import { ConsistencyRow } from "../../../src/cluster/checks/consistency/observation.ts";
+import {
+  alertKeyOf,
+  diskSpaceRows,
+  helpfulCommands,
+  leftOutRows,
+} from "../../../src/cluster/checks/alerts/consistency.ts";
+import { findWayOut } from "../../../src/cluster/checks/ways-out.ts";
+import { fileSystems } from "../../../src/cluster/ops/facts/file-systems.ts";
+import { leftOut } from "../../../src/cluster/ops/facts/left-out.ts";
+import { nodeTable } from "../../../src/cluster/checks/consistency/node-table.ts";
+import { hostState } from "../../../src/cluster/ops/facts/host.ts";
+import {
+  describeFailoverProofs,
+  FailoverProofs,
+  findFailoverProofs,
+} from "../../../src/cluster/checks/failover-proofs.ts";
+import type { Cluster } from "../../../src/core/cluster/cluster.ts";
+import type { PlanContext } from "../../../src/core/run/playbook.ts";
+
+export const Health = z.object({
+  rows: z.array(ConsistencyRow),
+  verdict: z.string(),
+  locks: z.array(z.string()),
+  drawing: z.custom<TopologyDrawing>(),
+  /** A run of an earlier version has none. */
+  glance: Table.exactOptional(),
+  next: z.array(SuggestedCommand).readonly().exactOptional(),
+  /** A line about backups; none where there is nothing to say. */
+  backups: z.array(z.string()).default([]),
+  /** For people: whether the site is up, the cause, and what it risks. */
+  incident: z.string().exactOptional(),
+  /** Titles of the alerts that are open, the worst first. */
+  alerts: z.array(z.string()).default([]),
+  /** When each pair last proved that it can fail over. A run of an earlier version has none. */
+  failovers: z.object({ proofs: FailoverProofs, sentence: z.string() }).exactOptional(),
+});
+export type Health = z.infer<typeof Health>;
+
+/** Asks all nodes and Linode, and adds what monitoring knows. */
+export async function readHealth(context: PlanContext, cluster: Cluster): Promise<{ sentence: string; value: Health }> {
+  const [{ services }, { name }] = [context, cluster.blueprint];
+  const [observation, sites, backups, proofs] = await Promise.all([
+    observeCluster(context, cluster, { disks: fileSystems, leftOut, host: hostState }),
+    findFailingSites(context, cluster),
+    observeValue(context, () => describeBackups(context, cluster)),
+    findFailoverProofs(services.runResults, name),
+  ]);
+  const unused = leftOutRows(observation);
+  const rows = [...clusterConsistency(observation), ...diskSpaceRows(observation), ...unused, ...sites];
+  const answered = observation.observations.filter(({ failure }) => failure === null).length;
+  const locks = (await services.clusters.locks()).filter(({ cluster: of }) => of === null || of === name);
+  const now = services.clock.now();
+  const drawing = topologyDrawing(observation, rows, now);
+  const all = rows.flatMap((row) => row.findings);
+  const round = await services.monitor.round(name);
+  const since = describeSince(rows, round, now);
+  const cause = findCause(observation);
+  const site = sites.length > 0 ? "Not every site works" : describeSite(observation);
+  const level = findWorstLevel(all) === "split" ? "split" : "degraded";
+  const help = helpfulCommands(observation);
+  // A disk can refuse to be written to without saying so.
+  const [broken] = help.every(({ command }) => command.startsWith("/inspect ")) ? unused : [];
+  const next = broken === undefined ? help : [findWayOut("unwritable", name, broken.web)];
+  const value = {
+    rows,
+    verdict: summarizeFindings(all).replace(/^\w+/, (word) => `${word}${since}`),
+    locks: locks.map(describeLock),
+    drawing,
+    glance: nodeTable(drawing, observation.observations),
+    next: isFine(all) ? [] : next,
+    ...(cause && { incident: `${site}. ${name} is ${level}${since}: ${cause.title}. ${cause.text}` }),
+    alerts: listOpenAlerts(round),
+    backups: backups.known ? backups.value : [],
+    failovers: { proofs, sentence: describeFailoverProofs(proofs, now) },
+  };
+  return { sentence: `${answered} of ${observation.observations.length} nodes answered.`, value };
+}
+
+const listOpenAlerts = (round: CheckRound | undefined): string[] =>
+  (round?.open ?? [])
+    .filter(({ severity }) => severity !== "info")
+    .toSorted((a, b) => severities.indexOf(b.severity) - severities.indexOf(a.severity))
+    .map(({ title }) => title);
+
+/** Milliseconds after which the last monitoring round is too old to date a problem. */
+const staleMs = 5 * 60_000;
+
+/** Since when the worst problem lasts, with a space before it; empty unless monitoring saw it begin. */
+function describeSince(
+  rows: readonly Pick<ConsistencyRow, "key" | "findings">[],
+  round: CheckRound | undefined,
+  now: number,
+): string {
+  if (round === undefined || now - round.at > staleMs) return "";
+  const worst = findWorstLevel(rows.flatMap(({ findings }) => findings));
+  const keys = new Set(
+    rows.flatMap((row) => row.findings.flatMap((one) => (one.level === worst ? findAlertKeys(row, one) : []))),
+  );
+  const since = round.open.filter(({ key }) => keys.has(key)).map((one: ActiveAlert) => one.since);
+  if (since.length === 0) return "";
+  const first = Math.min(...since);
+  return ` since ${formatUtcTime(first)} (${formatDuration(now - first)})`;
+}
+
+/** The alert of an unreachable node stands for all that is unknown about it. */
+const findAlertKeys = (row: Pick<ConsistencyRow, "key">, finding: Finding): string[] => {
+  const key = finding.level === "unknown" && row.key.startsWith("node ") ? `${row.key} gone` : alertKeyOf(row, finding);
+  return key === undefined ? [] : [key];
+};
