@@ -1,3 +1,4 @@
+import { findBuiltCluster } from "../../src/core/run/built-cluster.ts";
 import type { SuggestedCommand } from "../../src/core/command/action.ts";
 import { pluralize } from "../../src/core/util/format.ts";
 import {
@@ -32,7 +33,7 @@ export async function loadBlueprint({ services }: Pick<PlanContext, "services">,
 
 /** Joins blueprint and inventory. @throws OpsError `not_built` when nodes are missing */
 export const loadCluster = async (services: Services, name: string): Promise<Cluster> =>
-  loadNodes(services, await loadBlueprint({ services }, name));
+  (await findBuiltCluster(services, name)) ?? loadNodes(services, await loadBlueprint({ services }, name));
 
 /** The blueprint without the edits of `nonet.yaml` since the last build: only a build applies those. */
 export const loadAppliedBlueprint = async (services: Services, name: string): Promise<Blueprint> =>

@@ -1,4 +1,5 @@
-import { joinInventory, type Cluster } from "../core/cluster/cluster.ts";
+import { findBuiltCluster } from "../core/run/built-cluster.ts";
+import type { Cluster } from "../core/cluster/cluster.ts";
 import type { MonthlyAvailability } from "../core/monitoring/availability.ts";
 import type { ReportChannel } from "../core/monitoring/notice.ts";
 import type { Log } from "../core/util/log.ts";
@@ -47,10 +48,8 @@ export function forBuiltClusters(
   { services, engine }: FeatureContext,
   visit: (cluster: Cluster) => Promise<void>,
 ): BackgroundJob["visit"] {
-  const { clusters } = services;
   return async (name) => {
-    const [blueprint, inventory] = await Promise.all([clusters.blueprint(name), clusters.inventory(name)]);
-    const cluster = blueprint && inventory && joinInventory(blueprint, inventory);
+    const cluster = await findBuiltCluster(services, name);
     if (cluster !== undefined && (await engine.monitorStore.isBuilt(name))) await visit(cluster);
   };
 }

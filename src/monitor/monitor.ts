@@ -1,5 +1,6 @@
+import { findBuiltCluster } from "../core/run/built-cluster.ts";
 import { yieldToEventLoop } from "../core/util/event-loop.ts";
-import { joinInventory, type Cluster } from "../core/cluster/cluster.ts";
+import type { Cluster } from "../core/cluster/cluster.ts";
 import type { Services } from "../core/run/services.ts";
 import type { MetricSample } from "../core/monitoring/metric-history.ts";
 import { createSemaphore } from "../core/util/semaphore.ts";
@@ -177,7 +178,8 @@ export class Monitor {
   /** The cluster, if it is completely built. Deletes the monitoring state of a destroyed one. */
   async #loadBuilt(name: string): Promise<Cluster | undefined> {
     const { services, monitorStore } = this.#options;
-    const blueprint = await services.clusters.blueprint(name);
+    const cluster = await findBuiltCluster(services, name);
+    if (cluster !== undefined) return cluster;
     const inventory = await services.clusters.inventory(name);
     const isGone = Object.keys(inventory?.nodes ?? {}).length === 0;
     if (isGone && (await services.monitor.round(name)) !== undefined) {
@@ -185,6 +187,6 @@ export class Monitor {
       this.#heartbeats.forget(name);
       await monitorStore.forget(name);
     }
-    return blueprint && inventory && joinInventory(blueprint, inventory);
+    return undefined;
   }
 }

@@ -161,3 +161,16 @@ test("after a power cut, status begins with the site, then the cause and its ris
   expect(status?.brief?.verdict).toMatch(/^The site is up\. demo is degraded: db1 is offline at Linode\. db2 /);
   expect(status?.text).toContain("db1 is unreachable");
 });
+
+test("monitoring goes on while nonet.yaml asks for a web server that is not built", async () => {
+  const { state, cluster, nodes, look, listOpen } = await watch();
+  const { blueprint } = cluster;
+  await state.clusters.markApplied(blueprint);
+  await state.clusters.configure({
+    ...blueprint,
+    nodes: { ...blueprint.nodes, web: { ...blueprint.nodes.web, count: 3 } },
+  });
+  nodes.dead.add("web1");
+  await look(2);
+  expect(listOpen()).toEqual(["node web1 gone"]);
+});

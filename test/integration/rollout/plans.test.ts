@@ -35,6 +35,12 @@ test("a restart says first that a file was changed by hand, and edits of nonet.y
   expect(untouched?.plan?.summary).toMatch(/^Restarts web1/);
 });
 
+test("a web server that waits in nonet.yaml keeps nobody from a status or a failover", async () => {
+  const commands = ["/cluster status demo", "/failover db demo"];
+  const played = await playStory({ cluster: editCluster(["nodes.web.count"]), commands });
+  expect(played.map(({ result }) => result.ok)).toEqual([true, true]);
+});
+
 describe("a build", () => {
   test("restarts the standby database, fails over, restarts the other one, and says so beforehand", async () => {
     const built = await play({ faults: [tuned], commands: [build] });
