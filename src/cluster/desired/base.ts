@@ -151,8 +151,14 @@ const connectionTable = "options nf_conntrack hashsize=32768\n";
 const chronyConf = "/etc/chrony/chrony.conf";
 const aptConf = "/etc/apt/apt.conf.d/60nonet-lists";
 const kernelConf = "/etc/sysctl.d/60-nonet-kernel.conf";
-/** Seconds until a kernel that panicked restarts the machine. By default it stands still until a person resets it. */
-const kernelSettings = "kernel.panic = 10\n";
+const kernelSettings = [
+  // Seconds until a kernel that panicked restarts the machine. By default it stands still until a person resets it.
+  "kernel.panic = 10",
+  // A node that follows a gateway's ICMP redirect keeps sending to the old balancer after the public address has moved. It follows
+  // them if either `all` or the network card accepts them, hence the pattern.
+  "net.ipv4.conf.*.accept_redirects = 0",
+  "",
+].join("\n");
 
 /** Names of all nodes, at the addresses by which this one reaches them best. */
 function hosts(cluster: Cluster, node: Node): string {

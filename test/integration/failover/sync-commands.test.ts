@@ -1,4 +1,5 @@
 // @module-tag ci
+import { type HttpAnswer } from "../../../src/cluster/ops/facts/http.ts";
 import { beforeEach, describe, expect, it } from "vitest";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { DatabaseState } from "../../../src/cluster/ops/facts/database.ts";
@@ -58,6 +59,16 @@ it("/node rejoin starts a Pacemaker that has ended", async () => {
 it("/failover waits for a record that is about to clear", async () => {
   tellInTurn(reportAhead("db1"), 4, createReport());
   expect((await harness.type("/failover db demo", ["no"])).asked).toHaveLength(1);
+});
+
+it("/failover waits for a web server that the standby balancer leaves out for a moment", async () => {
+  let reads = 0;
+  harness.play().told.set("lb2 http get", (answers: readonly HttpAnswer[]) => {
+    if (answers.length > 1) reads += 1;
+    return reads > 3 ? answers : answers.map(() => answers[0]);
+  });
+  expect((await harness.type("/failover lb demo", ["no"])).asked).toHaveLength(1);
+  expect(reads).toBe(4);
 });
 
 it("/node reboot says that nobody takes over from the only good copy", async () => {

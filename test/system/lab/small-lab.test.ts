@@ -33,6 +33,11 @@ describe.skipIf(reason !== null)("a cluster in the small lab", () => {
     expect(await lab.harness.answer("/cluster plan demo")).toMatchObject({ data: { creates: 0, changes: 0 } });
   });
 
+  it("has no node that follows a redirect, which would outlast a move of the public address", async () => {
+    const script = `curl -s ${lab.address} >/dev/null; ip route show cache; cd /proc/sys/net/ipv4/conf; cat all/accept_redirects eth?/accept_redirects`;
+    for (const node of ["web1", "db1"]) expect(await run(node, script)).toMatch(/^(0\n){3}$/);
+  });
+
   it("is still healthy beside two busy loops", async () => {
     const loops = [1, 2].map(() => spawn("sh", ["-c", "while :; do :; done"]));
     onTestFinished(() => loops.forEach((loop) => loop.kill()));
