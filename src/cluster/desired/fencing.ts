@@ -162,6 +162,9 @@ function device(node: Node, others: readonly string[]): Primitive {
       label: node.label,
       vlan_addresses: [node.privateIp, ...others].join(),
       power_timeout: "240",
+      // No service moves while Pacemaker waits for a start or monitor of this device. So they ask briefly, and fail only the second time.
+      status_timeout: "3",
+      silence_timeout: "240",
       pcmk_host_list: node.name,
       // pacemaker-fenced(7) has these in place of the general timeout above, which it calls unused.
       pcmk_off_timeout: fencingTimeout,

@@ -12,6 +12,7 @@ import syslog
 import time
 import urllib.error
 import urllib.request
+from pathlib import Path
 from xml.sax.saxutils import quoteattr
 
 # Exit codes of fence agents (fencing.py).
@@ -21,6 +22,8 @@ IS_OFF = 2  # what the action status ends with, where 0 is on
 
 ASK_ARP = "/usr/lib/nonet/ask_arp.py"
 ASK_GUARD = "/usr/lib/nonet/ask_sync_guard"
+# Exists while the monitor gets no answer, and is as old as that.
+SILENCE = Path("/run/nonet-fencing-silence")
 # Seconds that Linode has to confirm a shutdown before the sync guard is asked: at first, and after each refusal.
 FIRST_WAIT, LATER_WAIT = 3, 15
 VLAN_CARD = "eth1"
@@ -161,6 +164,8 @@ OPTIONS = {
                        "File with the authority that signed the certificate of the service"),
     "power_timeout": ("--power-timeout=[seconds]", 0, "second", "240", "Longest that on or off may take"),
     "status_timeout": ("--status-timeout=[seconds]", 0, "second", "30", "Longest that status or monitor may take"),
+    "silence_timeout": ("--silence-timeout=[seconds]", 0, "second", None,
+                        "Longest that monitor passes without an answer from the service or the API"),
 }
 
 
@@ -277,9 +282,24 @@ def boot_in_background(api, options):
     os._exit(0)
 
 
+def is_silence_short(limit: str | None) -> bool:
+    """Notes that no answer came. Whether answers have been missing for fewer seconds than the limit."""
+    if limit is None:
+        return False
+    if not SILENCE.exists():
+        SILENCE.touch()
+    return time.time() - SILENCE.stat().st_mtime < int(limit)
+
+
 def monitor(api, options):
     """Whether the API answers, and this token could fence. The scopes of an answer tell, where they are told."""
-    scopes, _ = look(api, options)
+    try:
+        scopes, _ = look(api, options)
+    except Failed as failed:
+        if failed.code in (CONNECTION_LOST, TIMED_OUT) and is_silence_short(options["silence_timeout"]):
+            return
+        raise
+    SILENCE.unlink(missing_ok=True)
     granted = (scopes or "unknown").replace(",", " ").split()
     if not {"unknown", "*", "linodes:*", "linodes:read_write"}.intersection(granted):
         raise Failed(NO_PRIVILEGE, f"the token has the scopes {scopes}; fencing needs linodes:read_write")

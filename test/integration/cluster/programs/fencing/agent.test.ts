@@ -169,6 +169,26 @@ describe("what passes is waited for", () => {
   });
 });
 
+describe("the monitor that Pacemaker waits for", () => {
+  const monitor = (silence_timeout: number) => fencingToken({ action: "monitor", status_timeout: 1, silence_timeout });
+
+  test("passes through a short silence, fails in a long one, and counts anew after an answer", async () => {
+    bench.trouble = () => "no-answer";
+    expect(await monitor(600)).toMatchObject({ code: 0 });
+    expect(await monitor(1)).toMatchObject({ code: 4 });
+    bench.trouble = () => null;
+    expect(await monitor(1)).toMatchObject({ code: 0 });
+    bench.trouble = () => "no-answer";
+    expect(await monitor(1)).toMatchObject({ code: 0 });
+  });
+  test("excuses no refusal, and no silence when it is asked before a planned failover", async () => {
+    bench.trouble = () => refused(403, "Unauthorized");
+    expect(await monitor(600)).toMatchObject({ code: 11 });
+    bench.trouble = () => "no-answer";
+    expect(await fencingToken({ action: "monitor", status_timeout: 1 })).toMatchObject({ code: 4 });
+  });
+});
+
 describe("the token", () => {
   test("that is wrong or may not do it ends everything at once", async () => {
     agent.giveToken("some-other-token-1234");

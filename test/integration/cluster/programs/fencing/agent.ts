@@ -66,7 +66,10 @@ export async function installAgent(): Promise<Agent> {
   };
   const pem = ({ certificate, key }: Certificate) => certificate + key.reveal();
   write("ask_arp.py", fakeAskArp);
-  const program = readNodeProgram("cluster/programs/pacemaker/fence_linode.py").replaceAll("/usr/lib/nonet", folder);
+  const program = readNodeProgram("cluster/programs/pacemaker/fence_linode.py").replaceAll(
+    /\/usr\/lib\/nonet|\/run(?=\/)/g,
+    folder,
+  );
   const path = write("fence_linode", program, 0o755);
   const port = await freePort();
   const access = {
