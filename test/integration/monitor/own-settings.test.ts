@@ -36,6 +36,19 @@ test.each<[string, Record<string, UsedSettings>, string[]]>([
     ["lb1 and lb2 differ in totem.token", "/node reboot demo lb1", "/node reboot demo lb2"],
   ],
   [
+    "a delay of replication, for which the standby is rebuilt first",
+    {
+      db1: { replica: { SQL_Delay: "0" }, database: { read_only: "0" } },
+      db2: { replica: { SQL_Delay: "3600" }, database: { read_only: "1" } },
+    },
+    ["db1 and db2 differ in SQL_Delay", "/node replace demo db2", "/node replace demo db1"],
+  ],
+  [
+    "a schema that a rebuild of the active database would delete",
+    { db1: { database: { read_only: "0", "schema shop": "exists" } }, db2: { database: { read_only: "1" } } },
+    ["db1 and db2 differ in schema shop", "/node replace demo db2"],
+  ],
+  [
     "a file that a program refuses",
     { db2: { file: own, invalid: { mariadb: "unknown variable" } } },
     ["mariadb on db2 would not start again", "/node replace demo db2"],

@@ -23,7 +23,7 @@ const mayDiffer: Readonly<Record<Compared, RegExp | null>> = {
   replica:
     /Log_(File|Pos|Space)$|State$|Running$|Err|^Master_(Host|Server_Id)$|^Seconds_|^Gtid_|_Groups$|Remaining|^Replicate_.*(DB|Table)$/,
   // Root's account is people's own, and the server's own schemas depend on its version.
-  database: /^account root@|^tables of (mysql|sys|\w+_schema)$/,
+  database: /^read_only$|^account root@|^tables of (mysql|sys|\w+_schema)$/,
 };
 
 /** Each has an alert of its own, because it has a remedy of its own. */
@@ -65,9 +65,8 @@ export function compareSettings(
   return groups.flatMap(({ name: group, sources, trouble, text }) => {
     const found = sources.flatMap((source) => findMismatches(source, readings)).filter(({ name }) => !isManaged(name));
     if (found.length === 0) return [];
-    // Where the diff does not tell which node is wrong, people choose.
     const suspects = nodes.filter((_, at) => found.some((one) => isOwn(one, at)));
-    const [next = null, ...more] = (suspects.length > 0 ? suspects : nodes)
+    const [next = null, ...more] = (suspects.length > 0 ? suspects : listCandidates(readings, found))
       .slice(0, 2)
       .map((node) => findWayOut(trouble, cluster, node));
     const lines = found.flatMap(({ name, values }) =>
@@ -82,6 +81,15 @@ export function compareSettings(
       ...(group === "database" && { confirmations: 2 }),
     };
   });
+}
+
+/** Where the diff does not tell which node is wrong, people choose. The active database comes last, and never for what only it may have. */
+function listCandidates(readings: readonly SettingsReading[], found: readonly Mismatch[]): string[] {
+  const isActive = ({ settings }: SettingsReading) => settings.database?.["read_only"] === "0";
+  const isAboutData = found.some(({ source }) => source === "database");
+  return [...readings.filter((one) => !isActive(one)), ...(isAboutData ? [] : readings.filter(isActive))].map(
+    ({ node }) => node.name,
+  );
 }
 
 function findMismatches(source: Compared, readings: readonly SettingsReading[]): Mismatch[] {

@@ -39,7 +39,8 @@ const watchedPaths = [
 
 const listOwnFiles = readShellFunctions("cluster/programs/shell/list_own_files.sh");
 
-const databaseQuestion = `SELECT CONCAT('database account ', user, '@', host, ' = ', LEFT(MD5(JSON_REMOVE(priv, '$.version_id', '$.password_last_changed')), 8)) FROM mysql.global_priv;
+const databaseQuestion = `SELECT CONCAT('database read_only = ', @@read_only + 0);
+SELECT CONCAT('database account ', user, '@', host, ' = ', LEFT(MD5(JSON_REMOVE(priv, '$.version_id', '$.password_last_changed')), 8)) FROM mysql.global_priv;
 SELECT CONCAT('database grants of ', user, '@', host, ' = ', GROUP_CONCAT(db ORDER BY db)) FROM mysql.db GROUP BY user, host;
 SELECT CONCAT('database schema ', schema_name, ' = exists') FROM information_schema.schemata;
 SELECT CONCAT('database tables of ', table_schema, ' = ', COUNT(*), ', checksum of names ', SUM(CRC32(table_name)))
