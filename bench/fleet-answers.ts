@@ -1,3 +1,4 @@
+import { itemStates } from "../src/cluster/ops/facts/item-states.ts";
 import { compileScript, newNonce } from "../src/ssh/frames.ts";
 import type { Cluster, Node } from "../src/core/cluster/cluster.ts";
 import type { Fact } from "../src/core/cluster/fact.ts";
@@ -46,7 +47,8 @@ export function answersOf(cluster: Cluster, node: Node): (script: string, now: n
     const plain = script.replaceAll(nonce, "").replace(timeLimit, "");
     const found =
       known.get(plain) ??
-      asked.find((facts) => script.includes(compileScript([batchFacts(facts, seconds)], nonce, "facts")));
+      asked.find((facts) => script.includes(compileScript([batchFacts(facts, seconds)], nonce, "facts"))) ??
+      (script.includes("read -r nonet_mark") ? [...truth, drift] : undefined);
     if (found !== undefined) known.set(plain, found);
     return found;
   };
@@ -59,6 +61,9 @@ export function answersOf(cluster: Cluster, node: Node): (script: string, now: n
   };
 }
 
+/** The bot makes and sends the whole script that looks for drift, but no states were recorded for it to compare. */
+const drift = itemStates([]);
+
 const timeLimit = /timeout -s KILL (\d+)/;
 
 /** What was recorded of a fact on this node, on one of the same role or on any, while all was well. */
@@ -66,9 +71,10 @@ function outputs(cluster: Cluster, node: Node) {
   const whole = recordings(cluster).filter(({ scene }) => scene === "healthy" || scene === "watched");
   const likeness = (other: Node) => (other.name === node.name ? 2 : Number(other.role === node.role));
   const nearest = whole.toSorted((a, b) => likeness(b.node) - likeness(a.node));
-  return ({ name }: Fact<unknown>, now: number): string => {
+  return ({ name, simulate }: Fact<unknown>, now: number): string => {
+    if (name === drift.name) return "";
     if (name === hostState.name) return atRest;
-    const output = nearest.find(({ fact }) => fact.name === name)?.output;
+    const output = nearest.find(({ fact }) => fact.name === name)?.output ?? simulate?.(node.name);
     if (output === undefined) throw new Error(`${name} was never recorded`);
     return name === clockState.name ? output.replace(/^\d{13}$/m, String(now)) : output;
   };

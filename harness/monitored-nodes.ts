@@ -1,3 +1,4 @@
+import { type DesiredItem } from "../src/core/cluster/operation.ts";
 import { once } from "node:events";
 import type { Cloud } from "../src/core/cluster/cloud.ts";
 import { nodesWith, pairRoles, type Cluster } from "../src/core/cluster/cluster.ts";
@@ -51,6 +52,15 @@ export function watchedNodes(cluster: Cluster): WatchedNodes {
     const reached = () => {
       if (dead.has(name)) throw new OpsError({ code: "unreachable", node: name, message: `${name} does not answer.` });
     };
+    const readStates = (items: readonly DesiredItem[]) =>
+      items.map(({ key, want }) => {
+        const line = added.get(`${name} ${key}`);
+        return line !== undefined && "content" in want
+          ? { ...want, content: `${String(want.content)}${line}\n` }
+          : want;
+      });
+    const answer = (asked: BatchQuery | undefined) =>
+      asked?.name === "item states" ? readStates(asked.query as readonly DesiredItem[]) : datedBy(asked, nodes.now());
     return {
       ...target,
       async ping(options) {
@@ -58,23 +68,20 @@ export function watchedNodes(cluster: Cluster): WatchedNodes {
         await target.ping(options);
       },
       async check(items) {
+        trips.set(name, (trips.get(name) ?? 0) + 1);
         reached();
-        return items.map(({ key, want }) => {
-          const line = added.get(`${name} ${key}`);
-          return line !== undefined && "content" in want
-            ? { ...want, content: `${String(want.content)}${line}\n` }
-            : want;
-        });
+        return readStates(items);
       },
       async read(facts, options) {
         trips.set(name, (trips.get(name) ?? 0) + 1);
         reached();
         if (slow.has(name)) await once(options?.signal ?? new EventTarget(), "abort");
+        if (facts[0]?.name === "item states") return [answer(facts[0])] as never;
         const [observed] = (await target.read(facts, options)) as unknown as [readonly Observed<unknown>[]];
         const asked = facts[0]?.query as readonly BatchQuery[];
         const all = observed.map((one, at) => {
-          const dated = { known: true, value: datedBy(asked[at], nodes.now()) } as const;
-          const own = dated.value === undefined ? one : dated;
+          const value = answer(asked[at]);
+          const own = value === undefined ? one : ({ known: true, value } as const);
           return changes.get(`${name} ${asked[at]?.name}`)?.(own) ?? own;
         });
         return [all] as never;

@@ -33,8 +33,7 @@ export const nodeReboot = playbook({
     const leave = await planLeave(context, cluster, node);
     const boot = await readFact(context, cluster, node, bootId);
     const restart = { field: "boot", have: boot, want: "a new boot" };
-    const drift =
-      valueIfKnown(await observeValue(context, () => findDrift(context, input.cluster, node, 90_000))) ?? [];
+    const drift = valueIfKnown(await observeValue(context, () => findDrift(context, cluster, node))) ?? [];
     const warning =
       drift.length > 0 &&
       `Careful: ${node.name} may not come back as it is now, because it differs from the last build in ${nameDrift(drift)}; /cluster plan ${input.cluster} shows how.`;

@@ -1,7 +1,7 @@
 import { yieldToEventLoop } from "../core/util/event-loop.ts";
 import { peerOf, type Cluster, type Node } from "../core/cluster/cluster.ts";
-import { notObserved, type Fact, type Observed } from "../core/cluster/fact.ts";
-import { observeValue, queryNode } from "../cluster/checks/collect/query-node.ts";
+import { notObserved, valueIfKnown, type Fact, type Observed } from "../core/cluster/fact.ts";
+import { observeValue, queryNode, type NodeContext } from "../cluster/checks/collect/query-node.ts";
 import { toNodeObservation, statusFacts } from "../cluster/checks/collect/observe-cluster.ts";
 import { reachableCorosyncPeers } from "../cluster/ops/facts/corosync-peers.ts";
 import type { NodeObservation } from "../cluster/checks/consistency/observation.ts";
@@ -74,26 +74,30 @@ async function queryOne(
     const parts = { ...statusFacts(cluster, node), ...(withCorosyncPeers ? { heard: reachableCorosyncPeers } : {}) };
     const status: readonly Fact<unknown>[] = Object.values(parts);
     // A node that may be down is queried for its status only.
-    const additional = mayBeDown || due === undefined ? [] : due.facts(cluster, node, services.clock.now());
+    const additional = mayBeDown || due === undefined ? [] : await listFacts({ services, signal }, cluster, node, due);
     const heartbeats = features.flatMap((feature) => feature.listHeartbeats?.(cluster, node) ?? []);
     const facts = [...status, ...additional, ...heartbeats];
     const asked = services.clock.now();
     const timeouts = timeoutsFor(before.pace[node.name], additional.length > 0);
     const { failure, observed } = await queryNode({ services, signal }, cluster, node, facts, timeouts);
     const answered = services.clock.now();
-    const readMore = mayBeDown || failure !== null ? undefined : due?.readAfterwards;
-    const own = readMore
-      ? [await observeValue({ signal }, () => readMore({ services, signal }, cluster, node))]
-      : observed.slice(status.length, status.length + additional.length);
+    const own = observed.slice(status.length, status.length + additional.length);
     return {
       observation: toNodeObservation(node, parts, failure, observed),
-      reading: own.length === 0 ? null : { node, observed: own, asked, answered },
+      reading: own.length === 0 ? null : { node, facts: additional, observed: own, asked, answered },
       askedAt: asked,
       tookMs: answered - asked,
     };
   } finally {
     release();
   }
+}
+
+/** Facts that cannot be loaded leave the check without a reading, and the rest of the round as it is. */
+async function listFacts({ services, signal }: NodeContext, cluster: Cluster, node: Node, check: PeriodicCheck) {
+  const { facts, loadFacts } = check;
+  if (loadFacts === undefined) return facts(cluster, node, services.clock.now());
+  return valueIfKnown(await observeValue({ signal }, () => loadFacts(services, cluster, node))) ?? [];
 }
 
 /** Timeout in milliseconds for sources other than the nodes. */

@@ -1,3 +1,5 @@
+import { readState } from "./changes.ts";
+import { type DesiredItem } from "../core/cluster/operation.ts";
 import { livenessPath } from "../cluster/desired/nginx.ts";
 import { nodesWith, type Node } from "../core/cluster/cluster.ts";
 import { notObserved } from "../core/cluster/fact.ts";
@@ -52,6 +54,8 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
       return { known: true, value: answer(simulated, node, own) };
     }),
   ...newMachineAnswers,
+  "item states": ({ states }, node, query) =>
+    (query as readonly DesiredItem[]).map((item) => readState(states.get(node.name) ?? new Map(), item) ?? null),
   "unit states": (simulated, node, query) =>
     Object.fromEntries(
       (query as readonly string[]).map((unit) => [unit, isRunning(simulated, node.name, unit) ? "active" : "inactive"]),

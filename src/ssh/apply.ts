@@ -1,5 +1,5 @@
 import { OpsError } from "../core/util/errors.ts";
-import { joinScripts, type Action, type Script } from "../core/cluster/shell.ts";
+import { joinScripts, sh, type Action, type Script } from "../core/cluster/shell.ts";
 import type { Difference, FencingToken, CallOptions } from "../core/cluster/target.ts";
 import { pluralize } from "../core/util/format.ts";
 import type { Connection } from "./connection.ts";
@@ -12,6 +12,8 @@ import { excerpt, secretsIn, type Output } from "./output.ts";
 export interface LabelledAction {
   readonly label: string;
   readonly action: Action;
+  /** Whether it must outlast a power cut as soon as it is done. */
+  readonly isDurable?: boolean;
 }
 
 type Done = LabelledAction & { readonly action: Exclude<Action, { kind: "prove" }> };
@@ -19,9 +21,11 @@ type Done = LabelledAction & { readonly action: Exclude<Action, { kind: "prove" 
 /** What an operation wants done about each difference, in order. */
 export function actionsFor(differences: readonly Difference[]): LabelledAction[] {
   return differences.flatMap(({ item, have, changes }) =>
-    item.operation
-      .apply(item.want, changes, have)
-      .map((action) => ({ label: `${item.operation.name} ${item.key}`, action })),
+    item.operation.apply(item.want, changes, have).map((action) => ({
+      label: `${item.operation.name} ${item.key}`,
+      action,
+      isDurable: item.operation.isConfiguration === true,
+    })),
   );
 }
 
@@ -53,9 +57,9 @@ export async function applyActions(
     return runBatch(connection, batch, { changeLock: guard, knownSecrets, total, before }, left);
   };
   let batch: Done[] = [];
-  for (const [index, { label, action }] of actions.entries()) {
+  for (const [index, { action, ...rest }] of actions.entries()) {
     if (action.kind !== "prove") {
-      batch.push({ label, action });
+      batch.push({ ...rest, action });
       continue;
     }
     await carryOut(batch, index - batch.length);
@@ -120,7 +124,9 @@ async function runBatch(
   const nonce = newNonce();
   const inherits = input === undefined ? {} : ({ inherits: true } as const);
   const parts = [lockScript(changeLock), ...batch.map(({ action }) => ({ ...actionPart(action), ...inherits }))];
-  const script = joinScripts([openLock(changeLock), compileScript(parts, nonce, "actions")]);
+  // A new file that has not reached the disk is empty after a power cut, for up to half a minute.
+  const flush = batch.some(({ isDurable }) => isDurable) ? [sh`sync --file-system /etc`] : [];
+  const script = joinScripts([openLock(changeLock), compileScript(parts, nonce, "actions"), ...flush]);
   const result = await connection.run({ script, ...(input === undefined ? {} : { stdin: input }) }, options);
   // The lock comes before the first action.
   const frames = parseFrames(result.stdout, nonce).map((frame) => ({ ...frame, index: frame.index - 1 }));

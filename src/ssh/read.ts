@@ -1,7 +1,8 @@
+import { planStateReads } from "../core/cluster/state-reads.ts";
 import { yieldToEventLoop } from "../core/util/event-loop.ts";
 import { OpsError } from "../core/util/errors.ts";
 import type { Fact } from "../core/cluster/fact.ts";
-import type { DesiredItem, StateReader } from "../core/cluster/operation.ts";
+import type { DesiredItem } from "../core/cluster/operation.ts";
 import { scrub } from "../core/util/secret.ts";
 import type { Script } from "../core/cluster/shell.ts";
 import type { CallOptions, CheckOptions } from "../core/cluster/target.ts";
@@ -38,37 +39,16 @@ export function readFacts(
   return ask(connection, "facts", questions, secrets, options);
 }
 
-/** Reads the state of all items in one round trip; each source is asked once for all that operations want to know by it. */
+/** Reads the state of all items in one round trip. */
 export async function checkItems(
   connection: Connection,
   items: readonly DesiredItem[],
   secrets: Iterable<string>,
   { atOnce, ...options }: Required<CheckOptions>,
 ): Promise<(object | undefined)[]> {
-  const groups = [...Map.groupBy(items, ({ operation }) => operation.source)];
-  const questions = groups.map(([source, own]) => sourceQuestion(source, own));
-  const answers = await ask(connection, atOnce ? "statesAtOnce" : "states", questions, secrets, options);
-  const haves = new Map(groups.flatMap(([, own], group) => own.map((item, at) => [item, answers[group]?.[at]])));
-  return items.map((item) => haves.get(item));
-}
-
-function sourceQuestion(
-  source: StateReader<unknown, unknown>,
-  items: readonly DesiredItem[],
-): Question<readonly (object | undefined)[]> {
-  const asked = items.map(({ operation, want }) => operation.query(want));
-  return {
-    name: source.name,
-    code: "unreadable_state",
-    script: source.read(asked),
-    parse(output) {
-      const answers = source.parse(output, asked);
-      if (answers.length !== items.length) {
-        throw new TypeError(`${answers.length} answers were found where ${items.length} were asked for`);
-      }
-      return items.map(({ operation, want }, at) => operation.fromAnswer(answers[at], want));
-    },
-  };
+  const { reads, orderStates } = planStateReads(items);
+  const questions = reads.map((read) => ({ ...read, code: "unreadable_state" as const }));
+  return orderStates(await ask(connection, atOnce ? "statesAtOnce" : "states", questions, secrets, options));
 }
 
 async function ask<T>(

@@ -1,4 +1,3 @@
-import { type NodeContext } from "./collect/query-node.ts";
 import type { Cluster, Node } from "../../core/cluster/cluster.ts";
 import type { Fact, Observed } from "../../core/cluster/fact.ts";
 import type { StepContext } from "../../core/run/playbook.ts";
@@ -10,6 +9,7 @@ import type { CheckResult } from "./alerts/alert.ts";
 /** Values that a node reported for a periodic check; times are milliseconds since 1970. */
 export interface CheckReading<T extends readonly Observed<unknown>[] = readonly Observed<unknown>[]> {
   readonly node: Node;
+  readonly facts: readonly Fact<unknown>[];
   readonly observed: T;
   readonly asked: number;
   readonly answered: number;
@@ -47,22 +47,24 @@ export interface PeriodicCheck {
   readonly readExternal?: (services: Services, cluster: Cluster, context: StepContext) => Promise<unknown>;
   /** Facts to read from a node; none when the check does not apply to it. */
   readonly facts: (cluster: Cluster, node: Node, now: number) => readonly Fact<unknown>[];
-  /**
-   * Instead of `facts`, for a script that is too long for them: a second round trip to each node that has answered. Its value is
-   * the only one of the reading.
-   */
-  readonly readAfterwards?: (context: NodeContext, cluster: Cluster, node: Node) => Promise<unknown>;
+  /** Instead of `facts`, where they depend on the bot's store. */
+  readonly loadFacts?: (services: Services, cluster: Cluster, node: Node) => Promise<readonly Fact<unknown>[]>;
   /** Pure. `readings` has only nodes that were queried for facts. */
   readonly evaluate: (readings: readonly CheckReading[], input: CheckInput) => PeriodicCheckResult;
 }
 
+type TypedReading<F extends readonly Fact<unknown>[]> = Omit<CheckReading<ObservedAll<F>>, "facts"> & {
+  readonly facts: F;
+};
+
 /** Declares a periodic check with typed readings. */
 export function periodicCheck<const F extends readonly Fact<unknown>[], B = null>(
-  parts: Omit<PeriodicCheck, "facts" | "evaluate" | "readExternal"> & {
+  parts: Omit<PeriodicCheck, "facts" | "loadFacts" | "evaluate" | "readExternal"> & {
     readonly readExternal?: (services: Services, cluster: Cluster, context: StepContext) => Promise<B>;
     readonly facts?: (cluster: Cluster, node: Node, now: number) => F | null;
+    readonly loadFacts?: (services: Services, cluster: Cluster, node: Node) => Promise<F>;
     readonly evaluate: (
-      readings: readonly CheckReading<ObservedAll<F>>[],
+      readings: readonly TypedReading<F>[],
       look: Omit<CheckInput, "external"> & { readonly external: Observed<B> },
     ) => PeriodicCheckResult;
   },
@@ -72,7 +74,6 @@ export function periodicCheck<const F extends readonly Fact<unknown>[], B = null
     ...parts,
     facts: (...of) => facts?.(...of) ?? [],
     // Readings have the types of the facts.
-    evaluate: (readings, input) =>
-      evaluate(readings as unknown as readonly CheckReading<ObservedAll<F>>[], input as never),
+    evaluate: (readings, input) => evaluate(readings as unknown as readonly TypedReading<F>[], input as never),
   };
 }

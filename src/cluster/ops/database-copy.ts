@@ -89,7 +89,9 @@ chown -R --reference=${data} ${newData}
 chmod --reference=${data} ${newData}
 rm -rf ${previousData}
 mv -T ${data} ${previousData}
-mv -T ${newData} ${data}`),
+mv -T ${newData} ${data}
+# MariaDB syncs only what it writes itself, and would confirm writes on top of files that a power cut empties.
+sync --file-system ${data}`),
   ],
 });
 

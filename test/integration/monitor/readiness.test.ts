@@ -130,7 +130,9 @@ test("an open card says what is true now, without counting as a repetition", asy
 test("what differs from the last build is noticed without a command, and shown as a diff", async () => {
   const { nodes, look, findCard } = await watch();
   nodes.append("lb2", "/etc/nginx/nginx.conf", "oops;");
+  nodes.trips.clear();
   await look(rounds);
+  expect(nodes.trips.get("lb2")).toBe(rounds);
   const card = await findCard("lb2 differs from the last build in /etc/nginx/nginx.conf");
   expect(card?.diff).toEqual(expect.arrayContaining(["  # lb2: /etc/nginx/nginx.conf", "- oops;"]));
   expect(card?.nextStep).toContain("/cluster build demo");

@@ -91,6 +91,28 @@ describe.skipIf(reason !== null)("a cluster in the small lab", () => {
     expect(await run(active.name, "cat /root/synced /root/cached; rm /root/synced /root/cached")).toBe("kept\n");
   });
 
+  async function cutPower(node: string): Promise<void> {
+    const heal = await lab.harness.inject(`${node}:power`);
+    await heal();
+    expect(await recover(lab.harness, undefined, 120)).toMatchObject({ status: "consistent" });
+  }
+
+  it("keeps a new copy of the data over a power cut", { tags: "full" }, async () => {
+    const { harness } = lab;
+    const { name } = await harness.standby("db");
+    await run(name, `mariadb -e "STOP SLAVE; SET GLOBAL replicate_ignore_db = 'x'; START SLAVE"`);
+    expect((await harness.type(`/node rejoin demo ${name}`)).verdict).toContain("has a new copy");
+    await cutPower(name);
+  });
+
+  it("keeps a file that a build has just made over a power cut", { tags: "full" }, async () => {
+    const { name } = await lab.harness.standby("lb");
+    await run(name, "rm /etc/modprobe.d/nonet.conf; sync");
+    await lab.harness.type("/cluster build demo");
+    await cutPower(name);
+    expect(await run(name, "cat /etc/modprobe.d/nonet.conf")).toContain("nf_conntrack");
+  });
+
   /** Cuts the power of a database that serves without its peer, and counts the acknowledged rows that are gone. */
   async function countRowsLostAlone(settings: string): Promise<number> {
     const { harness } = lab;

@@ -1,6 +1,8 @@
+import { type ObservedAll } from "../../ops/facts/batch.ts";
+import { type ItemStates } from "../../ops/facts/item-states.ts";
+import { compareStates } from "../../../core/cluster/converge.ts";
 import { formatPlanDiff } from "../../../core/cards/plan-lines.ts";
 import type { Cluster, Node } from "../../../core/cluster/cluster.ts";
-import { valueIfKnown, type Observed } from "../../../core/cluster/fact.ts";
 import type { PlannedChange } from "../../../core/run/plan.ts";
 import { nameSome, pluralize } from "../../../core/util/format.ts";
 import { requiredUnits } from "../../desired/debian.ts";
@@ -10,6 +12,18 @@ import { findWayOut } from "../ways-out.ts";
 import type { Alert, CheckResult } from "./alert.ts";
 
 const maxDiffLines = 40;
+
+/** What a node has reported, as the changes that a build would make; none if that is unknown. */
+export function listDrift({ node, facts: [{ query: items }], observed: [states] }: DriftReading): PlannedChange[] {
+  if (!states.known) return [];
+  const haves = states.value.map((state) => state ?? undefined);
+  return compareStates(items, haves).map(({ item: { operation, key }, changes }) => ({
+    node: node.name,
+    operation: operation.name,
+    key,
+    changes,
+  }));
+}
 
 /** What differs, for a title: `/etc/nginx/nginx.conf and chrony`. */
 export function nameDrift(found: readonly PlannedChange[]): string {
@@ -22,16 +36,17 @@ export function nameDrift(found: readonly PlannedChange[]): string {
 
 interface DriftReading {
   readonly node: Node;
-  readonly changes: Observed<readonly PlannedChange[]>;
+  readonly facts: readonly [ItemStates];
+  readonly observed: ObservedAll<readonly [ItemStates]>;
 }
 
 /** One alert for all nodes that differ from the last build, because one build mends them. Its key is `drift`. */
 export function checkDrift({ blueprint, nodes }: Cluster, readings: readonly DriftReading[]): CheckResult {
-  const changes = readings.flatMap(({ node, changes: observed }) =>
-    (valueIfKnown(observed) ?? []).filter((change) => !isStoppedService(node, change)),
+  const changes = readings.flatMap((reading) =>
+    listDrift(reading).filter((change) => !isStoppedService(reading.node, change)),
   );
   if (changes.length === 0) {
-    const isComplete = readings.filter((reading) => reading.changes.known).length === nodes.length;
+    const isComplete = readings.filter(({ observed: [found] }) => found.known).length === nodes.length;
     return { alerts: [], unknown: isComplete ? [] : ["drift"] };
   }
   const names = [...new Set(changes.map(({ node }) => node))];

@@ -58,7 +58,9 @@ read -r id </proc/sys/kernel/random/uuid && read -r mark </proc/sys/kernel/rando
 export look="/run/nonet-look.$id" LC_ALL=C
 trap 'rm -f "$look".*' EXIT
 echo "@$mark" >"$look.mark" || exit 1
-timeout -s KILL ${seconds} sh -c ${all} </dev/null
+# An argument of a program has 128 KiB at most.
+printf '%s\n' ${all} >"$look.sh" || exit 1
+timeout -s KILL ${seconds} sh "$look.sh" </dev/null
 set -- "$look.mark"
 for at in ${facts.map((_, at) => String(at))}; do
   for part in ${outputParts}; do set -- "$@" "$look.$at.$part" "$look.mark"; done

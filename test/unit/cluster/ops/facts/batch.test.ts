@@ -1,6 +1,13 @@
+import { compareStates } from "../../../../../src/core/cluster/converge.ts";
+import { itemStates } from "../../../../../src/cluster/ops/facts/item-states.ts";
+import { fileItem } from "../../../../../src/cluster/ops/file.ts";
+import { absentItem } from "../../../../../src/cluster/ops/paths.ts";
+import { freshDir } from "../../../../../harness/engine.ts";
 import { spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, it } from "vitest";
-import type { Fact } from "../../../../../src/core/cluster/fact.ts";
+import { valueIfKnown, type Fact } from "../../../../../src/core/cluster/fact.ts";
 import { sh, type Script } from "../../../../../src/core/cluster/shell.ts";
 import { batchFacts } from "../../../../../src/cluster/ops/facts/batch.ts";
 import { unreadableFactError } from "../../../../../src/cluster/ops/facts/unreadable-fact.ts";
@@ -55,4 +62,18 @@ it("takes an answer that was cut off for unknown", () => {
     { known: true, value: "one\n" },
     { known: false, why: "the output for other was truncated" },
   ]);
+});
+
+it("tells the states of more items than fit into an argument, beside another fact", () => {
+  const folder = freshDir();
+  const items = Array.from({ length: 1500 }, (_, at) => absentItem(join(folder, `${at}-${"x".repeat(100)}`)));
+  const wrong = fileItem(join(folder, "file"), "wanted\n");
+  writeFileSync(wrong.key, "other\n");
+  writeFileSync(items[7]?.key ?? "", "");
+  const asked = batchFacts([itemStates([...items, wrong]), fact("good", sh`echo one`)], 20);
+  expect(asked.script.length).toBeGreaterThan(128 * 1024);
+  const [found, other] = asked.parse(spawnSync("sh", { encoding: "utf8", input: here(asked.script) }).stdout);
+  const haves = (valueIfKnown(found) ?? []).map((state) => state ?? undefined);
+  expect(compareStates([...items, wrong], haves).map(({ item }) => item.key)).toEqual([items[7]?.key, wrong.key]);
+  expect(other).toEqual({ known: true, value: "one\n" });
 });
