@@ -4,7 +4,7 @@ import { pairRoles, type PairRole } from "../../../src/core/cluster/cluster.ts";
 import { onNode } from "../on-nodes.ts";
 import { waitUntil } from "../open-lab.ts";
 import { findPageFailure } from "../visitors.ts";
-import { formatFault, type Fault, type Kind } from "./fault.ts";
+import { formatFault, parseFault, type Fault, type Kind } from "./fault.ts";
 import type { Stage } from "./round.ts";
 
 /** Faults that leave their node able to serve. */
@@ -41,8 +41,21 @@ async function isWriterLocked({ harness }: Stage, faults: readonly Fault[]): Pro
   return (await Promise.all(answers)).includes("0\n");
 }
 
-async function isDue(stage: Stage, role: PairRole, faults: readonly Fault[]): Promise<boolean> {
+/** Without admin1, nobody boots a node that was fenced: it counts as one without power. */
+async function listFenced({ harness }: Stage, role: PairRole, faults: readonly Fault[]): Promise<Fault[]> {
+  if (!faults.some(({ target }) => target === "admin1")) return [];
+  const script = ["sh", "-c", "systemctl is-system-running || true"];
+  const found = harness.names(role).map(async (node) => {
+    if (faults.some(({ target }) => target === node)) return [];
+    const state = await onNode(harness.stateDir, node, script).catch(() => "stopping\n");
+    return state === "stopping\n" ? [parseFault(`${node}:power`)] : [];
+  });
+  return (await Promise.all(found)).flat();
+}
+
+async function isDue(stage: Stage, role: PairRole, given: readonly Fault[]): Promise<boolean> {
   const { harness } = stage;
+  const faults = [...given, ...(await listFenced(stage, role, given))];
   const states = new Map<string, SyncState>();
   for (const node of role === "lb" ? [] : harness.names(role)) {
     if (faults.some(({ target, kind }) => target === node && !harmless.includes(kind))) continue;

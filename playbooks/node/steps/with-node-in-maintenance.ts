@@ -26,10 +26,11 @@ import { requiredUnits } from "../../../src/cluster/desired/debian.ts";
 
 /**
  * Milliseconds for a disk or database to catch up: seconds after a restart, minutes after an hour of upgrading. A storage disk
- * that has grown synchronizes all of the new space; 40 ms for each MB are half of the highest speed.
+ * that has grown synchronizes all of the new space; 40 ms for each MB are half of the highest speed. admin1 has nothing to
+ * catch up on, and its run must not hold the cluster while a pair waits for a command of its own.
  */
 const catchUpMs = ({ blueprint }: Cluster, { role }: Node): number =>
-  900_000 + (role === "nfs" ? blueprint.storageMb * 40 : 0);
+  role === "admin" ? 120_000 : 900_000 + (role === "nfs" ? blueprint.storageMb * 40 : 0);
 
 /**
  * Takes a node out of service during `work`: checks that the cluster runs without it, fails over to its peer and stops its
@@ -80,7 +81,7 @@ async function verifyInService(run: Run, cluster: Cluster, node: Node): Promise<
       code: "not_whole",
       node: node.name,
       message: `It is not back in service. ${sentence}`,
-      hint: `See /inspect node ${cluster.blueprint.name} ${node.name}.`,
+      hint: `See /cluster status ${cluster.blueprint.name}, which offers the next step.`,
     }),
     catchUpMs(cluster, node),
   );

@@ -16,8 +16,8 @@ export interface QueryTimeouts extends Pick<CallOptions, "silenceMs"> {
 
 /** Limits of a quick check: short enough to not wait for a dead node, long enough for a slow one. */
 const quickQueryTimeouts: QueryTimeouts = { factSeconds: 6, deadlineMs: 20_000, silenceMs: unresponsiveMs };
-/** Limits of an inspection that starts several programs on a node. */
-export const slowQueryTimeouts: QueryTimeouts = { factSeconds: 20, deadlineMs: 30_000 };
+/** Limits of an inspection that starts several programs on a node. A busy node still answers pings; a plan waits less for a dead one. */
+export const slowQueryTimeouts: QueryTimeouts = { factSeconds: 20, deadlineMs: 30_000, silenceMs: 10_000 };
 
 /** What it takes to ask a node: the connections, and when to give up. */
 export type NodeContext = Pick<PlanContext, "services" | "signal">;

@@ -162,6 +162,9 @@ class Guard:
             self.unblock_peer()
         if self.name in record.ahead:
             self.release_if_in_sync(record)
+            if self.peer in record.ahead and not self.replica.is_active():
+                # A new admin1 lets neither node serve before they have met.
+                self.boot_missing_peer()
             return
         self.has_claim.set(False)
         if record.is_behind(self.name):

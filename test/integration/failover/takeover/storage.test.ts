@@ -85,6 +85,16 @@ test("a node that waits has its peer booted", async () => {
   await eventually(async () => expect(await statusOf(bench, linodes[0])).toBe("running"));
 });
 
+test("a node has its peer booted when a new admin1 does not know which of them is ahead", async () => {
+  disconnectDisks();
+  await bench.raw("POST", `/v4/linode/instances/${linodes[0]}/shutdown`, {});
+  await eventually(async () => expect(await statusOf(bench, linodes[0])).toBe("offline"));
+  await guards.restartAdmin({ keepsRecord: false });
+  await eventually(() => expect(Object.keys(guards.readState(2)?.record?.ahead ?? {})).toHaveLength(2));
+  guards.setMembership(2, "alone");
+  await eventually(async () => expect(await statusOf(bench, linodes[0])).toBe("running"));
+});
+
 test("a primary that has just lost its VLAN leaves the record to the node that gets the vote", async () => {
   guards.setMembership(1, "cut off");
   disconnectDisks();
