@@ -118,7 +118,7 @@ function checkMembers(move: Move): CheckOutcome {
     ["unseen", "not_a_member", (node) => `Bring ${node} back into its pair: ${findWayBack(move, node)}.`],
     ["aside", "set_aside", back],
     ["maintenance", "set_aside", () => `When the maintenance is done, end it: ${rejoin(to.name)}.`],
-    ["banned", "set_aside", (node) => (node === to.name ? `Remove the constraint: ${rejoin(node)}.` : null)],
+    ["banned", "set_aside", (node) => (node === to.name ? `Let Pacemaker use it again: ${rejoin(node)}.` : null)],
     ["unscored", "no_score", (node) => (node === to.name ? back(node) : null)],
   ];
   const stop = refuseUnknown(move, "status") ?? findStop(findings, stops) ?? refuseClockSkew(views);

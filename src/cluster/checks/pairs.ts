@@ -84,12 +84,20 @@ const checkPromotion = (status: PairStatus, names: readonly string[]): Finding[]
     .filter((name) => findObstacles(status, name).includes("no promotion score"))
     .map((name) => degraded(`Pacemaker would not promote ${name}: it has no promotion score`, `unscored ${name}`));
 
-/** Nodes that a constraint keeps from taking over. */
-const checkBans = ({ bans = [] }: PairStatus): Finding[] =>
-  [...Map.groupBy(bans, ({ node }) => node)].map(([node, own]) => ({
+/** Nodes that a constraint, or their own failures, keep from taking over. A node takes over without its peer's fence device. */
+function checkBans({ bans = [], exhausted = [], online }: PairStatus): Finding[] {
+  const devices = Object.keys(online).map((name) => fenceDevice({ name }));
+  const reasons = [
+    ...bans.map(({ id, resource, node }) => ({ node, reason: `the constraint ${id} keeps ${resource} off it` })),
+    ...exhausted
+      .filter(({ resource }) => !devices.includes(resource))
+      .map(({ resource, node }) => ({ node, reason: `${resource} has failed there too often` })),
+  ];
+  return [...Map.groupBy(reasons, ({ node }) => node)].map(([node, own]) => ({
     ...degraded(`${node} cannot take over`, `banned ${node}`),
-    reason: own.map(({ id, resource }) => `the constraint ${id} keeps ${resource} off it`).join("; "),
+    reason: own.map(({ reason }) => reason).join("; "),
   }));
+}
 
 /** Whether the nodes of a pair can be fenced as declared, and Pacemaker acts at all. */
 export function findFencingProblems(cluster: Cluster, role: PairRole, status: PairStatus): Finding[] {

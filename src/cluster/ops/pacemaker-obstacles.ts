@@ -12,12 +12,12 @@ const listBans = ({ bans = [] }: PairStatus, node: string): string[] =>
 
 /** As a node of the pair reports them. */
 export function findObstacles(status: PairStatus, node: string): Obstacle[] {
-  const { promotable, online } = status;
+  const { promotable, online, exhausted = [] } = status;
   const found: Readonly<Record<Obstacle, boolean>> = {
     standby: status.aside.includes(node),
     "maintenance mode": status.maintenance,
     constraints: listBans(status, node).length > 0,
-    "failed actions": status.broken.length > 0 || status.failures.some((failure) => failure.node === node),
+    "failed actions": status.broken.length > 0 || [...status.failures, ...exhausted].some((failure) => failure.node === node),
     "no promotion score": promotable.length > 0 && online[node] === true && !promotable.includes(node),
   };
   return obstacles.filter((one) => found[one]);
@@ -41,8 +41,9 @@ crm_attribute --node ${node} --name maintenance --lifetime forever --delete || t
   "maintenance mode": () => sh`crm_attribute --name maintenance-mode --update false`,
   // `crm resource ban` and `crm resource move` leave them behind.
   constraints: (_node, bans) => joinScripts(bans.map(removeConstraint)),
-  // Pacemaker forgets the failures and tries again.
-  "failed actions": () => sh`crm_resource --cleanup`,
+  // Pacemaker forgets the failures and tries again. It would count a start that is under way as failed, for ever.
+  "failed actions": () => sh`crm_resource --wait --timeout 60 || true
+crm_resource --cleanup`,
   // A crash of one of Pacemaker's daemons can lose it; the node tells all it has anew.
   "no promotion score": () => sh`attrd_updater --refresh`,
 };

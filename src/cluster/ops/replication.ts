@@ -96,8 +96,12 @@ export const replication = operationWithReader(mariadbReader, {
     if (risk !== undefined) throw divergedError(want, risk);
     const source = changes.some(({ field }) => field !== "running");
     const change = `CHANGE MASTER TO MASTER_HOST=${sqlText(want.masterHost)}, MASTER_USER=${sqlText(want.user)}, MASTER_PASSWORD=${sqlText(want.password.reveal())}, MASTER_CONNECT_RETRY=2, MASTER_USE_GTID=slave_pos, MASTER_SSL_VERIFY_SERVER_CERT=${want.verified ? 1 : 0};\n`;
-    const sql = `${source || !want.running ? "STOP SLAVE;\n" : ""}${source ? change : ""}${want.running ? "START SLAVE;\n" : ""}`;
-    return [runScript(runSql, new Secret(sql))];
+    // A server whose master.info was emptied by a power cut has no source, and accepts none before a reset.
+    const stop = have === undefined || have.user === "" ? "RESET SLAVE ALL;\n" : "STOP SLAVE;\n";
+    const sql = `${source || !want.running ? stop : ""}${source ? change : ""}${want.running ? "START SLAVE;\n" : ""}`;
+    // MariaDB does not sync a new master.info.
+    const flush = source ? [runScript(sh`sync --file-system /var/lib/mysql`)] : [];
+    return [runScript(runSql, new Secret(sql)), ...flush];
   },
 });
 

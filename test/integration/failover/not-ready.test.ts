@@ -46,6 +46,14 @@ test("a failover refuses a standby that a constraint bans, and names the constra
   expect(JSON.stringify(asked[0])).toContain("Clears what keeps Pacemaker from using lb2: constraints.");
 });
 
+test("a standby where a resource has failed too often cannot take over, also when no failure is listed", async () => {
+  for (const db of ["db1", "db2"]) await tell(db, pairStatus, { exhausted: [{ resource: "mariadb", node: "db2" }] });
+  const { result } = await harness.type("/failover db demo");
+  expect(result.verdict).toContain("db2 cannot take over: mariadb has failed there too often.");
+  const { asked } = await harness.type("/node rejoin demo db2", ["no"]);
+  expect(JSON.stringify(asked[0])).toContain("Clears what keeps Pacemaker from using db2: failed actions.");
+});
+
 test("a build whose last inspection does not pass says neither that all checks passed nor that nothing is needed", async () => {
   await tell("web1", firewallState({ v4: "", v6: "" }), { lacksLoader: true });
   const { card } = await harness.type("/cluster build demo");

@@ -166,7 +166,7 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
   },
   "pair * banned": {
     severity: "warning",
-    text: "If its peer failed now, the site would be down. Rejoining the node removes the constraint.",
+    text: "If its peer failed now, the site would be down. Rejoining the node removes what keeps Pacemaker from using it.",
     trouble: "unused",
   },
   pair: { ...noRedundancy, trouble: "unused" },

@@ -47,6 +47,8 @@ export interface PairStatus {
   readonly aside: readonly string[];
   /** Absent without any. Those that belong to the pair's design are left out. */
   readonly bans?: readonly Ban[];
+  /** Resources that have failed so often on a node that Pacemaker keeps them off it. Absent without any. */
+  readonly exhausted?: readonly Omit<Ban, "id">[];
   /** Resource id -> nodes it runs on, with the role there: `Started`, `Promoted`, `Unpromoted`. */
   readonly running: Readonly<Record<string, readonly { readonly node: string; readonly role: string }[]>>;
   /** Nodes with a promotion score; Pacemaker promotes nothing on others. */
@@ -77,6 +79,7 @@ export const pairStatus: Fact<PairStatus> = {
     }
     const resources = findElements(root, "resource");
     const bans = findElements(root, "ban").flatMap(toBan);
+    const exhausted = findElements(root, "node_history").flatMap(({ children }) => children.flatMap(listExhausted));
     // Pacemaker lists a failed fencing for ever, also when its node has returned by itself and nothing waits for it any more.
     const isObsolete = ({ status, target }: FencingEvent) =>
       status === "failed" &&
@@ -90,6 +93,7 @@ export const pairStatus: Fact<PairStatus> = {
         standby === "true" || maintenance === "true" ? [name] : [],
       ),
       ...(bans.length > 0 && { bans }),
+      ...(exhausted.length > 0 && { exhausted }),
       running: activeNodesOf(resources),
       promotable: findElements(root, "node_attributes").flatMap(({ children }) => children.flatMap(nodeWithScore)),
       broken: resources.flatMap(({ attributes: { id = "", failed, blocked } }) =>
@@ -108,6 +112,11 @@ export const pairStatus: Fact<PairStatus> = {
 /** A fence device avoids its own node, and DRBD's fence handler keeps outdated data from being promoted. */
 const toBan = ({ attributes: { id = "", resource = "", node = "" } }: Element): Ban[] =>
   id === `${resource}-avoids-${node}` || id.startsWith(handlerConstraintPrefix) ? [] : [{ id, resource, node }];
+
+const listExhausted = ({ attributes: { name: node = "" }, children }: Element): Omit<Ban, "id">[] =>
+  children.flatMap(({ attributes: { id: resource = "", "fail-count": count, "migration-threshold": limit } }) =>
+    Number(count) >= Number(limit) ? [{ resource, node }] : [],
+  );
 
 /** The name of a node where a promotion score is set, by whatever agent. */
 const nodeWithScore = ({ attributes: { name = "" }, children }: Element): string[] =>

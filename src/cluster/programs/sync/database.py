@@ -53,8 +53,9 @@ class Database(Replica):
         self.name = name
         self.peer_client = ("mariadb", f"--defaults-file={peer_account}", "--host", peer_address, "--batch", "--skip-column-names")
         self.folder = folder
-        # It lasts as long as the data does.
+        # They last as long as the data does.
         self.filter_mark = data / "nonet-filtered"
+        self.sync_mark = data / "nonet-in-sync"
         self.session = Session()
         self.probe = probe
         self.pace = Pace(peer_address)
@@ -118,6 +119,20 @@ class Database(Replica):
 
     def was_last_active(self) -> bool:
         return read_output("crm_attribute", "--name", "last-db-writer", "--query", "--quiet").strip() == self.name
+
+    def note_in_sync(self, is_in_sync: bool) -> None:
+        if is_in_sync and not self.was_in_sync():
+            self.sync_mark.touch()
+        elif not is_in_sync and self.sync_mark.parent.exists():
+            self.sync_mark.unlink(missing_ok=True)
+            folder = os.open(self.sync_mark.parent, os.O_RDONLY)
+            try:
+                os.fsync(folder)
+            finally:
+                os.close(folder)
+
+    def was_in_sync(self) -> bool:
+        return self.sync_mark.exists()
 
     def has_caught_up(self) -> bool:
         """Confirmed writes may be in the relay log only, which MariaDB deletes when replication starts anew.

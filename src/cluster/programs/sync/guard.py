@@ -53,8 +53,13 @@ class Guard:
         return self.record
 
     def claim(self, request: str = "claim") -> None:
-        self.ask(request)
-        self.has_claim.set(True)
+        try:
+            self.replica.note_in_sync(False)
+        except OSError as error:
+            raise Unavailable(f"the disk of {self.name} takes no writes: {error}") from error
+        since = self.ask(request).ahead[self.name]
+        # Sets the flag, and keeps the time for an admin1 that has lost its record.
+        self.has_claim.path.write_text("" if since is None else f"{since:x}", encoding="ascii")
         self.is_behind.set(False)
 
     def answer(self, request: str) -> None:
@@ -162,11 +167,13 @@ class Guard:
             self.unblock_peer()
         if self.name in record.ahead:
             self.release_if_in_sync(record)
-            if self.peer in record.ahead and not self.replica.is_active():
-                # A new admin1 lets neither node serve before they have met.
-                self.boot_missing_peer()
+            if self.record is not None and len(self.record.ahead) == 2:
+                self.restore_record(self.record)
             return
         self.has_claim.set(False)
+        if not record.ahead:
+            with contextlib.suppress(OSError):
+                self.replica.note_in_sync(True)
         if record.is_behind(self.name):
             self.replica.refresh()
             self.replica.mark_outdated()
@@ -174,6 +181,17 @@ class Guard:
             self.boot_missing_peer()
         else:
             self.boot_due = 0
+
+    def restore_record(self, record: Record) -> None:
+        """A new admin1 lists both nodes. It learns its old record if one still holds its claim, and the other has made none."""
+        if record.ahead[self.name] is None:
+            since = self.has_claim.path.read_text(encoding="ascii") if self.has_claim else ""
+            if since:
+                self.ask("reclaim", since)
+            elif record.ahead[self.peer] is not None and self.replica.was_in_sync():
+                self.ask("release", record.version)
+        if not self.replica.is_active():
+            self.boot_missing_peer()
 
     def restart(self, record: Record) -> None:
         if self.has_joined:

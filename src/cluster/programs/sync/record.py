@@ -65,6 +65,11 @@ class Record:
         self.ahead.setdefault(node, int(time.time()))
         self.version = create_version()
 
+    def reclaim(self, node: str, since: int) -> None:
+        """Notes since when a node holds the claim that an earlier admin1 gave it. That allows it nothing."""
+        if self.ahead.get(node, since) is None:
+            self.ahead[node] = since
+
     def release(self, node: str, peer: str, version: str) -> None:
         """Notes that the peer has all writes of a node, and confirms new ones again."""
         self.require_version(version)

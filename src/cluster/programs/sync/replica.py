@@ -39,6 +39,13 @@ class Replica(ABC):
         """Whether it is complete as soon as it runs again."""
         return False
 
+    def note_in_sync(self, is_in_sync: bool) -> None:
+        """Keeps on the disk whether the node has made no claim since the pair was in sync. Raises OSError."""
+
+    def was_in_sync(self) -> bool:
+        """What was noted last; false if that is unknown."""
+        return False
+
     def is_frozen(self) -> bool:
         """Whether it cannot be demoted before it has its peer or a claim."""
         return False

@@ -65,6 +65,9 @@ class Service:
                         raise Refused(f"{member.peer} could not do better than {member.name}")
                 case "claim":
                     record.claim(member.name, member.peer)
+                case "reclaim":
+                    # In the place of a version, it sends the time of its claim.
+                    record.reclaim(member.name, int(version or "0", 16))
                 case "release":
                     record.release(member.name, member.peer, version)
                 case "fence":

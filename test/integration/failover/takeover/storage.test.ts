@@ -121,7 +121,7 @@ test("a rebuilt admin1 lets neither node go on alone until both have seen each o
   expect(await guards.run(1, "./fence_peer")).toEqual(thawed);
   await guards.restartAdmin({ keepsRecord: false });
   expect(await guards.run(2, "./fence_peer")).toEqual(refusal("nfs1 may have acknowledged writes"));
-  expect(guards.readRecord().ahead).toEqual({ nfs1: null, nfs2: null });
+  expect(guards.listAhead()).toEqual(["nfs1", "nfs2"]);
   connectDisks();
   await guards.untilInSync();
 });

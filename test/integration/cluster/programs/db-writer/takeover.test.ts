@@ -131,6 +131,15 @@ describe.runIf(here)("two databases, one fault after the other", { timeout: 120_
     expect(readRows(2)).toBe("1,2,3,4,5,6,7");
   });
 
+  test("a rebuilt admin1 learns which of them is ahead, and since when, although they cannot be compared", async () => {
+    const { ahead } = pair.guards.readRecord();
+    demote(2);
+    await pair.guards.restartAdmin({ keepsRecord: false });
+    await eventually(() => expect(pair.guards.readRecord().ahead).toEqual(ahead));
+    expectRefusal(1, "this node waits for its peer");
+    promote(2);
+  });
+
   test("people can accept the loss of the only good copy", async () => {
     const since = pair.guards.readRecord().ahead["db2"];
     await pair.kill(2);
