@@ -1,3 +1,6 @@
+import { dbWriter } from "../../src/cluster/desired/floating.ts";
+import { isAhead, findCurrentRecord } from "../../src/cluster/checks/sync/record.ts";
+import { syncState } from "../../src/cluster/ops/facts/sync-state.ts";
 import { currentHolder } from "../../src/cluster/checks/readiness.ts";
 import { waitForCheck } from "../steps/wait-until-true.ts";
 import { pairStatus } from "../../src/cluster/ops/facts/pacemaker-status.ts";
@@ -11,7 +14,7 @@ import {
   readFact,
   readNode,
 } from "../../src/cluster/checks/collect/query-node.ts";
-import { clusterTag, peerOf, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
+import { nodesWith, clusterTag, peerOf, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
 import { isUnreachable, OpsError, toFailure } from "../../src/core/util/errors.ts";
 import { valueIfKnown, notObserved, type Observed } from "../../src/core/cluster/fact.ts";
 import { desiredItem } from "../../src/core/cluster/operation.ts";
@@ -36,13 +39,22 @@ import { acceptLoss, findLoss, keepPlannedLoss } from "../failover/steps/accept-
  */
 const listening = { rounds: 18, pauseMs: 10_000 };
 
+/** What the plan says of a database that runs, and that people may give up all the same. */
+const defects = {
+  broken: (name: string) =>
+    `${name} runs, but its MariaDB does not start, so ${name} is powered off and on. Its files stay as they are; if you can repair MariaDB instead, nothing is lost.`,
+  undecided: (name: string) =>
+    `Each database has transactions that the other lacks, and the new admin1 does not know which were acknowledged. Give up the one that was not active last. ${name} is powered off and on; a rejoin then saves its transactions.`,
+};
+type Defect = keyof typeof defects;
+
 /** What was found out about a node that seems to be dead. */
 interface Silence {
   readonly peer: Node;
   /** Whether Linode reports its machine as off. */
   readonly isOff: boolean;
-  /** Whether it runs, but its MariaDB does not start. Its peer has admin1 cycle its power then, as in any takeover. */
-  readonly isBroken?: true;
+  /** Why it cannot serve although it runs. Its peer has admin1 cycle its power then, as in any takeover. */
+  readonly defect?: Defect;
   /** Whether the pair waits for the node: until it is off, or, after a start, until it is there. */
   readonly awaited: boolean;
   /** Whether the peer has quorum; one that started alone has none, and may have older data. */
@@ -81,7 +93,7 @@ export const nodeConfirmDead = playbook({
       ),
       // Who approved the death of a machine that is off has not approved that of one that may run.
       fingerprint: [
-        silence.isBroken ? "broken" : isOff ? "" : "may be running",
+        silence.defect ?? (isOff ? "" : "may be running"),
         isQuorate ? "" : "may be older",
         lost ?? "",
       ].join(""),
@@ -95,9 +107,9 @@ export const nodeConfirmDead = playbook({
     const step = { ...nodeStep(node, "confirm", "Confirm that it is off"), value: z.string() };
     const peer = await run.step(step, async (context) => {
       // The approval may be hours old, so everything is checked again.
-      const { peer, lost, isBroken } = await listenForNode(context, cluster, node);
+      const { peer, lost, defect } = await listenForNode(context, cluster, node);
       const accepted = lost === null ? 0 : await acceptLoss(context, { cluster, node, peer }, lost, run.id);
-      const { changed } = isBroken
+      const { changed } = defect
         ? { changed: [] }
         : await convergeNode(context, cluster, peer, notAwaited(node), 120_000);
       const done = joinSentences(
@@ -149,9 +161,8 @@ function listChanges({ peer, awaited, lost }: Silence, { name }: Node): PlannedC
 }
 
 /** What is known, and what would happen if the node were alive. */
-function describeSilence({ peer, status, isOff, isBroken }: Silence, { name }: Node): string {
-  if (isBroken)
-    return `${name} runs, but its MariaDB does not start, so ${name} is powered off and on. Its files stay as they are; if you can repair MariaDB instead, nothing is lost.`;
+function describeSilence({ peer, status, isOff, defect }: Silence, { name }: Node): string {
+  if (defect) return defects[defect](name);
   if (isOff)
     return `Linode reports ${name} as ${status}, and it answers neither over SSH nor on the VLAN. If it were running, the data of both nodes would diverge.`;
   const minutes = (listening.rounds * listening.pauseMs) / 60_000;
@@ -174,7 +185,7 @@ function describeAge({ peer }: Silence, { name, role }: Node): string {
 async function listenForNode(context: PlanContext, cluster: Cluster, node: Node): Promise<Silence> {
   for (let round = 0; ; round += 1) {
     const silence = await checkSilence(context, cluster, node);
-    if (silence.isOff || silence.isBroken || !isHeldBack(silence) || round === listening.rounds) return silence;
+    if (silence.isOff || silence.defect || !isHeldBack(silence) || round === listening.rounds) return silence;
     context.report(`${node.name} has not answered ${round + 1} of ${listening.rounds + 1} times.`);
     await context.services.clock.sleep(listening.pauseMs, context.signal);
   }
@@ -203,14 +214,10 @@ async function observeSilence(context: PlanContext, cluster: Cluster, node: Node
 
   const sshReply = await askOverSsh(context, cluster, node);
   if (sshReply !== null) {
-    const lost = (await hasBrokenDatabase(context, cluster, node))
-      ? await findLoss(context, { cluster, node, peer }, false)
-      : null;
-    if (lost === null) return notObserved(sshReply);
-    return {
-      known: true,
-      value: { peer, isOff: false, isBroken: true, awaited: false, lost, isQuorate: true, status },
-    };
+    const defect = await findDefect(context, cluster, node);
+    const lost = defect ? await findLoss(context, { cluster, node, peer }, false) : null;
+    if (defect === undefined || lost === null) return notObserved(sshReply);
+    return { known: true, value: { peer, isOff: false, defect, awaited: false, lost, isQuorate: true, status } };
   }
 
   const others = otherPairAddresses(cluster, node.role);
@@ -243,17 +250,17 @@ async function askOverSsh(context: PlanContext, cluster: Cluster, node: Node): P
   }
 }
 
-/** Whether Pacemaker has failed to start MariaDB there. One that is still recovering from a crash is `activating`, and not broken. */
-async function hasBrokenDatabase(context: PlanContext, cluster: Cluster, node: Node): Promise<boolean> {
-  if (node.role !== "db") return false;
-  const { units, pair } = await queryByName(context, cluster, node, {
-    units: unitStates(["mariadb"]),
-    pair: pairStatus,
-  });
+/** Needs a start that has failed. A MariaDB that is still recovering from a crash is `activating`, and not broken. */
+async function findDefect(context: PlanContext, cluster: Cluster, node: Node): Promise<Defect | undefined> {
+  if (node.role !== "db") return undefined;
+  const facts = { units: unitStates(["mariadb"]), pair: pairStatus, sync: syncState };
+  const { units, pair, sync } = await queryByName(context, cluster, node, facts);
+  if (!pair.known) return undefined;
+  const hasNotStarted = (id: string) =>
+    pair.value.failures.some((one) => one.node === node.name && one.resource.startsWith(id) && one.task === "start");
   const isDown = ["failed", "inactive"].includes(valueIfKnown(units)?.["mariadb"] ?? "");
-  const failures = valueIfKnown(pair)?.failures ?? [];
-  return (
-    isDown &&
-    failures.some((one) => one.node === node.name && one.resource.startsWith("mariadb") && one.task === "start")
-  );
+  if (isDown && hasNotStarted("mariadb")) return "broken";
+  const record = findCurrentRecord([sync]);
+  const areBothAhead = nodesWith(cluster, "db").every(({ name }) => isAhead(record, name));
+  return areBothAhead && hasNotStarted(dbWriter) && pair.value.running[dbWriter]?.length === 0 ? "undecided" : undefined;
 }

@@ -17,7 +17,8 @@ export function findObstacles(status: PairStatus, node: string): Obstacle[] {
     standby: status.aside.includes(node),
     "maintenance mode": status.maintenance,
     constraints: listBans(status, node).length > 0,
-    "failed actions": status.broken.length > 0 || [...status.failures, ...exhausted].some((failure) => failure.node === node),
+    "failed actions":
+      status.broken.length > 0 || [...status.failures, ...exhausted].some((failure) => failure.node === node),
     "no promotion score": promotable.length > 0 && online[node] === true && !promotable.includes(node),
   };
   return obstacles.filter((one) => found[one]);

@@ -55,6 +55,15 @@ describe("/node confirm-dead of the only good copy, which answers over SSH", () 
     expect(harness.play().changes).toEqual(["db2 accepted loss db1"]);
   });
 
+  it("gives up one of two that a new admin1 cannot tell apart, but not while one serves", async () => {
+    const failures = [{ resource: "db_writer", task: "start", node: "db1", result: "error", reason: "", at: "" }];
+    harness.tellSync("db", createReport({ ahead: { db1: null, db2: null } }));
+    tell("db1 pacemaker status", (status: PairStatus) => ({ ...status, failures }));
+    expect(await harness.readVerdict(command)).toContain("it answers over SSH");
+    tell("db1 pacemaker status", (status: PairStatus) => ({ ...status, failures, running: { db_writer: [] } }));
+    expect(await readQuestion(command)).toContain("the new admin1 does not know which were acknowledged");
+  });
+
   it("does not give up one that is still recovering", async () => {
     breakMariadb("activating");
     expect(await harness.readVerdict(command)).toContain("it answers over SSH");

@@ -121,15 +121,17 @@ class Database(Replica):
         return read_output("crm_attribute", "--name", "last-db-writer", "--query", "--quiet").strip() == self.name
 
     def note_in_sync(self, is_in_sync: bool) -> None:
-        if is_in_sync and not self.was_in_sync():
+        if is_in_sync and self.was_in_sync():
+            return
+        if is_in_sync:
             self.sync_mark.touch()
-        elif not is_in_sync and self.sync_mark.parent.exists():
+        else:
             self.sync_mark.unlink(missing_ok=True)
-            folder = os.open(self.sync_mark.parent, os.O_RDONLY)
-            try:
-                os.fsync(folder)
-            finally:
-                os.close(folder)
+        folder = os.open(self.sync_mark.parent, os.O_RDONLY)
+        try:
+            os.fsync(folder)
+        finally:
+            os.close(folder)
 
     def was_in_sync(self) -> bool:
         return self.sync_mark.exists()

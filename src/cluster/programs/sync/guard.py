@@ -53,11 +53,11 @@ class Guard:
         return self.record
 
     def claim(self, request: str = "claim") -> None:
+        since = self.ask(request).ahead[self.name]
         try:
             self.replica.note_in_sync(False)
         except OSError as error:
             raise Unavailable(f"the disk of {self.name} takes no writes: {error}") from error
-        since = self.ask(request).ahead[self.name]
         # Sets the flag, and keeps the time for an admin1 that has lost its record.
         self.has_claim.path.write_text("" if since is None else f"{since:x}", encoding="ascii")
         self.is_behind.set(False)
@@ -183,7 +183,7 @@ class Guard:
             self.boot_due = 0
 
     def restore_record(self, record: Record) -> None:
-        """A new admin1 lists both nodes. It learns its old record if one still holds its claim, and the other has made none."""
+        """A new admin1 lists both nodes. It learns its old record if one still holds its claim, and the other has had none."""
         if record.ahead[self.name] is None:
             since = self.has_claim.path.read_text(encoding="ascii") if self.has_claim else ""
             if since:

@@ -40,7 +40,7 @@ class Replica(ABC):
         return False
 
     def note_in_sync(self, is_in_sync: bool) -> None:
-        """Keeps on the disk whether the node has made no claim since the pair was in sync. Raises OSError."""
+        """Keeps on the disk whether the node has had no claim since the pair was in sync. Raises OSError."""
 
     def was_in_sync(self) -> bool:
         """What was noted last; false if that is unknown."""

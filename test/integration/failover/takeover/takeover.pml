@@ -43,7 +43,7 @@ bool blocks[2];    /* It has fenced its peer without Linode. */
 /* The record on admin1, and what each guard remembers of it. */
 bool ahead[2], fenced[2], has_claim[2];
 bool reclaimed[2]; /* It has told a rebuilt admin1 that it still holds its claim. */
-bool was_in_sync[2]; /* On its disk: it has made no claim since the record was empty. */
+bool was_in_sync[2]; /* On its disk: it has had no claim since the record was empty. */
 bool late_claim[2], late_release[2]; /* Requests that timed out and may still arrive. */
 
 /* What a node has done of a procedure with several steps. It follows one at a time. */
@@ -201,7 +201,7 @@ end:
        alone[me] = false; has_claim[me] = false; ahead[me] = false; step[me] = idle }
   :: d_step { runs(me) && step[me] != idle -> step[me] = idle }
 
-  /* A rebuilt admin1 learns its old record: one node still holds its claim, and the other has made none. */
+  /* A rebuilt admin1 learns its old record: one node still holds its claim, and the other has had none. */
   :: d_step { has_relay_log && is_idle && reaches_admin(me) && !ahead[0] && !ahead[1] -> has_claim[me] = false; was_in_sync[me] = true }
   :: d_step { is_idle && reaches_admin(me) && ahead[0] && ahead[1] && has_claim[me] -> reclaimed[me] = true }
   :: d_step { is_idle && reaches_admin(me) && ahead[0] && ahead[1] && reclaimed[peer] && was_in_sync[me] -> ahead[me] = false }
