@@ -262,5 +262,7 @@ async function findDefect(context: PlanContext, cluster: Cluster, node: Node): P
   if (isDown && hasNotStarted("mariadb")) return "broken";
   const record = findCurrentRecord([sync]);
   const areBothAhead = nodesWith(cluster, "db").every(({ name }) => isAhead(record, name));
-  return areBothAhead && hasNotStarted(dbWriter) && pair.value.running[dbWriter]?.length === 0 ? "undecided" : undefined;
+  return areBothAhead && hasNotStarted(dbWriter) && pair.value.running[dbWriter]?.length === 0
+    ? "undecided"
+    : undefined;
 }
