@@ -1,3 +1,4 @@
+import { leaveMachine, isLeavingMachine, planLeavingMachine } from "./steps/leave-machine.ts";
 import { tryCopy } from "../failover/steps/reseed.ts";
 import { z } from "zod";
 import { isInService, type Cluster, type Node, peerOf } from "../../src/core/cluster/cluster.ts";
@@ -49,6 +50,8 @@ export const nodeReplace = playbook({
   async plan(context, { cluster: name, node, reason: why }) {
     const cluster = await loadAppliedCluster(context.services, name);
     const wanted = withPeerSystem(cluster, findNode(cluster, node));
+    const leaving = await planLeavingMachine(context, cluster, wanted);
+    if (leaving !== undefined) return leaving;
     if (why === undefined) return planReplace(context, cluster, wanted);
     return withNewSecrets(context, cluster, wanted, await planReplace(context, cluster, wanted, "name and addresses"));
   },
@@ -56,6 +59,7 @@ export const nodeReplace = playbook({
   async run(run, { cluster: name, node: wanted, reason: why }) {
     const cluster = await loadAppliedCluster(run.services, name);
     const node = withPeerSystem(cluster, findNode(cluster, wanted));
+    if (isLeavingMachine(run)) return leaveMachine(run, cluster, node);
     const replace = async () => {
       if (why === "compromised") await renewHostKey(run, cluster, node);
       await replaceMachine(run, cluster, node);

@@ -22,6 +22,7 @@ export function lazyCloud(options: LinodeOptions): Cloud {
     deletePlacementGroup: async (...args) => (await load()).deletePlacementGroup(...args),
     listPlacementGroups: async (...args) => (await load()).listPlacementGroups(...args),
     deleteNode: async (...args) => (await load()).deleteNode(...args),
+    untagNode: async (...args) => (await load()).untagNode(...args),
     boot: async (...args) => (await load()).boot(...args),
     shutdown: async (...args) => (await load()).shutdown(...args),
     listJobsSinceBoot: async (...args) => (await load()).listJobsSinceBoot(...args),

@@ -16,7 +16,7 @@ import { LinodeClient, type LinodeOptions } from "./client.ts";
 import { announcements } from "./maintenance.ts";
 import { isDataDisk, listDisks } from "./disks.ts";
 import { removeFirewalls } from "./firewalls.ts";
-import { boot, deleteNode, ensureNode, listNodes, shutdown } from "./nodes.ts";
+import { boot, deleteNode, ensureNode, listNodes, shutdown, untagNode } from "./nodes.ts";
 import { deleteGroup, ensureGroup, listGroups } from "./placement.ts";
 import { rebuildNode } from "./rebuild.ts";
 import { resizeNode } from "./resize.ts";
@@ -57,6 +57,7 @@ export function linodeCloud(options: LinodeOptions): Cloud {
     deletePlacementGroup: (label, context) => deleteGroup(clientFor(context), label),
     listPlacementGroups: (prefix, context) => listGroups(clientFor(context), prefix),
     deleteNode: (id, tag, context) => deleteNode(clientFor(context), id, tag),
+    untagNode: (id, tag, context) => untagNode(clientFor(context), id, tag),
     boot: (id, context) => boot(clientFor(context), id),
     shutdown: (id, context) => shutdown(clientFor(context), id),
     listJobsSinceBoot: (id, context) => listJobsSinceBoot(clientFor(context), id),

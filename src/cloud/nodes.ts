@@ -1,4 +1,4 @@
-import { deleteLinode, getLinodes, getType, linodeBoot, linodeShutdown } from "@linode/api-v4";
+import { deleteLinode, getLinodes, getType, linodeBoot, linodeShutdown, updateLinode } from "@linode/api-v4";
 import type { Cloud, CloudNode, NodeSpec } from "../core/cluster/cloud.ts";
 import { OpsError } from "../core/util/errors.ts";
 import { type LinodeClient, requestRaw } from "./client.ts";
@@ -168,8 +168,22 @@ export async function deleteNode(client: LinodeClient, id: number, tag: string):
   });
 }
 
+/** See `Cloud.untagNode`. */
+export async function untagNode(client: LinodeClient, id: number, tag: string): Promise<string> {
+  const label = `nonet-left-${id}`;
+  const linode = await readLinode(client, id);
+  if (linode.label === label) return label;
+  requireTag(linode, tag, "renamed");
+  await client.send(`rename ${linode.label}`, () => updateLinode(id, { label, tags: [] }));
+  return label;
+}
+
 /** Throws for a machine that does not belong to the cluster. `done` says what it is spared. */
-export function requireTag(linode: LinodeResponse, tag: string, done: "rebuilt" | "resized" | "deleted"): void {
+export function requireTag(
+  linode: LinodeResponse,
+  tag: string,
+  done: "rebuilt" | "resized" | "renamed" | "deleted",
+): void {
   if (tag !== "" && hasTag(linode.tags, tag)) return;
   throw new OpsError({
     code: "cloud_foreign_node",

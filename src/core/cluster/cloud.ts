@@ -192,6 +192,8 @@ export interface Cloud extends StorageAccount {
   listPlacementGroups(prefix: string, context: CloudContext): Promise<CloudPlacementGroup[]>;
   /** Deletes a machine, if it exists, and waits until it is gone. */
   deleteNode(id: number, tag: string, context: CloudContext): Promise<void>;
+  /** Takes a machine that cannot be deleted out of its cluster: it loses its tags, and gets another label. Returns that. */
+  untagNode(id: number, tag: string, context: CloudContext): Promise<string>;
   /** Resolves once the machine is running. */
   boot(id: number, context: CloudContext): Promise<void>;
   /** Resolves once the machine is off. */

@@ -29,6 +29,13 @@ describe("/node replace of admin1", () => {
     expect(await readQuestion(command)).toContain("db cannot get quorum without it");
   });
 
+  it("is the only replacement that need not wait for a host that is down", async () => {
+    harness.loseNode("admin1", "stopped");
+    expect(await readQuestion(command)).toContain("so that /cluster build creates another one");
+    harness.loseNode("db2", "stopped");
+    expect(await harness.readVerdict("/node replace demo db2")).toContain("Linode is repairing its host");
+  });
+
   it("is refused while a database serves by its vote, even if Nonet cannot reach it", async () => {
     harness.loseNode("admin1");
     loseDb2(true);

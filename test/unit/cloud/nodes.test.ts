@@ -231,6 +231,16 @@ describe("nodes", () => {
     await cloud.deleteNode(id, "nonet:demo", context);
   });
 
+  test("leave their cluster only with its tag, and then make room for a machine of the same label", async () => {
+    const context = testContext();
+    const cloud = cloudOn(bench);
+    const { id } = await cloud.ensureNode(webSpec, context);
+    expect((await failure(cloud.untagNode(id, "nonet:prod", context))).code).toBe("cloud_foreign_node");
+    for (const _ of [1, 2]) expect(await cloud.untagNode(id, "nonet:demo", context)).toBe(`nonet-left-${id}`);
+    expect(await cloud.listNodes("nonet:demo", context)).toEqual([]);
+    expect(await cloud.ensureNode(webSpec, context)).toMatchObject({ created: true });
+  });
+
   test("stop being waited for when the caller gives up", async () => {
     const release = Promise.withResolvers<undefined>();
     bench.hypervisor.boot = () => release.promise;

@@ -1,0 +1,57 @@
+import { clusterTag, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { findWayOut } from "../../../src/cluster/checks/ways-out.ts";
+import type { PlanDetails } from "../../../src/core/run/plan.ts";
+import { nodeStep, type HelpfulResult, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
+import { OpsError } from "../../../src/core/util/errors.ts";
+import { findProviderMachine } from "../../steps/load-cluster.ts";
+import { planLeave } from "./check-leave.ts";
+import { z } from "zod";
+
+const operation = "machine tags";
+
+/**
+ * The plan for a machine whose host is down, which Linode can neither rebuild nor delete; `undefined` for any other. Only admin1 is
+ * left behind: the other nodes have a peer, and would come back with their addresses.
+ * @throws OpsError `host_down` for those
+ */
+export async function planLeavingMachine(
+  context: PlanContext,
+  cluster: Cluster,
+  node: Node,
+): Promise<PlanDetails | undefined> {
+  const { name } = cluster.blueprint;
+  if ((await findProviderMachine(context, cluster, node)).status !== "stopped") return undefined;
+  if (node.role !== "admin") {
+    throw new OpsError({
+      code: "host_down",
+      node: node.name,
+      message: "Linode is repairing its host, and accepts no command for the machine until then.",
+      state: "Nothing was changed.",
+      hint: `Linode's support ticket says how far that is. Afterwards: ${findWayOut("off", name, node.name).command}.`,
+    });
+  }
+  await planLeave(context, cluster, node);
+  const change = { field: "cluster", have: name, want: "none" };
+  return {
+    summary: `Linode is repairing the host of ${node.name}, and can neither rebuild nor delete the machine. Takes it out of ${name}, so that /cluster build creates another one, with another address. The history of Nagios stays behind.`,
+    impact: "No node that runs is changed.",
+    changes: [{ node: node.name, operation, key: node.label, changes: [change] }],
+  };
+}
+
+export const isLeavingMachine = ({ coverage }: Run): boolean =>
+  coverage?.plan?.changes.some((change) => change.operation === operation) === true;
+
+export async function leaveMachine(run: Run, { blueprint: { name } }: Cluster, node: Node): Promise<HelpfulResult> {
+  const step = { ...nodeStep(node, "untag", "Take the machine out of the cluster"), value: z.string() };
+  const label = await run.step(step, async (context) => {
+    const value = await run.services.cloud.untagNode(node.linodeId, clusterTag(name), context);
+    return { sentence: `It is now called ${value}.`, value, changed: 1 };
+  });
+  return {
+    ok: true,
+    verdict: `The machine of ${node.name} no longer belongs to ${name}. No takeover is possible until a build has created another one.`,
+    manualStep: `delete ${label} in Linode's Cloud Manager once its host is back; it costs money, and has the fencing token`,
+    next: [findWayOut("deleted", name, node.name)],
+  };
+}
