@@ -10,7 +10,7 @@ export function planStateReads(items: readonly DesiredItem[]) {
   return {
     reads: groups.map(([source, own]) => askSource(source, own)),
     /** @param answers in the order of `reads` */
-    orderStates(answers: readonly States[]): (object | undefined)[] {
+    orderStates: (answers: readonly States[]): (object | undefined)[] => {
       const haves = new Map(groups.flatMap(([, own], group) => own.map((item, at) => [item, answers[group]?.[at]])));
       return items.map((item) => haves.get(item));
     },

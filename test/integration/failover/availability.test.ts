@@ -120,3 +120,14 @@ it("/failover db without web servers says that the role has moved, and what was 
     /^db2 is now the active database, but .* could not be checked/,
   );
 });
+
+// Last, because the cluster stays without admin1.
+it("/node replace leaves an admin1 behind whose host is down, and offers the build that creates another one", async () => {
+  harness.loseNode("admin1", "stopped");
+  const { result } = await harness.type("/node replace demo admin1");
+  expect(result).toMatchObject({ ok: true, next: [{ command: "/cluster build demo" }] });
+  expect(result.manualStep).toMatch(/^delete nonet-left-\d+ in Linode's Cloud Manager/);
+  harness.play().statuses.clear();
+  harness.play().silent.clear();
+  expect(await readQuestion("/cluster build demo")).toContain("Creates 1 machine");
+});

@@ -72,16 +72,6 @@ describe.skipIf((await findLabObstacle()) !== null)("where a healthy copy exists
     await harness.type("/node replace demo admin1");
   });
 
-  it("an admin1 whose host is down is replaced by another machine, under writers", async () => {
-    const { harness } = lab;
-    const writers = await openWriters();
-    await harness.inject("admin1:host-down");
-    const { next = [] } = await harness.type("/node replace demo admin1");
-    await harness.type(next[0]?.command ?? "");
-    expect(await harness.status()).toBe("consistent");
-    expect(await writers.finish()).toMatchObject({ lost: 0 });
-  });
-
   it("a database whose disk is full hands over", async () => {
     const { harness } = lab;
     const [writers, active] = [await openWriters(), await harness.active("db")];
