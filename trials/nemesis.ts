@@ -1,3 +1,5 @@
+import { type Harness } from "../harness/lab/cluster.ts";
+import { measurePlannedMove } from "../harness/lab/planned-move.ts";
 import { findNeedlessOutages } from "../harness/lab/faults/availability.ts";
 import { randomInt } from "node:crypto";
 import { parseArgs } from "node:util";
@@ -72,11 +74,20 @@ async function playCommand(stage: Stage, command: string) {
   return { ...result, ok: result.ok && hasEndedWell };
 }
 
+/** How long a planned move of the storage stops files; the small lab has none. */
+let moveSeconds = 0;
+
+async function measureMove(harness: Harness): Promise<void> {
+  if (harness.lab.isSmall || values.during.length > 0) return;
+  moveSeconds = await measurePlannedMove(harness);
+  report(`a planned move of the storage takes ${moveSeconds} s`);
+}
+
 /** Begins and ends one fault at a time, and expects service after each step wherever that is possible. */
 async function playFaults(stage: Stage, faults: readonly Fault[]) {
   const outages: string[] = [];
   const afterStep = async (lasting: readonly Fault[]) => {
-    const found = await findNeedlessOutages(stage, lasting);
+    const found = await findNeedlessOutages(stage, lasting, moveSeconds);
     found.forEach((outage) => report(outage));
     outages.push(...found);
   };
@@ -108,5 +119,5 @@ if (values.list) {
   console.log(plan.map(describeRound).join("\n"));
 } else {
   // A card may offer the very command that is to run under writers.
-  await runOnStage((stage) => playRounds(stage, plan), { recovers: values.during.length === 0 });
+  await runOnStage((stage) => playRounds(stage, plan), { recovers: values.during.length === 0, prepare: measureMove });
 }

@@ -1,3 +1,4 @@
+import { measurePlannedMove } from "../harness/lab/planned-move.ts";
 import { setTimeout } from "node:timers/promises";
 import type { Harness } from "../harness/lab/cluster.ts";
 import { prefer } from "../harness/lab/prefer.ts";
@@ -25,16 +26,9 @@ const needsMove = ({ side, role }: Cell): boolean => side === "active" && role =
 /** How long a planned move of the storage stops files. */
 let moveSeconds = 0;
 
-/** The command measures that itself. With writers on top, its checks run out of time on an emulated node. */
 async function measureMove(harness: Harness): Promise<void> {
   if (!listCells(harness).some(needsMove)) return;
-  const endPreference = await prefer(harness.stateDir, harness.names("nfs"));
-  const { ok, verdict, outage } = await harness.answer("/failover nfs demo");
-  await endPreference();
-  if (!ok) throw new Error(`the planned move failed: ${verdict}`);
-  const files = outage?.probes.find(({ name }) => name === "file");
-  if (files === undefined) throw new Error("the planned move was not measured");
-  moveSeconds = files.longestGapMs / 1000;
+  moveSeconds = await measurePlannedMove(harness);
   print({ cell: "planned-nfs", gap_s: moveSeconds });
 }
 

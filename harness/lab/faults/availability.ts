@@ -11,7 +11,7 @@ import type { Stage } from "./round.ts";
 const harmless: readonly Kind[] = ["cut-peer", "cut-admin", "cut-replication", "lock-tables"];
 
 /** Seconds within which a pair serves again; storage also has the time of a planned move. */
-const limitSeconds = { db: 30, lb: 30, nfs: 50 };
+const limitSeconds = 30;
 
 /**
  * Whether a pair must serve beside these faults: a node without one has every write, and reaches its peer or admin1.
@@ -66,20 +66,27 @@ async function isDue(stage: Stage, role: PairRole, given: readonly Fault[]): Pro
   return role !== "db" || !(await isWriterLocked(stage, faults));
 }
 
-async function waitForService({ harness, writers, signal }: Stage, role: PairRole): Promise<boolean> {
-  if (role !== "lb") return writers.waitForWrites(limitSeconds[role], signal, [role === "db" ? "rows" : "files"]);
+async function waitForService({ harness, writers, signal }: Stage, role: PairRole, seconds: number): Promise<boolean> {
+  if (role !== "lb") return writers.waitForWrites(seconds, signal, [role === "db" ? "rows" : "files"]);
   const isServed = async () => (await findPageFailure(`http://${harness.address}${livenessPath}`)) === null;
-  return (await waitUntil(limitSeconds.lb, isServed)) !== null;
+  return (await waitUntil(seconds, isServed)) !== null;
 }
 
 /** Waits until each pair serves that must. Says which did not in time. */
-export async function findNeedlessOutages(stage: Stage, faults: readonly Fault[]): Promise<string[]> {
+export async function findNeedlessOutages(
+  stage: Stage,
+  faults: readonly Fault[],
+  moveSeconds: number,
+): Promise<string[]> {
   const beside = faults.map(formatFault).join() || "no fault";
   const outages = pairRoles.map(async (role) => {
+    const seconds = limitSeconds + (role === "nfs" ? Math.round(moveSeconds) : 0);
     // The record may have changed meanwhile, so that the node which is left must not serve after all.
     const isNeedless =
-      (await isDue(stage, role, faults)) && !(await waitForService(stage, role)) && (await isDue(stage, role, faults));
-    return isNeedless ? [`${role} did not serve for ${limitSeconds[role]} s beside ${beside}`] : [];
+      (await isDue(stage, role, faults)) &&
+      !(await waitForService(stage, role, seconds)) &&
+      (await isDue(stage, role, faults));
+    return isNeedless ? [`${role} did not serve for ${seconds} s beside ${beside}`] : [];
   });
   return (await Promise.all(outages)).flat();
 }
