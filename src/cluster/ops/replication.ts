@@ -3,7 +3,7 @@ import { OpsError } from "../../core/util/errors.ts";
 import { sha256 } from "../../core/util/hash.ts";
 import { diffFields, operationWithReader, type Change } from "../../core/cluster/operation.ts";
 import { Secret } from "../../core/util/secret.ts";
-import { runScript, sh, type Script } from "../../core/cluster/shell.ts";
+import { includeScript, runScript, sh, type Script } from "../../core/cluster/shell.ts";
 import { parseVerticalFields } from "./facts/database.ts";
 import { findReplicationRisk, formatGtidRange, type ReplicationRisk, type ReplicationPeer } from "./gtid.ts";
 import { runSql } from "./mariadb.ts";
@@ -100,8 +100,8 @@ export const replication = operationWithReader(mariadbReader, {
     const stop = have === undefined || have.user === "" ? "RESET SLAVE ALL;\n" : "STOP SLAVE;\n";
     const sql = `${source || !want.running ? stop : ""}${source ? change : ""}${want.running ? "START SLAVE;\n" : ""}`;
     // MariaDB does not sync a new master.info.
-    const flush = source ? [runScript(sh`sync --file-system /var/lib/mysql`)] : [];
-    return [runScript(runSql, new Secret(sql)), ...flush];
+    const script = source ? sh`${includeScript(runSql)} && sync --file-system /var/lib/mysql` : runSql;
+    return [runScript(script, new Secret(sql))];
   },
 });
 
