@@ -12,6 +12,8 @@ const harmless: readonly Kind[] = ["cut-peer", "cut-admin", "cut-replication", "
 
 /** Seconds within which a pair serves again; storage also has the time of a planned move. */
 const limitSeconds = 30;
+/** For an emulated node. */
+const bootSeconds = 180;
 
 /**
  * Whether a pair must serve beside these faults: a node without one has every write, and reaches its peer or admin1.
@@ -41,14 +43,18 @@ async function isWriterLocked({ harness }: Stage, faults: readonly Fault[]): Pro
   return (await Promise.all(answers)).includes("0\n");
 }
 
-/** Without admin1, nobody boots a node that was fenced: it counts as one without power. */
+/**
+ * Without admin1, a pair needs both nodes. One that has reset itself is waited for, and one that was fenced counts as without power,
+ * because nobody boots it.
+ */
 async function listFenced({ harness }: Stage, role: PairRole, faults: readonly Fault[]): Promise<Fault[]> {
   if (!faults.some(({ target }) => target === "admin1")) return [];
   const script = ["sh", "-c", "systemctl is-system-running || true"];
   const found = harness.names(role).map(async (node) => {
     if (faults.some(({ target }) => target === node)) return [];
-    const state = await onNode(harness.stateDir, node, script).catch(() => "stopping\n");
-    return state === "stopping\n" ? [parseFault(`${node}:power`)] : [];
+    const readState = () => onNode(harness.stateDir, node, script).catch(() => "stopping\n");
+    await waitUntil(bootSeconds, async () => !/^(initializing|starting)$/m.test(await readState()));
+    return (await readState()) === "stopping\n" ? [parseFault(`${node}:power`)] : [];
   });
   return (await Promise.all(found)).flat();
 }

@@ -137,6 +137,9 @@ class Guard:
         if self.blocks_peer and self.error is not None and not self.replica.is_active() and read_membership() == "no quorum":
             # Without admin1, only the peer can give this node quorum again.
             self.unblock_peer()
+        if self.record is not None and not self.record.ahead:
+            with contextlib.suppress(OSError):
+                self.replica.note_in_sync(True)
         self.is_complete = self.replica.is_complete()
         has_all_writes = self.is_complete or self.is_complete_once_started()
         self.is_behind.set(not has_all_writes or (self.record is not None and self.record.is_behind(self.name)))
@@ -171,9 +174,6 @@ class Guard:
                 self.restore_record(self.record)
             return
         self.has_claim.set(False)
-        if not record.ahead:
-            with contextlib.suppress(OSError):
-                self.replica.note_in_sync(True)
         if record.is_behind(self.name):
             self.replica.refresh()
             self.replica.mark_outdated()

@@ -43,7 +43,6 @@ bool blocks[2];    /* It has fenced its peer without Linode. */
 /* The record on admin1, and what each guard remembers of it. */
 bool ahead[2], fenced[2], has_claim[2];
 bool reclaimed[2]; /* It has told a rebuilt admin1 that it still holds its claim. */
-bool was_in_sync[2]; /* On its disk: it has had no claim since the record was empty. */
 bool late_claim[2], late_release[2]; /* Requests that timed out and may still arrive. */
 
 /* What a node has done of a procedure with several steps. It follows one at a time. */
@@ -106,14 +105,6 @@ inline claim() {
 #endif
 }
 
-inline take_claim() {
-#ifndef NO_FORGETTING_IN_SYNC
-  was_in_sync[me] = false;
-#endif
-  claim();
-  has_claim[me] = true
-}
-
 inline open_for_writes() {
   unapplied[me] = false;
   complete[me] = true;
@@ -154,12 +145,12 @@ end:
        cut_power(peer); assert(!lacks[me]); receives[me] = false; open_for_writes(); alone[me] = true }
 #else
   /* The writer goes on alone. */
-  :: d_step { is_idle && writer[me] && reaches_admin(me) && may_claim -> take_claim() }
+  :: d_step { is_idle && writer[me] && reaches_admin(me) && may_claim -> claim(); has_claim[me] = true }
   :: d_step { is_idle && writer[me] && may_go_alone -> alone[me] = true }
 
   /* Fencing without Linode. The peer is let in again once it was off, or admin1 has forgotten it. */
   :: d_step { is_idle && complete[me] && reaches_admin(me) && may_claim ->
-       take_claim(); fenced[peer] = true; blocks[me] = true }
+       claim(); has_claim[me] = true; fenced[peer] = true; blocks[me] = true }
   :: d_step { fenced[me] && !admin_down ->
 #ifndef NO_RESTART_AFTER_FENCING
        cut_power(me);
@@ -170,7 +161,7 @@ end:
 
   /* Promotion without the peer. */
   :: d_step { is_idle && !writer[me] && (is_passive(peer) || blocks[me]) && complete[me] && reaches_admin(me) && may_promote ->
-       take_claim(); step[me] = promoting_alone }
+       claim(); has_claim[me] = true; step[me] = promoting_alone }
   :: d_step { runs(me) && step[me] == promoting_alone ->
        assert(!lacks[me]); receives[me] = false; open_for_writes();
 #ifdef NO_BLOCKING
@@ -201,10 +192,9 @@ end:
        alone[me] = false; has_claim[me] = false; ahead[me] = false; step[me] = idle }
   :: d_step { runs(me) && step[me] != idle -> step[me] = idle }
 
-  /* A rebuilt admin1 learns its old record: one node still holds its claim, and the other has had none. */
-  :: d_step { has_relay_log && is_idle && reaches_admin(me) && !ahead[0] && !ahead[1] -> has_claim[me] = false; was_in_sync[me] = true }
+  /* A rebuilt admin1 learns its old record from the node that still holds its claim. The mark on the other one matters only after an accepted loss. */
   :: d_step { is_idle && reaches_admin(me) && ahead[0] && ahead[1] && has_claim[me] -> reclaimed[me] = true }
-  :: d_step { is_idle && reaches_admin(me) && ahead[0] && ahead[1] && reclaimed[peer] && was_in_sync[me] -> ahead[me] = false }
+  :: d_step { is_idle && reaches_admin(me) && ahead[0] && ahead[1] && reclaimed[peer] -> ahead[me] = false }
 
   :: d_step { may_fail(LATE_REQUEST) && is_idle -> faults++; late_claim[me] = true }
   :: d_step { may_fail(LATE_REQUEST) && step[me] == compared -> faults++; late_release[me] = true; step[me] = idle }
