@@ -30,7 +30,7 @@ import { requiredUnits } from "../../../src/cluster/desired/debian.ts";
  * catch up on, and its run must not hold the cluster while a pair waits for a command of its own.
  */
 const catchUpMs = ({ blueprint }: Cluster, { role }: Node): number =>
-  role === "admin" ? 120_000 : 900_000 + (role === "nfs" ? blueprint.storageMb * 40 : 0);
+  role === "admin" ? 300_000 : 900_000 + (role === "nfs" ? blueprint.storageMb * 40 : 0);
 
 /**
  * Takes a node out of service during `work`: checks that the cluster runs without it, fails over to its peer and stops its
