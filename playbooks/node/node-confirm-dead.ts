@@ -44,7 +44,7 @@ const defects = {
   broken: (name: string) =>
     `${name} runs, but its MariaDB does not start, so ${name} is powered off and on. Its files stay as they are; if you can repair MariaDB instead, nothing is lost.`,
   undecided: (name: string) =>
-    `Each database has transactions that the other lacks, and the new admin1 does not know which were acknowledged. Give up the one that was not active last. ${name} is powered off and on; a rejoin then saves its transactions.`,
+    `Neither database serves. Each may have writes that the other lacks, and the new admin1 does not know which were acknowledged. Give up the one that was not active last. ${name} is powered off and on; a rejoin then saves its transactions.`,
 };
 type Defect = keyof typeof defects;
 

@@ -33,7 +33,7 @@ export async function planLeavingMachine(
   await planLeave(context, cluster, node);
   const change = { field: "cluster", have: name, want: "none" };
   return {
-    summary: `Linode is repairing the host of ${node.name}, and can neither rebuild nor delete the machine. Takes it out of ${name}, so that /cluster build creates another one, with another address. The history of Nagios stays behind.`,
+    summary: `Linode is repairing the host of ${node.name}, and can neither rebuild nor delete the machine. Takes it out of ${name}, so that /cluster build creates another one, with another address. The history of Nagios and any copies of the databases stay behind. No keys are rotated; that takes /cluster rekey afterwards.`,
     impact: "No node that runs is changed.",
     changes: [{ node: node.name, operation, key: node.label, changes: [change] }],
   };
