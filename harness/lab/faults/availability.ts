@@ -43,19 +43,31 @@ async function isWriterLocked({ harness }: Stage, faults: readonly Fault[]): Pro
   return (await Promise.all(answers)).includes("0\n");
 }
 
-/**
- * Without admin1, a pair needs both nodes. One that has reset itself is waited for, and one that was fenced counts as without power,
- * because nobody boots it.
- */
-async function listFenced({ harness }: Stage, role: PairRole, faults: readonly Fault[]): Promise<Fault[]> {
-  if (!faults.some(({ target }) => target === "admin1")) return [];
-  const script = ["sh", "-c", "systemctl is-system-running || true"];
-  const found = harness.names(role).map(async (node) => {
-    if (faults.some(({ target }) => target === node)) return [];
-    const readState = () => onNode(harness.stateDir, node, script).catch(() => "stopping\n");
-    await waitUntil(bootSeconds, async () => !/^(initializing|starting)$/m.test(await readState()));
-    return (await readState()) === "stopping\n" ? [parseFault(`${node}:power`)] : [];
+async function readSyncState({ harness }: Stage, node: string): Promise<SyncState> {
+  return syncState.parse(await onNode(harness.stateDir, node, ["sh", "-c", syncState.script]).catch(() => "stopped"));
+}
+
+/** Waits until the node has booted, or is off and named as fenced in the record that its pair has seen. Says whether it stays off. */
+async function staysFenced(stage: Stage, role: PairRole, node: string): Promise<boolean> {
+  const { stateDir, names } = stage.harness;
+  let isFenced = false;
+  await waitUntil(bootSeconds, async () => {
+    const state = await onNode(stateDir, node, ["sh", "-c", "systemctl is-system-running || true"]).catch(() => "");
+    if (state !== "" && state !== "stopping\n") return !/^(initializing|starting)$/m.test(state);
+    const reports = await Promise.all(names(role).map((name) => readSyncState(stage, name)));
+    isFenced = reports.some((report) => typeof report === "object" && report.record?.fenced === node);
+    return isFenced;
   });
+  return isFenced;
+}
+
+/** Without admin1, nobody boots a node that was fenced, so it counts as without power. One that has reset itself is waited for. */
+async function listFenced(stage: Stage, role: PairRole, faults: readonly Fault[]): Promise<Fault[]> {
+  const hasFault = (node: string) => faults.some(({ target }) => target === node);
+  if (!hasFault("admin1")) return [];
+  const found = stage.harness
+    .names(role)
+    .map(async (node) => (!hasFault(node) && (await staysFenced(stage, role, node)) ? parseFault(`${node}:power`) : []));
   return (await Promise.all(found)).flat();
 }
 
@@ -65,8 +77,7 @@ async function isDue(stage: Stage, role: PairRole, given: readonly Fault[]): Pro
   const states = new Map<string, SyncState>();
   for (const node of role === "lb" ? [] : harness.names(role)) {
     if (faults.some(({ target, kind }) => target === node && !harmless.includes(kind))) continue;
-    const output = await onNode(harness.stateDir, node, ["sh", "-c", syncState.script]).catch(() => "stopped");
-    states.set(node, syncState.parse(output));
+    states.set(node, await readSyncState(stage, node));
   }
   if (!mustServe(role, faults, (node) => hasAllWrites(states.get(node), node))) return false;
   return role !== "db" || !(await isWriterLocked(stage, faults));
