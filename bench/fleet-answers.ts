@@ -1,3 +1,11 @@
+import { backupNotes } from "../src/features/backups/ops/facts/backup-notes.ts";
+import { siteShares } from "../src/cluster/ops/facts/site-shares.ts";
+import { largestFiles } from "../src/cluster/ops/facts/largest-files.ts";
+import { rootKeysFact } from "../src/cluster/ops/facts/root-keys.ts";
+import { databaseVariables } from "../src/cluster/ops/facts/database-variables.ts";
+import { createReport } from "../harness/fixtures/sync-state.ts";
+import { syncState } from "../src/cluster/ops/facts/sync-state.ts";
+import { readFileSync } from "node:fs";
 import { itemStates } from "../src/cluster/ops/facts/item-states.ts";
 import { compileScript, newNonce } from "../src/ssh/frames.ts";
 import type { Cluster, Node } from "../src/core/cluster/cluster.ts";
@@ -13,15 +21,17 @@ import { features } from "../src/bot/features.ts";
 
 const periodicChecks = listPeriodicChecks(features);
 
-/** Not recorded but made up: a small idle machine. */
-const atRest = `uptime 864000.11
-load 0.08 2
-MemTotal 2030452
-MemAvailable 1423116
-kernel 6.1.0-38-amd64
-oom_kill 0
-complete
-`;
+/** By the name of the fact: the answers of a small idle machine, which the recordings lack. The variables are those of a database in the lab. */
+const idleAnswers: Readonly<Record<string, string>> = {
+  [hostState.name]:
+    "uptime 864000.11\nload 0.08 2\nMemTotal 2030452\nMemAvailable 1423116\nkernel 6.1.0-38-amd64\noom_kill 0\ncomplete\n",
+  [syncState.name]: JSON.stringify(createReport()),
+  [databaseVariables.name]: readFileSync(new URL("fleet-variables.txt", import.meta.url), "utf8"),
+  [rootKeysFact.name]: "complete\n",
+  [largestFiles("/").name]: "complete\n",
+  [siteShares.name]: "",
+  [backupNotes.name]: "",
+};
 
 /** What a script printed. */
 interface Printed {
@@ -73,8 +83,8 @@ function outputs(cluster: Cluster, node: Node) {
   const nearest = whole.toSorted((a, b) => likeness(b.node) - likeness(a.node));
   return ({ name, simulate }: Fact<unknown>, now: number): string => {
     if (name === drift.name) return "";
-    if (name === hostState.name) return atRest;
-    const output = nearest.find(({ fact }) => fact.name === name)?.output ?? simulate?.(node.name);
+    const output =
+      nearest.find(({ fact }) => fact.name === name)?.output ?? idleAnswers[name] ?? simulate?.(node.name);
     if (output === undefined) throw new Error(`${name} was never recorded`);
     return name === clockState.name ? output.replace(/^\d{13}$/m, String(now)) : output;
   };

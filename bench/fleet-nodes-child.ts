@@ -85,11 +85,13 @@ function run(channel: ServerChannel, answer: ReturnType<typeof answersOf>): void
     if (end === undefined) return;
     const script = Buffer.from(input, "latin1").toString();
     input = "";
-    const printed = answer(script, Date.now() + ahead);
-    // Ends the benchmark: nodes that answer nothing are soon looked at.
-    if (printed === undefined) throw new Error(`No node was ever asked this:\n${script.slice(0, 1000)}`);
-    const over = `${mark.replace("\\n", "\n")}\n`;
-    channel.write(printed.stdout + over);
-    channel.stderr.write(printed.stderr + over);
+    // An error must end the benchmark. In this callback, ssh2 would catch it and close the connection.
+    queueMicrotask(() => {
+      const printed = answer(script, Date.now() + ahead);
+      if (printed === undefined) throw new Error(`No node was ever asked this:\n${script.slice(0, 1000)}`);
+      const over = `${mark.replace("\\n", "\n")}\n`;
+      channel.write(printed.stdout + over);
+      channel.stderr.write(printed.stderr + over);
+    });
   });
 }
