@@ -58,12 +58,14 @@ async function checkAll(
 ): Promise<readonly Precondition[]> {
   requireInService(cluster, [move.to], "A failover");
   const { clock } = context.services;
-  const end = clock.now() + timeoutMs;
+  let end: number | undefined;
   for (;;) {
     const [snapshot, ofRole] = await Promise.all([
       observePair(context, cluster, move.role),
       roleChecks(context, cluster, move),
     ]);
+    // On a slow node, the first look alone may take longer than the limit.
+    end ??= clock.now() + timeoutMs;
     const isBusy = snapshot.views.some(({ idle }) => idle.known && !idle.value);
     // The record lists a node for some seconds after its peer has caught up.
     const record = findCurrentRecord(snapshot.views.map(({ sync }) => sync));

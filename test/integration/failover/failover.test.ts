@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import type { Target } from "../../../src/core/cluster/target.ts";
 import { fileItem } from "../../../src/cluster/ops/file.ts";
 import { builtStage, titles } from "../main/cluster-harness.ts";
@@ -93,8 +93,11 @@ it.each([
   expect(harness.script().changes).toEqual([]);
 });
 
-it("waits a moment while Pacemaker looks at its resources", async () => {
+it.each([0, 6000])("waits a moment while Pacemaker looks at its resources, after a look of %i ms", async (lookMs) => {
   let looks = 0;
+  const readTime = Date.now;
+  const clock = vi.spyOn(Date, "now").mockImplementation(() => readTime() + (looks > 0 ? lookMs : 0));
+  onTestFinished(() => clock.mockRestore());
   const facts = {
     get "controller states"() {
       looks += 1;

@@ -243,6 +243,12 @@ def switch(api, options, goal):
         pause = min(pause * 2, 1)
 
 
+def is_peer_back() -> bool:
+    """Whether Corosync has both nodes as members."""
+    status = subprocess.run(["corosync-quorumtool", "-s"], capture_output=True, encoding="ascii", check=False).stdout
+    return ["Nodes:", "2"] in map(str.split, status.splitlines())
+
+
 def reboot(api: Api, options: dict[str, str]) -> None:
     """Power comes first. If Linode does not confirm in time, the sync guard shuts the peer out, and admin1 cycles its power."""
     deadline = api.deadline
@@ -260,6 +266,9 @@ def reboot(api: Api, options: dict[str, str]) -> None:
                 return
             if failed.code not in (CONNECTION_LOST, TIMED_OUT, WAITING_OFF) or api.deadline >= deadline:
                 raise
+            if failed.code == CONNECTION_LOST and is_peer_back():
+                # Pacemaker lets no node join while a fencing lasts. Once the peer has joined, it needs none.
+                raise Failed(failed.code, f"{failed}; the peer is back, and may join") from failed
             time.sleep(max(0, api.left()))
             wait = LATER_WAIT
         else:
