@@ -54,9 +54,10 @@ export function createDrillResult({ cluster, hard, measured, last, state }: Dril
 }
 
 function describeSuccess(name: string, moves: readonly DrillMove[], hard: boolean): string {
-  const longestGap = formatGap(Math.max(...moves.map(({ gapMs }) => gapMs ?? 0)));
+  const gaps = moves.flatMap(({ gapMs }) => gapMs ?? []);
+  const gap = gaps.length === 0 ? "no gap was measured" : `the longest gap was ${formatGap(Math.max(...gaps))}`;
   const done = hard ? "survived a power cut and moved back" : "failed over and back";
-  return `Each pair of ${name} ${done}. No write was lost, and the longest gap was ${longestGap}.`;
+  return `Each pair of ${name} ${done}. No write was lost, and ${gap}.`;
 }
 
 function describeStopReason({ from, to, hard }: DrillMove, stopReason: Failure): string {

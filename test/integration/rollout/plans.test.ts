@@ -41,6 +41,15 @@ test("a web server that waits in nonet.yaml keeps nobody from a status or a fail
   expect(played.map(({ result }) => result.ok)).toEqual([true, true]);
 });
 
+test("a drill and a report show no gap of simulated nodes", async () => {
+  const [drill, , report] = await playStory({
+    commands: ["/cluster drill demo", "/failover db demo", "/cluster report demo 1h"],
+  });
+  expect(drill?.result.verdict).toContain("no gap was measured");
+  expect(report?.result.text).toMatch(/\/failover db demo, (gap unknown|no check failed)/);
+  expect(report?.result.text).not.toMatch(/gap \d/);
+});
+
 describe("a build", () => {
   test("restarts the standby database, fails over, restarts the other one, and says so beforehand", async () => {
     const built = await play({ faults: [tuned], commands: [build] });

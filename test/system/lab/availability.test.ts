@@ -72,6 +72,22 @@ describe.skipIf((await findLabObstacle()) !== null)("where a healthy copy exists
     await harness.type("/node replace demo admin1");
   });
 
+  it("a database whose Pacemaker starts late joins its peer without admin1", async () => {
+    const { harness } = lab;
+    const [writers, active, standby] = [await openWriters(), await harness.active("db"), await harness.standby("db")];
+    const folder = "/etc/systemd/system/pacemaker.service.d";
+    await run(standby.name, `mkdir -p ${folder}; printf '[Service]\\nExecStartPre=sleep 10\\n' >${folder}/late.conf; sync`);
+    const healAdmin = await harness.inject("admin1:host-down");
+    const healStandby = await harness.inject(`${standby.name}:power`);
+    await untilTrueOn(active.name, "! systemctl is-active --quiet mariadb");
+    await healStandby();
+    const isServed = await writers.waitForWrites(120);
+    await run(standby.name, `rm ${folder}/late.conf; systemctl daemon-reload`);
+    await healAdmin();
+    expect(isServed).toBe(true);
+    expect(await writers.finish()).toMatchObject({ lost: 0 });
+  });
+
   it("a database whose disk is full hands over", async () => {
     const { harness } = lab;
     const [writers, active] = [await openWriters(), await harness.active("db")];

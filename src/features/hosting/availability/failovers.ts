@@ -2,7 +2,7 @@ import { z } from "zod";
 import { canMoveRole } from "../../../cluster/checks/alerts/moving-runs.ts";
 import { DrillMove, drillPlaybook } from "../../../cluster/checks/drill-results.ts";
 import { nodesWith, pairRoles, type Cluster, type PairRole } from "../../../core/cluster/cluster.ts";
-import type { Probe } from "../../../core/cluster/outage.ts";
+import type { Outage, Probe } from "../../../core/cluster/outage.ts";
 import type { PastRun, Period } from "../../../core/monitoring/availability.ts";
 import { stateMetrics } from "../../../core/monitoring/metric-history.ts";
 import type { Services } from "../../../core/run/services.ts";
@@ -56,6 +56,10 @@ const isDrill = ({ command }: PastRun): boolean => command.startsWith(`/${drillP
 
 const touches = (a: Period, b: Period): boolean => a.from <= b.to && b.from <= a.to;
 
+/** Those on simulated nodes have measured nothing. */
+const listProbes = (outage: Outage | undefined): readonly Probe[] =>
+  outage === undefined || outage.isSimulated ? [] : outage.probes;
+
 async function readFailoversOfRun({ availability }: Services, cluster: Cluster, run: PastRun): Promise<Failover[]> {
   const result = await availability.readResult(run.id);
   if (isDrill(run)) {
@@ -70,7 +74,7 @@ async function readFailoversOfRun({ availability }: Services, cluster: Cluster, 
   const move = FailoverData.safeParse(result?.data).data;
   if (move === undefined) return [];
   const from = nodesWith(cluster, move.role).find(({ name }) => name !== move.to)?.name ?? "";
-  const probes = result?.outage?.probes ?? [];
+  const probes = listProbes(result?.outage);
   const window = { from: probes[0]?.from ?? run.from, to: probes[0]?.to ?? run.to };
   const probedGapMs = probes.length === 0 ? null : Math.max(...probes.map(({ longestGapMs }) => longestGapMs));
   return [{ ...move, from, at: window.from, window, isTimeKnown: true, run, probedGapMs }];
@@ -113,7 +117,7 @@ async function listRoleChanges(
 async function addProbedGap({ availability }: Services, failover: Failover): Promise<Failover> {
   const { run, window } = failover;
   const result = run === null ? null : await availability.readResult(run.id);
-  const probes = result?.outage?.probes.filter((probe) => touches(probe, window)) ?? [];
+  const probes = listProbes(result?.outage).filter((probe) => touches(probe, window));
   if (probes.length === 0) return failover;
 
   const listGaps = ({ gaps }: Probe) => gaps.filter((gap) => measureOverlap(gap, window) > 0);

@@ -14,7 +14,9 @@ let world: SimulatedBot;
 beforeAll(async () => {
   environment = await openQuickEnvironment();
   const sites = ["shop", "blog"].map((name) => ({ name, domains: [`${name}.example.org`] }));
-  const access = faultyAccess(environment.access, faults);
+  const faulty = faultyAccess(environment.access, faults);
+  // The probes of these nodes count as real ones.
+  const access: typeof faulty = async (...given) => ({ ...(await faulty(...given)), isSimulated: false });
   const http = { host: "127.0.0.1", port: 0 };
   world = await openBotIn({ ...environment, access }, freshDir(), { sites }, { http });
   await world.type("/cluster build demo");
