@@ -83,8 +83,7 @@ function outputs(cluster: Cluster, node: Node) {
   const nearest = whole.toSorted((a, b) => likeness(b.node) - likeness(a.node));
   return ({ name, simulate }: Fact<unknown>, now: number): string => {
     if (name === drift.name) return "";
-    const output =
-      nearest.find(({ fact }) => fact.name === name)?.output ?? idleAnswers[name] ?? simulate?.(node.name);
+    const output = nearest.find(({ fact }) => fact.name === name)?.output ?? idleAnswers[name] ?? simulate?.(node.name);
     if (output === undefined) throw new Error(`${name} was never recorded`);
     return name === clockState.name ? output.replace(/^\d{13}$/m, String(now)) : output;
   };

@@ -19,7 +19,8 @@ const nodes = [...lab.harness.regionalNodes.map(({ name }) => name), "admin1"];
 
 /** Microseconds so far, of sshd and all that its sessions have started. */
 async function readUsage(node: string): Promise<number> {
-  const script = "cd /sys/fs/cgroup/unified 2>/dev/null || cd /sys/fs/cgroup; cat system.slice/ssh.service/cpu.stat user.slice/cpu.stat";
+  const script =
+    "cd /sys/fs/cgroup/unified 2>/dev/null || cd /sys/fs/cgroup; cat system.slice/ssh.service/cpu.stat user.slice/cpu.stat";
   const output = await onNode(lab.stateDir, node, ["sh", "-ec", script]);
   return [...output.matchAll(/^usage_usec (\d+)$/gm)].reduce((sum, [, usage]) => sum + Number(usage), 0);
 }

@@ -67,7 +67,9 @@ async function listFenced(stage: Stage, role: PairRole, faults: readonly Fault[]
   if (!hasFault("admin1")) return [];
   const found = stage.harness
     .names(role)
-    .map(async (node) => (!hasFault(node) && (await staysFenced(stage, role, node)) ? parseFault(`${node}:power`) : []));
+    .map(async (node) =>
+      !hasFault(node) && (await staysFenced(stage, role, node)) ? parseFault(`${node}:power`) : [],
+    );
   return (await Promise.all(found)).flat();
 }
 

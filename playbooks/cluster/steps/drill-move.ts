@@ -91,7 +91,8 @@ function toFigures(move: PlannedDrillMove, outage: Outage, ok: boolean, now: num
     at: new Date(Math.min(...times)).toISOString(),
     until: new Date(Math.max(...times)).toISOString(),
     ok,
-    gapMs: isComplete(outage) && !outage.isSimulated ? Math.max(...probes.map(({ longestGapMs }) => longestGapMs)) : null,
+    gapMs:
+      isComplete(outage) && !outage.isSimulated ? Math.max(...probes.map(({ longestGapMs }) => longestGapMs)) : null,
     requests: asked,
     failedRequests: isComplete(outage) ? failed : null,
     acknowledgedWrites: rows?.acknowledged ?? null,

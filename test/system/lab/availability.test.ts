@@ -76,7 +76,10 @@ describe.skipIf((await findLabObstacle()) !== null)("where a healthy copy exists
     const { harness } = lab;
     const [writers, active, standby] = [await openWriters(), await harness.active("db"), await harness.standby("db")];
     const folder = "/etc/systemd/system/pacemaker.service.d";
-    await run(standby.name, `mkdir -p ${folder}; printf '[Service]\\nExecStartPre=sleep 10\\n' >${folder}/late.conf; sync`);
+    await run(
+      standby.name,
+      `mkdir -p ${folder}; printf '[Service]\\nExecStartPre=sleep 10\\n' >${folder}/late.conf; sync`,
+    );
     const healAdmin = await harness.inject("admin1:host-down");
     const healStandby = await harness.inject(`${standby.name}:power`);
     await untilTrueOn(active.name, "! systemctl is-active --quiet mariadb");
