@@ -268,7 +268,7 @@ def reboot(api: Api, options: dict[str, str]) -> None:
                 raise
             if failed.code == CONNECTION_LOST and is_peer_back():
                 # Pacemaker lets no node join while a fencing lasts. Once the peer has joined, it needs none.
-                raise Failed(failed.code, f"{failed}; the peer is back, and may join") from failed
+                raise Failed(failed.code, "admin1 or the API does not answer, and the peer is back: giving up, so that it can join") from failed
             time.sleep(max(0, api.left()))
             wait = LATER_WAIT
         else:

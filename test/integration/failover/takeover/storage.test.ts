@@ -78,9 +78,9 @@ test("the primary goes on without Linode, and the standby then waits for it, als
 
 test("a fencing without admin1 gives up once the peer is back, so that the peer can join", async () => {
   guards.setAdminLink(2, false);
-  expect(await fencePeer(2, 60)).toEqual({ code: 3, said: expect.stringContaining("the peer is back") });
+  expect(await fencePeer(2, 60)).toEqual({ code: 4, said: expect.stringContaining("the peer is back") });
   guards.setMembership(2, "alone");
-  expect(await fencePeer(2, 5)).toEqual({ code: 3, said: expect.not.stringContaining("the peer is back") });
+  expect(await fencePeer(2, 5)).toEqual({ code: 4, said: expect.not.stringContaining("the peer is back") });
 });
 
 test("a node that waits has its peer booted", async () => {
