@@ -71,6 +71,12 @@ async function awaitLooks(isOver: (count: number) => boolean) {
   return listOpen();
 }
 
+/** The commands on the cards of these alerts. */
+async function listOffers(titles: readonly string[]): Promise<string[]> {
+  const { notices } = NoticeList.parse((await harness.answer("/notices list demo")).data);
+  return notices.filter(({ title }) => titles.some((one) => title.includes(one))).flatMap(({ next }) => next);
+}
+
 /** Presses the buttons of the alerts, and of the cards that these bring, until no alert is open. */
 async function followCards(): Promise<{ readonly commands: string[]; readonly isRepaired: boolean }> {
   const commands: string[] = [];
@@ -80,10 +86,10 @@ async function followCards(): Promise<{ readonly commands: string[]; readonly is
     open.length > 0 && commands.length < 4;
     open = await awaitLooks((count) => count === 0)
   ) {
-    const { notices } = NoticeList.parse((await harness.answer("/notices list demo")).data);
-    const offered = notices
-      .filter(({ title }) => open.some((alert) => title.includes(alert.title)))
-      .flatMap(({ next }) => next);
+    const titles = open.map(({ title }) => title);
+    // A card that is still open from an earlier change is rewritten within a minute.
+    await waitUntil(90, async () => (await listOffers(titles)).length > 0);
+    const offered = await listOffers(titles);
     const command = [...followUps, ...offered].find(
       (one) => !/^\/(notices|cluster status) /.test(one) && !commands.includes(one),
     );

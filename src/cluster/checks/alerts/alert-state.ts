@@ -100,11 +100,11 @@ export function findOutdated(
   const outdated: AlertState[] = [];
   const memory = Object.entries(states).map(([key, state]): [string, AlertState] => {
     const { shown, ...rest } = state;
-    if (state.told === null || state.flaps) return [key, rest];
+    if (state.told === null) return [key, rest];
     const words = sha256(listWords(state.alert)).slice(0, 12);
     if (shown === undefined) return [key, { ...rest, shown: { words, at: now - rewriteMs } }];
     if (shown.words === words || now - shown.at < rewriteMs) return [key, state];
-    outdated.push(state);
+    outdated.push(state.flaps ? { ...state, alert: describeFlapping(state) } : state);
     return [key, { ...rest, shown: { words, at: now } }];
   });
   return { memory: Object.fromEntries(memory), outdated };
