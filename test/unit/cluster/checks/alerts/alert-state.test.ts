@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { isAtLeast, type Severity } from "../../../../../src/core/monitoring/notice.ts";
 import type { Alert } from "../../../../../src/cluster/checks/alerts/alert.ts";
 import {
+  findOutdated,
   updateAlerts,
   stableMs,
   flapMs,
@@ -182,4 +183,17 @@ describe("whatever is seen", () => {
       }),
     );
   });
+});
+
+it("the card of a flapping alert says what is true now", () => {
+  const snapshots = ["there", "gone", "there", "gone", "there"] as const;
+  const { memory, at } = play(snapshots.map((snapshot) => ({ snapshot }))).at(-1)!;
+  const shown = findOutdated(memory, at);
+  expect(shown.outdated).toEqual([]);
+  const result = { alerts: [lag({ title: "db2 does not replicate" })], unknown: [] };
+  const next = updateAlerts(shown.memory, result, { now: at + 5000, explained: false, muted: () => false });
+  expect(next.transitions).toEqual([]);
+  expect(findOutdated(next.memory, at + 5000).outdated.map(({ alert }) => alert.title)).toEqual([
+    "db2 does not replicate (flapping: 3 times in 1 min)",
+  ]);
 });
