@@ -125,6 +125,8 @@ async function tryChange({ node: target, script, undo }: Change) {
   const before = await awaitLooks((count) => count === 0);
   if (before.length > 0) throw new Error(`an alert is open already: ${before[0]?.title}`);
   await run(node, `rm -rf /var/tmp/by-hand-saved\n${script}`);
+  // Otherwise the power cut would leave an edited file empty, which is another fault.
+  await run(node, "sync");
   const begun = performance.now();
   const alerts = (await awaitLooks((count) => count > 0)).map(({ title }) => title);
   const seconds = Math.round((performance.now() - begun) / 1000);
