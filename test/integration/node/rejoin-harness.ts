@@ -23,7 +23,7 @@ import { machineOwner } from "../../../src/config/state-dir.ts";
 import { demoConfigFor } from "../../../packages/demo/src/environment.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { openQuickEnvironment } from "../../../harness/quick-environment.ts";
+import { openMeasuredEnvironment } from "../../../harness/quick-environment.ts";
 import type { ArpReplies } from "../../../src/cluster/ops/facts/arp.ts";
 import type { BatchQuery } from "../../../src/cluster/ops/facts/batch.ts";
 
@@ -57,7 +57,7 @@ const calm = (): Play => ({
 /** A bot with a built cluster `demo` whose machines can be switched off, and whose nodes tell what a test wants. */
 async function openRejoinStage() {
   const stateDir = await mkdtemp(join(tmpdir(), "nonet-rejoin-"));
-  const environment = await openQuickEnvironment();
+  const environment = await openMeasuredEnvironment();
   const real = linodeCloud({ token: environment.token, baseUrl: environment.apiUrl });
   let play = calm();
   let state: State | undefined;

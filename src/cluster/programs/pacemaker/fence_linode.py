@@ -245,7 +245,8 @@ def switch(api, options, goal):
 
 def is_peer_back() -> bool:
     """Whether Corosync has both nodes as members."""
-    status = subprocess.run(["corosync-quorumtool", "-s"], capture_output=True, encoding="ascii", check=False).stdout
+    command = ["timeout", "5", "corosync-quorumtool", "-s"]
+    status = subprocess.run(command, capture_output=True, encoding="ascii", check=False).stdout
     return ["Nodes:", "2"] in map(str.split, status.splitlines())
 
 

@@ -14,7 +14,7 @@ import { Secret } from "../../../../src/core/util/secret.ts";
 import * as sessions from "../../../../src/cluster/ops/facts/database-sessions.ts";
 import * as mail from "../../../../src/features/hosting/mail/ops/mail.ts";
 import { storeBackups } from "../../../../harness/backed-up-cluster.ts";
-import { openQuickEnvironment } from "../../../../harness/quick-environment.ts";
+import { openMeasuredEnvironment } from "../../../../harness/quick-environment.ts";
 import { openBotIn } from "../../../../harness/simulated-bot.ts";
 
 /** A bot with all features on simulated nodes, used by the admins alice and bob. */
@@ -68,7 +68,7 @@ export async function openSession(): Promise<Session> {
     web: web && { ...web, ...http },
     mailPassword: new Secret("simulated-password"),
   };
-  const environment = await openQuickEnvironment();
+  const environment = await openMeasuredEnvironment();
   const open = () => openBotIn(environment, folder, cluster, settings);
   let { bot } = await open();
   const answers = new Map<string, readonly Result[]>();

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { DemoEnvironment } from "../../../../packages/demo/src/environment.ts";
 import type { AvailabilityReport } from "../../../../src/features/hosting/availability/report.ts";
 import { freshDir } from "../../../../harness/engine.ts";
-import { openQuickEnvironment } from "../../../../harness/quick-environment.ts";
+import { openMeasuredEnvironment } from "../../../../harness/quick-environment.ts";
 import { openBotIn, type SimulatedBot } from "../../../../harness/simulated-bot.ts";
 import { faultyAccess, noFaults } from "../../../../harness/two-chats/faults.ts";
 
@@ -12,11 +12,9 @@ let environment: DemoEnvironment;
 let world: SimulatedBot;
 
 beforeAll(async () => {
-  environment = await openQuickEnvironment();
+  environment = await openMeasuredEnvironment();
   const sites = ["shop", "blog"].map((name) => ({ name, domains: [`${name}.example.org`] }));
-  const faulty = faultyAccess(environment.access, faults);
-  // The probes of these nodes count as real ones.
-  const access: typeof faulty = async (...given) => ({ ...(await faulty(...given)), isSimulated: false });
+  const access = faultyAccess(environment.access, faults);
   const http = { host: "127.0.0.1", port: 0 };
   world = await openBotIn({ ...environment, access }, freshDir(), { sites }, { http });
   await world.type("/cluster build demo");
