@@ -53,10 +53,13 @@ function checkWriters(observations: readonly DatabaseObservation[], active: stri
     const message = `${only} accepts writes, but ${active} is the active database in Pacemaker`;
     return [{ ...createFinding("split", message, "stray"), nodes: [only, active] }];
   }
-  const backlogs = only === undefined ? databaseStates(observations).flatMap(describeBacklog) : [];
-  if (backlogs.length > 0) return [degraded(`no database accepts writes: ${backlogs.join("; ")}`, "none")];
+  if (only !== undefined) return [];
   const isComplete = observations.every(({ failure, database }) => failure === null && database?.known === true);
-  if (only !== undefined || !isComplete) return [];
+  // A peer that could not be read may well accept writes, as long as its standby receives from it.
+  const waiting = databaseStates(observations).filter(({ state }) => isComplete || state.source?.receives !== "Yes");
+  const backlogs = waiting.flatMap(describeBacklog);
+  if (backlogs.length > 0) return [degraded(`no database accepts writes: ${backlogs.join("; ")}`, "none")];
+  if (!isComplete) return [];
   const answers = observations.some(({ node, database }) => node.name === active && valueIfKnown(database) !== null);
   if (!answers || active === undefined) return [degraded("no database accepts writes", "none")];
   return [{ ...degraded(`${active} is the active database, but read-only`, "none"), nodes: [active] }];

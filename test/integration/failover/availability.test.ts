@@ -77,14 +77,18 @@ describe("/node confirm-dead of the only good copy, which answers over SSH", () 
   });
 });
 
-it("status says how much a standby has left to apply", async () => {
+it.each([
+  ["No", true],
+  ["Yes", false],
+])("status says how much a standby has left to apply, unless it still receives: %s", async (receives, isSaid) => {
   harness.loseNode("db1");
   tell("db2 database state", (state: DatabaseState) => ({
     ...state,
     applied: "1-1-100",
-    source: { ...state.source, received: "1-1-142" },
+    source: { ...state.source, receives, received: "1-1-142" },
   }));
-  expect(await harness.readVerdict("/cluster status demo")).toContain("db2 has 42 transactions left to apply");
+  const verdict = await harness.readVerdict("/cluster status demo");
+  expect(verdict.includes("no database accepts writes: db2 has 42 transactions left to apply")).toBe(isSaid);
 });
 
 it("/failover nfs names another mount of the disk, and changes nothing", async () => {
