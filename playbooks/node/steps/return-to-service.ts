@@ -144,8 +144,13 @@ function removeObstacles(
       return { sentence: `Removed: ${obstacles.join(", ")}.`, changed: obstacles.length, value: null };
     } catch (error) {
       const { pair, sync } = await queryByName(context, cluster, peer, { pair: pairStatus, sync: syncState });
-      const failure = valueIfKnown(pair)?.failures.find((one) => one.node === node.name && one.task === "start");
-      if (toFailure(error).code !== "not_converged" || failure === undefined) throw error;
+      const status = valueIfKnown(pair);
+      if (toFailure(error).code !== "not_converged" || status === undefined) throw error;
+      if (node.role === "nfs" && findObstacles(status, node.name).join() === "no promotion score") {
+        return { sentence: `${node.name} gets its promotion score once its disk is in sync.`, value: null };
+      }
+      const failure = status.failures.find((one) => one.node === node.name && one.task === "start");
+      if (failure === undefined) throw error;
       const isOnlyCopy = isAhead(findLastRecord([sync]), node.name);
       const logs = { command: `/inspect logs ${name} ${node.name}`, label: "Show the log" };
       const said = `Pacemaker tried again, but ${formatFailure(failure)}`;

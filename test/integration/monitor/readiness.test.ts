@@ -1,3 +1,4 @@
+import { type DrbdState } from "../../../src/cluster/ops/facts/drbd.ts";
 import { arpReplies } from "../../../src/cluster/ops/facts/arp.ts";
 import { type Interfaces } from "../../../src/cluster/ops/facts/address.ts";
 import { expect, test } from "vitest";
@@ -81,6 +82,20 @@ test("a constraint that keeps the standby from taking over is named in the secon
   const card = await findCard("lb2 cannot take over");
   expect(card?.facts).toContainEqual(["error", "the constraint cli-ban-vip-on-lb2 keeps vip off it"]);
   expect(card?.actions[0]?.label).toBe("Rejoin lb2");
+});
+
+test("a disk that was disconnected by hand makes one alert", async () => {
+  const { nodes, look, listOpen } = await watch();
+  nodes.tell<DrbdState>("nfs1", "drbd state", (state) => ({
+    ...state,
+    connection: "WFConnection",
+    peerDisk: "Outdated",
+  }));
+  nodes.tell<DrbdState>("nfs2", "drbd state", (state) => ({ ...state, connection: "StandAlone", disk: "Outdated" }));
+  for (const nfs of ["nfs1", "nfs2"])
+    nodes.tell<PairStatus>(nfs, "pacemaker status", (status) => ({ ...status, promotable: ["nfs1"] }));
+  await look(4);
+  expect(listOpen()).toEqual(["storage apart nfs2"]);
 });
 
 test("rules that nothing would load are no firewall at boot, and only a build mends that", async () => {

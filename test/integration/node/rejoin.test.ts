@@ -1,4 +1,5 @@
 // @module-tag ci
+import { type PairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { DatabaseState } from "../../../src/cluster/ops/facts/database.ts";
 import type { DiskUse, DrbdState } from "../../../src/cluster/ops/facts/drbd.ts";
@@ -146,6 +147,27 @@ describe("/node rejoin", () => {
         "nfs2 disk connection r0 up",
         "nfs1 disk connection r0 up",
       ]);
+    });
+
+    it("goes on although the outdated side has no promotion score yet", async () => {
+      both({ disk: "Outdated" });
+      for (const node of ["nfs1", "nfs2"]) {
+        harness
+          .play()
+          .told.set(`${node} pacemaker status`, (status: PairStatus) =>
+            parted ? { ...status, promotable: ["nfs1"] } : status,
+          );
+      }
+      const { held, changed } = harness.play();
+      const holdBack = () =>
+        held.set("nfs2 pacemaker obstacles", { node: "nfs2", obstacles: ["no promotion score"], bans: [] });
+      holdBack();
+      harness.play().changed = (...given) => {
+        changed(...given);
+        holdBack();
+      };
+      const { result } = await harness.type("/node rejoin demo nfs2");
+      expect(result.verdict).toContain("both disks are up to date");
     });
 
     it("deletes nothing if one answer rejects, or if the disk is in use", async () => {

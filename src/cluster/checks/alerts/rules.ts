@@ -17,7 +17,7 @@ interface AlertRule {
   readonly confirmations?: number;
   readonly always?: true;
   /** First words of the keys of alerts that only follow from this one. */
-  readonly explains?: string;
+  readonly explains?: readonly string[];
 }
 
 /** Rules that several keys share. */
@@ -78,7 +78,7 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
     text: "It takes over from nobody until it has a new copy of the data. Remove the filter from its configuration files, if it is there, and rejoin it.",
     trouble: "unused",
     of: "standby",
-    explains: "sync db copy",
+    explains: ["sync db copy"],
   },
   "database filter": {
     severity: "warning",
@@ -104,6 +104,7 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
     text: "Both disks may hold changes that the other one lacks. Rejoining the standby asks which to keep.",
     trouble: "unused",
     of: "standby",
+    explains: ["storage disk", "sync nfs copy", "pair nfs unscored"],
   },
   "storage disk": {
     severity: "warning",
