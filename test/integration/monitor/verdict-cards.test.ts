@@ -1,9 +1,12 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { eventOf, freshDir, never, openTestEngine, testPlan, testPlaybook } from "../../../harness/engine.ts";
 import { demo, ok } from "../../../harness/queued-runs.ts";
 import type { DatabaseState } from "../../../src/cluster/ops/facts/database.ts";
+import type { FileSystem } from "../../../src/cluster/ops/facts/file-systems.ts";
 import { runCard } from "../../../src/core/cards/run-card.ts";
 import { messagesForEvent } from "../../../src/engine/outbox/run-messages.ts";
+import { listPeriodicChecks } from "../../../src/monitor/periodic-checks.ts";
+import { features } from "../../../src/bot/features.ts";
 import { cardHeadline } from "../../../src/render/message/checklist.ts";
 import { alice, carol, openWatched } from "./monitored-bot.ts";
 
@@ -36,6 +39,34 @@ test("a database that does not answer gets no column of unknown values", async (
   watched.nodes.dead.add("db2");
   const { table, diff } = await inspectReplication(watched);
   expect([table?.columns, diff]).toEqual([["what", "db1"], []]);
+});
+
+test("the card of a full web server says what is large and what follows, and its first button wipes nothing", async () => {
+  const { nodes, look, notifier } = await openWatched(place());
+  nodes.tell<FileSystem[]>("web2", "file systems", (all) =>
+    all.map((one) => (one.path === "/" ? { ...one, bytes: { ...one.bytes, free: 0 } } : one)),
+  );
+  const entries = [{ kind: "folder", bytes: 15e9, path: "/var/log/nginx" }];
+  nodes.tell("web2", "largest files", () => ({ entries, isPartial: false }));
+  await look(listPeriodicChecks(features).length);
+  await notifier.waitUntil(() => notifier.messages.length > 0);
+  const card = notifier.messages[0]?.cards.at(-1);
+  expect(card?.verdict).toContain("The load balancers then leave this web server out.");
+  expect(card?.facts).toContainEqual(["largest", "/var/log/nginx 15.0 GB"]);
+  expect(card?.actions[0]).toMatchObject({ label: "Free space", style: "primary" });
+});
+
+test("the all-clear of an alert is a message for the channel, not for the card's thread", async () => {
+  const { nodes, look, notifier, clock } = await openWatched(place());
+  const reply = vi.spyOn(notifier, "reply");
+  nodes.dead.add("web2");
+  await look(2);
+  await notifier.waitUntil(() => notifier.messages.length > 0);
+  nodes.dead.clear();
+  clock.pass(60_000);
+  await look(3);
+  await notifier.waitUntil(() => reply.mock.calls.length > 0);
+  expect(reply.mock.calls[0]?.[0]).toMatchObject({ tone: "result", text: expect.stringMatching(/^Resolved after /) });
 });
 
 test("a rejected plan is no failure", async () => {

@@ -50,6 +50,11 @@ test("a drill and a report show no gap of simulated nodes", async () => {
   expect(report?.result.text).not.toMatch(/gap \d/);
 });
 
+test("a plan for simulated nodes does not expect the minutes that real ones take", async () => {
+  const { plan } = await play({ faults: [tuned], commands: [build] });
+  expect(plan?.usualSeconds ?? 0).toBeLessThan(60);
+});
+
 describe("a build", () => {
   test("restarts the standby database, fails over, restarts the other one, and says so beforehand", async () => {
     const built = await play({ faults: [tuned], commands: [build] });

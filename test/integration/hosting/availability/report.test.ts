@@ -97,6 +97,15 @@ test.each([
   expect(answer).toContain(message);
 });
 
+test("a bar that is all unknown has no figure from a few measured minutes beside it", async () => {
+  const from = Date.parse("2024-03-10T00:00:00Z");
+  const spans = [{ id: "march", site: "shop", state: "up", detail: "", intervalMs: 10_000, from, to: from + 120_000 }];
+  faults.facts.set("admin1 recorded spans", () => ({ isInstalled: true, spans, position: null, hasMore: false }));
+  const { data, drawing } = await report("2024-03").finally(() => faults.facts.clear());
+  expect(data.availability).toBe(1);
+  expect(drawing).toMatchObject({ rows: [{ availability: "unknown" }, { availability: "unknown" }] });
+});
+
 test("the metrics have the figures of --json", async () => {
   const { from } = (await report("last month")).data;
   const at = (minutes: number) => Date.parse(from) + minutes * 60_000;
