@@ -1,3 +1,6 @@
+import { readSettings } from "../packages/lab/src/settings.ts";
+import { readLab } from "../packages/lab/src/lab.ts";
+import { shareProcessor } from "../harness/lab/stage.ts";
 import { readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -21,8 +24,10 @@ const changes = z
   .parse(JSON.parse(readFileSync(new URL("by-hand/changes.json", import.meta.url), "utf8")));
 
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { untouched: { type: "boolean" } } });
+/** Emulated machines would spend all their time on checks, and look dead. */
+const isEmulated = (await readLab(readSettings(process.env).stateDir))?.isSmall === false;
 /** Seconds between the checks that look for changes: they run as they do every few minutes, only more often. */
-const quick = { firewall: 14, drift: 10, settings: 12, machines: 13 };
+const quick = isEmulated ? { drift: 40, settings: 45 } : { firewall: 14, drift: 10, settings: 12, machines: 13 };
 /** A round has one check, so those that cannot see a change would only make the trial longer. */
 const unrelated = [
   "disks",
@@ -35,12 +40,15 @@ const unrelated = [
   "backups",
 ];
 const every = {
+  firewall: 300,
   ...quick,
   disks: 120,
   ...Object.fromEntries(unrelated.flatMap((name) => (values.untouched ? [] : [[name, 1e10]]))),
 };
-const lab = await openTrialLab({ keepsCluster: true, settings: { watch: { interval: 2, every, off: [] } } });
+const watch = { interval: isEmulated ? 10 : 2, every, off: [] };
+const lab = await openTrialLab({ keepsCluster: true, settings: { watch } });
 const { harness, type } = lab;
+const endPreference = isEmulated ? await shareProcessor(harness) : undefined;
 const run = (node: string, script: string) => onNode(lab.stateDir, node, ["sh", "-c", script]);
 
 const Round = z.object({
@@ -50,10 +58,11 @@ const Round = z.object({
 const Rounds = z.object({ rounds: z.array(Round) });
 const readRound = async () => Rounds.parse((await harness.answer("/watch status demo")).data).rounds[0];
 
-/** The lab's image is as old as it is. */
+/** The lab's image is as old as it is, and the trial itself stops Nagios beside emulated machines. */
 const listOpen = async () =>
   ((await readRound())?.open ?? []).filter(
-    ({ key, severity }) => severity !== "info" && !/^(updates|restart) /.test(key),
+    ({ key, severity }) =>
+      severity !== "info" && !/^(updates|restart) /.test(key) && !(isEmulated && key === "monitoring"),
   );
 
 /** Whether the checks for changes have run since a moment. */
@@ -173,4 +182,5 @@ const parts = values.untouched
   ? { untouched }
   : Object.fromEntries(possible.map((one) => [one.name, () => tryChange(one)]));
 await runParts("by-hand", parts, positionals);
+await endPreference?.();
 await lab.close();
