@@ -158,12 +158,12 @@ describe("/node rejoin", () => {
             parted ? { ...status, promotable: ["nfs1"] } : status,
           );
       }
-      const { held, changed } = harness.play();
+      const before = { ...harness.play() };
       const holdBack = () =>
-        held.set("nfs2 pacemaker obstacles", { node: "nfs2", obstacles: ["no promotion score"], bans: [] });
+        before.held.set("nfs2 pacemaker obstacles", { node: "nfs2", obstacles: ["no promotion score"], bans: [] });
       holdBack();
       harness.play().changed = (...given) => {
-        changed(...given);
+        before.changed(...given);
         holdBack();
       };
       const { result } = await harness.type("/node rejoin demo nfs2");
