@@ -93,20 +93,20 @@ it.each([
   expect(harness.script().changes).toEqual([]);
 });
 
-it.each([0, 6000])("waits a moment while Pacemaker looks at its resources, after a look of %i ms", async (lookMs) => {
-  let looks = 0;
+it.each([0, 2000])("waits a moment while Pacemaker looks at its resources, if a read takes %i ms", async (readMs) => {
+  let [passedMs, hasWaited] = [0, false];
   const readTime = Date.now;
-  const clock = vi.spyOn(Date, "now").mockImplementation(() => readTime() + (looks > 0 ? lookMs : 0));
+  const clock = vi.spyOn(Date, "now").mockImplementation(() => readTime() + passedMs);
   onTestFinished(() => clock.mockRestore());
-  const facts = {
+  // Each read of any fact calls this.
+  harness.script().facts = {
     get "controller states"() {
-      looks += 1;
-      return looks > 2;
+      if (!hasWaited) passedMs += readMs;
+      return hasWaited;
     },
   };
-  Object.assign(harness.script(), { facts, skipWaits: true });
+  Object.defineProperty(harness.script(), "skipWaits", { get: () => (hasWaited = true) });
   expect((await harness.type("/failover lb demo")).result.ok).toBe(true);
-  expect(looks).toBeGreaterThan(2);
   expect((await harness.type("/failover lb demo")).result.ok).toBe(true);
 });
 
