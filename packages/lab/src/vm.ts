@@ -97,6 +97,8 @@ export async function startVm(
     `--net=/run/netns/${names.router(lab.id)}`,
     "qemu-system-x86_64",
     ...machineOptions,
+    // As on Linode, a restart from inside ends the machine, and the watchdog boots it with its current configuration.
+    "-no-reboot",
     ...(accelerator === "kvm" ? ["-accel", "kvm", "-cpu", "host"] : translated),
     "-m",
     String(memory),

@@ -226,6 +226,12 @@ describe.skipIf(reason !== null)("real machines", () => {
     expect(await readPriority(vm)).toBe(-10);
   });
 
+  it("ends a virtual machine that restarts from inside, so that its next boot reads its configuration again", async () => {
+    await inside(vm, "systemd-run", "--on-active=1s", "--timer-property=AccuracySec=100ms", "systemctl", "reboot");
+    await expect.poll(() => hypervisor.isRunning(vm.id), { timeout: 120_000 }).toBe(false);
+    await hypervisor.boot(vm);
+  });
+
   it("forgets a machine that is removed", async () => {
     await hypervisor.powerOff(container.id);
     await hypervisor.remove(container.id);
