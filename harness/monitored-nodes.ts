@@ -19,6 +19,8 @@ export interface WatchedNodes {
   readonly dead: Set<string>;
   /** Names of nodes that never get as far as an answer. */
   readonly slow: Set<string>;
+  /** Milliseconds that busy nodes need for a query, by name. One with an earlier deadline fails. */
+  readonly needsMs: Map<string, number>;
   /** What the provider says of machines that do not run: `offline`, by name. */
   readonly machines: Map<string, string>;
   /** From now on a node tells this of a fact. */
@@ -41,6 +43,7 @@ export interface WatchedNodes {
 export function watchedNodes(cluster: Cluster): WatchedNodes {
   const states = new Map(cluster.nodes.map((node) => [node.name, stateOf(cluster, node.name)]));
   const [dead, slow] = [new Set<string>(), new Set<string>()];
+  const needsMs = new Map<string, number>();
   const machines = new Map<string, string>();
   const changes = new Map<string, (observed: Observed<unknown>) => Observed<unknown>>();
   const added = new Map<string, string>();
@@ -75,6 +78,8 @@ export function watchedNodes(cluster: Cluster): WatchedNodes {
       async read(facts, options) {
         trips.set(name, (trips.get(name) ?? 0) + 1);
         reached();
+        if ((needsMs.get(name) ?? 0) > (options.deadlineMs ?? Infinity))
+          throw new OpsError({ code: "timeout", node: name, message: "The deadline passed." });
         if (slow.has(name)) await once(options?.signal ?? new EventTarget(), "abort");
         if (facts[0]?.name === "item states") return [answer(facts[0])] as never;
         const [observed] = (await target.read(facts, options)) as unknown as [readonly Observed<unknown>[]];
@@ -103,14 +108,14 @@ export function watchedNodes(cluster: Cluster): WatchedNodes {
   } as unknown as Cloud;
   const nodes: WatchedNodes = {
     reached: { connect, cloud },
-    ...{ dead, slow, machines, trips, now: () => Date.now() },
+    ...{ dead, slow, needsMs, machines, trips, now: () => Date.now() },
     tell: (node, fact, change) =>
       void changes.set(`${node} ${fact}`, (observed) =>
         observed.known ? { known: true, value: change(observed.value as never) } : observed,
       ),
     hide: (node, fact) => void changes.set(`${node} ${fact}`, () => ({ known: false, why: "it cannot be read" })),
     append: (node, path, line) => void added.set(`${node} ${path}`, line),
-    heal: () => [dead, slow, machines, changes, added].forEach((each) => each.clear()),
+    heal: () => [dead, slow, needsMs, machines, changes, added].forEach((each) => each.clear()),
   };
   return nodes;
 }

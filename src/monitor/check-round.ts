@@ -25,12 +25,12 @@ import {
 } from "../cluster/checks/alerts/alert-state.ts";
 import { checkRoleMoves, type PlannedMove } from "../cluster/checks/alerts/role-locations.ts";
 import { metricSamples, sampleMonitoringBreak, stateSamples } from "../cluster/checks/alerts/metrics.ts";
-import { isConfirmedDown } from "../cluster/checks/alerts/unreachable.ts";
 import { checkConsistency } from "../cluster/checks/alerts/consistency.ts";
 import { queryNodes, queryOtherSources, type NodeAnswer } from "./query-nodes.ts";
 import type { CheckStates } from "../cluster/checks/periodic-check.ts";
 import { markAllDue, evaluateChecks, nextDueCheck } from "./evaluate-checks.ts";
-import { nodesToSkip, backOff } from "./node-timeouts.ts";
+import { nodesToSkip } from "./node-timeouts.ts";
+import { checkFailedReadings } from "./failed-readings.ts";
 import type { MonitorState, CheckRoundContext, ResponseTimes } from "./monitor-state.ts";
 import { summarizeFeatures } from "./monitored-feature.ts";
 import { alertResolution, moveNotice, alertNotice } from "./alert-notices.ts";
@@ -49,15 +49,18 @@ async function observe(context: CheckRoundContext, cluster: Cluster, before: Mon
   const suspected = [...new Set([...before.silent, ...context.stopped])];
   const wasUnsure = before.isUnsure || suspected.length > before.silent.length;
   const skipped = nodesToSkip(cluster, { ...before, silent: suspected, isUnsure: wasUnsure }, began);
-  // Periodic checks query all nodes, or none.
-  const asked = skipped.size === 0 ? nextDueCheck(context.schedules, last, began) : undefined;
+  // A periodic check queries all of its nodes or none, and does not delay the confirmation of a failure.
+  const resting = cluster.nodes.filter(({ name }) => skipped.has(name));
+  const possible = context.schedules.filter(({ facts, loadFacts }) =>
+    resting.every((node) => !wasUnsure && loadFacts === undefined && facts(cluster, node, began).length === 0),
+  );
+  const due = nextDueCheck(possible, last, began);
   const [earlyReply, external, replies] = await Promise.all([
     provider.ask(cluster, signal, suspected.length > 0),
-    queryOtherSources(context, cluster, asked),
-    queryNodes(context, cluster, { resting: skipped, suspected, due: asked, before }),
+    queryOtherSources(context, cluster, due),
+    queryNodes(context, cluster, { resting: skipped, suspected, due, before }),
   ]);
   const isComplete = replies.every(({ tookMs }) => tookMs !== null);
-  const due = isComplete ? asked : undefined;
   const observations = replies.map(({ observation }) => observation);
   const silent = observations.flatMap(({ node, failure }) => (failure === null ? [] : [node.name]));
   const isNew = silent.some((name) => !before.silent.includes(name));
@@ -90,8 +93,12 @@ export async function runCheckRound(
   const now = services.clock.now();
   const moves = checkRoleMoves(observation, before.homes, { now, changes });
   const unreachable = [...silent, ...before.silent];
-  const periodic = evaluateChecks(context.schedules, due, replies, { cluster, now, last, external, unreachable });
-  const found = mergeResults(checkConsistency(observation), moves.result, periodic.result);
+  const { name } = cluster.blueprint;
+  const status = checkConsistency(observation);
+  const isExplained = explainedBy !== null || status.alerts.some(({ key }) => before.alerts[key]?.open === true);
+  const input = { cluster, now, last, external, unreachable, isExplained };
+  const periodic = evaluateChecks(context.schedules, due, replies, input);
+  const found = mergeResults(status, moves.result, periodic.result, checkFailedReadings(name, periodic.schedules));
   const times = roundTripTimes(replies);
   const circumstances = await alertContext(context, now, explainedBy);
   const { result, ...lost } = await weighRound(context, found, {
@@ -103,13 +110,12 @@ export async function runCheckRound(
   });
   const { memory: updated, transitions } = updateAlerts(before.alerts, result, circumstances);
   const { memory, outdated } = findOutdated(updated, now);
-  const { name } = cluster.blueprint;
   const snapshot = isComplete ? createSnapshot(observation, now) : before.snapshot;
   const isUnsure = isNew || isUncertain(memory, silent);
   const state: MonitorState = {
     ...{ alerts: memory, homes: moves.homes, schedules: periodic.schedules, silent, isUnsure, snapshot, ...lost },
     explained: explainedBy !== null,
-    pace: updateResponseTimes(observation, replies, before),
+    pace: updateResponseTimes(replies, before),
     asked: { ...before.asked, ...Object.fromEntries(replies.map((one) => [one.observation.node.name, one.askedAt])) },
   };
   const kept: CheckRoundRecord = {
@@ -171,18 +177,12 @@ function toNotices(
 const roundTripTimes = (replies: readonly NodeAnswer[]): ReadonlyMap<string, number> =>
   new Map(replies.flatMap(({ observation, tookMs }) => (tookMs === null ? [] : [[observation.node.name, tookMs]])));
 
-const updateResponseTimes = (
-  observation: ClusterObservation,
-  replies: readonly NodeAnswer[],
-  { pace }: MonitorState,
-): ResponseTimes =>
+const updateResponseTimes = (replies: readonly NodeAnswer[], { pace }: MonitorState): ResponseTimes =>
   Object.fromEntries(
-    replies.map(({ observation: one, tookMs }) => {
-      const { name } = one.node;
-      if (tookMs === null) return [name, pace[name] ?? 0];
-      if (one.failure === null) return [name, tookMs];
-      return [name, isConfirmedDown(observation, one) ? (pace[name] ?? 0) : backOff(pace[name])];
-    }),
+    replies.map(({ observation: { node, failure }, tookMs }) => [
+      node.name,
+      tookMs === null || failure !== null ? (pace[node.name] ?? 0) : tookMs,
+    ]),
   );
 
 function toActiveAlerts(memory: AlertStates): ActiveAlert[] {

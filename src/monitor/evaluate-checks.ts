@@ -3,6 +3,7 @@ import type { Observed } from "../core/cluster/fact.ts";
 import type { MetricSample } from "../core/monitoring/metric-history.ts";
 import { matchesKeyPrefix } from "../core/monitoring/monitoring.ts";
 import { mergeResults, type CheckResult } from "../cluster/checks/alerts/alert.ts";
+import { countFailedReadings } from "./failed-readings.ts";
 import type { NodeAnswer } from "./query-nodes.ts";
 import type { PeriodicCheck, CheckStates } from "../cluster/checks/periodic-check.ts";
 
@@ -14,6 +15,8 @@ interface CheckRoundInput {
   readonly external: Observed<unknown>;
   /** Nodes that do not answer now, or did not in the last round. */
   readonly unreachable: readonly string[];
+  /** Whether a run changes the cluster, or an alert about its status is open. */
+  readonly isExplained: boolean;
 }
 
 /** Evaluates the check that is due, if any. The results of other checks, and of unreachable nodes, are unknown. */
@@ -21,7 +24,7 @@ export function evaluateChecks(
   all: readonly PeriodicCheck[],
   due: PeriodicCheck | undefined,
   replies: readonly NodeAnswer[],
-  { cluster, now, last, external, unreachable }: CheckRoundInput,
+  { cluster, now, last, external, unreachable, isExplained }: CheckRoundInput,
 ): { readonly result: CheckResult; readonly samples: readonly MetricSample[]; readonly schedules: CheckStates } {
   const notDue = all.flatMap((check) => (check === due ? [] : check.keyPrefixes));
   const schedules = Object.fromEntries(Object.entries(last).filter(([key]) => all.some(({ name }) => name === key)));
@@ -33,12 +36,17 @@ export function evaluateChecks(
   const hidden = unreachable.flatMap((node) => due.keyPrefixes.map((prefix) => `${prefix} ${node}`));
   const alerts = found.alerts.filter(({ key }) => !hidden.some((prefix) => matchesKeyPrefix(prefix, key)));
   const unknown = [...notDue, ...found.unknown, ...hidden];
-  return { result: { alerts, unknown }, samples, schedules: { ...schedules, [due.name]: { at: now, keep } } };
+  const failed = countFailedReadings(readings, last[due.name]?.failed ?? [], unreachable, isExplained);
+  const state = { at: now, keep, ...(failed.length > 0 && { failed }) };
+  return { result: { alerts, unknown }, samples, schedules: { ...schedules, [due.name]: state } };
 }
 
 /** Makes all checks due, and keeps what they stored. */
 export const markAllDue = (checks: CheckStates): CheckStates =>
-  Object.fromEntries(Object.entries(checks).map(([name, { keep }]) => [name, { at: 0, keep }]));
+  Object.fromEntries(Object.entries(checks).map(([name, state]) => [name, { ...state, at: 0 }]));
+
+/** Milliseconds after which a check that failed on a node is due again, at the latest. */
+const retryMs = 5 * 60_000;
 
 /**
  * The periodic check to add to this round: one that cannot wait, or the most overdue one. Several at once would load a small machine,
@@ -50,7 +58,8 @@ export function nextDueCheck(
   now: number,
 ): PeriodicCheck | undefined {
   const ageOf = ({ name }: PeriodicCheck) => now - (last[name]?.at ?? 0);
-  const overdue = (check: PeriodicCheck) => ageOf(check) / check.everyMs;
+  const overdue = (check: PeriodicCheck) =>
+    ageOf(check) / Math.min(check.everyMs, last[check.name]?.failed === undefined ? Infinity : retryMs);
   const isUrgent = (check: PeriodicCheck) => {
     const [age, { longestGapMs = 0 }] = [ageOf(check), check];
     // Never twice in a row: with long intervals, no other would get a turn.

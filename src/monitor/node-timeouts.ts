@@ -3,24 +3,17 @@ import { unresponsiveMs } from "../core/cluster/target.ts";
 import type { QueryTimeouts } from "../cluster/checks/collect/query-node.ts";
 import type { MonitorState } from "./monitor-state.ts";
 
-/** Minimum timeout in milliseconds. */
-const minMs = 3500;
-/** Maximum timeout of a slow node, and extra time for periodic checks. */
-const maxMs = 10_000;
-const heavyMs = 2500;
-/** Timeout as a multiple of the last response time. */
-const timeoutFactor = 3;
-
 /**
- * Timeouts for a round trip to a node: longer for slow nodes, which would otherwise look dead, and the maximum for new ones.
- * `isHeavy`: the query includes periodic checks.
+ * Timeouts for a round trip to a node. A dead node misses the ping that goes with each query, so the deadlines can be long enough for a
+ * busy one, which also needs seconds to start the script and to send its output.
  */
-export function timeoutsFor(pace: number | undefined, isHeavy: boolean): QueryTimeouts {
-  const expectedMs = Math.min(maxMs, (pace ?? maxMs) * timeoutFactor);
-  const deadlineMs = Math.max(minMs, expectedMs) + (isHeavy ? heavyMs : 0);
-  // The rest is for the network.
-  return { factSeconds: Math.floor((deadlineMs - 500) / 1000), deadlineMs, silenceMs: unresponsiveMs };
-}
+export const roundTimeouts = {
+  status: { factSeconds: 9, deadlineMs: 18_000, silenceMs: unresponsiveMs },
+  /** With a periodic check. */
+  periodic: { factSeconds: 20, deadlineMs: 28_000, silenceMs: unresponsiveMs },
+  /** For a node that did not answer last time. If it hangs, every round waits this long. */
+  suspected: { factSeconds: 5, deadlineMs: 10_000, silenceMs: unresponsiveMs },
+} as const satisfies Record<string, QueryTimeouts>;
 
 /**
  * Maximum share of time that checks may use on a slow node. A healthy node answers in half a second and is checked every ten;
@@ -42,15 +35,17 @@ export function nodesToSkip(
   { pace, asked, silent, isUnsure }: Pick<MonitorState, "pace" | "asked" | "silent" | "isUnsure">,
   now: number,
 ): ReadonlySet<string> {
-  const skipped = nodes.filter(({ name }) => {
-    const tookMs = pace[name] ?? 0;
-    const restMs = tookMs <= quickMs ? 0 : Math.min(longestMs, tookMs / maxShare);
-    return !silent.includes(name) && (isUnsure || now - (asked[name] ?? 0) < restMs);
-  });
-  const roles = new Set(skipped.map(({ role }) => role));
-  const hasUnreachable = (role: string) => nodes.some((node) => node.role === role && silent.includes(node.name));
-  return new Set(nodes.flatMap(({ name, role }) => (roles.has(role) && !hasUnreachable(role) ? [name] : [])));
+  const troubled = nodes.filter(({ name }) => silent.includes(name)).map(({ role }) => role);
+  const candidates = nodes
+    .filter(({ role }) => !troubled.includes(role))
+    .map(({ name, role }) => {
+      const tookMs = pace[name] ?? 0;
+      const restMs = tookMs <= quickMs ? 0 : Math.min(longestMs, tookMs / maxShare);
+      return { name, role, restMs, restedMs: now - (asked[name] ?? 0) };
+    });
+  // Most periodic checks need all nodes in one round, which would never come if two slow roles took turns.
+  const longestRestMs = Math.max(...candidates.map(({ restMs }) => restMs));
+  const areAllDue = candidates.some(({ restedMs }) => restedMs >= longestRestMs);
+  const resting = candidates.filter(({ restMs, restedMs }) => isUnsure || (!areAllDue && restedMs < restMs));
+  return new Set(candidates.filter(({ role }) => resting.some((one) => one.role === role)).map(({ name }) => name));
 }
-
-/** More time for a node that did not answer, but is not confirmed down: it may be slow. */
-export const backOff = (pace: number | undefined): number => Math.min(maxMs, (pace ?? maxMs) * 1.5);

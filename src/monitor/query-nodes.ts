@@ -7,7 +7,7 @@ import { reachableCorosyncPeers } from "../cluster/ops/facts/corosync-peers.ts";
 import type { NodeObservation } from "../cluster/checks/consistency/observation.ts";
 import type { CheckReading, PeriodicCheck } from "../cluster/checks/periodic-check.ts";
 import { observeWithin } from "./in-time.ts";
-import { timeoutsFor } from "./node-timeouts.ts";
+import { roundTimeouts } from "./node-timeouts.ts";
 import type { MonitorState, CheckRoundContext } from "./monitor-state.ts";
 
 export interface NodeAnswer {
@@ -65,7 +65,7 @@ async function queryOne(
   { services, features, slots, signal }: CheckRoundContext,
   cluster: Cluster,
   node: Node,
-  { due, suspected, before, withCorosyncPeers }: QueryPlan & { readonly withCorosyncPeers: boolean },
+  { due, suspected, withCorosyncPeers }: QueryPlan & { readonly withCorosyncPeers: boolean },
 ): Promise<NodeAnswer> {
   const mayBeDown = suspected.includes(node.name);
   const release = await slots[mayBeDown ? "silent" : "sound"].take(signal);
@@ -78,7 +78,7 @@ async function queryOne(
     const heartbeats = features.flatMap((feature) => feature.listHeartbeats?.(cluster, node) ?? []);
     const facts = [...status, ...additional, ...heartbeats];
     const asked = services.clock.now();
-    const timeouts = timeoutsFor(before.pace[node.name], additional.length > 0);
+    const timeouts = roundTimeouts[mayBeDown ? "suspected" : additional.length > 0 ? "periodic" : "status"];
     const { failure, observed } = await queryNode({ services, signal }, cluster, node, facts, timeouts);
     const answered = services.clock.now();
     const own = observed.slice(status.length, status.length + additional.length);

@@ -32,8 +32,17 @@ interface PeriodicCheckResult {
   readonly keep?: unknown;
 }
 
-/** By name of the check: when it ran last (milliseconds since 1970), and what it stored. */
-export type CheckStates = Readonly<Record<string, { readonly at: number; readonly keep: unknown }>>;
+/** A node on which a check could not read everything, so many `times` in a row. */
+export interface FailedReading {
+  readonly node: string;
+  readonly why: string;
+  readonly times: number;
+}
+
+/** By name of the check: when it ran last (milliseconds since 1970), what it stored, and where it failed. */
+export type CheckStates = Readonly<
+  Record<string, { readonly at: number; readonly keep: unknown; readonly failed?: readonly FailedReading[] }>
+>;
 
 /** A check that runs at an interval of its own, in the same round trip as the status facts. */
 export interface PeriodicCheck {

@@ -26,7 +26,12 @@ async function watch() {
     return find();
   }
   const listOpen = () => watched.rounds.at(-1)?.open.map(({ key }) => key);
-  return { ...watched, findCard, listOpen };
+  /** Five minutes later, each check that is due has its turn. */
+  async function lookAgain() {
+    watched.clock.pass(5 * 60_000);
+    await watched.look(rounds);
+  }
+  return { ...watched, findCard, listOpen, lookAgain };
 }
 
 const withVariable = (name: string, value: string, origin: string) => (all: DatabaseVariables) => ({
@@ -192,4 +197,39 @@ test("monitoring goes on while nonet.yaml asks for a web server that is not buil
   nodes.dead.add("web1");
   await look(2);
   expect(listOpen()).toEqual(["node web1 gone"]);
+});
+
+test("checks that keep failing on a node make one alert, and status is not healthy until they pass", async () => {
+  const { nodes, look, lookAgain, findCard, listOpen, result } = await watch();
+  for (const fact of ["item states", "packet filter"]) nodes.hide("nfs1", fact);
+  await look(rounds);
+  await lookAgain();
+  expect(listOpen()).toEqual([]);
+  await lookAgain();
+  expect(listOpen()).toEqual(["unchecked"]);
+  const card = await findCard("Nonet cannot check firewall and drift on nfs1");
+  expect(card?.facts).toContainEqual(["drift on nfs1", "it cannot be read"]);
+  expect((await result("/cluster status demo"))?.brief?.verdict).toContain("but an alert is open: Nonet cannot check");
+  nodes.dead.add("nfs1");
+  await lookAgain();
+  expect(listOpen()).toContain("unchecked");
+  nodes.heal();
+  await look();
+  await lookAgain();
+  expect(listOpen()).toEqual([]);
+});
+
+test("a rare check that failed is repeated after minutes", async () => {
+  const { nodes, lookAgain, listOpen } = await watch();
+  nodes.hide("lb1", "certificates");
+  for (let time = 0; time < 3; time += 1) await lookAgain();
+  expect(listOpen()).toEqual(["unchecked"]);
+});
+
+test("a check that fails beside a known fault makes no second alert", async () => {
+  const { nodes, lookAgain, listOpen } = await watch();
+  nodes.tell<DatabaseState>("db2", "database state", (state) => ({ ...state, wasFiltered: true }));
+  nodes.hide("db2", "database variables");
+  for (let time = 0; time < 4; time += 1) await lookAgain();
+  expect(listOpen()).toEqual(["database filtered db2"]);
 });

@@ -15,15 +15,16 @@ const periodicChecks = listPeriodicChecks(features);
 
 const cluster = aCluster();
 const minute = 60_000;
+const start = Date.parse("2026-01-01T00:00:00Z");
 
 /** Looks one after the other, `seconds` apart. */
-function looking() {
+function looking(stored: Partial<MonitorState> = {}) {
   const nodes = watchedNodes(cluster);
-  let time = Date.parse("2026-01-01T00:00:00Z");
+  let time = start;
   nodes.now = () => time;
   const clock = { now: () => time, sleep: () => setTimeout(100) };
   const services = { ...nodes.reached, clock } as unknown as Services;
-  let memory: MonitorState = initialMonitorState;
+  let memory: MonitorState = { ...initialMonitorState, ...stored };
   const parts = {
     ...{
       services,
@@ -113,4 +114,31 @@ it("asks only those who can tell when a node has stopped answering since the las
   expect(raised).toEqual(["watch:demo node lb1 gone"]);
   expect(round.silent).toEqual(["lb1"]);
   expect(Object.fromEntries(nodes.trips)).toMatchObject({ lb1: 2, lb2: 2, web1: 1, db2: 1, admin1: 1 });
+});
+
+it("waits for a node that has suddenly become busy", async () => {
+  const { nodes, look, lookAtAll } = looking();
+  await lookAtAll();
+  nodes.needsMs.set("web1", 12_000);
+  for (let round = 0; round < 4; round += 1) expect((await look()).round.silent).toEqual([]);
+});
+
+it("reports a node that answers pings and runs nothing", async () => {
+  const { nodes, look } = looking();
+  nodes.needsMs.set("web1", Infinity);
+  await look();
+  expect((await look()).raised).toEqual(["watch:demo node web1 gone"]);
+});
+
+it("goes on with the checks that need no resting node", async () => {
+  const { nodes, look } = looking({
+    pace: { nfs1: 9000 },
+    asked: Object.fromEntries(cluster.nodes.map(({ name }) => [name, start])),
+  });
+  await look();
+  await look();
+  const { round } = await look();
+  expect(nodes.trips.has("nfs1")).toBe(false);
+  const done = round.schedules.filter(({ at }) => at > 0).map(({ name }) => name);
+  expect(done).toEqual(["site certificate", "nagios", "sites"]);
 });

@@ -1,23 +1,6 @@
 import { expect, it } from "vitest";
-import { nodesToSkip, backOff, timeoutsFor } from "../../../src/monitor/node-timeouts.ts";
+import { nodesToSkip } from "../../../src/monitor/node-timeouts.ts";
 import { aCluster } from "../../../harness/fixtures/cluster.ts";
-
-it("a slow node is given the time it takes, and one that became slow is given more and more", () => {
-  expect(timeoutsFor(2500, false).deadlineMs).toBe(7500);
-  let pace = 800;
-  for (let looks = 0; looks < 5; looks += 1) pace = backOff(pace);
-  expect(timeoutsFor(pace, false).deadlineMs).toBe(10_000);
-  expect(timeoutsFor(undefined, false).deadlineMs).toBe(10_000);
-});
-
-it("facts end before the round trip does", () => {
-  for (const pace of [0, 1000, 2500, 9000]) {
-    for (const isHeavy of [false, true]) {
-      const { factSeconds, deadlineMs } = timeoutsFor(pace, isHeavy);
-      expect(factSeconds * 1000).toBeLessThan(deadlineMs);
-    }
-  }
-});
 
 it("leaves a pair in peace whose looks take long, but never one of which a node is silent", () => {
   const cluster = aCluster();
@@ -34,4 +17,16 @@ it("leaves a pair in peace whose looks take long, but never one of which a node 
   expect([...nodesToSkip(cluster, slow, 31_000)]).toEqual([]);
   // Who is silent is not known to be gone yet: only its pair can tell.
   expect(at(60_000, ["lb1"], true)).toEqual(cluster.nodes.flatMap(({ name, role }) => (role === "lb" ? [] : [name])));
+});
+
+it("asks all nodes in one round every 30 s, although two slow roles began to rest at different times", () => {
+  const cluster = aCluster();
+  const asked = Object.fromEntries(cluster.nodes.map(({ name, role }) => [name, role === "nfs" ? 0 : 10_000]));
+  const complete: number[] = [];
+  for (let now = 20_000; now <= 90_000; now += 10_000) {
+    const skipped = nodesToSkip(cluster, { pace: { web1: 9000, nfs1: 9000 }, asked, silent: [], isUnsure: false }, now);
+    for (const { name } of cluster.nodes) if (!skipped.has(name)) asked[name] = now;
+    if (skipped.size === 0) complete.push(now);
+  }
+  expect(complete).toEqual([30_000, 60_000, 90_000]);
 });

@@ -5,7 +5,9 @@ import { followsFromLoss } from "./lost-nodes.ts";
 
 /** First words of the keys of alerts about nodes and pairs. Those about a site or a backup say by themselves what fails. */
 const clusterSubjects = new Set(
-  "node use pair moved address database variables storage sync fencing actions disk firewall drift settings".split(" "),
+  "node use pair moved address database variables storage sync fencing actions disk firewall drift settings unchecked".split(
+    " ",
+  ),
 );
 
 /** Puts what follows from a lost node under the alert about that node, and begins each alert with whether the site is up. */

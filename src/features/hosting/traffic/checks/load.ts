@@ -112,8 +112,8 @@ function isServedWell({ minutes }: Traffic): boolean {
   return errors * 20 <= requests && isFast;
 }
 
-/** Keys of alerts about what will be due some day, or has nothing to do with the health of nodes. */
-const unrelated = /^(?:updates|restart|backup|token|certificate|site-certificate|mail|share|moved|load)\b/;
+/** Keys of alerts about what will be due some day, or has nothing to do with the health of nodes, or comes with overload. */
+const unrelated = /^(?:updates|restart|backup|token|certificate|site-certificate|mail|share|moved|load|unchecked)\b/;
 
 /** The alerts that keep Nonet from acting unattended. */
 export function findConcerns<A extends Pick<Alert, "key" | "severity">>(alerts: readonly A[]): A[] {

@@ -1,0 +1,49 @@
+import type { Alert, CheckResult } from "../cluster/checks/alerts/alert.ts";
+import type { CheckReading, CheckStates, FailedReading } from "../cluster/checks/periodic-check.ts";
+import { isInService } from "../core/cluster/cluster.ts";
+import { nameSome } from "../core/util/format.ts";
+
+/** A busy node misses a check now and then. */
+const toleratedFailures = 2;
+
+/**
+ * The nodes on which a periodic check could not read everything, and how many times in a row.
+ * @param isExplained whether a run or a known fault may be the cause, so that this time does not count
+ */
+export function countFailedReadings(
+  readings: readonly CheckReading[],
+  before: readonly FailedReading[],
+  unreachable: readonly string[],
+  isExplained: boolean,
+): FailedReading[] {
+  const failed = readings.flatMap(({ node, observed }) => {
+    const unread = observed.find((one) => !one.known);
+    if (unread === undefined || !isInService(node)) return [];
+    const times = before.find((one) => one.node === node.name)?.times ?? 0;
+    return { node: node.name, why: unread.why, times: isExplained ? times : times + 1 };
+  });
+  // A node that is away was not asked, which does not show that it can be read again.
+  const unasked = before.filter(
+    (one) => unreachable.includes(one.node) && readings.every(({ node }) => node.name !== one.node),
+  );
+  return [...failed, ...unasked];
+}
+
+/** One alert for all checks that keep failing, whose silence would otherwise pass for health. Its key is `unchecked`. */
+export function checkFailedReadings(cluster: string, states: CheckStates): CheckResult {
+  const lasting = Object.entries(states).flatMap(([check, { failed = [] }]) =>
+    failed.filter(({ times }) => times > toleratedFailures).map(({ node, why }) => ({ check, node, why })),
+  );
+  const [first] = lasting;
+  if (first === undefined) return { alerts: [], unknown: [] };
+  const nameAll = (part: "check" | "node") => nameSome([...new Set(lasting.map((one) => one[part]))]);
+  const alert: Alert = {
+    key: "unchecked",
+    severity: "warning",
+    title: `Nonet cannot check ${nameAll("check")} on ${nameAll("node")}`,
+    text: "A fault there would go unnoticed. If the check timed out, look for an overloaded node or a program that hangs.",
+    facts: lasting.map(({ check, node, why }) => [`${check} on ${node}`, why]),
+    next: { command: `/inspect node ${cluster} ${first.node}`, label: `Inspect ${first.node}` },
+  };
+  return { alerts: [alert], unknown: [] };
+}
