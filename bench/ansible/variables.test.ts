@@ -42,7 +42,7 @@ test("everything that nodes are asked for reaches Ansible, but for what containe
     expect(services).toHaveLength(asked.filter(({ operation }) => operation.name === "systemd unit").length);
   }
   expect([...left].toSorted()).toEqual([
-    "nfs: disk ping r0",
+    "nfs: DRBD options r0",
     "nfs: disk secret r0",
     "nfs: file system /dev/drbd0",
     "nfs: pacemaker configuration configuration",

@@ -20,7 +20,7 @@ import { downtime } from "../../src/cluster/ops/downtime.ts";
 import { fencedPeer } from "../../src/cluster/ops/fenced-peer.ts";
 import { drbdLink, fenceConstraint } from "../../src/cluster/ops/drbd-link.ts";
 import { acceptedLoss } from "../../src/cluster/ops/accepted-loss.ts";
-import { drbdPing } from "../../src/cluster/ops/drbd-ping.ts";
+import { drbdOptions } from "../../src/cluster/ops/drbd-options.ts";
 import { drbdSecret } from "../../src/cluster/ops/drbd-secret.ts";
 import { drbdResource, filesystem, storageSize } from "../../src/cluster/ops/drbd.ts";
 import { file } from "../../src/cluster/ops/file.ts";
@@ -206,7 +206,7 @@ export const kinds: ReadonlyMap<Operation<object>, Kind> = new Map<Operation<obj
   // systemd reloads the unit files.
   covers(unitFiles, () => undefined),
   ...leaves("containers have no modules of a kernel of their own", drbdResource, filesystem, storageSize, statusRow),
-  ...leaves("containers have no DRBD", drbdPing, drbdSecret),
+  ...leaves("containers have no DRBD", drbdOptions, drbdSecret),
   ...leaves("belongs to upgrades", aptUpgrade, packageLists, restart, reboot, standby, downtime),
   ...leaves("moves or measures a cluster that is built", placement, outageProbe, fencedPeer),
   ...leaves("brings a node back that was off", acceptedLoss, ban, confirmedDead, drbdLink, fenceConstraint),

@@ -1,6 +1,6 @@
 import type { DesiredItem } from "../../src/core/cluster/operation.ts";
 import type { Services } from "../../src/core/run/services.ts";
-import { drbdPing } from "../../src/cluster/ops/drbd-ping.ts";
+import { drbdOptions } from "../../src/cluster/ops/drbd-options.ts";
 import { drbdSecret } from "../../src/cluster/ops/drbd-secret.ts";
 import { drbdResource, filesystem } from "../../src/cluster/ops/drbd.ts";
 import { folderInView } from "../../src/features/hosting/sites/ops/folder-in-view.ts";
@@ -16,7 +16,7 @@ import { contentPath } from "../../src/cluster/desired/content.ts";
 export function isLeftOut(node: string, { operation, key }: DesiredItem): boolean {
   if (
     (
-      [drbdResource, drbdPing, drbdSecret, filesystem, statusRow, ownedLinks, folderInView] as readonly unknown[]
+      [drbdResource, drbdOptions, drbdSecret, filesystem, statusRow, ownedLinks, folderInView] as readonly unknown[]
     ).includes(operation)
   )
     return true;

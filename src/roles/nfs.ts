@@ -16,6 +16,7 @@ import { floatingAddress } from "../cluster/desired/floating.ts";
 import { siteQuotaStages } from "../features/hosting/sites/desired/site-quotas.ts";
 import {
   fencePeer,
+  optionsStage,
   replicationStages,
   storage,
   diskVerificationStages,
@@ -124,6 +125,7 @@ export function nfsStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
       validate: [["nfsconf", "--isset", "nfsd", "grace-time"]],
     },
     ...replicationStages(cluster, secrets),
+    optionsStage,
     {
       name: "storage units",
       items: [

@@ -4,7 +4,7 @@ import { desiredItem } from "../../core/cluster/operation.ts";
 import { Secret } from "../../core/util/secret.ts";
 import type { ClusterSecrets } from "../../core/cluster/secrets.ts";
 import { drbdLink } from "../ops/drbd-link.ts";
-import { drbdPing } from "../ops/drbd-ping.ts";
+import { drbdOptions } from "../ops/drbd-options.ts";
 import { drbdSecret } from "../ops/drbd-secret.ts";
 import { fileItem } from "../ops/file.ts";
 import { toolsFolder } from "./corosync.ts";
@@ -19,8 +19,23 @@ export const storage = { resource, device, disk };
 /** DRBD's handler for a lost peer. */
 export const fencePeer = `${toolsFolder}/fence_peer`;
 
-/** A silent peer is given up after 6 s, just before Corosync does. */
-const ping = { intervalSeconds: 3, timeoutTenths: 30 };
+const options = {
+  protocol: "C",
+  "cram-hmac-alg": "sha256",
+  "verify-alg": "sha256",
+  // A silent peer is given up after 3 s and 30 tenths, just before Corosync does.
+  "ping-int": "3",
+  "ping-timeout": "30",
+  "after-sb-0pri": "discard-zero-changes",
+  "after-sb-1pri": "disconnect",
+  "after-sb-2pri": "disconnect",
+  "on-io-error": "detach",
+  fencing: "resource-and-stonith",
+  "c-plan-ahead": "0",
+  "resync-rate": "50M",
+};
+
+const formatOption = (name: keyof typeof options): string => `${name} ${options[name]};`;
 
 function drbdConf(cluster: Cluster, secrets: ClusterSecrets): Secret<string> {
   const hosts = nodesWith(cluster, "nfs").map(
@@ -34,25 +49,25 @@ function drbdConf(cluster: Cluster, secrets: ClusterSecrets): Secret<string> {
   disk ${disk};
   meta-disk internal;
   net {
-    protocol C;
-    cram-hmac-alg sha256;
+    ${formatOption("protocol")}
+    ${formatOption("cram-hmac-alg")}
     shared-secret "${secrets.drbdSecret.reveal()}";
-    verify-alg sha256;
-    ping-int ${ping.intervalSeconds};
-    ping-timeout ${ping.timeoutTenths};
+    ${formatOption("verify-alg")}
+    ${formatOption("ping-int")}
+    ${formatOption("ping-timeout")}
     # Data are never thrown away without a person, unless a side wrote nothing at all.
-    after-sb-0pri discard-zero-changes;
-    after-sb-1pri disconnect;
-    after-sb-2pri disconnect;
+    ${formatOption("after-sb-0pri")}
+    ${formatOption("after-sb-1pri")}
+    ${formatOption("after-sb-2pri")}
   }
   disk {
-    on-io-error detach;
+    ${formatOption("on-io-error")}
     # Writes stop when the other side is gone, until the sync record on admin1 names this one.
-    fencing resource-and-stonith;
+    ${formatOption("fencing")}
     # The dynamic default starts at a few hundred KB/s.
-    c-plan-ahead 0;
+    ${formatOption("c-plan-ahead")}
     # Less than half of the smallest plan's network, which Corosync shares: a node that it misses is fenced.
-    resync-rate 50M;
+    ${formatOption("resync-rate")}
   }
   handlers {
     # fence_peer asks the sync guard. Its arguments and the second handler serve the fence_peer of earlier versions, which a
@@ -75,8 +90,13 @@ export const replicationStages = (cluster: Cluster, secrets: ClusterSecrets): St
     validate: [["drbdadm", "sh-nop"]],
   },
   { name: "replicated disk secret", items: [desiredItem(drbdSecret, { resource, secret: secrets.drbdSecret })] },
-  { name: "replicated disk ping", items: [desiredItem(drbdPing, { resource, ...ping })] },
 ];
+
+/** Has a running DRBD use the options of its configuration. */
+export const optionsStage: Stage = {
+  name: "replicated disk options",
+  items: [desiredItem(drbdOptions, { resource, options })],
+};
 
 /** A side that gave up its connection, because the other one had another secret, makes it again. */
 export const connectionStage: Stage = {

@@ -6,6 +6,7 @@ import type { Cluster, Node } from "../../../core/cluster/cluster.ts";
 import type { PlannedChange } from "../../../core/run/plan.ts";
 import { nameSome, pluralize } from "../../../core/util/format.ts";
 import { requiredUnits } from "../../desired/debian.ts";
+import { drbdOptions } from "../../ops/drbd-options.ts";
 import { pacemaker } from "../../ops/pacemaker.ts";
 import { unit } from "../../ops/systemd.ts";
 import { findWayOut } from "../ways-out.ts";
@@ -29,6 +30,7 @@ export function listDrift({ node, facts: [{ query: items }], observed: [states] 
 export function nameDrift(found: readonly PlannedChange[]): string {
   const names = found.flatMap(({ operation, key, changes }) => {
     if (operation === "apt packages") return changes.map(({ field }) => field);
+    if (operation === drbdOptions.name) return changes.map(({ field }) => `DRBD's ${field}`);
     return operation === pacemaker.name ? "the configuration of Pacemaker" : key;
   });
   return nameSome([...new Set(names)]);

@@ -18,7 +18,6 @@ const mayDiffer: Readonly<Record<Compared, RegExp | null>> = {
   file: /nonet|^\/etc\/(ssh\/ssh_host_|corosync\/(qdevice|qnetd)\/|systemd\/network\/|default\/grub)|(~|\.(swp|sav|dpkg-\w+|ucf-\w+))$/,
   hold: null,
   corosync: /bindnetaddr$|exec_vlan$/,
-  drbd: /^(address|shared-secret)$/,
   // Its source, position and state; filters have an alert of their own.
   replica:
     /Log_(File|Pos|Space)$|State$|Running$|Err|^Master_(Host|Server_Id)$|^Seconds_|^Gtid_|_Groups$|Remaining|^Replicate_.*(DB|Table)$/,
@@ -33,7 +32,7 @@ const groups: readonly { name: string; sources: readonly Compared[]; trouble: Tr
     text: "Somebody changed that on one node only. Make it the same on all, or rebuild the node that is wrong, which loses its own files.",
   },
   {
-    ...{ name: "running", sources: ["corosync", "drbd"], trouble: "stray" },
+    ...{ name: "running", sources: ["corosync"], trouble: "stray" },
     text: "Somebody changed that while it ran. Set it back, or restart the node that is wrong.",
   },
   {

@@ -6,10 +6,10 @@ import { toSingleLine } from "../../../core/util/format.ts";
 import { completeLines } from "./unreadable-fact.ts";
 
 /**
- * Where a setting is from: a `file` or a `hold` on a package, the running `corosync`, `drbd` or `replica`, or the `database` with its
+ * Where a setting is from: a `file` or a `hold` on a package, the running `corosync` or `replica`, or the `database` with its
  * accounts and schema. `invalid` is a program that refuses its files.
  */
-const sources = ["file", "hold", "corosync", "drbd", "replica", "database", "invalid"] as const;
+const sources = ["file", "hold", "corosync", "replica", "database", "invalid"] as const;
 export type SettingSource = (typeof sources)[number];
 
 /** Values by name, for each source that could be read. No value is the content of a file, which may be secret. */
@@ -57,10 +57,7 @@ const running: Readonly<Partial<Record<Node["role"], readonly Script[]>>> = {
     sh`${includeScript(mariadb)} --vertical -e 'SHOW SLAVE STATUS' 2>/dev/null | sed -nE 's/^ *(\w+): ?/replica \1 = /p'`,
     sh`${includeScript(mariadb)} --batch --skip-column-names -e ${databaseQuestion} 2>/dev/null`,
   ],
-  nfs: [
-    corosync,
-    sh`grep -qs cs:Connected /proc/drbd && drbdsetup show all --show-defaults | sed -nE 's/^\s*([a-z-]+)\s+([^;{]*);.*/drbd \1 = \2/p'`,
-  ],
+  nfs: [corosync],
 };
 
 /**

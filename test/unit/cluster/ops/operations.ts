@@ -16,7 +16,7 @@ import { sshd } from "../../../../src/cluster/ops/sshd.ts";
 import { confirmedDead } from "../../../../src/cluster/ops/confirmed-dead.ts";
 import { fencedPeer } from "../../../../src/cluster/ops/fenced-peer.ts";
 import { databaseMemory, phpWorkers } from "../../../../src/cluster/ops/memory-settings.ts";
-import { drbdPing } from "../../../../src/cluster/ops/drbd-ping.ts";
+import { drbdOptions } from "../../../../src/cluster/ops/drbd-options.ts";
 import { drbdSecret } from "../../../../src/cluster/ops/drbd-secret.ts";
 import { drbdResource, filesystem, storageSize } from "../../../../src/cluster/ops/drbd.ts";
 import { keyFile } from "../../../../src/cluster/ops/key-file.ts";
@@ -69,7 +69,7 @@ export const operations: Readonly<Record<string, Operation<object>>> = {
   meter: outageProbe,
   filesystem,
   drbdResource,
-  drbdPing,
+  drbdOptions,
   drbdSecret,
   storageSize,
 };
