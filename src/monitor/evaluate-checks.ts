@@ -36,7 +36,7 @@ export function evaluateChecks(
   const hidden = unreachable.flatMap((node) => due.keyPrefixes.map((prefix) => `${prefix} ${node}`));
   const alerts = found.alerts.filter(({ key }) => !hidden.some((prefix) => matchesKeyPrefix(prefix, key)));
   const unknown = [...notDue, ...found.unknown, ...hidden];
-  const failed = countFailedReadings(readings, last[due.name]?.failed ?? [], unreachable, isExplained);
+  const failed = countFailedReadings(replies, last[due.name]?.failed ?? [], unreachable, isExplained);
   const state = { at: now, keep, ...(failed.length > 0 && { failed }) };
   return { result: { alerts, unknown }, samples, schedules: { ...schedules, [due.name]: state } };
 }

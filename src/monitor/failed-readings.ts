@@ -1,7 +1,8 @@
 import type { Alert, CheckResult } from "../cluster/checks/alerts/alert.ts";
-import type { CheckReading, CheckStates, FailedReading } from "../cluster/checks/periodic-check.ts";
+import type { CheckStates, FailedReading } from "../cluster/checks/periodic-check.ts";
 import { isInService } from "../core/cluster/cluster.ts";
 import { nameSome } from "../core/util/format.ts";
+import type { NodeAnswer } from "./query-nodes.ts";
 
 /** A busy node misses a check now and then. */
 const toleratedFailures = 2;
@@ -11,22 +12,19 @@ const toleratedFailures = 2;
  * @param isExplained whether a run or a known fault may be the cause, so that this time does not count
  */
 export function countFailedReadings(
-  readings: readonly CheckReading[],
+  replies: readonly NodeAnswer[],
   before: readonly FailedReading[],
   unreachable: readonly string[],
   isExplained: boolean,
 ): FailedReading[] {
-  const failed = readings.flatMap(({ node, observed }) => {
-    const unread = observed.find((one) => !one.known);
-    if (unread === undefined || !isInService(node)) return [];
-    const times = before.find((one) => one.node === node.name)?.times ?? 0;
-    return { node: node.name, why: unread.why, times: isExplained ? times : times + 1 };
+  return replies.flatMap(({ observation: { node }, reading, checkFailure: why }) => {
+    const earlier = before.filter((one) => one.node === node.name);
+    // A node that is away was not asked, which does not show that it can be read again.
+    if (reading === null && unreachable.includes(node.name)) return earlier;
+    if (why === null || !isInService(node)) return [];
+    const times = earlier[0]?.times ?? 0;
+    return { node: node.name, why, times: isExplained ? times : times + 1 };
   });
-  // A node that is away was not asked, which does not show that it can be read again.
-  const unasked = before.filter(
-    (one) => unreachable.includes(one.node) && readings.every(({ node }) => node.name !== one.node),
-  );
-  return [...failed, ...unasked];
 }
 
 /** One alert for all checks that keep failing, whose silence would otherwise pass for health. Its key is `unchecked`. */

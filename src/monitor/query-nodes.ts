@@ -14,6 +14,8 @@ export interface NodeAnswer {
   readonly observation: NodeObservation;
   /** For the periodic check that is due, if that applies to the node. */
   readonly reading: CheckReading | null;
+  /** Why that check could not be prepared, or could not read everything. */
+  readonly checkFailure: string | null;
   /** When it was last queried; milliseconds since 1970. */
   readonly askedAt: number;
   /** `null` for a node that was skipped. */
@@ -25,7 +27,7 @@ function skippedReply(cluster: Cluster, node: Node, { asked }: MonitorState): No
   const facts = statusFacts(cluster, node);
   const observed = Object.keys(facts).map(() => notObserved("not queried in this round"));
   const observation = toNodeObservation(node, facts, null, observed);
-  return { observation, reading: null, askedAt: asked[node.name] ?? 0, tookMs: null };
+  return { observation, reading: null, checkFailure: null, askedAt: asked[node.name] ?? 0, tookMs: null };
 }
 
 interface QueryPlan {
@@ -74,7 +76,8 @@ async function queryOne(
     const parts = { ...statusFacts(cluster, node), ...(withCorosyncPeers ? { heard: reachableCorosyncPeers } : {}) };
     const status: readonly Fact<unknown>[] = Object.values(parts);
     // A node that may be down is queried for its status only.
-    const additional = mayBeDown || due === undefined ? [] : await listFacts({ services, signal }, cluster, node, due);
+    const listed = await listFacts({ services, signal }, cluster, node, mayBeDown ? undefined : due);
+    const additional = valueIfKnown(listed) ?? [];
     const heartbeats = features.flatMap((feature) => feature.listHeartbeats?.(cluster, node) ?? []);
     const facts = [...status, ...additional, ...heartbeats];
     const asked = services.clock.now();
@@ -85,6 +88,7 @@ async function queryOne(
     return {
       observation: toNodeObservation(node, parts, failure, observed),
       reading: own.length === 0 ? null : { node, facts: additional, observed: own, asked, answered },
+      checkFailure: [listed, ...own].find((one) => !one.known)?.why ?? null,
       askedAt: asked,
       tookMs: answered - asked,
     };
@@ -94,10 +98,11 @@ async function queryOne(
 }
 
 /** Facts that cannot be loaded leave the check without a reading, and the rest of the round as it is. */
-async function listFacts({ services, signal }: NodeContext, cluster: Cluster, node: Node, check: PeriodicCheck) {
-  const { facts, loadFacts } = check;
-  if (loadFacts === undefined) return facts(cluster, node, services.clock.now());
-  return valueIfKnown(await observeValue({ signal }, () => loadFacts(services, cluster, node))) ?? [];
+function listFacts({ services, signal }: NodeContext, cluster: Cluster, node: Node, check: PeriodicCheck | undefined) {
+  return observeValue({ signal }, async () => {
+    if (check === undefined) return [];
+    return (await check.loadFacts?.(services, cluster, node)) ?? check.facts(cluster, node, services.clock.now());
+  });
 }
 
 /** Timeout in milliseconds for sources other than the nodes. */

@@ -1,7 +1,7 @@
 import { type DrbdState } from "../../../src/cluster/ops/facts/drbd.ts";
 import { arpReplies } from "../../../src/cluster/ops/facts/arp.ts";
 import { type Interfaces } from "../../../src/cluster/ops/facts/address.ts";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { freshDir } from "../../../harness/engine.ts";
 import { features } from "../../../src/bot/features.ts";
 import { durableSettings } from "../../../src/cluster/checks/alerts/database-variables.ts";
@@ -217,6 +217,14 @@ test("checks that keep failing on a node make one alert, and status is not healt
   await look();
   await lookAgain();
   expect(listOpen()).toEqual([]);
+});
+
+test("a check that the bot cannot prepare is reported too", async () => {
+  const { services, lookAgain, listOpen, findCard } = await watch();
+  vi.spyOn(services.vault, "secrets").mockRejectedValue(new Error("the secrets cannot be decrypted"));
+  for (let time = 0; time < 3; time += 1) await lookAgain();
+  expect(listOpen()).toEqual(["unchecked"]);
+  expect(JSON.stringify(await findCard("Nonet cannot check drift"))).toContain("the secrets cannot be decrypted");
 });
 
 test("a rare check that failed is repeated after minutes", async () => {

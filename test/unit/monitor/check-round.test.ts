@@ -23,7 +23,8 @@ function looking(stored: Partial<MonitorState> = {}) {
   let time = start;
   nodes.now = () => time;
   const clock = { now: () => time, sleep: () => setTimeout(100) };
-  const services = { ...nodes.reached, clock } as unknown as Services;
+  const clusters = { applied: async () => undefined, inventory: async () => undefined };
+  const services = { ...nodes.reached, clock, clusters } as unknown as Services;
   let memory: MonitorState = { ...initialMonitorState, ...stored };
   const parts = {
     ...{
