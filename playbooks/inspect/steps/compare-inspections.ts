@@ -74,8 +74,8 @@ export async function inspectAfter(
     const { snapshot, changes } = await takeSnapshot(context, cluster);
     const hunks = before === null ? [] : cluster.nodes.flatMap((node) => compareRules(cluster, node, before, snapshot));
     const lines = [
-      ...compareVerdicts("Firewall", before?.firewall ?? [], snapshot.firewall),
-      ...compareVerdicts("Replication", before?.replication ?? [], snapshot.replication),
+      ...compareVerdicts("Firewall", before?.firewall, snapshot.firewall),
+      ...compareVerdicts("Replication", before?.replication, snapshot.replication),
     ];
     const diff = [...formatHunks(hunks), ...(before === null ? [] : changes)];
     const subjects = { "the firewall": snapshot.firewall, replication: snapshot.replication };
@@ -105,7 +105,8 @@ const formatSnapshot = ({ firewall, replication }: InspectionSnapshot): string =
   `Firewall: ${summarizeFindings(firewall)}. Replication: ${summarizeFindings(replication)}.`;
 
 /** A line where there was or is a problem. That all is well stands in the verdict, and in the step. */
-function compareVerdicts(what: string, before: readonly Finding[], after: readonly Finding[]): string[] {
+function compareVerdicts(what: string, before: readonly Finding[] | undefined, after: readonly Finding[]): string[] {
+  if (before === undefined) return isFine(after) ? [] : [`${what}: ${summarizeFindings(after)}.`];
   if (isFine(before) && isFine(after)) return [];
   const [then, now] = [summarizeFindings(before), summarizeFindings(after)];
   return [then === now ? `${what}, as before: ${now}.` : `${what}: ${now} (before: ${then}).`];

@@ -60,3 +60,11 @@ test("a build whose last inspection does not pass says neither that all checks p
   expect(card.verdict).toContain("but its last inspection did not pass");
   expect(card.nextStep).toContain("check the firewall with /inspect all demo");
 });
+
+test("a first build does not say that the firewall was consistent before", async () => {
+  await tell("web1", firewallState({ v4: "", v6: "" }), { lacksLoader: true });
+  await harness.type("/cluster destroy demo");
+  const { result } = await harness.type("/cluster build demo");
+  expect(result.text).toContain("Firewall: degraded");
+  expect(result.text).not.toContain("before");
+});
