@@ -1,7 +1,7 @@
 import { activeRoleLabels } from "./movable-resources.ts";
 import { nodesWith, type Cluster, type Node, type PairRole } from "../../core/cluster/cluster.ts";
 import { notObserved, valueIfKnown, type Observed } from "../../core/cluster/fact.ts";
-import { joinWithAnd, formatDuration } from "../../core/util/format.ts";
+import { endSentence, joinWithAnd, formatDuration } from "../../core/util/format.ts";
 import type { ClockState } from "../ops/facts/clock.ts";
 import type { PairStatus } from "../ops/facts/pacemaker-status.ts";
 import type { QuorumState } from "../ops/facts/quorum.ts";
@@ -89,7 +89,7 @@ function refuseUnknown(move: Move, fact: "status" | "quorum" | "idle" | "sync"):
   for (const { node, [fact]: observed } of move.views) {
     if (observed === undefined || observed.known) continue;
     const hint = `A failover needs both nodes. To bring ${node.name} back, while its peer takes over: ${findWayBack(move, node.name)}.`;
-    return blockingFinding("not_known", `The state of ${node.name} is unknown: ${observed.why}`, hint);
+    return blockingFinding("not_known", `The state of ${node.name} is unknown: ${endSentence(observed.why)}`, hint);
   }
   return undefined;
 }
@@ -190,7 +190,7 @@ function checkProvider({ cluster: { blueprint }, role, views, machines }: Move):
   if (!machines.known) {
     return blockingFinding(
       "no_api",
-      `The Linode API does not answer, so no node can be fenced: ${machines.why}`,
+      `The Linode API does not answer, so no node can be fenced: ${endSentence(machines.why)}`,
       "Wait until it answers, then run the command again.",
     );
   }
@@ -206,7 +206,7 @@ function checkProvider({ cluster: { blueprint }, role, views, machines }: Move):
     if (!fencing.known) {
       return blockingFinding(
         "not_known",
-        `Unknown whether ${node.name} can fence its peer: ${fencing.why}`,
+        `Unknown whether ${node.name} can fence its peer: ${endSentence(fencing.why)}`,
         "Run the command again. If this repeats, check the load of that node.",
       );
     }

@@ -154,7 +154,7 @@ describe("a role does not move", () => {
     ],
     [
       "while a node does not tell whether it could do it",
-      { trial: notObserved("it took longer than 30 s.") },
+      { trial: notObserved("it took longer than 30 s") },
       "provider: Unknown whether nfs1 can fence its peer: it took longer than 30 s.",
     ],
     [
