@@ -163,7 +163,7 @@ export async function faultHang(stateDir: string, record: MachineRecord): Promis
   if (code !== 0) throw new LabError(`Nothing on ${record.machine.label} could be stopped.`);
 }
 
-/** `$1` is the package. A version that begins with 0~ is older than any other, so what the mirror has is an update. */
+/** `$1` is the package. With ~ at its end a version is only just older, so other packages still accept it. */
 const outdateScript = `set -e
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
@@ -172,7 +172,7 @@ chmod 0755 .
 apt-get -qq update >/dev/null
 apt-get -qq download "$1" >/dev/null
 dpkg-deb --raw-extract "$1"_*.deb tree
-sed -i 's/^Version: \\([0-9]*:\\)\\{0,1\\}/&0~/' tree/DEBIAN/control
+sed -i 's/^Version: .*/&~/' tree/DEBIAN/control
 dpkg-deb --build tree old.deb >/dev/null
 dpkg --force-downgrade --force-confold -i old.deb >/dev/null
 dpkg-query --show "$1"`;
