@@ -49,7 +49,11 @@ const listStorageFiles = async (): Promise<SeedFile[]> => [
   await readProgram("usr/sbin/rpc.nfsd", "rpc.nfsd.sh"),
   await readProgram("usr/sbin/exportfs", "exportfs.sh"),
   ...["drbdsetup", "modprobe"].map((name) => toProgram(`usr/sbin/${name}`, "#!/bin/sh\n")),
-  toTextFile(`${units}/systemd-modules-load.service`, "[Service]\nRemainAfterExit=yes\nExecStart=/bin/true\n"),
+  // It runs early in the boot, where the default dependencies would form a cycle.
+  toTextFile(
+    `${units}/systemd-modules-load.service`,
+    "[Unit]\nDefaultDependencies=no\n[Service]\nRemainAfterExit=yes\nExecStart=/bin/true\n",
+  ),
   toTextFile(
     `${units}/nfs-server.service`,
     "[Unit]\nWants=nfsdcld.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/usr/sbin/rpc.nfsd\n",
