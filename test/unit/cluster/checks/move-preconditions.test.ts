@@ -129,7 +129,7 @@ describe("a role does not move", () => {
     [
       "when that is not known",
       { idle: notObserved("crmadmin does not answer") },
-      "actions: The state of nfs1 is unknown: crmadmin does not answer",
+      "actions: The state of nfs1 is unknown: crmadmin does not answer.",
     ],
     [
       "with fencing switched off",
@@ -171,6 +171,6 @@ describe("a role does not move", () => {
 
   it("when a node does not answer", () => {
     const silent = refusals({ second: notObserved("it does not answer over SSH") });
-    expect(silent).toContain("holder: The state of nfs2 is unknown: it does not answer over SSH");
+    expect(silent).toContain("holder: The state of nfs2 is unknown: it does not answer over SSH.");
   });
 });
