@@ -7,13 +7,19 @@ import { checkServerSettings } from "../../cluster/desired/db-accounts.ts";
 import { systems } from "../../cluster/desired/debian.ts";
 import { usedSettings } from "../../cluster/ops/facts/used-settings.ts";
 import { type Role, isInService, nodesWith, roles, type Node } from "../../core/cluster/cluster.ts";
+import { readShellFunctions } from "../../core/cluster/node-program.ts";
+import { joinScripts, sh } from "../../core/cluster/shell.ts";
+
+const validatePhp = readShellFunctions("cluster/programs/shell/validate_php.sh");
 
 function listValidators({ role, os }: Node): Record<string, readonly string[]> {
   // Not Corosync, whose test writes to the journal that it has exited; all of its files are compared as drift.
   const nginx = ["nginx", "-t", "-q"];
+  const { phpProgram, phpUnit, phpFolder } = systems[os];
+  const php = sh`validate_php ${phpProgram} ${`/run/php/${phpUnit}.pid`} ${phpFolder} /usr/lib/php`;
   const ofRole = {
     lb: { nginx, frr: ["vtysh", "-C"] },
-    web: { nginx, php: [systems[os].phpProgram, "-t"] },
+    web: { nginx, php: ["sh", "-c", joinScripts([validatePhp, php])] },
     db: { mariadb: checkServerSettings },
     nfs: { drbd: ["drbdadm", "sh-nop"] },
     admin: { nagios: ["nagios4", "-v", "/etc/nagios4/nagios.cfg"] },

@@ -41,10 +41,13 @@ const listNftables = readNodeProgram("cluster/programs/probes/list_nftables.py")
  */
 export function firewallState(declared: FirewallTables, otherChains?: readonly string[]): Fact<FirewallState> {
   const parts = ipFamilies.flatMap((family) => [
-    sh`echo ${`@declared ${family}`}; ${includeScript(spelled(family, sh`printf %s ${declared[family]}`))} || exit 1`,
+    sh`rules=${declared[family].trimEnd()} file=${`/etc/iptables/rules.${family}`}
+loaded=$(${includeScript(spelled(family, sh`printf '%s\n' "$rules"`))}) || exit 1
+printf '%s\n' ${`@declared ${family}`} "$loaded"`,
     sh`echo ${`@running ${family}`}; ${includeScript(commands[family])}-save -t filter || exit 1`,
     sh`echo ${`@saved ${family}`}
-if [ -s ${`/etc/iptables/rules.${family}`} ]; then ${includeScript(spelled(family, sh`cat ${`/etc/iptables/rules.${family}`}`))} || echo "# unreadable"; fi`,
+if printf '%s\n' "$rules" | cmp -s - "$file"; then printf '%s\n' "$loaded"
+elif [ -s "$file" ]; then ${includeScript(spelled(family, sh`cat "$file"`))} || echo "# unreadable"; fi`,
     sh`echo ${`@all ${family}`}; ${includeScript(commands[family])}-save || exit 1`,
   ]);
   return {
@@ -54,7 +57,7 @@ if [ -s ${`/etc/iptables/rules.${family}`} ]; then ${includeScript(spelled(famil
 done
 ${includeScript(joinScripts(parts))}
 [ -x /usr/sbin/netfilter-persistent ] && [ -e /etc/systemd/system/multi-user.target.wants/netfilter-persistent.service ] || echo @no loader
-echo @tables; python3 -c ${listNftables} || exit 1
+echo @tables; python3 -S -c ${listNftables} || exit 1
 sed 's/^/legacy ip /' /proc/net/ip_tables_names 2>/dev/null; sed 's/^/legacy ip6 /' /proc/net/ip6_tables_names 2>/dev/null
 echo @end`,
     parse: (output) => parseFilter(output, declared, otherChains),

@@ -19,14 +19,13 @@ export interface HostState {
 /** Load, memory, kernel and failed units of a machine. */
 export const hostState: Fact<HostState> = {
   name: "host state",
-  script: sh`echo "uptime $(cut -d' ' -f1 /proc/uptime)"
-echo "load $(cut -d' ' -f1 /proc/loadavg) $(nproc)"
-sed -n 's/^\(MemTotal\|MemAvailable\): *\([0-9]*\) kB$/\1 \2/p' /proc/meminfo
+  script: sh`read -r seconds _ </proc/uptime && echo "uptime $seconds"
+read -r load _ </proc/loadavg && echo "load $load $(nproc)"
+read -r kernel </proc/sys/kernel/osrelease && echo "kernel $kernel"
 units=$(systemctl list-units --state=failed --plain --no-legend --no-pager) || exit 1
-printf '%s\n' "$units" | sed -n 's/^\([^ ][^ ]*\).*/failed \1/p'
-echo "kernel $(uname -r)"
+printf '%s\n' "$units" | while read -r unit _; do [ -z "$unit" ] || printf 'failed %s\n' "$unit"; done
 # A container has a count of its own.
-cat /sys/fs/cgroup/memory.events /proc/vmstat 2>/dev/null | sed -n '/^oom_kill /{p;q}'
+sed -nE 's/^(MemTotal|MemAvailable): *([0-9]*) kB$/\1 \2/p; /^oom_kill /{p;q}' /proc/meminfo /sys/fs/cgroup/memory.events /proc/vmstat 2>/dev/null
 echo complete`,
   parse(output) {
     const lines = completeLines(output, "the host check").map((line) => line.trim().split(/\s+/));

@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
@@ -11,6 +11,7 @@ import { hostState } from "../../../../../src/cluster/ops/facts/host.ts";
 import { nagiosState } from "../../../../../src/cluster/ops/facts/nagios.ts";
 import { restarts } from "../../../../../src/cluster/ops/facts/restarts.ts";
 import { updates } from "../../../../../src/cluster/ops/facts/updates.ts";
+import { readShellFunctions } from "../../../../../src/core/cluster/node-program.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "nonet-watched-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -152,6 +153,18 @@ describe("a machine", () => {
     expect(machine("true")).toMatchObject({ failed: [] });
     expect(() => machine("echo 'Failed to connect to bus' >&2; exit 1")).toThrow("Failed to connect to bus");
   });
+});
+
+it("PHP is tested with its extensions unless it has started since their last change", () => {
+  const [settings, pidFile] = [mkdtempSync(join(folder, "php-")), join(folder, "php.pid")];
+  const script = `${readShellFunctions("cluster/programs/shell/validate_php.sh")}\nvalidate_php php '${pidFile}' '${settings}'`;
+  const validate = (php = 'echo "$@"') => runWith(script, { php }).trim();
+  expect(validate()).toBe("--test");
+  writeFileSync(pidFile, "1");
+  expect(validate()).toBe("--no-php-ini --test");
+  expect(() => validate("exit 78")).toThrow("exit 78");
+  utimesSync(pidFile, 0, 0);
+  expect(validate()).toBe("--test");
 });
 
 describe("certificates", () => {
