@@ -1,4 +1,6 @@
 import { readSettings } from "../packages/lab/src/settings.ts";
+import { faultOutdated } from "../packages/lab/src/faults.ts";
+import { findMachine } from "../packages/lab/src/list.ts";
 import { readLab } from "../packages/lab/src/lab.ts";
 import { shareProcessor } from "../harness/lab/stage.ts";
 import { readFileSync } from "node:fs";
@@ -9,13 +11,14 @@ import { NoticeList } from "../harness/lab/cluster.ts";
 import { onNode } from "../harness/lab/on-nodes.ts";
 import { healNode, openTrialLab, report, runParts, waitUntil } from "../harness/lab/open-lab.ts";
 import { startWriters } from "../harness/lab/writers.ts";
-import { pairRoles } from "../src/core/cluster/cluster.ts";
+import { pairRoles, roles } from "../src/core/cluster/cluster.ts";
 
 /**
  * `npm run trial -- by-hand [NAME…]`: changes nodes by hand. Either an alert names the change and its buttons repair it, or the cluster
  * survives a power cut and restarts with the same data. `--untouched` changes nothing, and expects no alert at all.
  *
  * A language model that knew neither Nonet's checks nor its code wrote `by-hand/changes.json`; `source` is the public report behind one.
+ * Only `drbd-protocol-b-live` was written with knowledge of the checks.
  */
 const Change = z.object({ name: z.string(), node: z.string(), script: z.string(), undo: z.string() });
 type Change = z.infer<typeof Change>;
@@ -24,10 +27,10 @@ const changes = z
   .parse(JSON.parse(readFileSync(new URL("by-hand/changes.json", import.meta.url), "utf8")));
 
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { untouched: { type: "boolean" } } });
-/** Emulated machines would spend all their time on checks, and look dead. */
+/** Emulated machines would spend all their time on checks. */
 const isEmulated = (await readLab(readSettings(process.env).stateDir))?.isSmall === false;
 /** Seconds between the checks that look for changes: they run as they do every few minutes, only more often. */
-const quick = isEmulated ? { drift: 40, settings: 45 } : { firewall: 14, drift: 10, settings: 12, machines: 13 };
+const quick = isEmulated ? { drift: 120, settings: 120 } : { firewall: 14, drift: 10, settings: 12, machines: 13 };
 /** A round has one check, so those that cannot see a change would only make the trial longer. */
 const unrelated = [
   "disks",
@@ -49,6 +52,8 @@ const watch = { interval: isEmulated ? 10 : 2, every, off: [] };
 const lab = await openTrialLab({ keepsCluster: true, settings: { watch } });
 const { harness, type } = lab;
 const endPreference = isEmulated ? await shareProcessor(harness) : undefined;
+// A machine loses its share when it restarts.
+const sharing = isEmulated ? setInterval(() => void shareProcessor(harness), 20_000) : undefined;
 const run = (node: string, script: string) => onNode(lab.stateDir, node, ["sh", "-c", script]);
 
 const Round = z.object({
@@ -75,7 +80,8 @@ async function hasLookedSince(moment: number): Promise<boolean> {
 async function awaitLooks(isOver: (count: number) => boolean) {
   for (let look = 0; look < 2 && !isOver((await listOpen()).length); look += 1) {
     const moment = Date.now();
-    await waitUntil(150, async () => isOver((await listOpen()).length) || (await hasLookedSince(moment)));
+    const isDone = async () => isOver((await listOpen()).length) || (await hasLookedSince(moment));
+    if ((await waitUntil(900, isDone)) === null) throw new Error("monitoring has not looked for changes in 15 minutes");
   }
   return listOpen();
 }
@@ -139,6 +145,7 @@ async function tryChange({ node: target, script, undo }: Change) {
   const begun = performance.now();
   const alerts = (await awaitLooks((count) => count > 0)).map(({ title }) => title);
   const seconds = Math.round((performance.now() - begun) / 1000);
+  report(`after ${seconds} s: ${alerts.join("; ") || "no alert"}`);
   const outcome = alerts.length > 0 ? await followCards() : { isSurvived: await survives(node) };
   const ok = "isRepaired" in outcome ? outcome.isRepaired : outcome.isSurvived;
   if (!ok || alerts.length === 0) {
@@ -149,30 +156,44 @@ async function tryChange({ node: target, script, undo }: Change) {
   return { ok, node, alerts, seconds, ...outcome };
 }
 
-/** Under writers: a failover of each pair, an upgrade, and a restart of every node. */
+/** Every node runs it, and its update restarts it. */
+const updatedPackage = "chrony";
+
+/** Under writers: a failover of each pair, an upgrade with an update for every node, and a restart of every node. */
 async function untouched() {
+  const nodes = roles.flatMap((role) => harness.names(role));
+  const readVersions = () => Promise.all(nodes.map((node) => run(node, `dpkg-query --show ${updatedPackage}`)));
+  for (const node of nodes) await faultOutdated(lab.stateDir, await findMachine(lab.stateDir, node), updatedPackage);
+  const oldVersions = await readVersions();
+  // That was a change by hand: a check may have seen the package half installed.
+  await awaitLooks((count) => count === 0);
   const writers = await startWriters(harness, { rowsPerSecond: 10 });
   const raised = new Set<string>();
+  const noteAlert = ({ title }: { readonly title: string }) => {
+    if (!raised.has(title)) report(`alert: ${title}`);
+    raised.add(title);
+  };
   const watcher = setInterval(() => {
-    void listOpen().then((open) => open.filter(({ told }) => told).forEach(({ title }) => raised.add(title)));
+    void listOpen().then((open) => open.filter(({ told }) => told).forEach(noteAlert));
   }, 2000);
-  const roles = pairRoles.filter((role) => role !== "nfs" || !harness.lab.isSmall);
-  const nodes = [...roles, "web", "admin"] as const;
   const lines = [
-    ...roles.map((role) => `/failover ${role} demo`),
+    ...pairRoles.map((role) => `/failover ${role} demo`),
     "/cluster upgrade demo",
-    ...nodes.flatMap((role) => harness.names(role)).map((node) => `/node reboot demo ${node}`),
+    ...nodes.map((node) => `/node reboot demo ${node}`),
   ];
   const failed: string[] = [];
   for (const line of lines) {
     if (!(await type(line)).ok) failed.push(line);
-    await awaitLooks(() => false);
+    // Beside emulated machines this takes minutes, which are spent where the small lab says nothing.
+    if (!isEmulated || /nfs|upgrade/.test(line)) await awaitLooks(() => false);
   }
   // Nagios reports last.
   await setTimeout(90_000);
   clearInterval(watcher);
   const written = await writers.finish();
-  return { ok: raised.size === 0 && failed.length === 0 && written.lost === 0, raised: [...raised], failed, written };
+  const updated = (await readVersions()).filter((version, at) => version !== oldVersions[at]).length;
+  const ok = raised.size === 0 && failed.length === 0 && written.lost === 0 && updated === nodes.length;
+  return { ok, raised: [...raised], failed, updated, written };
 }
 
 // The small lab has no real storage.
@@ -182,5 +203,6 @@ const parts = values.untouched
   ? { untouched }
   : Object.fromEntries(possible.map((one) => [one.name, () => tryChange(one)]));
 await runParts("by-hand", parts, positionals);
+clearInterval(sharing);
 await endPreference?.();
 await lab.close();
