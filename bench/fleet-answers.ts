@@ -46,19 +46,19 @@ interface Printed {
 export function answersOf(cluster: Cluster, node: Node): (script: string, now: number) => Printed | undefined {
   const outputOf = outputs(cluster, node);
   const truth: readonly Fact<unknown>[] = Object.values(statusFacts(cluster, node));
-  const asked = [
-    truth,
-    [...truth, reachableCorosyncPeers],
-    ...periodicChecks.map((check) => [...truth, ...check.facts(cluster, node, Date.now())]),
-  ];
+  const periodic = [[], ...periodicChecks.map((check) => check.facts(cluster, node, Date.now()))];
+  const asked = [truth, [...truth, reachableCorosyncPeers]].flatMap((status) =>
+    periodic.map((facts) => [...status, ...facts]),
+  );
   /** By the script without what differs each time. */
   const known = new Map<string, readonly Fact<unknown>[]>();
   const recognise = (script: string, nonce: string, seconds: number) => {
+    // This one differs for each cluster, and a search for it would keep all nodes from answering.
+    if (script.includes("read -r nonet_mark")) return [...truth, drift];
     const plain = script.replaceAll(nonce, "").replace(timeLimit, "");
     const found =
       known.get(plain) ??
-      asked.find((facts) => script.includes(compileScript([batchFacts(facts, seconds)], nonce, "facts"))) ??
-      (script.includes("read -r nonet_mark") ? [...truth, drift] : undefined);
+      asked.find((facts) => script.includes(compileScript([batchFacts(facts, seconds)], nonce, "facts")));
     if (found !== undefined) known.set(plain, found);
     return found;
   };
