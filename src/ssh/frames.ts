@@ -85,19 +85,35 @@ function printInput(text: MaybeSecret): Script {
   return sh`printf %s ${Buffer.from(reveal(text)).toString("base64")} | base64 -d`;
 }
 
+/** For any nonce, because compiling a pattern for each costs more than the search. The last line break may begin the next mark. */
+const markPattern = /\n@(\w+) (begin|end) (\d+)(?: (\d+))?(?=\n)/g;
+
+/** The marks with this nonce. Each takes the text from `start` up to `end`. */
+function findMarks(text: string, nonce: string) {
+  const own = [...text.matchAll(markPattern)].filter((match) => match[1] === nonce);
+  return own.map((match) => {
+    const [mark, , kind, index, status] = match;
+    return {
+      kind,
+      index: Number(index),
+      status: Number(status),
+      start: match.index,
+      end: match.index + mark.length + 1,
+    };
+  });
+}
+
 /** The frames in what a framed script printed on one stream; whatever stands outside of frames is dropped. */
 export function parseFrames(text: string, nonce: string): Frame[] {
   const frames: Frame[] = [];
   let open: { index: number; from: number; truncated: boolean } | undefined;
   let seen = false;
-  for (const match of text.matchAll(new RegExp(`\\n@${nonce} (begin|end) (\\d+)(?: (\\d+))?\\n`, "g"))) {
-    const index = Number(match[2]);
-    if (match[1] === "begin") {
-      open = { index, from: match.index + match[0].length, truncated: false };
+  for (const { kind, index, status, start, end } of findMarks(text, nonce)) {
+    if (kind === "begin") {
+      open = { index, from: end, truncated: false };
     } else {
       const from = open?.index === index ? open : { from: 0, truncated: !seen };
-      const output = text.slice(from.from, match.index);
-      frames.push({ index, output, status: Number(match[3]), truncated: from.truncated });
+      frames.push({ index, output: text.slice(from.from, start), status, truncated: from.truncated });
       open = undefined;
     }
     seen = true;
@@ -108,11 +124,13 @@ export function parseFrames(text: string, nonce: string): Frame[] {
 
 /** What facts complained about, up to the mark of each that failed; `rest` came after the last of them. */
 export function parseFactErrors(text: string, nonce: string): { of: ReadonlyMap<number, string>; rest: string } {
-  const parts = text.split(new RegExp(`\\n@${nonce} end (\\d+) \\d+\\n`));
-  const rest = parts.pop() ?? "";
   const of = new Map<number, string>();
-  for (let at = 0; at < parts.length; at += 2) of.set(Number(parts[at + 1]), parts[at] ?? "");
-  return { of, rest };
+  let from = 0;
+  for (const { index, start, end } of findMarks(text, nonce).filter(({ kind }) => kind === "end")) {
+    of.set(index, text.slice(from, start));
+    from = end;
+  }
+  return { of, rest: text.slice(from) };
 }
 
 /** An action other than `prove` as a part of a script. */
