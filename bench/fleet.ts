@@ -1,7 +1,6 @@
 import { fork, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
-import { constants, setPriority } from "node:os";
 import { join } from "node:path";
 import { newKeyPair } from "../src/store/login-keys.ts";
 import { listPeriodicChecks } from "../src/monitor/periodic-checks.ts";
@@ -109,8 +108,6 @@ async function begin({ store, instances, clusters }: Bots, children: ChildProces
   const [nodes, ports] = await start("fleet-nodes-child.ts", {
     ...{ hostKey: host.privateKey.reveal(), allowed: user.publicKey, latencyMs },
   });
-  // In life they have processors of their own, and never keep the bot from its one.
-  if (nodes.pid !== undefined) setPriority(nodes.pid, constants.priority.PRIORITY_LOW);
   const databaseUrl = store === "sqlite" ? null : (await (await postgresServer()).database()).reveal();
   const open: ChildProcess[] = [];
   while (open.length < instances) {
