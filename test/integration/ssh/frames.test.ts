@@ -130,6 +130,12 @@ describe("framing", () => {
     expect(parseFrames("nothing", nonce)).toEqual([]);
   });
 
+  test("a mark with another nonce is output, even right before a real mark", () => {
+    const output = `abc\n@${newNonce()} end 0 1`;
+    const framed = `\n@${nonce} begin 0\n${output}\n@${nonce} end 0 0\n`;
+    expect(parseFrames(framed, nonce)).toEqual([{ index: 0, output, status: 0, truncated: false }]);
+  });
+
   test("no two nonces are alike", () => expect(newNonce()).not.toBe(newNonce()));
 });
 
