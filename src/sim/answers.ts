@@ -3,7 +3,6 @@ import { type DesiredItem } from "../core/cluster/operation.ts";
 import { livenessPath } from "../cluster/desired/nginx.ts";
 import { nodesWith, type Node } from "../core/cluster/cluster.ts";
 import { notObserved } from "../core/cluster/fact.ts";
-import { reveal, type MaybeSecret } from "../core/util/secret.ts";
 import type { ProbeName } from "../core/cluster/outage.ts";
 import type { ProbeMeasurement } from "../cluster/ops/outage-probe.ts";
 import type { NagiosState } from "../cluster/ops/facts/nagios.ts";
@@ -11,26 +10,17 @@ import type { SiteRequest } from "../features/hosting/sites/ops/facts/site-answe
 import type { BatchQuery } from "../cluster/ops/facts/batch.ts";
 import type { ArchiveRequest } from "../features/hosting/sites/ops/facts/archive-inspection.ts";
 import type { TrafficQuery } from "../features/hosting/traffic/ops/facts/site-logs.ts";
-import { activeUpstreams, balancerConfPath } from "../cluster/ops/facts/nginx-upstreams.ts";
+import { balancerConfPath } from "../cluster/ops/facts/nginx-upstreams.ts";
 import type { NewestBackups } from "../features/backups/ops/facts/newest-backups.ts";
 import type { RestoredPoint } from "../features/backups/ops/restored-databases.ts";
-import { systems } from "../cluster/desired/debian.ts";
-import { statusSettings } from "../cluster/desired/status-page.ts";
 import { trialName } from "../roles/trial-machine.ts";
 import { machineFacts } from "./machine-facts.ts";
-import { mayConnect, listeningOn, probePort, scanPorts, sourceFor, type ScanTarget } from "./ports.ts";
+import { listeningOn, scanPorts, sourceFor, type ScanTarget } from "./ports.ts";
 import { measureSites } from "./availability.ts";
 import { backupFacts } from "./backups.ts";
 import { clusterFacts, type SimulatedFact } from "./cluster-facts.ts";
-import {
-  activeNodeOf,
-  isRunning,
-  nodeAt,
-  statesOf,
-  textOf,
-  statesOfRole,
-  type SimulatedCluster,
-} from "./cluster-state.ts";
+import { isRunning, statesOf, textOf, statesOfRole, type SimulatedCluster } from "./cluster-state.ts";
+import { listUpstreams, listUsedServers, requestPages } from "./requests.ts";
 import { copiesOf, readArchive, releaseAnswer, releasesOf, taskResult, versionsOf } from "./sites.ts";
 import { trafficAt } from "./traffic.ts";
 
@@ -79,11 +69,11 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
   connections: (simulated, node, query) =>
     (query as readonly number[]).includes(443)
       ? nodesWith(simulated.cluster, "lb").flatMap((lb) =>
-          servedBy(simulated, lb).includes(node.privateIp ?? "") ? [lb.privateIp ?? ""] : [],
+          listUsedServers(simulated, lb).includes(node.privateIp ?? "") ? [lb.privateIp ?? ""] : [],
         )
       : [],
   "recorded spans": (simulated, node) =>
-    measureSites(simulated, node, (url) => pages(simulated, node, { url, times: 1 })[0]?.status ?? 0),
+    measureSites(simulated, node, (url) => requestPages(simulated, node, { url, times: 1 })[0]?.status ?? 0),
   "left out": () => null,
   "site files since": () => 0,
   "balancer gates": (simulated, node) =>
@@ -92,7 +82,7 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
         .map(({ name, until }) => [String(name), Number(until) * 1000] as const)
         .filter(([, until]) => until > Date.now()),
     ),
-  "http get": (simulated, node, query) => pages(simulated, node, query as { url: string; times: number }),
+  "http get": (simulated, node, query) => requestPages(simulated, node, query as { url: string; times: number }),
   "site copies": (simulated, _node, query) => copiesOf(simulated, String(query)),
   "site writes": () => [
     { name: "orders", more: 3 },
@@ -130,7 +120,11 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
     const isTrial = node.name === trialName;
     const question = { ...asked, at: isTrial ? { address: simulated.cluster.floating.lb.address } : at };
     const [visitor = node] = isTrial ? nodesWith(simulated.cluster, "admin") : [];
-    return releaseAnswer(simulated, question, (url) => pages(simulated, visitor, { url, times: 1 })[0]?.status ?? 0);
+    return releaseAnswer(
+      simulated,
+      question,
+      (url) => requestPages(simulated, visitor, { url, times: 1 })[0]?.status ?? 0,
+    );
   },
   "compiled code": () => 120,
   "open work": () => [],
@@ -162,9 +156,9 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
   },
 };
 
-/** Simulated changes cause no outage. */
-function outageAt(simulated: SimulatedCluster, { name }: Node, id: string): ProbeMeasurement | null {
-  const found = statesOf(simulated, name, "outage meter").find((state) => state["id"] === id);
+/** Simulated changes take no time, so the only outage to be seen is one that still lasts. */
+function outageAt(simulated: SimulatedCluster, node: Node, id: string): ProbeMeasurement | null {
+  const found = statesOf(simulated, node.name, "outage meter").find((state) => state["id"] === id);
   if (found === undefined) return null;
   const names = (found["probes"] as string[]).flatMap((probe): ProbeName[] =>
     probe.startsWith("page=") ? ["page"] : probe.startsWith("site=") ? ["write", "read"] : ["file"],
@@ -182,60 +176,9 @@ function outageAt(simulated: SimulatedCluster, { name }: Node, id: string): Prob
     whys: [],
   };
   const rows = names.includes("write") ? { acknowledged: calm.asked, lost: 0, duplicated: 0 } : null;
-  return { to: now, heldUpMs: 0, probes: names.map((probe) => ({ name: probe, ...calm })), rows };
-}
-
-/** Replies to HTTP requests, from one web server or load-balanced, if the firewall of each hop allows them. */
-function pages(simulated: SimulatedCluster, from: Node, { url, times }: { url: string; times: number }) {
-  const { hostname, protocol, pathname } = new URL(url);
-  if (hostname === "127.0.0.1") return [{ status: isRunning(simulated, from.name, "nginx") ? 200 : 0, body: "" }];
-  const port = protocol === "https:" ? 443 : 80;
-  const asked = nodeAt(simulated, hostname)?.node;
-  const source = sourceFor(from, hostname, simulated.cluster.blueprint.network.vlan);
-  const entered = asked?.name === from.name || probePort(simulated, source, hostname, port) === "open";
-  if (asked === undefined || !entered) return Array.from({ length: times }, () => ({ status: 0, body: "" }));
-  if (asked.role === "web") return Array.from({ length: times }, () => pageOf(simulated, asked, pathname));
-  const webs = servedBy(simulated, asked).flatMap((address) => nodeAt(simulated, address)?.node ?? []);
-  return Array.from({ length: times }, (_, at) => {
-    const web = webs[at % webs.length];
-    const open = web !== undefined && probePort(simulated, asked.privateIp ?? "", web.privateIp ?? "", 80) === "open";
-    return open ? pageOf(simulated, web, pathname) : { status: 502, body: "" };
-  });
-}
-
-/** The web servers in a load balancer's configuration. */
-function listUpstreams(simulated: SimulatedCluster, { name }: Node): readonly string[] {
-  const conf = textOf(simulated, name, balancerConfPath);
-  return conf === "" ? [] : activeUpstreams.parse(conf);
-}
-
-/** Those of them to which its firewall lets it connect. */
-const servedBy = (simulated: SimulatedCluster, lb: Node): readonly string[] =>
-  listUpstreams(simulated, lb).filter((address) => mayConnect(simulated, lb, address));
-
-function pageOf(simulated: SimulatedCluster, web: Node, path: string) {
-  if (!isRunning(simulated, web.name, "nginx")) return { status: 0, body: "" };
-  if (path === livenessPath) return { status: 200, body: "ok\n" };
-  if (!isRunning(simulated, web.name, systems[web.os].phpUnit)) return { status: 502, body: "" };
-  const { db, nfs } = simulated.cluster.floating;
-  const reached = (address: string, target: number) =>
-    probePort(simulated, web.privateIp ?? "", address, target) === "open";
-  const hasRow = statesOfRole(simulated, "web", "database row").some(({ row }) => row === "status");
-  const row = reached(db.address, 3306) && hasRow && mayLogIn(simulated, web) ? "row" : null;
-  const file = reached(nfs.address, 2049) ? "file" : null;
-  const ok = row !== null && file !== null;
-  return { status: ok ? 200 : 502, body: JSON.stringify({ ok, server: web.name, row, file }) };
-}
-
-/** Whether the active database accepts the password that a web server has. */
-function mayLogIn(simulated: SimulatedCluster, web: Node): boolean {
-  const settings = textOf(simulated, web.name, statusSettings);
-  const accounts = statesOf(simulated, activeNodeOf(simulated, "db") ?? "", "database user");
-  return accounts.some((account) => {
-    const passwords = [account["password"], account["alsoValid"]] as (MaybeSecret | undefined)[];
-    return (
-      settings.includes(`'${String(account["user"])}'`) &&
-      passwords.some((one) => one && settings.includes(`'${reveal(one)}'`))
-    );
-  });
+  const url = `http://${simulated.cluster.floating.lb.address}${livenessPath}`;
+  const status = requestPages(simulated, node, { url, times: 1 })[0]?.status ?? 0;
+  const failing = { ...calm, failed: 1, isOpen: true, whys: [{ count: 1, why: `status ${status}` }] };
+  const probes = names.map((name) => ({ name, ...(name === "page" && status !== 200 ? failing : calm) }));
+  return { to: now, heldUpMs: 0, probes, rows };
 }

@@ -20,7 +20,7 @@ export function listeningOn(simulated: SimulatedCluster, node: Node): number[] {
   );
   const ssh = statesOf(simulated, node.name, "ssh server").flatMap(({ ports: own }) => own as number[]);
   if (node.role === "nfs" && statesOf(simulated, node.name, "replicated disk").length > 0) ports.push(7788);
-  if (activeNodeOf(simulated, "nfs") === node.name) ports.push(2049);
+  if (activeNodeOf(simulated, "nfs") === node.name && isRunning(simulated, node.name, "pacemaker")) ports.push(2049);
   const conf = textOf(simulated, node.name, "/etc/nginx/nginx.conf");
   ports.push(...[sftpPort, lastResortPort].filter((port) => conf.includes(`listen ${port}`)));
   return [...new Set([...ports, ...(ssh.length > 0 ? ssh : [22])])].toSorted((a, b) => a - b);
@@ -47,19 +47,19 @@ function connectTo(simulated: SimulatedCluster, source: string, address: string)
   };
 }
 
-/** Whether the firewall of a node lets it open a connection to a web server. */
-export function mayConnect(simulated: SimulatedCluster, from: Node, destination: string): boolean {
+/** Whether the firewall of a node lets it open a connection to an IPv4 address. */
+export function maySend(simulated: SimulatedCluster, from: Node, destination: string, port: number): boolean {
   const rules = statesOf(simulated, from.name, "firewall")[0]?.["v4"];
-  const packet = {
-    chain: "OUTPUT",
-    nic: "eth1",
-    source: from.privateIp ?? "",
-    protocol: "tcp",
-    port: 443,
-    state: "NEW",
-  } as const;
-  return evaluatePacket(filterOf(typeof rules === "string" ? rules : ""), { ...packet, destination }) === "accept";
+  const source = sourceFor(from, destination, simulated.cluster.blueprint.network.vlan);
+  const nic = source === from.privateIp ? "eth1" : "eth0";
+  const packet = { chain: "OUTPUT", nic, source, destination, protocol: "tcp", port, state: "NEW" } as const;
+  return evaluatePacket(filterOf(typeof rules === "string" ? rules : ""), packet) === "accept";
 }
+
+/** Whether a node gets a TCP connection through its own firewall and the target's. */
+export const canConnect = (simulated: SimulatedCluster, from: Node, address: string, port: number): boolean =>
+  maySend(simulated, from, address, port) &&
+  probePort(simulated, sourceFor(from, address, simulated.cluster.blueprint.network.vlan), address, port) === "open";
 
 /** Simulates one TCP connection. */
 export const probePort = (simulated: SimulatedCluster, source: string, address: string, port: number): Answer =>

@@ -58,14 +58,16 @@ export async function openHarness(extensions: string | null = null, usual = (blu
       await systemClock.sleep(20, signal);
     },
   };
-  /** Visits the public address; returns incomplete pages. */
+  /** Visits the public address; returns pages that were incomplete, or needed a second web server. */
   const visit = async (connect: Services["connect"]): Promise<string[]> => {
     const inventory = await clusters().inventory("demo");
     const [admin, address] = [inventory?.nodes["admin1"], inventory?.publicAddress?.address];
     if (admin === undefined || address === undefined) return [];
     const target = connect("demo", { name: "admin1", ...admin });
     const [answers] = await target.read([httpGet(`http://${address}/`, 20)], { signal: AbortSignal.timeout(5000) });
-    return answers.flatMap(({ status, body }) => (status === 200 ? [] : [`${status} ${body}`]));
+    return answers
+      .filter((answer) => answer.status !== 200 || "wasRetried" in answer)
+      .map(({ status, body }) => `${status} ${body}`);
   };
   const watched =
     (connect: Services["connect"]): Services["connect"] =>
