@@ -2,6 +2,7 @@ import { z } from "zod";
 import type { Role } from "../../../core/cluster/blueprint.ts";
 import type { Cluster, Node } from "../../../core/cluster/cluster.ts";
 import { valueIfKnown, type Observed } from "../../../core/cluster/fact.ts";
+import type { SiteHealth } from "../../../core/monitoring/site-health.ts";
 import { joinWithAnd } from "../../../core/util/format.ts";
 import type { Interfaces } from "../../ops/facts/address.ts";
 import type { DatabaseState } from "../../ops/facts/database.ts";
@@ -49,6 +50,8 @@ export interface ClusterObservation {
   readonly cluster: Cluster;
   readonly observations: readonly NodeObservation[];
   readonly provider: Observed<ProviderObservation>;
+  /** What visitors get; absent where only the nodes were asked. */
+  readonly sites?: readonly SiteHealth[];
 }
 
 /** One subject, and what each source reports about it; `–` where that does not apply. */

@@ -1,0 +1,25 @@
+import { z } from "zod";
+
+/**
+ * What visitors of a site get, the worst first. With `errors` some of them fail; `unknown` has no fresh evidence; an
+ * `empty` site has nothing to serve yet.
+ */
+const siteStates = ["down", "errors", "unknown", "up", "paused", "empty"] as const;
+export type SiteState = (typeof siteStates)[number];
+
+/** The state of a site, with its evidence. A cluster without sites has one for its status page. */
+export const SiteHealth = z.object({
+  site: z.string(),
+  state: z.enum(siteStates),
+  /** The latest request through the public address, and the node that made it. A failure is `status 502` or `no answer`. */
+  probe: z.object({ by: z.string(), path: z.string(), failure: z.string().nullable() }).nullable(),
+  /** Where many real visitors fail: their share of the requests from 0 to 1, and the page that fails most. */
+  errors: z.object({ share: z.number(), path: z.string(), status: z.int() }).nullable(),
+  /** Web servers in service on which the site fails, while it works on another. */
+  servers: z.array(z.object({ node: z.string(), failure: z.string() })),
+});
+export type SiteHealth = z.infer<typeof SiteHealth>;
+
+/** What visitors of a cluster get: the worst state of its sites. */
+export const findWorstState = (sites: readonly SiteHealth[] = []): SiteState =>
+  siteStates.find((state) => sites.some((site) => site.state === state)) ?? "unknown";
