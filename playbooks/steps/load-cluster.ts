@@ -2,15 +2,15 @@ import { findBuiltCluster } from "../../src/core/run/built-cluster.ts";
 import type { SuggestedCommand } from "../../src/core/command/action.ts";
 import { pluralize } from "../../src/core/util/format.ts";
 import {
-  type InventoryNode,
-  isInService,
   nodesWith,
   pairRoles,
-  type Blueprint,
   joinInventory,
+  clusterTag,
+  isDrained,
+  type InventoryNode,
+  type Blueprint,
   type Cluster,
   type Node,
-  clusterTag,
   type PairRole,
   type Role,
 } from "../../src/core/cluster/cluster.ts";
@@ -115,4 +115,4 @@ export async function findWayBack(context: PlanContext, cluster: Cluster, node: 
 export const isPairRole = (role: Role): role is PairRole => (pairRoles as readonly Role[]).includes(role);
 
 /** Whether a build leaves a node as it is. A new machine is set up, also where its node is drained. */
-export const isLeftAlone = (node: InventoryNode): boolean => !isInService(node) && node.sshPort === 322;
+export const isLeftAlone = (node: InventoryNode): boolean => isDrained(node) && node.sshPort === 322;

@@ -1,10 +1,10 @@
-import { hasEnded } from "../core/cluster/temporary-rules.ts";
 import { Inventory } from "../core/cluster/cluster.ts";
 import { canonicalJson } from "../core/util/json.ts";
 import type { CheckRound, MonitorReader } from "../core/monitoring/monitoring.ts";
 import type { ClusterStore, SnapshotStore } from "../core/run/services.ts";
 import { createBlueprintStore } from "./blueprints.ts";
 import { listManualLocks } from "./manual-locks.ts";
+import { settleNodeStates } from "./node-states.ts";
 import type { Row, Store } from "./sql/store.ts";
 
 /** Stores blueprints, with all versions, and inventories. `now` is in milliseconds since 1970. */
@@ -14,7 +14,7 @@ export function createClusterStore(store: Store, now: () => number): ClusterStor
     ...createBlueprintStore(store, at),
     inventory: async (name) => {
       const row = await store.get("select json from inventories where cluster = ?", [name]);
-      return row && endDrains(Inventory.parse(JSON.parse(String(row["json"]))), now());
+      return row && settleNodeStates(store, Inventory.parse(JSON.parse(String(row["json"]))), now());
     },
     saveInventory: async (inventory) => {
       await store.run(
@@ -34,15 +34,6 @@ export function createClusterStore(store: Store, now: () => number): ClusterStor
     },
     locks: () => listManualLocks(store),
   };
-}
-
-/** Nodes return to service by themselves when the time of their drain has come. */
-function endDrains(inventory: Inventory, now: number): Inventory {
-  const nodes = Object.entries(inventory.nodes).map(([name, { drain, ...machine }]) => [
-    name,
-    drain === undefined || hasEnded(drain, now) ? machine : { ...machine, drain },
-  ]);
-  return { ...inventory, nodes: Object.fromEntries(nodes) };
 }
 
 /** Stores the last snapshot of each kind for each cluster. `now` is in milliseconds since 1970. */

@@ -1,4 +1,5 @@
-import { isInService, peerOf, type Cluster, type Node } from "../../core/cluster/cluster.ts";
+import { shortId } from "../../core/cards/run-summary.ts";
+import { isDrained, isInService, peerOf, type Cluster, type Node } from "../../core/cluster/cluster.ts";
 import { describeOrder } from "../../core/cluster/temporary-rules.ts";
 import { OpsError } from "../../core/util/errors.ts";
 import { endSentence } from "../../core/util/format.ts";
@@ -8,7 +9,7 @@ import type { Finding } from "./finding.ts";
 import { isRoleServed } from "./serving.ts";
 import { findWayOut } from "./ways-out.ts";
 
-export const listDrained = ({ nodes }: Pick<Cluster, "nodes">): Node[] => nodes.filter((node) => !isInService(node));
+export const listDrained = ({ nodes }: Pick<Cluster, "nodes">): Node[] => nodes.filter(isDrained);
 
 /** The drained nodes that nobody misses. Once their role is not served, all that keeps them from serving is reported. */
 export const listExcused = (observation: ClusterObservation): Node[] =>
@@ -38,20 +39,24 @@ export function excuseFindings(
   findings: readonly Finding[],
   ...rowKeys: string[]
 ): Finding[] {
-  const isDrained = (name: string) => drained.some((node) => node.name === name);
+  const isExcused = (name: string) => drained.some((node) => node.name === name);
   return findings.filter(({ level, about, nodes }) => {
-    if (level === "unknown") return nodes?.every(isDrained) !== true;
+    if (level === "unknown") return nodes?.every(isExcused) !== true;
     return about === undefined || !rowKeys.some((row) => followsFromDrain(cluster, drained, `${row} ${about}`));
   });
 }
 
 /** `web2 is drained by alice until 2026-01-01 14:05 UTC: new disk`. */
-export const describeDrain = ({ name, drain }: Node): string =>
-  drain === undefined ? `${name} is in service` : `${name} is drained ${describeOrder(drain)}`;
+export function describeDrain({ name, drain }: Node): string {
+  if (drain === undefined) return `${name} is in service`;
+  if (drain.run === undefined) return `${name} is drained ${describeOrder(drain)}`;
+  const run = `run ${shortId(drain.run)} of ${drain.by} (${drain.reason})`;
+  return drain.isLeftOut ? `${name} was left out of service by ${run}` : `${name} is out of service during ${run}`;
+}
 
 /** @param what needs these nodes: `A failover` @throws OpsError `drained` */
 export function requireInService({ blueprint }: Cluster, nodes: readonly Node[], what: string): void {
-  const [node] = listDrained({ nodes });
+  const node = nodes.find((one) => !isInService(one));
   if (node === undefined) return;
   const rejoin = findWayOut("unused", blueprint.name, node.name);
   throw new OpsError({

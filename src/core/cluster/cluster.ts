@@ -230,5 +230,20 @@ export function peerOf(cluster: Cluster, node: Node): Node | undefined {
     : undefined;
 }
 
-/** Whether nobody has drained a node. */
-export const isInService = ({ drain }: Pick<InventoryNode, "drain">): boolean => drain === undefined;
+type NodeWithState = Pick<InventoryNode, "drain">;
+
+/** Whether a person has taken a node out. People may work on it: it is left alone, and what follows from that raises no alert. */
+export const isDrained = ({ drain }: NodeWithState): boolean => drain !== undefined && drain.run === undefined;
+
+/** Whether a run took a node out, and ended without returning it. Nobody wanted that, so it is a problem. */
+export const isLeftOut = ({ drain }: NodeWithState): boolean => drain?.isLeftOut === true;
+
+/**
+ * Whether commands can count on a node. That includes one which the current run has taken out: it is back before the next run begins,
+ * and a resumed run must find the nodes that it began with.
+ */
+export const isInService = (node: NodeWithState): boolean => !isDrained(node) && !isLeftOut(node);
+
+/** The nodes that commands work on and rely on; of one role, if given. The others may be off. */
+export const listInService = ({ nodes }: Pick<Cluster, "nodes">, role?: Role): Node[] =>
+  nodes.filter((node) => isInService(node) && node.role === (role ?? node.role));

@@ -22,7 +22,7 @@ export function findNextCommand(observation: ClusterObservation, key: string): S
   const { trouble, of } = findRule(key);
   if (trouble === undefined) return inspectCommand(observation, key);
   const words = key.split(" ");
-  const named = cluster.nodes.find(({ name }) => name === words.at(-1));
+  const named = cluster.nodes.find(({ name }) => name === words.at(words[0] === "node" ? 1 : -1));
   const role = named?.role ?? pairRoles.find((one) => words.includes(one)) ?? (words[0] === "storage" ? "nfs" : "db");
   const pair = cluster.nodes.filter((node) => node.role === role);
   const active = pair.find(({ name }) => name === findActive(observation, role, trouble));

@@ -148,6 +148,11 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
     text: "The node can neither take over nor go on alone: writes would wait if its peer failed.",
     trouble: "different",
   },
+  "node * out": {
+    severity: "warning",
+    text: "The run ended before the node was back. Rejoining checks it, and returns it to service.",
+    trouble: "unused",
+  },
   "pair * quorum": {
     severity: "critical",
     text: "Without quorum, the pair stops its resources and starts none. It serves again as soon as a node reaches its peer or admin1.",

@@ -1,5 +1,5 @@
 import { describeDrain } from "../drained-nodes.ts";
-import { isInService, type Cluster } from "../../../core/cluster/cluster.ts";
+import { isLeftOut, type Cluster } from "../../../core/cluster/cluster.ts";
 import { valueIfKnown } from "../../../core/cluster/fact.ts";
 import { createFinding, degraded } from "../finding.ts";
 import {
@@ -23,7 +23,8 @@ export function nodeRow({ cluster, provider }: ClusterObservation, observation: 
   }
   const inactive = Object.entries(valueIfKnown(units) ?? {}).filter(([, state]) => state !== "active");
   findings.push(...inactive.map(([unit, state]) => degraded(`${unit} is ${state} on ${node.name}`, `service ${unit}`)));
-  if (!isInService(node)) findings.push(createFinding("note", describeDrain(node)));
+  if (isLeftOut(node)) findings.push(degraded(describeDrain(node), "out"));
+  else if (node.drain !== undefined) findings.push(createFinding("note", describeDrain(node)));
   const problems = inactive.map(([unit, state]) => `${unit} ${state}`).join(", ");
   const services = units.known ? problems || "all services active" : `services ${unknownCell}`;
   return createRow({
