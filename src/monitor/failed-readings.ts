@@ -1,4 +1,5 @@
 import type { Alert, CheckResult } from "../cluster/checks/alerts/alert.ts";
+import { identifyAlert } from "../core/monitoring/alert-kinds.ts";
 import type { CheckStates, FailedReading } from "../cluster/checks/periodic-check.ts";
 import { isInService } from "../core/cluster/cluster.ts";
 import { nameSome } from "../core/util/format.ts";
@@ -36,7 +37,7 @@ export function checkFailedReadings(cluster: string, states: CheckStates): Check
   if (first === undefined) return { alerts: [], unknown: [] };
   const nameAll = (part: "check" | "node") => nameSome([...new Set(lasting.map((one) => one[part]))]);
   const alert: Alert = {
-    key: "unchecked",
+    ...identifyAlert("unchecked", {}),
     severity: "warning",
     title: `Nonet cannot check ${nameAll("check")} on ${nameAll("node")}`,
     text: "A fault there would go unnoticed. If the check timed out, look for an overloaded node or a program that hangs.",

@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { expect, test } from "vitest";
 import type { CheckRound } from "../../../src/core/monitoring/monitoring.ts";
-import type { MonitorState } from "../../../src/monitor/monitor-state.ts";
 import { pendingMigrations, toPostgres } from "../../../src/store/sql/migrations.ts";
 import { upgradeSqlite } from "../../../src/store/sql/upgrade-sqlite.ts";
 import { openState, type StorageLocation } from "../../../src/store/state.ts";
@@ -75,7 +74,7 @@ const memory12 = {
   concerns: { [alert.key]: { concern: { ...alert, looks: 2 }, ...since, ...counted } },
   ...{ homes: places, beats: { disks }, ...rest },
 };
-const memory: Omit<MonitorState, "losses" | "hintedAt"> = {
+const memory = {
   alerts: { [alert.key]: { alert: { ...alert, confirmations: 2 }, ...since, ...counted } },
   ...{ homes: places, schedules: { disks }, ...rest },
 };

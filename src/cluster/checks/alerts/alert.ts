@@ -1,12 +1,13 @@
 import type { Severity } from "../../../core/monitoring/notice.ts";
+import { type AlertSubject } from "../../../core/monitoring/alert-kinds.ts";
 import type { SuggestedCommand } from "../../../core/command/action.ts";
 import type { Observed } from "../../../core/cluster/fact.ts";
 import type { Finding } from "../finding.ts";
 
 /** A problem that is reported when it begins and when it ends. */
-export interface Alert {
-  /** Unique in its cluster; words from the general to the specific: `disk web1 /var`. */
-  readonly key: string;
+export interface Alert extends AlertSubject {
+  /** All nodes that it is about, where its key names none. */
+  readonly nodes?: readonly string[];
   readonly severity: Severity;
   /** Without a full stop: `db2 does not replicate`. */
   readonly title: string;

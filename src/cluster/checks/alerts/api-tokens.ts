@@ -1,4 +1,5 @@
 import type { Cloud, CloudContext, CloudToken } from "../../../core/cluster/cloud.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import type { Observed } from "../../../core/cluster/fact.ts";
 import { pluralize } from "../../../core/util/format.ts";
 import type { Severity } from "../../../core/monitoring/notice.ts";
@@ -61,7 +62,7 @@ function checkToken(use: keyof ApiTokens, token: CloudToken | null, cluster: str
   if (limit === undefined) return null;
   const { title, impact, replace } = descriptions[use];
   return {
-    key: `token ${use}`,
+    ...identifyAlert("token", { detail: use }),
     severity: limit.severity,
     title: `${title} ${left < 0 ? "has expired" : `expires in ${pluralize(Math.floor(left), "day")}`}`,
     text: `${impact} ${replace(cluster)}`,

@@ -1,4 +1,5 @@
 import { parseCertificateValidity, type Validity, type Certificate } from "../../../core/cluster/certificate.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import type { Blueprint, Cluster, Role } from "../../../core/cluster/cluster.ts";
 import { toFailure } from "../../../core/util/errors.ts";
 import { notObserved, type Observed } from "../../../core/cluster/fact.ts";
@@ -86,7 +87,7 @@ function checkChain({ name, clock }: Holder, what: string, chain: readonly Valid
   // Its own are valid for ten years, those that browsers trust for months or days.
   const isOwn = days > 1000;
   const alert = (severity: Severity, message: string, dates: Alert["facts"] = []): Alert => ({
-    key: `certificate ${name} ${what}`,
+    ...identifyAlert("certificate", { node: name, detail: what }),
     severity,
     title: `${title}${isOfSite ? ` ${what.slice(ofSite.length)}` : ""} ${name === "store" ? "in the bot's store" : `on ${name}`} ${message}`,
     text: `${impact} ${isOwn ? "Nonet does not renew it automatically." : "Nonet normally renews it automatically, but the renewal has not succeeded."}`,
@@ -131,8 +132,11 @@ export function checkSiteCertificates(
         : own === undefined || missing.length > 0
           ? `Nonet cannot get a certificate for ${joinWithAnd(missing)}`
           : `Nonet cannot renew the certificate for ${joinWithAnd(domains)}, which expires on ${dayOf(own.until)}`;
-    const key = name === sharedName ? "site-certificate" : `site-certificate ${name}`;
-    return { key, severity: "warning", title, text: endSentence(problem) };
+    const subject =
+      name === sharedName
+        ? identifyAlert("shared certificate", {})
+        : identifyAlert("site certificate", { detail: name });
+    return { ...subject, severity: "warning", title, text: endSentence(problem) };
   });
   return checkResult(...alerts);
 }

@@ -1,4 +1,5 @@
 import type { Observed } from "../../../core/cluster/fact.ts";
+import { identifyAlert, type AlertSubject } from "../../../core/monitoring/alert-kinds.ts";
 import type { ClockState } from "../../ops/facts/clock.ts";
 import { mergeDetailedResults, checkObserved, checkResult, type Alert, type DetailedCheckResult } from "./alert.ts";
 
@@ -26,12 +27,15 @@ export function checkClocks(observations: readonly ClockObservation[]): Detailed
   );
   const botOffset = findBotOffset(offsets);
   return mergeDetailedResults(
-    checkResult(botOffset === 0 ? null : skewAlert("bot", "the bot's clock", -botOffset)),
+    checkResult(botOffset === 0 ? null : skewAlert(identifyAlert("clock bot", {}), "the bot's clock", -botOffset)),
     ...observations.map((observation) =>
       checkObserved(observation.observed, observation.name, `clock ${observation.name}`, (state) => {
         const off = minimumSkew(offsetOf(state.at - botOffset, observation));
         const { name } = observation;
-        const skew = Math.abs(off) > maxSkewMs ? skewAlert(name, `the clock of ${name}`, off) : null;
+        const skew =
+          Math.abs(off) > maxSkewMs
+            ? skewAlert(identifyAlert("clock skew", { node: name }), `the clock of ${name}`, off)
+            : null;
         return checkResult(skew, checkChrony(name, state));
       }),
     ),
@@ -58,10 +62,10 @@ function findBotOffset(offsets: readonly Offset[]): number {
   return offsets.length >= 3 && alike.length * 2 > offsets.length ? middle : 0;
 }
 
-function skewAlert(who: string, what: string, off: number): Alert {
+function skewAlert(subject: AlertSubject, what: string, off: number): Alert {
   const seconds = Math.abs(off) / 1000;
   return {
-    key: `clock ${who}`,
+    ...subject,
     severity: Math.abs(off) > badSkewMs ? "critical" : "warning",
     title: `${what} is ${seconds < 100 ? seconds.toFixed(1) : Math.round(seconds)} s ${off > 0 ? "ahead" : "behind"}`,
     text: "Logs get out of order, and TLS, one-time codes and signatures can fail. Check chrony.",
@@ -70,7 +74,7 @@ function skewAlert(who: string, what: string, off: number): Alert {
 
 function checkChrony(name: string, { at, kept, follows }: ClockState): Alert | null {
   const alert = (severity: Alert["severity"], title: string): Alert => ({
-    key: `clock ${name} chrony`,
+    ...identifyAlert("clock source", { node: name }),
     severity,
     title,
     text: "The clock is not synchronized and drifts by about a second every few days. Check that UDP port 123 is open to NTP servers.",

@@ -1,4 +1,5 @@
 import { followsFromDrain, listExcused } from "../drained-nodes.ts";
+import { parseAlertKey, type AlertSubject } from "../../../core/monitoring/alert-kinds.ts";
 import { matchesKeyPrefix } from "../../../core/monitoring/monitoring.ts";
 import { peerOf } from "../../../core/cluster/cluster.ts";
 import { severities } from "../../../core/monitoring/notice.ts";
@@ -31,10 +32,10 @@ export function checkConsistency(observation: ClusterObservation): CheckResult {
       const key = alertKeyOf(row, finding);
       if (key === undefined || finding.level === "unknown" || finding.level === "note") continue;
       if (unreachableNodes.some((down) => followsFrom(observation, down, key))) continue;
-      alerts.push(toAlert(observation, row, finding, key));
+      alerts.push(toAlert(observation, row, finding, parseAlertKey(key)));
     }
   }
-  const explained = alerts.slice(unreachable.alerts.length).flatMap(({ key }) => findRule(key).explains ?? []);
+  const explained = alerts.slice(unreachable.alerts.length).flatMap(({ kind }) => findRule(kind).explains ?? []);
   const drained = listExcused(observation);
   const isExplained = ({ key }: Alert) =>
     explained.some((prefix) => matchesKeyPrefix(prefix, key)) || followsFromDrain(observation.cluster, drained, key);
@@ -63,12 +64,12 @@ function toAlert(
   observation: ClusterObservation,
   row: ConsistencyRow,
   { message, reason }: Finding,
-  key: string,
+  subject: AlertSubject,
 ): Alert {
-  const { severity, confirmations = 2, text, always } = findRule(key);
-  const next = findNextCommand(observation, key);
+  const { severity, confirmations = 2, text, always } = findRule(subject.kind);
+  const next = findNextCommand(observation, subject);
   const facts = [...(reason === undefined ? [] : [["error", reason] as const]), ...evidence(row)];
-  return { key, severity, title: message, text, facts, next, confirmations, ...(always && { always }) };
+  return { ...subject, severity, title: message, text, facts, next, confirmations, ...(always && { always }) };
 }
 
 /** `active database: db1 (Pacemaker), db1 and db2 (nodes)`. */

@@ -1,4 +1,5 @@
 import { formatHeading } from "../../../core/cards/diff-hunks.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import type { Node } from "../../../core/cluster/cluster.ts";
 import type { Observed } from "../../../core/cluster/fact.ts";
 import { nameSome } from "../../../core/util/format.ts";
@@ -63,7 +64,7 @@ function checkDurability(cluster: string, server: Server): Alert | null {
   const names = Object.keys(durableSettings).filter((name) => server.variables[name]?.value !== durableSettings[name]);
   if (names.length === 0) return null;
   return {
-    key: `variables unsafe ${server.name}`,
+    ...identifyAlert("variables unsafe", { node: server.name }),
     severity: "critical",
     title: `${server.name} may lose acknowledged writes, because of ${nameSome(names)}`,
     ...suggestRepair(cluster, [server], names),
@@ -85,7 +86,7 @@ function compareServers(cluster: string, one: Server, other: Server): Alert | nu
   });
   if (names.length === 0) return null;
   return {
-    key: "variables differ",
+    ...identifyAlert("variables differ", {}),
     severity: "warning",
     title: `a failover would change ${nameSome(names.toSorted())}`,
     ...suggestRepair(cluster, [one, other], names),

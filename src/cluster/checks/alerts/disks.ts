@@ -1,4 +1,5 @@
 import { type LargestFiles } from "../../ops/facts/largest-files.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import { valueIfKnown, type Observed } from "../../../core/cluster/fact.ts";
 import type { FileSystem } from "../../ops/facts/file-systems.ts";
 import { formatSize } from "../../../core/util/format.ts";
@@ -123,7 +124,7 @@ export function checkDisks(
 function checkWritable(name: string, { path, device, writable }: FileSystem): Alert | null {
   if (writable !== "lost") return null;
   return {
-    key: `disk ${name} ${path} read-only`,
+    ...identifyAlert("disk read-only", { node: name, detail: path }),
     severity: "critical",
     title: `${path} on ${name} is read-only`,
     text: "The kernel remounts a file system read-only after disk errors. Check “dmesg” on the node first.",
@@ -144,7 +145,7 @@ function checkSpace(
   if (severity === undefined) return null;
   const when = hours === null || trendSeverity === undefined ? "" : `, full in about ${formatHours(hours)}`;
   return {
-    key: `disk ${name} ${path}`,
+    ...identifyAlert("disk space", { node: name, detail: path }),
     severity,
     title: `${path} on ${name} is ${percent(bytes)} % full${when}`,
     text: "Once the disk is full, nothing can be written there.",
@@ -162,7 +163,7 @@ function checkInodes(name: string, { path, device, inodes: all, writable }: File
   const severity = limits.find(({ share }) => all.free < all.total * share)?.severity;
   if (severity === undefined) return null;
   return {
-    key: `disk ${name} ${path} inodes`,
+    ...identifyAlert("disk inodes", { node: name, detail: path }),
     severity,
     title: `${path} on ${name} has ${percent(all)} % of its inodes in use`,
     text: "Very many small files use them up, and without inodes no file can be created.",

@@ -1,4 +1,5 @@
 import { type ObservedAll } from "../../ops/facts/batch.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import { type ItemStates } from "../../ops/facts/item-states.ts";
 import { compareStates } from "../../../core/cluster/converge.ts";
 import { formatPlanDiff } from "../../../core/cards/plan-lines.ts";
@@ -52,10 +53,12 @@ export function checkDrift({ blueprint, nodes }: Cluster, readings: readonly Dri
     return { alerts: [], unknown: isComplete ? [] : ["drift"] };
   }
   const names = [...new Set(changes.map(({ node }) => node))];
+  const [node] = names;
   const lines = formatPlanDiff({ changes });
   const rest = lines.length - maxDiffLines;
   const alert: Alert = {
-    key: "drift",
+    ...identifyAlert("drift", node !== undefined && names.length === 1 ? { node } : {}),
+    nodes: names,
     severity: "warning",
     title: `${nameSome(names)} ${names.length === 1 ? "differs" : "differ"} from the last build in ${nameDrift(changes)}`,
     text: "Somebody changed that by hand, or Nonet was updated. A changed file may keep its service from starting again. A build overwrites it, as the diff shows.",

@@ -1,4 +1,5 @@
 import type { Cluster, Node } from "../../../core/cluster/cluster.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import type { Observed } from "../../../core/cluster/fact.ts";
 import type { FirewallState } from "../../ops/facts/firewall.ts";
 import { firewallReport, suggestFirewallRepair } from "../firewall-report.ts";
@@ -8,15 +9,15 @@ const maxFindings = 5;
 
 /** Alerts when the firewall of a node differs from its declared rules. The key is `firewall NODE`. */
 export function checkFirewall(cluster: Cluster, node: Node, observed: Observed<FirewallState>): CheckResult {
-  const key = `firewall ${node.name}`;
-  if (!observed.known) return { alerts: [], unknown: [key] };
+  const subject = identifyAlert("firewall", { node: node.name });
+  if (!observed.known) return { alerts: [], unknown: [subject.key] };
   const { findings } = firewallReport(cluster, node, observed.value);
   const problems = findings.filter(({ level }) => level !== "note");
   const [worst, ...others] = problems;
   if (worst === undefined) return { alerts: [], unknown: [] };
   const isExposed = worst.rank === 0;
   const alert: Alert = {
-    key,
+    ...subject,
     severity: isExposed ? "critical" : "warning",
     title: isExposed ? worst.message : `the firewall of ${node.name} differs from the declared rules`,
     text: `${isExposed ? "The firewall" : "It"} was changed outside of Nonet.`,

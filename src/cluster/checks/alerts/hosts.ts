@@ -1,4 +1,5 @@
 import type { Observed } from "../../../core/cluster/fact.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import type { HostState } from "../../ops/facts/host.ts";
 import { checkObserved, checkResult, type Alert, type DetailedCheckResult } from "./alert.ts";
 
@@ -28,7 +29,7 @@ export function checkHost(
 function checkUnits(name: string, { failed }: HostState): Alert | null {
   if (failed.length === 0) return null;
   return {
-    key: `units ${name}`,
+    ...identifyAlert("units", { node: name }),
     severity: "warning",
     title: `failed systemd units on ${name}: ${failed.join(", ")}`,
     text: "See the cause with “journalctl -u UNIT”. After the repair, “systemctl reset-failed” clears this alert.",
@@ -41,7 +42,7 @@ function checkKills(name: string, host: HostState, before: PreviousHostState | n
   const killed = host.outOfMemory - (isSameBoot ? before.outOfMemory : 0);
   if (killed <= 0) return null;
   return {
-    key: `oom ${name}`,
+    ...identifyAlert("oom", { node: name }),
     severity: "warning",
     title: `${name} ran out of memory; the kernel killed ${killed === 1 ? "a process" : `${killed} processes`}`,
     text: "A service may have stopped or restarted. Find what used the memory with “journalctl -k”, or resize the machine.",
@@ -52,7 +53,7 @@ function checkKills(name: string, host: HostState, before: PreviousHostState | n
 function checkMemory(name: string, { memoryMb: { total, available } }: HostState): Alert | null {
   if (available * 100 >= total * minMemoryPercent) return null;
   return {
-    key: `memory ${name}`,
+    ...identifyAlert("memory", { node: name }),
     severity: "warning",
     title: `${name} has ${available} of ${total} MB of memory available`,
     text: "The kernel will soon start killing processes. /inspect cpu shows what uses the memory.",

@@ -1,4 +1,5 @@
 import { formatDuration } from "../../../core/util/format.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import type { Alert } from "./alert.ts";
 import { isConfirmedDown } from "./unreachable.ts";
 import { isRoleServed } from "../serving.ts";
@@ -156,7 +157,7 @@ function checkWebServers(observation: ClusterObservation): Alert[] {
   const next = { command: `/cluster status ${observation.cluster.blueprint.name}`, label: "Show status" };
   return [
     {
-      key: "outage web",
+      ...identifyAlert("outage", { role: "web" }),
       severity: "critical",
       title: "no web server works",
       text: "The site is down.",

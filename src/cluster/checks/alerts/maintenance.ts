@@ -1,4 +1,5 @@
 import { pairRoles, type PairRole } from "../../../core/cluster/blueprint.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import type {
   CloudAnnouncements,
   CloudMaintenance,
@@ -58,7 +59,7 @@ function toAlert({ name, role }: Node, { type, started, at, reason }: CloudMaint
   const what = actions[type] ?? `does maintenance (${toSingleLine(type)}) on`;
   const when = started ? "now" : formatTimeUntil(at, now);
   return {
-    key: `maintenance ${name}`,
+    ...identifyAlert("maintenance", { node: name }),
     severity: started || at === null || at - now < soonMs ? "warning" : "info",
     title: `Linode ${what} ${name} ${when}`,
     text: describeEffect(role, type),
@@ -84,7 +85,7 @@ function checkPair(role: PairRole, planned: readonly PlannedMaintenance[]): Aler
   const apart = Math.abs((one.maintenance.at ?? 0) - (two.maintenance.at ?? 0));
   if (apart >= apartMs) return null;
   return {
-    key: `maintenance pair ${role}`,
+    ...identifyAlert("maintenance pair", { role }),
     severity: "critical",
     title: `Linode has scheduled maintenance on ${joinWithAnd(both.map(({ node }) => node.name))} at about the same time`,
     text: "No node could take over. Ask Linode support for another time, or migrate one of them beforehand.",
@@ -110,7 +111,9 @@ function checkNotification(
   const about = node?.name ?? region;
   return {
     // Notifications of one type differ only by their text.
-    key: ["provider", about ?? "account", toSingleLine(type), toSingleLine(message, 80)].join(" "),
+    ...identifyAlert("provider", {
+      detail: [about ?? "account", toSingleLine(type), toSingleLine(message, 80)].join(" "),
+    }),
     severity: severities[severity],
     title: `Linode announces${about === null ? "" : ` for ${about}`}: ${toSingleLine(message)}`,
     text: "See details in Linode's Cloud Manager.",

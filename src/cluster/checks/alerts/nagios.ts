@@ -1,4 +1,5 @@
 import type { Node } from "../../../core/cluster/cluster.ts";
+import { identifyAlert, type AlertSubject } from "../../../core/monitoring/alert-kinds.ts";
 import type { Observed } from "../../../core/cluster/fact.ts";
 import { formatAgo } from "../../../core/util/format.ts";
 import { checkName, type NagiosCheck, type NagiosState } from "../../ops/facts/nagios.ts";
@@ -45,7 +46,7 @@ const nagiosDown = ({ name }: Node, why: string): DetailedCheckResult => ({
   unknownReasons: [],
   alerts: [
     {
-      key: "monitoring",
+      ...identifyAlert("nagios down", {}),
       severity: "warning",
       title: `Nagios on ${name} ${why}`,
       text: "Problems that only Nagios checks are not reported. Check “systemctl status nagios4” on admin1.",
@@ -57,7 +58,7 @@ const nagiosDown = ({ name }: Node, why: string): DetailedCheckResult => ({
 function checkMonitored({ name }: Node, { checks }: NagiosState): Alert | null {
   if (checks.some(({ host, service }) => host === name && service === null)) return null;
   return {
-    key: `monitoring ${name}`,
+    ...identifyAlert("nagios unmonitored", { node: name }),
     severity: "warning",
     title: `Nagios does not monitor ${name}`,
     text: "/cluster build restores its configuration.",
@@ -67,9 +68,15 @@ function checkMonitored({ name }: Node, { checks }: NagiosState): Alert | null {
 const isProblem = ({ checked, hard, state, flapping }: NagiosCheck): boolean =>
   checked && ((hard && state !== "ok") || flapping);
 
+export const identifyNagiosCheck = ({ host: node, service }: NagiosCheck): AlertSubject =>
+  service === null
+    ? identifyAlert("nagios host", { node })
+    : identifyAlert("nagios service", { node, detail: service });
+
 function checkService(check: NagiosCheck, now: number, down: ReadonlySet<string>): DetailedCheckResult {
   const name = checkName(check);
-  const key = `nagios ${name}`;
+  const subject = identifyNagiosCheck(check);
+  const { key } = subject;
   if (!check.checked) return notChecked(key, `Nagios never checked ${name}`);
   if (now - check.last > maxCheckAge)
     return notChecked(key, `Nagios last checked ${name} ${formatAgo((now - check.last) * 1000)}`);
@@ -78,7 +85,7 @@ function checkService(check: NagiosCheck, now: number, down: ReadonlySet<string>
   if (check.silenced || !isProblem(check)) return checkResult();
   const since = check.since === 0 ? [] : ([["since", formatAgo((now - check.since) * 1000)]] as const);
   return checkResult({
-    key,
+    ...subject,
     severity: check.state === "critical" && !check.flapping ? "critical" : "warning",
     title: check.flapping
       ? `${name} is flapping in Nagios`

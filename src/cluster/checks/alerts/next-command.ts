@@ -1,7 +1,7 @@
 import type { SuggestedCommand } from "../../../core/command/action.ts";
-import { pairRoles, type Role } from "../../../core/cluster/cluster.ts";
+import { type AlertKind, type AlertSubject } from "../../../core/monitoring/alert-kinds.ts";
+import { type Role } from "../../../core/cluster/cluster.ts";
 import { valueIfKnown } from "../../../core/cluster/fact.ts";
-import { matchesKeyPrefix } from "../../../core/monitoring/monitoring.ts";
 import {
   observationsOfRole,
   providerMachine,
@@ -13,23 +13,23 @@ import { currentHolder } from "../readiness.ts";
 import { findWayOut, troubleOf, type Trouble } from "../ways-out.ts";
 import { findRule } from "./rules.ts";
 
-/** The inspection for alerts, by the first words of their keys. */
-const inspections = { database: "replication", "moved db": "replication", storage: "drbd", "moved nfs": "drbd" };
+const inspections: Partial<Record<Role, string>> = { db: "replication", nfs: "drbd" };
+
+const needsBothNodes = new Set<AlertKind>(["sync waits", "sync copy", "sync undecided", "sync fenced"]);
 
 /** The command that ends what an alert is about, or else shows more of it. */
-export function findNextCommand(observation: ClusterObservation, key: string): SuggestedCommand {
+export function findNextCommand(observation: ClusterObservation, subject: AlertSubject): SuggestedCommand {
   const { cluster } = observation;
-  const { trouble, of } = findRule(key);
-  if (trouble === undefined) return inspectCommand(observation, key);
-  const words = key.split(" ");
-  const named = cluster.nodes.find(({ name }) => name === words.at(words[0] === "node" ? 1 : -1));
-  const role = named?.role ?? pairRoles.find((one) => words.includes(one)) ?? (words[0] === "storage" ? "nfs" : "db");
+  const { kind, role } = subject;
+  const { trouble, of } = findRule(kind);
+  if (trouble === undefined || role === undefined) return inspectCommand(observation, subject);
+  const named = cluster.nodes.find(({ name }) => name === subject.node);
   const pair = cluster.nodes.filter((node) => node.role === role);
   const active = pair.find(({ name }) => name === findActive(observation, role, trouble));
   const standby = of === undefined || active === undefined ? undefined : pair.find((node) => node !== active);
   const node = standby ?? named ?? active ?? pair[0];
-  if (words[0] === "sync" && trouble === "unused") {
-    const way = findWayForAbsent(observation, role, words.includes("waits"));
+  if (needsBothNodes.has(kind)) {
+    const way = findWayForAbsent(observation, role, kind === "sync waits");
     if (way !== undefined) return way;
   }
   const isSilent = trouble === "silent" && node !== undefined;
@@ -66,9 +66,9 @@ function findActive(observation: ClusterObservation, role: Role, trouble: Troubl
 }
 
 /** The inspection that shows details of an alert. */
-export function inspectCommand(observation: ClusterObservation, key: string): SuggestedCommand {
+export function inspectCommand(observation: ClusterObservation, subject: AlertSubject): SuggestedCommand {
   const { name } = observation.cluster.blueprint;
-  const [, what] = Object.entries(inspections).find(([prefix]) => matchesKeyPrefix(prefix, key)) ?? [];
+  const what = subject.role && inspections[subject.role];
   if (what === undefined) return { command: `/cluster status ${name}`, label: "Show status" };
   return { command: `/inspect ${what} ${name}`, label: `Inspect ${what}` };
 }

@@ -1,4 +1,5 @@
 import type { DatabaseState } from "../../ops/facts/database.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import { activeRoleLabels } from "../movable-resources.ts";
 import { pairRoles, peerOf, type PairRole, type Node } from "../../../core/cluster/cluster.ts";
 import { valueIfKnown } from "../../../core/cluster/fact.ts";
@@ -129,14 +130,14 @@ function failoverAlert(
   role: PairRole,
   { from, to, at, last }: UnplannedFailover,
 ): Alert {
-  const key = `moved ${role}`;
+  const subject = identifyAlert("moved", { role, node: from });
   const { address } = observation.cluster.floating[role];
   const node = observation.cluster.nodes.find(({ name }) => name === from);
   const off = node !== undefined && isOff(observation, node);
   const fenced = findFencing(observation, role, from, last ?? at);
   const canRejoin = off || (role === "db" && stoppedReplica(observation) === from);
   return {
-    key,
+    ...subject,
     severity: "warning",
     // Runs that could have moved the role were asked for already.
     always: true,
@@ -152,7 +153,9 @@ function failoverAlert(
       ...(fenced === undefined ? [] : [["fencing", formatFencing(fenced)] as const]),
       ...(node === undefined ? [] : [["Linode", `${from} is ${providerMachine(observation, node)}`] as const]),
     ],
-    next: canRejoin ? findWayOut("off", observation.cluster.blueprint.name, from) : inspectCommand(observation, key),
+    next: canRejoin
+      ? findWayOut("off", observation.cluster.blueprint.name, from)
+      : inspectCommand(observation, subject),
   };
 }
 

@@ -1,4 +1,5 @@
 import type { Blueprint } from "../../../core/cluster/blueprint.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import type { Observed } from "../../../core/cluster/fact.ts";
 import { pluralize } from "../../../core/util/format.ts";
 import { parseRootKey, type RootKey } from "../../ops/facts/root-keys.ts";
@@ -17,7 +18,7 @@ export function checkRootKeys(
     const foreign = keys.filter(({ key }) => !known.has(key));
     if (foreign.length === 0) return checkResult();
     return checkResult({
-      key: prefix,
+      ...identifyAlert("root key", { node: name }),
       severity: "warning",
       title: `${pluralize(foreign.length, "unknown SSH key")} can log in to ${name} as root`,
       text: "Remove it from /root/.ssh on the node, or add it to “rootKeys” of the cluster in nonet.yaml.",

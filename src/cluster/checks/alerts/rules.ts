@@ -1,4 +1,5 @@
 import type { Severity } from "../../../core/monitoring/notice.ts";
+import { type AlertKind } from "../../../core/monitoring/alert-kinds.ts";
 import type { Trouble } from "../ways-out.ts";
 
 /** What an alert says, and the trouble that its command ends. */
@@ -20,7 +21,7 @@ interface AlertRule {
   readonly explains?: readonly string[];
 }
 
-/** Rules that several keys share. */
+/** Rules that several kinds share. */
 const twoActive = { severity: "critical", trouble: "stray", of: "standby", confirmations: 1, always: true } as const;
 const addressAtRisk = {
   severity: "warning",
@@ -35,13 +36,26 @@ const awaitsFencing = {
   trouble: "silent",
 } as const;
 
-/** By the first words of alert keys, where `*` stands for one word. The first match counts. See `Alert` for the rest. */
-const alertRules: Readonly<Record<string, AlertRule>> = {
-  "* * two": { ...twoActive, text: "Two nodes are active at the same time (split-brain). Stop one of them now." },
-  "* two": {
-    ...twoActive,
-    text: "Two nodes are active at the same time (split-brain), and their data diverges. Stop one of them now.",
-  },
+const divergingData = {
+  ...twoActive,
+  text: "Two nodes are active at the same time (split-brain), and their data diverges. Stop one of them now.",
+} as const;
+const noFencing = {
+  severity: "warning",
+  text: "The pair may not recover from a failure automatically.",
+  trouble: "different",
+} as const;
+const notRecovered = {
+  severity: "warning",
+  text: "Pacemaker could not recover a resource.",
+  trouble: "unused",
+} as const;
+
+/** For the findings of a status. See `Alert` for the rest. */
+const alertRules: Readonly<Partial<Record<AlertKind, AlertRule>>> = {
+  "address two": { ...twoActive, text: "Two nodes are active at the same time (split-brain). Stop one of them now." },
+  "database two": divergingData,
+  "storage two": divergingData,
   "database stray": {
     severity: "critical",
     text: "Writes go to a database that is not the active one in Pacemaker. A failover would lose them.",
@@ -49,22 +63,24 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
     of: "standby",
     always: true,
   },
-  "address * none": { severity: "critical", text: "No client can reach this address.", trouble: "unused" },
-  "address * answers": {
+  "address none": { severity: "critical", text: "No client can reach this address.", trouble: "unused" },
+  "address answers": {
     severity: "critical",
     text: "Clients reach different nodes.",
     trouble: "stray",
     of: "standby",
   },
-  "address * stranger": {
+  "address stranger": {
     severity: "critical",
     text: "Clients reach the wrong node.",
     trouble: "stray",
     of: "standby",
   },
-  "address * route": { ...addressAtRisk, trouble: "different" },
-  "address * unrouted": { ...addressAtRisk, trouble: "different" },
-  "address *": { ...addressAtRisk, trouble: "unused" },
+  "address route": { ...addressAtRisk, trouble: "different" },
+  "address unrouted": { ...addressAtRisk, trouble: "different" },
+  "address silent": { ...addressAtRisk, trouble: "unused" },
+  "address pacemaker": { ...addressAtRisk, trouble: "unused" },
+  "address views": { ...addressAtRisk, trouble: "unused" },
   "database none": { severity: "critical", text: "The site cannot save anything.", trouble: "unused" },
   "database server": { severity: "critical", text: "A database server is down.", trouble: "unused" },
   "database replication": {
@@ -97,7 +113,6 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
     text: "Rows written on both databases could get the same auto-increment ids.",
     trouble: "different",
   },
-  database: disagreement,
   "storage none": { severity: "critical", text: "The content of the site is not available.", trouble: "unused" },
   "storage apart": {
     severity: "critical",
@@ -116,66 +131,65 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
     severity: "warning",
     text: "The monthly comparison found blocks that differ between the two disks.",
   },
-  storage: disagreement,
-  "sync * waits": {
+  "sync waits": {
     severity: "critical",
     text: "No node is active, because a takeover could lose acknowledged writes. Bring the other node back. If it is dead, or its database does not start, /node confirm-dead accepts the loss.",
     trouble: "unused",
   },
-  "sync * copy": {
+  "sync copy": {
     severity: "warning",
     text: "If that node fails, its peer does not take over. This ends when the peer has caught up.",
     trouble: "unused",
   },
-  "sync * record": {
+  "sync record": {
     severity: "warning",
     text: `${noTakeover} Check that nonet-fencing.service runs on admin1; a build starts it.`,
     trouble: "different",
   },
-  "sync * undecided": {
+  "sync undecided": {
     severity: "warning",
     text: `${noTakeover} A new admin1 learns it once both nodes are in sync.`,
     trouble: "unused",
     of: "standby",
   },
-  "sync * fenced": {
+  "sync fenced": {
     severity: "warning",
     text: "It gets no role before its restart, which admin1 keeps ordering from Linode.",
     trouble: "unused",
   },
-  "sync * guard": {
+  "sync guard": {
     severity: "warning",
     text: "The node can neither take over nor go on alone: writes would wait if its peer failed.",
     trouble: "different",
   },
-  "node * out": {
+  "node out": {
     severity: "warning",
     text: "The run ended before the node was back. Rejoining checks it, and returns it to service.",
     trouble: "unused",
   },
-  "pair * quorum": {
+  "pair quorum": {
     severity: "critical",
     text: "Without quorum, the pair stops its resources and starts none. It serves again as soon as a node reaches its peer or admin1.",
     trouble: "different",
   },
-  "pair * corosync": {
+  "pair corosync": {
     severity: "critical",
     text: "The node is not online in its pair and cannot take over.",
     trouble: "different",
   },
-  "pair * votes": { ...noRedundancy, trouble: "different" },
-  "pair * unseen": { ...noRedundancy, trouble: "silent" },
-  "pair * aside": {
+  "pair votes": { ...noRedundancy, trouble: "different" },
+  "pair unseen": { ...noRedundancy, trouble: "silent" },
+  "pair aside": {
     severity: "warning",
     text: "The pair may not survive another failure. Once the work on it is done, return it to service.",
     trouble: "unused",
   },
-  "pair * banned": {
+  "pair banned": {
     severity: "warning",
     text: "If its peer failed now, the site would be down. Rejoining the node removes what keeps Pacemaker from using it.",
     trouble: "unused",
   },
-  pair: { ...noRedundancy, trouble: "unused" },
+  "pair unscored": { ...noRedundancy, trouble: "unused" },
   "fencing failed": { ...awaitsFencing, confirmations: 1, always: true },
   "fencing pending": awaitsFencing,
   "fencing maintenance": {
@@ -183,22 +197,11 @@ const alertRules: Readonly<Record<string, AlertRule>> = {
     text: "The pair does not recover from a failure. Once the work on it is done, return a node to service.",
     trouble: "unused",
   },
-  fencing: {
-    severity: "warning",
-    text: "The pair may not recover from a failure automatically.",
-    trouble: "different",
-  },
-  actions: { severity: "warning", text: "Pacemaker could not recover a resource.", trouble: "unused" },
-  node: { severity: "warning", text: "Some services of the node are not running.", trouble: "different" },
+  "fencing off": noFencing,
+  "fencing no device": noFencing,
+  "resource broken": notRecovered,
+  "action failed": notRecovered,
+  "node service": { severity: "warning", text: "Some services of the node are not running.", trouble: "different" },
 };
 
-/** @throws TypeError for a key without one */
-export function findRule(key: string): AlertRule {
-  const words = key.split(" ");
-  const [, found] =
-    Object.entries(alertRules).find(([prefix]) =>
-      prefix.split(" ").every((word, at) => word === "*" || word === words[at]),
-    ) ?? [];
-  if (found === undefined) throw new TypeError(`there is no alert rule for ${key}`);
-  return found;
-}
+export const findRule = (kind: AlertKind): AlertRule => alertRules[kind] ?? disagreement;

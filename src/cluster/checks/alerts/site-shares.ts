@@ -1,4 +1,5 @@
 import type { Observed } from "../../../core/cluster/fact.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import { formatSize } from "../../../core/util/format.ts";
 import type { SiteShare } from "../../ops/facts/site-shares.ts";
 import { checkObserved, checkResult, type DetailedCheckResult, type Alert } from "./alert.ts";
@@ -14,7 +15,7 @@ function checkShare(node: string, { site, usedMb, limitMb }: SiteShare): Alert |
   const isFull = usedMb >= limitMb * 0.99;
   const [used, limit] = [usedMb, limitMb].map((mb) => formatSize(mb * 2 ** 20));
   return {
-    key: `share ${node} ${site}`,
+    ...identifyAlert("share", { node, site }),
     severity: isFull ? "critical" : "warning",
     title: isFull
       ? `${site} has reached its storage quota and cannot write any more files`

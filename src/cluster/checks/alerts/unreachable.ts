@@ -1,4 +1,5 @@
 import { peerOf } from "../../../core/cluster/cluster.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import { valueIfKnown } from "../../../core/cluster/fact.ts";
 import { providerMachine, type NodeObservation, type ClusterObservation } from "../consistency/observation.ts";
 import { findWayOut, troubleOf } from "../ways-out.ts";
@@ -19,7 +20,7 @@ export function checkUnreachable(observation: ClusterObservation): CheckResult {
 function allUnreachableAlert({ cluster, observations, provider }: ClusterObservation): Alert {
   const { name } = cluster.blueprint;
   return {
-    key: "reach",
+    ...identifyAlert("reach", {}),
     severity: "critical",
     title: `no node of ${name} answers`,
     text: "Either the cluster is down, or Nonet has no connection to it. Check from another network before you change anything.",
@@ -69,7 +70,7 @@ function unreachableAlert(observation: ClusterObservation, unreachable: NodeObse
         ? `${peer.name} still sees it, so the pair works, but Nonet cannot check or change it.`
         : `${peer.name} runs the pair alone. Another failure would cause an outage.`;
   return {
-    key: `node ${node.name} gone`,
+    ...identifyAlert("node gone", { node: node.name }),
     severity: peer !== undefined && isSeen !== true ? "critical" : "warning",
     title,
     text,

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import type { Observed } from "../../../core/cluster/fact.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import { joinWithAnd, pluralize } from "../../../core/util/format.ts";
 import type { Restarts } from "../../ops/facts/restarts.ts";
 import type { Update, Updates } from "../../ops/facts/updates.ts";
@@ -21,7 +22,7 @@ export function checkUpdates(name: string, observed: Observed<Updates>): Detaile
       return why === null ? checkResult() : notChecked(key, `unknown whether ${name} needs security updates: ${why}`);
     }
     return checkResult({
-      key,
+      ...identifyAlert("updates", { node: name }),
       severity: "warning",
       title: `${name} needs ${pluralize(security.length, "security update")}`,
       text: "Install them with /cluster upgrade, one node at a time.",
@@ -52,7 +53,7 @@ export function checkPendingRestarts(name: string, observed: Observed<Restarts>)
     if (machine.length + services.length === 0) return checkResult();
     const what = machine.length > 0 ? name : `${pluralize(services.length, "service")} of ${name}`;
     return checkResult({
-      key: `restart ${name}`,
+      ...identifyAlert("restart", { node: name }),
       severity: "info",
       title: `${what} ${machine.length > 0 || services.length === 1 ? "needs" : "need"} a restart after updates`,
       text: `Old code is still running: ${joinWithAnd([...machine, ...services])}. /cluster upgrade restarts it.`,

@@ -1,4 +1,5 @@
 import { formatHeading } from "../../../core/cards/diff-hunks.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import type { Node, Role } from "../../../core/cluster/cluster.ts";
 import { joinWithAnd, nameSome, pluralize } from "../../../core/util/format.ts";
 import type { SettingSource, UsedSettings } from "../../ops/facts/used-settings.ts";
@@ -28,15 +29,21 @@ const mayDiffer: Readonly<Record<Compared, RegExp | null>> = {
 /** Each has an alert of its own, because it has a remedy of its own. */
 const groups: readonly { name: string; sources: readonly Compared[]; trouble: Trouble; text: string }[] = [
   {
-    ...{ name: "files", sources: ["file", "hold"], trouble: "altered" },
+    name: "files",
+    sources: ["file", "hold"],
+    trouble: "altered",
     text: "Somebody changed that on one node only. Make it the same on all, or rebuild the node that is wrong, which loses its own files.",
   },
   {
-    ...{ name: "running", sources: ["corosync"], trouble: "stray" },
+    name: "running",
+    sources: ["corosync"],
+    trouble: "stray",
     text: "Somebody changed that while it ran. Set it back, or restart the node that is wrong.",
   },
   {
-    ...{ name: "database", sources: ["replica", "database"], trouble: "altered" },
+    name: "database",
+    sources: ["replica", "database"],
+    trouble: "altered",
     text: "That did not replicate. Make it the same on both, or rebuild the node that is wrong, which gets a copy of the other.",
   },
 ];
@@ -76,7 +83,12 @@ export function compareSettings(
     );
     const rest = lines.length > maxDiffLines ? [`  … ${pluralize(lines.length - maxDiffLines, "line")} more`] : [];
     return {
-      ...{ key: `settings ${role} ${group}`, severity: "warning", text, next, more, cause: suspects.join() },
+      ...identifyAlert("settings differ", { role, detail: group }),
+      severity: "warning",
+      text,
+      next,
+      more,
+      cause: suspects.join(),
       title: `${joinWithAnd(nodes)} differ in ${nameSome(found.map(({ name }) => name))}`,
       diff: [formatHeading(`what the ${role} nodes use`), ...lines.slice(0, maxDiffLines), ...rest],
       // A new table reaches the standby a moment later.
@@ -131,7 +143,7 @@ export function checkValidity(cluster: string, { node, settings: { invalid = {} 
   const programs = Object.keys(invalid);
   if (programs.length === 0) return [];
   const alert: Alert = {
-    key: `settings invalid ${node.name}`,
+    ...identifyAlert("settings invalid", { node: node.name }),
     severity: "warning",
     title: `${joinWithAnd(programs)} on ${node.name} would not start again`,
     text: "It refuses its files. Correct them, or rebuild the node, which loses its own files.",

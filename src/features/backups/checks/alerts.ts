@@ -1,4 +1,5 @@
 import { lockDays, type BackupCare, type BackupSheet, type BackupTest } from "../../../core/cluster/backup-access.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import type { SuggestedCommand } from "../../../core/command/action.ts";
 import { formatDateTime, formatDuration, joinWithAnd } from "../../../core/util/format.ts";
 import { dayMs, hourMs, minuteMs } from "../../../core/util/time-units.ts";
@@ -48,7 +49,7 @@ export const unprotectedAdvice =
 export function checkUnprotected(cluster: string, sites: readonly string[]): DetailedCheckResult {
   if (sites.length === 0) return checkResult();
   return checkResult({
-    key: "backup none",
+    ...identifyAlert("backup", { detail: "none" }),
     severity: "info",
     title: "its sites have no backups",
     text: unprotectedAdvice,
@@ -89,7 +90,7 @@ export const checkBackups = (backups: WatchedBackups): DetailedCheckResult =>
 
 function checkAge({ cluster, state, now, watchedMs }: WatchedBackups, kind: keyof typeof lateMs): DetailedCheckResult {
   const { until, last, silent } = state[kind];
-  const key = `backup ${kind}`;
+  const subject = identifyAlert("backup", { detail: kind });
   const ageMs = until === null ? null : now - until;
   const reason = last?.problem ?? null;
 
@@ -97,14 +98,14 @@ function checkAge({ cluster, state, now, watchedMs }: WatchedBackups, kind: keyo
   const isFirstLate = reason !== null || watchedMs > dayMs;
   const isLate = ageMs === null ? isFirstLate : ageMs > lateMs[kind];
   if (!isLate) return checkResult();
-  if (mayBeUpToDate(state[kind], now - lateMs[kind])) return reportUnknownAge(key, kind, silent);
+  if (mayBeUpToDate(state[kind], now - lateMs[kind])) return reportUnknownAge(subject.key, kind, silent);
 
   const risk =
     until === null
       ? "If the cluster is lost, they cannot be restored."
       : `Changes since ${formatDateTime(until)} are not backed up.`;
   return checkResult({
-    key,
+    ...subject,
     severity: ageMs === null || ageMs > neglectedMs ? "warning" : "info",
     title: until === null ? `there is no backup of the ${kind} yet` : `the backup of the ${kind} is late`,
     text: reason === null ? risk : `${risk} ${last?.node} reported: ${reason}`,
@@ -138,16 +139,16 @@ const reportUnknownAge = (key: string, kind: string, silent: readonly string[]):
 /** Checks the nightly backup. The log continues from the last one, so for some days a failure only slows restores. */
 function checkCopies({ cluster, state: { copies }, now }: WatchedBackups): DetailedCheckResult {
   const { until, last, silent } = copies;
-  const key = "backup copies";
+  const subject = identifyAlert("backup", { detail: "copies" });
   if (until === null || last === null) return checkResult();
 
   const ageMs = now - until;
   if (last.problem === null && ageMs < 2 * dayMs) return checkResult();
-  if (mayBeUpToDate(copies, now - dayMs)) return reportUnknownAge(key, "databases", silent);
+  if (mayBeUpToDate(copies, now - dayMs)) return reportUnknownAge(subject.key, "databases", silent);
 
   const reason = last.problem === null ? "" : ` ${last.node} reported: ${last.problem}`;
   return checkResult({
-    key,
+    ...subject,
     severity: ageMs > 3 * dayMs ? "warning" : "info",
     next: statusCommand(cluster),
     title: "last night's full backup of the databases is missing",
@@ -159,7 +160,7 @@ function checkCopies({ cluster, state: { copies }, now }: WatchedBackups): Detai
 function checkDeletions({ cluster, care }: WatchedBackups): Alert | null {
   if (care === null || care.deletions.length === 0) return null;
   return {
-    key: "backup deletions",
+    ...identifyAlert("backup", { detail: "deletions" }),
     severity: "critical",
     title: "someone is deleting backups",
     text: care.deletions.join(" "),
@@ -171,7 +172,7 @@ function checkDeletions({ cluster, care }: WatchedBackups): Alert | null {
 function checkDamage({ cluster, care }: WatchedBackups): Alert | null {
   if (care === null || care.damage.length === 0) return null;
   return {
-    key: "backup damage",
+    ...identifyAlert("backup", { detail: "damage" }),
     severity: "warning",
     title: "backups are damaged",
     text: `${care.damage.join(" ")} /backup settle ${cluster} clears this alert.`,
@@ -194,7 +195,7 @@ function checkGaps(backups: WatchedBackups): Alert | null {
   const gaps = describeNewGaps(backups);
   if (gaps.length === 0) return null;
   return {
-    key: "backup gap",
+    ...identifyAlert("backup", { detail: "gap" }),
     severity: "warning",
     title: "the backups of the databases have a gap",
     text: `${gaps.slice(-3).join(" ")} That part of the binary log is damaged or was lost. The full backup after it has all data.`,
@@ -211,7 +212,7 @@ function checkMaintenance(backups: WatchedBackups): Alert | null {
   const renewedAt = care?.locked ?? null;
   const remainingMs = renewedAt === null ? null : lockDays * dayMs - (now - renewedAt * 1000);
   return {
-    key: "backup care",
+    ...identifyAlert("backup", { detail: "care" }),
     severity: rateLockExpiry(remainingMs),
     title: "Nonet cannot maintain the backups",
     text: remainingMs === null ? problem : `${problem} ${describeLockExpiry(remainingMs)}`,
@@ -243,7 +244,7 @@ function describeLockExpiry(remainingMs: number): string {
 function checkTrials(backups: WatchedBackups): Alert | null {
   const { cluster, state, test, now, watchedMs } = backups;
   const toAlert = (title: string, text: string): Alert => ({
-    key: "backup test",
+    ...identifyAlert("backup", { detail: "test" }),
     severity: "warning",
     title,
     text,
@@ -280,7 +281,7 @@ function findLastProof({ state, test, now, watchedMs }: WatchedBackups): number 
 function checkSheet({ cluster, sheet, watchedMs, state: { recoveryPoint } }: WatchedBackups): Alert | null {
   if (sheet !== null || watchedMs < dayMs || recoveryPoint === null) return null;
   return {
-    key: "backup sheet",
+    ...identifyAlert("backup", { detail: "sheet" }),
     severity: "warning",
     title: "nobody has confirmed saving the recovery sheet",
     text: adviseSheet(cluster),

@@ -1,4 +1,5 @@
 import type { Alert } from "../../../../cluster/checks/alerts/alert.ts";
+import { identifyAlert } from "../../../../core/monitoring/alert-kinds.ts";
 import type { Blueprint } from "../../../../core/cluster/blueprint.ts";
 import { listServedSites, type ServedSite } from "../../../../core/settings/served-site.ts";
 import { formatUtcTime, pluralize } from "../../../../core/util/format.ts";
@@ -50,7 +51,7 @@ function checkSiteMail(cluster: string, site: ServedSite, queues: readonly MailQ
   const alerts: Alert[] = [];
   const raise = (state: MailState, details: Pick<Alert, "title" | "text" | "more">) =>
     alerts.push({
-      key: `mail ${site.key} ${state}`,
+      ...identifyAlert("mail", { site: site.key, detail: state }),
       severity: "warning",
       // No run explains undelivered mail.
       always: true,

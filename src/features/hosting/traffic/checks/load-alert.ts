@@ -1,4 +1,5 @@
 import type { Alert } from "../../../../cluster/checks/alerts/alert.ts";
+import { identifyAlert } from "../../../../core/monitoring/alert-kinds.ts";
 import type { NodeLoad } from "../../../../cluster/ops/facts/load.ts";
 import type { SuggestedCommand } from "../../../../core/command/action.ts";
 import { countWorkers, listServedSites, type ServedSite } from "../../../../core/settings/served-site.ts";
@@ -42,7 +43,7 @@ export function describeOverload(
     heavy === null ? adviseOnBottlenecks(reading, bottlenecks, site) : adviseOnHeavyClient(reading, heavy, site);
   const [next = null, ...more] = commands;
   const alert: Alert = {
-    key: "load",
+    ...identifyAlert("load", {}),
     severity: "warning",
     title,
     text: `Visitors wait, or will soon. ${text}`,

@@ -15,7 +15,15 @@ import {
 const start = Date.parse("2026-01-01T00:00:00Z");
 const minute = 60_000;
 const lag = (parts: Partial<Alert> = {}): Alert => ({
-  ...{ key: "lag db2", severity: "warning", title: "db2 lags behind", text: "It is late.", facts: [], next: null },
+  ...{
+    kind: "other",
+    key: "lag db2",
+    severity: "warning",
+    title: "db2 lags behind",
+    text: "It is late.",
+    facts: [],
+    next: null,
+  },
   ...parts,
 });
 
