@@ -7,6 +7,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, write
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout as delay } from "node:timers/promises";
+import type { ObjectStorage } from "../../packages/lab/src/api/context.ts";
 import { startApi } from "../../packages/lab/src/api/server.ts";
 import { noVariation } from "../../packages/lab/src/api/variation/variation.ts";
 import { simulatedHypervisor } from "../../packages/lab/src/simulated.ts";
@@ -54,6 +55,8 @@ export interface OpenSite {
   finish(): Promise<Ending[]>;
   /** Saves the site as it is: the store at once, the rest when the provider has ended its jobs. */
   save(): Promise<SavedSite>;
+  /** Ends the bot in the middle of whatever it does, and starts one with this cluster in `nonet.yaml`. */
+  restart(cluster: object): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -91,6 +94,10 @@ export const createSite = (parent: string): SavedSite => {
 
 interface SiteOptions {
   readonly variation?: typeof noVariation;
+  /** For backups; it ends with the site, and is not saved. */
+  readonly storage?: ObjectStorage;
+  /** Changes how the bot reaches nodes and Linode. */
+  readonly wrap?: (access: NodeAccess) => NodeAccess;
   /** Sees each change of a node, and the cluster as it is just before. */
   readonly beforeChange?: (node: string, differences: readonly Difference[], simulated: SimulatedCluster) => void;
 }
@@ -100,12 +107,12 @@ export async function openSite(
   version: Version,
   { folder, machines }: SavedSite,
   cluster: object,
-  { variation = noVariation, beforeChange }: SiteOptions = {},
+  { variation = noVariation, beforeChange, storage, wrap = (access) => access }: SiteOptions = {},
 ): Promise<OpenSite> {
   const [stateDir, accountDir] = [join(folder, "store"), join(folder, "account")];
   const hypervisor = simulatedHypervisor({ bootMs: 0, shutdownMs: 0 });
   for (const id of runningMachines(accountDir)) await hypervisor.boot({ id } as Parameters<typeof hypervisor.boot>[0]);
-  const api = await startApi({ ...provider, hypervisor, stateDir: accountDir, variation });
+  const api = await startApi({ ...provider, hypervisor, stateDir: accountDir, variation, ...(storage && { storage }) });
   const access = simulateNodes(0, machines);
   const secret = new Secret(token);
   // Both versions use the provider's client of today, because it admits no other one in its process.
@@ -138,11 +145,16 @@ export async function openSite(
       configuredFiles,
       mailPassword: new Secret("password-of-the-relay"),
     },
-    ...{ ...demo, stateDir, clusters: clusters.map((blueprint) => Blueprint.parse({ ...blueprint, ...cluster })) },
+    ...demo,
+    stateDir,
+  };
+  const openBot = async (keys: object) => {
+    const edited = { ...config, clusters: clusters.map((blueprint) => Blueprint.parse({ ...blueprint, ...keys })) };
+    return version.openBot(await version.liveConfig(() => Promise.resolve(edited)), wrap(reach));
   };
   // Read first, because a run that is at its last step may end before anybody can ask the bot.
   const unfinished = listUnfinishedRuns(join(stateDir, "nonet.db"));
-  const bot = await version.openBot(await version.liveConfig(() => Promise.resolve(config)), reach);
+  let bot = await openBot(cluster);
   const follow = (runId: string) =>
     new Promise<Ending>((resolve, reject) => {
       let answered = "";
@@ -197,6 +209,10 @@ export async function openSite(
       for (let wait = 0; wait < 40 && hasJobs(accountDir); wait += 1) await delay(5);
       cpSync(accountDir, join(copy, "account"), { recursive: true });
       return { folder: copy, machines: copyMachines(machines) };
+    },
+    async restart(keys) {
+      await bot.close();
+      bot = await openBot(keys);
     },
     async close() {
       await bot.close();

@@ -1,10 +1,10 @@
 import { freedSpace } from "../cluster/ops/freed-space.ts";
 import { movableResources } from "../cluster/checks/movable-resources.ts";
-import { nodesWith, pairRoles, type PairRole, type Role } from "../core/cluster/cluster.ts";
+import { nodesWith, pairRoles, type Node, type PairRole, type Role } from "../core/cluster/cluster.ts";
 import type { SqlError } from "../cluster/ops/facts/database.ts";
 import type { Placement } from "../cluster/ops/placement.ts";
 import type { FencingEvent } from "../cluster/ops/facts/pacemaker-status.ts";
-import { stateName, activeNodeOf, setState, statesOf, statesOfRole, type SimulatedCluster } from "./cluster-state.ts";
+import { stateName, activeNodeOf, isRunning, setState, statesOf, statesOfRole, type SimulatedCluster } from "./cluster-state.ts";
 import { transactionsOf, type Transactions } from "./transactions.ts";
 
 // What happens to simulated nodes without Nonet. Each changes only their state; checks find it as on real nodes.
@@ -22,6 +22,19 @@ export function takeOver(simulated: SimulatedCluster, role: PairRole): void {
 export function takeOverFrom(simulated: SimulatedCluster, node: string): void {
   const role = pairRoles.find((one) => activeNodeOf(simulated, one) === node);
   if (role !== undefined) takeOver(simulated, role);
+}
+
+/** Moves each role from a node that cannot have it to a peer that can, as Pacemaker does. */
+export function placeRoles(simulated: SimulatedCluster, isOn: (node: Node) => boolean): void {
+  const canBeActive = (node: Node) =>
+    isOn(node) &&
+    isRunning(simulated, node.name, "pacemaker") &&
+    !statesOf(simulated, node.name, "standby").some(({ standby }) => standby === true) &&
+    !statesOf(simulated, node.name, "drain ban").some((ban) => ban["node"] === node.name);
+  for (const role of pairRoles) {
+    const able = nodesWith(simulated.cluster, role).filter(canBeActive);
+    if (able.length === 1 && able[0]?.name !== activeNodeOf(simulated, role)) takeOver(simulated, role);
+  }
 }
 
 /** Fences a node: its peer takes over and remembers the event. The node is back at once. */

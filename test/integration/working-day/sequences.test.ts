@@ -1,0 +1,39 @@
+// @module-tag ci
+import { afterAll, expect, onTestFinished, test } from "vitest";
+import { openSimulatedTestbed } from "../../../harness/sequences/simulated-testbed.ts";
+import { commandLines, drawSequence, formatStep, parseStep } from "../../../harness/sequences/steps.ts";
+import { hasCommit } from "../../../harness/update/old-version.ts";
+import { commands } from "../../../src/config/registry/registry.ts";
+
+const testbed = await openSimulatedTestbed();
+afterAll(() => testbed.close());
+
+/** `npm run trial -- sequences` plays 500. */
+const seeds = [3, 4, 5];
+
+test("sequences are drawn from every command that changes a cluster and leaves it there", () => {
+  const missing = commands
+    .filter(({ playbook }) => playbook !== undefined && playbook.risk !== "read")
+    .map(({ name }) => name)
+    .filter((name) => !commandLines.some((line) => line.startsWith(`/${name} `)));
+  expect(missing).toEqual(["cluster destroy", "cluster restore"]);
+});
+
+test("a printed sequence can be played again", () => {
+  const steps = seeds.flatMap(drawSequence);
+  expect(steps.map(formatStep).map(parseStep)).toEqual(steps);
+});
+
+test.for(seeds)("seed %i: visitors are served, status agrees, and the buttons lead to a healthy cluster", async (seed) => {
+  const lines: string[] = [];
+  const violations = await testbed.play(drawSequence(seed), (line) => lines.push(line));
+  expect({ violations, lines }).toEqual({ violations: [], lines });
+});
+
+test.skipIf(!hasCommit("9ab4e434"))("9ab4e434 fails on these seeds", { tags: "full" }, async () => {
+  const released = await openSimulatedTestbed("9ab4e434");
+  onTestFinished(() => released.close());
+  const violations = [];
+  for (const seed of seeds) violations.push(...(await released.play(drawSequence(seed), () => undefined)));
+  expect(violations.map(({ code }) => code)).toContain("hidden_node");
+});
