@@ -1,5 +1,6 @@
 import { Blueprint } from "../../src/core/cluster/cluster.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
+import { findLockouts } from "../firewall/steps/needed-networks.ts";
 import { formatChecked, inspectAfter, inspectBefore } from "../inspect/steps/compare-inspections.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { joinLines } from "../steps/join-text.ts";
@@ -47,6 +48,7 @@ export const build = playbook({
       const verification = await verifyCluster(run, cluster);
       const after = await inspectAfter(run, cluster, before);
       const built = formatChecked(`${input.cluster} runs on ${pluralize(cluster.nodes.length, "node")}`, after);
+      const lockouts = findLockouts(run.services, cluster);
       const address = `Public address: ${cluster.floating.lb.address}.`;
       const again = `/cluster build ${input.cluster}`;
       const rest =
@@ -62,8 +64,12 @@ export const build = playbook({
           : `${input.cluster} is built, but these checks failed: ${verification.failed.join(" ")}`,
         ...after,
         ...(backups !== "" && { manualStep: describeSheetStep(input.cluster) }),
-        text: joinLines(rest, backups, after.text),
-        next: [...verification.next, ...(rest ? [{ command: again, label: "Build again" }] : [])],
+        text: joinLines(...lockouts.map(({ message }) => message), rest, backups, after.text),
+        next: [
+          ...verification.next,
+          ...lockouts.flatMap(({ next }) => next ?? []),
+          ...(rest ? [{ command: again, label: "Build again" }] : []),
+        ],
         data: { checked, changed, nodes: cluster.nodes.length, proof: verification.results },
       };
     });

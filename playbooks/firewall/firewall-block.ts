@@ -6,7 +6,6 @@ import { freeText } from "../../src/core/command/option.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
 import { formatDateTime } from "../../src/core/util/format.ts";
-import { listProxyNetworks } from "../../src/features/hosting/traffic/proxy-addresses.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { loadAppliedCluster } from "../steps/load-cluster.ts";
@@ -20,6 +19,7 @@ import {
   startOrder,
   type RuleChange,
 } from "./steps/change-rules.ts";
+import { listNeededNetworks, listProxies } from "./steps/needed-networks.ts";
 import { Address, RuleDuration } from "./steps/rule-options.ts";
 
 /** Has both load balancers drop what comes from an address. Other nodes take nothing from strangers anyway. */
@@ -36,7 +36,7 @@ export const firewallBlock = playbook({
     const cluster = await loadAppliedCluster(context.services, input.cluster);
     refuseOwnAddresses(context.services, cluster, input.address);
     const { text: network } = parseCidr(input.address);
-    const { changes, note } = await planRules(context, cluster, block(network, planOrder(input)), input);
+    const { changes, note } = await planRules(context, cluster, block(network, planOrder(input)));
     const isBehindProxy = listProxies(cluster).length > 0;
     return {
       summary: joinSentences(
@@ -55,7 +55,11 @@ export const firewallBlock = playbook({
     const order = await startOrder(run, input);
     const lacking = await applyRules(run, cluster, block(network, order));
     const undo = { command: `/firewall unblock ${input.cluster} ${network}`, label: "Unblock" };
-    return reportRules(input.cluster, `${network} is blocked until ${formatDateTime(order.until ?? 0)}`, lacking, undo);
+    return reportRules(cluster, {
+      done: `${network} is blocked until ${formatDateTime(order.until ?? 0)}`,
+      lacking,
+      undo,
+    });
   },
 });
 
@@ -65,22 +69,10 @@ const block = (network: string, order: Drain): RuleChange => ({
   adds: { kind: "block", network, ...order },
 });
 
-const listProxies = ({ blueprint: { site, sites } }: Cluster): string[] =>
-  [site, ...sites].flatMap(({ proxies = [] }) => listProxyNetworks(proxies));
-
 /** @throws OpsError `own_address` where the block would lock out somebody whom the cluster needs */
-function refuseOwnAddresses({ portScanner }: Services, cluster: Cluster, address: string): void {
-  const { blueprint, nodes, floating } = cluster;
+function refuseOwnAddresses(services: Services, cluster: Cluster, address: string): void {
   const network = parseCidr(address);
-  const needed: (readonly [network: string | undefined, who: string])[] = [
-    ...blueprint.operators.map((one) => [one, `the operators at ${one}, and perhaps Nonet itself`] as const),
-    ...nodes.flatMap(({ name, ipv4, ipv6 }) => [[ipv4.address, name] as const, [ipv6?.address, name] as const]),
-    [portScanner.address ?? undefined, "Nonet's own checks from outside (NONET_SCAN_FROM)"],
-    [floating.lb.address, "the public address of the cluster"],
-    [`${blueprint.network.vlan}.0/24`, "the private network of the cluster"],
-    ...listProxies(cluster).map((one) => [one, `the proxy at ${one}, and with it all visitors behind it`] as const),
-  ];
-  const hit = needed.find(([own]) => own !== undefined && cidrsOverlap(network, parseCidr(own)))?.[1];
+  const hit = listNeededNetworks(services, cluster).find(([own]) => cidrsOverlap(network, parseCidr(own)))?.[1];
   const who = hit ?? (isHugeNetwork(network) ? "a large part of the internet" : undefined);
   if (who === undefined) return;
   throw new OpsError({

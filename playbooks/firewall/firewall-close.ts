@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { findLastingOpenings } from "../../src/cluster/checks/rule-overlaps.ts";
 import { roles } from "../../src/core/cluster/cluster.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { ruleRemoval } from "./steps/remove-rule.ts";
@@ -23,4 +24,5 @@ export const firewallClose = ruleRemoval({
       removes: (rule) => rule.kind === "open" && rule.opening.role === role && namePort(rule.opening) === name,
     };
   },
+  findOverlaps: (cluster, { port, role }) => findLastingOpenings(cluster, { role, ...parsePort(port) }),
 });

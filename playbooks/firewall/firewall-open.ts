@@ -1,6 +1,8 @@
 import { z } from "zod";
+import { findBlocks } from "../../src/cluster/checks/rule-overlaps.ts";
+import { describeExposure } from "../../src/cluster/desired/flows.ts";
 import { isHugeNetwork, parseCidr } from "../../src/cluster/desired/cidr.ts";
-import { roles } from "../../src/core/cluster/cluster.ts";
+import { roles, type Cluster } from "../../src/core/cluster/cluster.ts";
 import { deepEqual } from "../../src/core/cluster/operation.ts";
 import type { Drain } from "../../src/core/cluster/temporary-rules.ts";
 import { freeText } from "../../src/core/command/option.ts";
@@ -36,7 +38,7 @@ const Input = clusterInput.extend({
 /** Opens a port on the public addresses of a role. */
 export const firewallOpen = playbook({
   name: "firewall open",
-  summary: "Open a port to a network for a while; to everybody, it needs a second person",
+  summary: "Open a port to a network for a while; a risky one needs a second person",
   access: "operator",
   input: Input,
   risk: "outage",
@@ -44,12 +46,20 @@ export const firewallOpen = playbook({
   async plan(context, input) {
     const cluster = await loadAppliedCluster(context.services, input.cluster);
     const opening = toOpening(input);
-    const { changes, note } = await planRules(context, cluster, open(opening, planOrder(input)), input);
+    const { changes, note } = await planRules(context, cluster, open(opening, planOrder(input)));
     const isWide = opening.from.map(parseCidr).some(isHugeNetwork);
+    const exposure = describeExposure(opening);
+    const blocks = findBlockedSources(cluster, opening, context.services.clock.now());
     const what = `${describeOpening(input)} ${describeLength(input)}`;
     return {
-      summary: joinSentences(`Opens ${what}.`, "Its connections are cut when it ends.", note),
-      risk: isWide ? "outage" : "reversible",
+      summary: joinSentences(
+        `Opens ${what}.`,
+        exposure !== undefined && `Careful: this opens ${exposure}, which needs a second person.`,
+        "Its connections are cut when it ends.",
+        ...blocks.map(({ message }) => message),
+        note,
+      ),
+      risk: exposure === undefined ? "reversible" : "outage",
       impact: `No outage expected. ${isWide ? "Strangers on the internet" : "All in that network"} can reach whatever listens on this port.`,
       changes: [plannedRule(input.role, `Open ${what}`), ...changes],
     };
@@ -61,12 +71,24 @@ export const firewallOpen = playbook({
     const lacking = await applyRules(run, cluster, open(toOpening(input), order));
     const undo = { command: `/firewall close ${input.cluster} ${input.port} ${input.role}`, label: "Close it" };
     const done = `Opened ${describeOpening(input)} until ${formatDateTime(order.until ?? 0)}`;
-    return reportRules(input.cluster, done, lacking, undo);
+    const overlaps = findBlockedSources(cluster, toOpening(input), order.since);
+    return reportRules(cluster, { done, lacking, overlaps, undo });
   },
 });
 
+/** Blocks come before openings. Who opens a port to everybody does not mean those who are blocked. */
+function findBlockedSources(cluster: Cluster, { role, from }: Opening, now: number) {
+  const named = role === "lb" ? from.filter((network) => !isHugeNetwork(parseCidr(network))) : [];
+  return findBlocks(
+    cluster,
+    named.map((network) => [network, network]),
+    now,
+  );
+}
+
 const toOpening = ({ port, role, network }: z.infer<typeof Input>): Opening => ({
-  ...{ role, ...parsePort(port) },
+  role,
+  ...parsePort(port),
   from: network === everybody ? ["0.0.0.0/0", "::/0"] : [parseCidr(network).text],
 });
 

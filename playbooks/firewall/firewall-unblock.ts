@@ -1,3 +1,4 @@
+import { findBlocks } from "../../src/cluster/checks/rule-overlaps.ts";
 import { parseCidr } from "../../src/cluster/desired/cidr.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { ruleRemoval } from "./steps/remove-rule.ts";
@@ -11,4 +12,6 @@ export const firewallUnblock = ruleRemoval({
     const { text } = parseCidr(address);
     return { role: "lb", rule: `block of ${text}`, removes: (rule) => rule.kind === "block" && rule.network === text };
   },
+  findOverlaps: (cluster, { address }, now) =>
+    findBlocks(cluster, [[address, address]], now).filter(({ network }) => network !== parseCidr(address).text),
 });

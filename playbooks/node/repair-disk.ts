@@ -2,14 +2,14 @@ import { z } from "zod";
 import { checkDisks, findMoreRoom, percent } from "../../src/cluster/checks/alerts/disks.ts";
 import { queryRole, readFact } from "../../src/cluster/checks/collect/query-node.ts";
 import { fileSystems } from "../../src/cluster/ops/facts/file-systems.ts";
-import { Disposable, disposableBytes, freedSpace } from "../../src/cluster/ops/freed-space.ts";
+import { Disposable, disposableFiles, freedSpace, type Usage } from "../../src/cluster/ops/freed-space.ts";
 import type { Cluster, Node } from "../../src/core/cluster/cluster.ts";
 import { valueIfKnown } from "../../src/core/cluster/fact.ts";
 import { desiredItem } from "../../src/core/cluster/operation.ts";
 import { SuggestedCommand } from "../../src/core/command/action.ts";
 import { NodeName } from "../../src/core/command/option.ts";
 import { nodeStep, playbook, type PlanContext } from "../../src/core/run/playbook.ts";
-import { formatSize, joinWithAnd } from "../../src/core/util/format.ts";
+import { formatSize, joinWithAnd, toSingleLine } from "../../src/core/util/format.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { convergeStep } from "../steps/converge-step.ts";
 import { loadNode } from "../steps/load-cluster.ts";
@@ -36,15 +36,17 @@ export const repairDisk = playbook({
 
   async plan(context, input) {
     const { cluster, node } = await loadNode(context.services, input);
-    const sizes = await readFact(context, cluster, node, disposableBytes, 180_000);
-    const kinds = Disposable.options.filter((kind) => sizes[kind] >= leastBytes);
+    const sizes = await readFact(context, cluster, node, disposableFiles, 180_000);
+    const kinds = Disposable.options.filter((kind) => sizes[kind].bytes >= leastBytes);
     if (kinds.length === 0) return { summary: `${node.name} has nothing that is safe to delete.` };
-    const total = formatSize(kinds.reduce((sum, kind) => sum + sizes[kind], 0));
+    const total = formatSize(kinds.reduce((sum, kind) => sum + sizes[kind].bytes, 0));
     return {
-      summary: `Frees about ${total} on ${node.name}: ${joinWithAnd(kinds.map((kind) => `${kind} ${formatSize(sizes[kind])}`))}.`,
+      summary: `Frees about ${total} on ${node.name}: ${joinWithAnd(kinds.map((kind) => `${kind} ${describeUsage(sizes[kind])}`))}.`,
       // Without the sizes, which grow while the plan waits for its approval.
       changes: kinds.map((kind) => ({
-        ...{ node: node.name, operation: freedSpace.name, key: kind },
+        node: node.name,
+        operation: freedSpace.name,
+        key: kind,
         changes: [{ field: descriptions[kind], have: "kept", want: "deleted" }],
       })),
     };
@@ -73,6 +75,11 @@ export const repairDisk = playbook({
     };
   },
 });
+
+function describeUsage({ bytes, largest }: Usage): string {
+  const paths = largest.map((path) => toSingleLine(path)).join(", ");
+  return paths === "" ? formatSize(bytes) : `${formatSize(bytes)} (largest: ${paths})`;
+}
 
 /** How full the system disk is, and what helps if that is still too much. */
 const Room = z.object({ state: z.string(), next: z.array(SuggestedCommand) });

@@ -1,6 +1,6 @@
 import { requiredUnits } from "../cluster/desired/debian.ts";
 import { busyPrograms } from "../cluster/ops/facts/processes.ts";
-import { disposableBytes } from "../cluster/ops/freed-space.ts";
+import { disposableFiles } from "../cluster/ops/freed-space.ts";
 import { largestFiles } from "../cluster/ops/facts/largest-files.ts";
 import { storage } from "../cluster/desired/replicated-disk.ts";
 import { certificates } from "../cluster/ops/facts/certificates.ts";
@@ -62,10 +62,11 @@ export const machineFacts = [
     ] as const;
     return { entries: entries.filter(({ bytes }) => path === "/" && bytes > 0), isPartial: false };
   }),
-  answer(disposableBytes, (simulated, node) => ({
-    ...{ "old logs": 0, journal: 0, "package cache": 0, "binary logs": 0 },
-    "large logs": countLogBytes(simulated, node.name),
-  })),
+  answer(disposableFiles, (simulated, node) => {
+    const none = { bytes: 0, largest: [] };
+    const large = { bytes: countLogBytes(simulated, node.name), largest: ["/var/log/nginx/error.log"] };
+    return { "old logs": none, "large logs": large, journal: none, "package cache": none, "binary logs": none };
+  }),
   answer(busyPrograms, (simulated, node) =>
     requiredUnits(node)
       .filter((unit) => isRunning(simulated, node.name, unit))

@@ -1,4 +1,4 @@
-import { isHugeNetwork, parseCidr } from "../../../src/cluster/desired/cidr.ts";
+import { findLockouts } from "../../firewall/steps/needed-networks.ts";
 import { deepEqual } from "../../../src/core/cluster/operation.ts";
 import { describePendingEdits } from "../../steps/rollout/pending-edits.ts";
 import { requireInService } from "../../../src/cluster/checks/drained-nodes.ts";
@@ -20,7 +20,7 @@ import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import type { Services } from "../../../src/core/run/services.ts";
 import { systems } from "../../../src/cluster/desired/debian.ts";
 import { desiredState } from "../../../src/roles/desired-state.ts";
-import { findHugeNetworks } from "../../../src/cluster/desired/flows.ts";
+import { describeExposure, findHugeNetworks } from "../../../src/cluster/desired/flows.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { checkAvailability, describeUnknownPrices, monthlyTotal } from "../../steps/machines/availability.ts";
 import { describeClosedSsh } from "./closed-ssh.ts";
@@ -79,12 +79,13 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
   const changes = [...onNodes, ...adopted, ...backups.changes];
   const machinesUsd = monthlyTotal(blueprint, prices, services.cloud.extraIpv4MonthlyUsd);
   const monthlyUsd = machinesUsd === null ? null : machinesUsd + backups.monthlyUsd;
-  const isWide = await opensWide(services, blueprint);
+  const exposures = await listNewExposures(services, blueprint);
   const notes = [
     formatSummary(creates.length, onNodes),
     summary,
     ...(await describeDrained(services, planned.cluster)),
-    isWide && "Careful: “firewall.open” opens a port to everybody, which needs a second person.",
+    ...exposures.map((what) => `Careful: “firewall.open” opens ${what}, which needs a second person.`),
+    ...findLockouts(services, planned.cluster).map(({ message }) => message),
     describeTicket(creates),
     existing.length === 0 && limitNote,
     ...warnings,
@@ -100,7 +101,7 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
   ];
   const { risk, impact } = newPlans.length > 0 ? addOutage(rollout, describeResizeImpact(resizes)) : rollout;
   return {
-    risk: isWide ? "outage" : risk,
+    risk: exposures.length > 0 ? "outage" : risk,
     summary: joinSentences(...notes),
     impact,
     ...(existing.length === 0 && { impact: "None; the cluster is new.", cost: formatPrice(monthlyUsd) }),
@@ -185,12 +186,12 @@ async function describeDrained(services: Services, cluster: Cluster): Promise<st
   return drained.map((node) => `Leaves ${node.name} alone, because it is drained; /node rejoin compares it.`);
 }
 
-/** Whether `nonet.yaml` opens a port to everybody that the last build did not. */
-async function opensWide({ clusters }: Services, { name, firewall }: Blueprint): Promise<boolean> {
+/** What `nonet.yaml` exposes that the last build did not. */
+async function listNewExposures({ clusters }: Services, { name, firewall }: Blueprint): Promise<string[]> {
   const before =
     (await clusters.inventory(name)) === undefined ? [] : ((await clusters.applied(name))?.firewall?.open ?? []);
   const fresh = (firewall?.open ?? []).filter((opening) => !before.some((old) => deepEqual(old, opening)));
-  return fresh.some(({ from }) => from.map(parseCidr).some(isHugeNetwork));
+  return [...new Set(fresh.flatMap((opening) => describeExposure(opening) ?? []))];
 }
 
 /** A note about what Linode may refuse: the public floating address is the second one of the first load balancer. */

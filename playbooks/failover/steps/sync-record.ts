@@ -8,7 +8,7 @@ import {
   needsPeer,
 } from "../../../src/cluster/checks/sync/record.ts";
 import { wayOutCommand } from "../../../src/cluster/checks/ways-out.ts";
-import { peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { isSetUp, peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { syncState } from "../../../src/cluster/ops/facts/sync-state.ts";
@@ -55,7 +55,7 @@ export async function checkRecreatable(
 ): Promise<void> {
   for (const node of cluster.nodes.filter(({ role, label }) => isDataRole(role) && !labels.has(label))) {
     const peer = peerOf(cluster, node);
-    if (peer === undefined || !labels.has(peer.label) || peer.sshPort !== 322) continue;
+    if (peer === undefined || !labels.has(peer.label) || !isSetUp(peer)) continue;
     const since = findLastRecord([await queryFact(context, cluster, peer, syncState)])?.ahead[node.name];
     if (typeof since !== "number") continue;
     throw new OpsError({

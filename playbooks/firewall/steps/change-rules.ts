@@ -3,9 +3,15 @@ import { type SuggestedCommand } from "../../../src/core/command/action.ts";
 import { unresponsiveMs } from "../../../src/core/cluster/target.ts";
 import { findDifferences, type Stage } from "../../../src/core/cluster/converge.ts";
 import { firewallStage } from "../../../src/cluster/desired/base.ts";
-import { formatRuleEnd } from "../../../src/cluster/desired/firewall.ts";
-import { type Node, nodesWith, type Cluster, type Role } from "../../../src/core/cluster/cluster.ts";
-import { hasEnded, Drain, describeOrder, type TemporaryRule } from "../../../src/core/cluster/temporary-rules.ts";
+import type { Overlap } from "../../../src/cluster/checks/rule-overlaps.ts";
+import { isInService, type Node, nodesWith, type Cluster, type Role } from "../../../src/core/cluster/cluster.ts";
+import {
+  hasEnded,
+  Drain,
+  describeOrder,
+  plannedEnd,
+  type TemporaryRule,
+} from "../../../src/core/cluster/temporary-rules.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import {
   nodeStep,
@@ -17,6 +23,7 @@ import {
 import { Duration } from "../../../src/core/util/duration.ts";
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { formatDuration, joinWithAnd } from "../../../src/core/util/format.ts";
+import { splitIntoLines } from "../../cluster/steps/plan-changes.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { loadAppliedCluster } from "../../steps/load-cluster.ts";
@@ -38,19 +45,24 @@ const roleOf = (rule: TemporaryRule): Role => (rule.kind === "open" ? rule.openi
 /** The kernel remembers an idle connection for five days (`nf_conntrack_tcp_timeout_established`). */
 const idleConnectionMs = 5 * 86_400_000;
 
-/**
- * The rules afterwards. Those of the same role that have ended go, too, because its firewall is written anyway; an opening only once
- * none of its connections can be left.
- */
-function editRules(rules: Cluster["temporaryRules"], { role, removes, adds }: RuleChange, now: number) {
+/** The rules afterwards. An opening that is closed stays, to refuse the connections that it let in. */
+function editRules(rules: Cluster["temporaryRules"], { removes, adds }: RuleChange, now: number): TemporaryRule[] {
   const kept = (rules ?? []).flatMap((rule): TemporaryRule[] => {
-    if (roleOf(rule) !== role) return [rule];
-    if (rule.kind !== "open") return removes(rule) || hasEnded(rule, now) ? [] : [rule];
-    const isReplaced = removes(rule) && adds !== undefined;
-    if (isReplaced || hasEnded(rule, now - idleConnectionMs)) return [];
-    return [removes(rule) ? { ...rule, until: Math.min(now, rule.until ?? now), isClosed: true } : rule];
+    if (!removes(rule)) return [rule];
+    if (rule.kind !== "open" || adds !== undefined) return [];
+    return [{ ...rule, until: Math.min(now, rule.until ?? now), isClosed: true }];
   });
   return adds === undefined ? kept : [...kept, adds];
+}
+
+/**
+ * A new rule with an end rewrites every firewall of its role, so the rules there that match no packet any more go with it. Plans leave
+ * that out: it has no effect, and would make them depend on the time.
+ */
+function dropSpentRules(rules: Cluster["temporaryRules"], { role, adds }: RuleChange, now: number) {
+  if (adds === undefined || adds.until === null) return rules;
+  const isSpent = (rule: TemporaryRule) => hasEnded(rule, rule.kind === "open" ? now - idleConnectionMs : now);
+  return rules?.filter((rule) => roleOf(rule) !== role || !isSpent(rule));
 }
 
 /** What people order: why, and for how long. */
@@ -59,12 +71,11 @@ export interface OrderInput {
   readonly for?: string | undefined;
 }
 
-/** A duration counts from the start of the run, which no plan knows. */
-const plannedEnd = Date.UTC(2038, 0, 1);
-
 /** Stands for an order in a plan. */
 export const planOrder = (input: OrderInput): Drain => ({
-  ...{ by: "", reason: input.reason, since: 0 },
+  by: "",
+  reason: input.reason,
+  since: 0,
   until: input.for === undefined ? null : plannedEnd,
 });
 
@@ -85,21 +96,21 @@ export function startOrder(run: Run, input: OrderInput): Promise<Drain> {
 
 const stagesOf = (cluster: Cluster, node: Node): Stage[] => [firewallStage(cluster, node)];
 
-/** The diff of iptables on the nodes that answer, and a note about what else it changes or leaves. */
-export async function planRules(context: PlanContext, cluster: Cluster, change: RuleChange, input?: OrderInput) {
+/**
+ * The lines of iptables that change on the nodes that answer, and a note about what else it changes or leaves. Other rules may come and
+ * go while the plan waits.
+ */
+export async function planRules(context: PlanContext, cluster: Cluster, change: RuleChange) {
   const temporaryRules = editRules(cluster.temporaryRules, change, context.services.clock.now());
   const { changes, note } = await planRollout(context, {
-    ...{ cluster: { ...cluster, temporaryRules }, bases: [cluster], nodes: nodesWith(cluster, change.role) },
-    ...{ stagesOf, isTentative: true, unread: "skip" },
+    cluster: { ...cluster, temporaryRules },
+    bases: [cluster],
+    nodes: nodesWith(cluster, change.role),
+    stagesOf,
+    isTentative: true,
+    unread: "skip",
   });
-  const nameEnd = (planned: PlannedChange): PlannedChange => ({
-    ...planned,
-    changes: planned.changes.map((one) => ({
-      ...one,
-      want: one.want.replace(formatRuleEnd(plannedEnd), `(in ${input?.for})`),
-    })),
-  });
-  return { changes: changes.map(nameEnd), note };
+  return { changes: changes.map((one) => ({ ...one, changes: one.changes.flatMap(splitIntoLines) })), note };
 }
 
 /** Says in a plan which rule is added or removed. Without it, nodes that do not answer would leave nothing to approve. */
@@ -113,9 +124,10 @@ export const plannedRule = (role: Role, text: string): PlannedChange => ({
 /** Saves a change, and brings it to the nodes of the plan. Returns the names of those that lack it, because they do not answer. */
 export async function applyRules(run: Run, { blueprint: { name } }: Cluster, change: RuleChange): Promise<string[]> {
   await run.step({ name: "save rules", title: "Save the declared rules" }, async ({ services }) => {
+    const now = services.clock.now();
     await updateInventory(services, name, (inventory) => ({
       ...inventory,
-      temporaryRules: editRules(inventory.temporaryRules, change, services.clock.now()),
+      temporaryRules: editRules(dropSpentRules(inventory.temporaryRules, change, now), change, now),
     }));
     return { sentence: "Saved.", changed: 1 };
   });
@@ -146,16 +158,31 @@ async function hasRules(context: PlanContext, cluster: Cluster, node: Node): Pro
   return found.known && found.value.length === 0;
 }
 
-/** The result of a change of rules. @param done without a full stop @param undo a button that takes it back */
+interface RuleOutcome {
+  /** Without a full stop. */
+  readonly done: string;
+  /** Names of the nodes that did not get the change. */
+  readonly lacking: readonly string[];
+  readonly overlaps?: readonly Overlap[];
+  /** A button that takes it back. */
+  readonly undo?: SuggestedCommand;
+}
+
+/** The result of a change of rules. A node that is out of service gets them when it is rejoined. */
 export function reportRules(
-  cluster: string,
-  done: string,
-  lacking: readonly string[],
-  undo?: SuggestedCommand,
+  { blueprint, nodes }: Cluster,
+  { done, lacking, overlaps = [], undo }: RuleOutcome,
 ): HelpfulResult {
-  const optional = undo === undefined ? [] : [{ ...undo, isOptional: true }];
-  if (lacking.length === 0) return { ok: true, verdict: `${done}.`, next: optional };
-  const repair = { command: `/repair firewall ${cluster}`, label: "Apply the declared rules" };
-  const verdict = `${done}, but not yet on ${joinWithAnd(lacking)}, which did not answer.`;
-  return { ok: false, verdict, next: [repair, ...optional] };
+  const ok = !nodes.some((node) => isInService(node) && lacking.includes(node.name));
+  const exception = lacking.length === 0 ? "" : `, but not yet on ${joinWithAnd(lacking)}, which did not answer`;
+  return {
+    ok,
+    verdict: joinSentences(`${done}${exception}.`, ...overlaps.map(({ message }) => message)),
+    next: [
+      ...(ok ? [] : [{ command: `/repair firewall ${blueprint.name}`, label: "Apply the declared rules" }]),
+      ...overlaps.flatMap(({ next }) => next ?? []),
+      ...(undo === undefined ? [] : [{ ...undo, isOptional: true }]),
+    ],
+    ...(overlaps.length > 0 && { data: { overlaps: overlaps.map(({ origin, network }) => ({ origin, network })) } }),
+  };
 }

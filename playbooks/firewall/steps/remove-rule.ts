@@ -1,5 +1,6 @@
 import type { z } from "zod";
-import type { ClusterName } from "../../../src/core/cluster/cluster.ts";
+import type { Overlap } from "../../../src/cluster/checks/rule-overlaps.ts";
+import type { Cluster, ClusterName } from "../../../src/core/cluster/cluster.ts";
 import { hasEnded } from "../../../src/core/cluster/temporary-rules.ts";
 import { playbook } from "../../../src/core/run/playbook.ts";
 import type { Services } from "../../../src/core/run/services.ts";
@@ -16,8 +17,10 @@ export function ruleRemoval<S extends z.ZodObject<{ cluster: typeof ClusterName 
   readonly input: S;
   /** @returns with `rule` as a noun: `block of 203.0.113.7/32` */
   readonly find: (input: z.infer<S>) => RuleChange & { readonly rule: string };
+  /** The other rules that keep its effect. */
+  readonly findOverlaps: (cluster: Cluster, input: z.infer<S>, now: number) => Overlap[];
 }) {
-  const { find, ...declaration } = parts;
+  const { find, findOverlaps, ...declaration } = parts;
   const load = (services: Services, input: z.infer<S>) => loadAppliedCluster(services, String(input["cluster"]));
   const checkInput = async (services: Services, input: z.infer<S>): Promise<void> => {
     const [{ blueprint, temporaryRules = [] }, { removes, rule }] = [await load(services, input), find(input)];
@@ -37,20 +40,19 @@ export function ruleRemoval<S extends z.ZodObject<{ cluster: typeof ClusterName 
     checkInput,
     async plan(context, input) {
       await checkInput(context.services, input);
-      const change = find(input);
-      const { changes, note } = await planRules(context, await load(context.services, input), change);
+      const [cluster, change] = [await load(context.services, input), find(input)];
+      const overlaps = findOverlaps(cluster, input, context.services.clock.now());
+      const { changes, note } = await planRules(context, cluster, change);
       return {
-        summary: joinSentences(`Ends the ${change.rule}.`, note),
+        summary: joinSentences(`Ends the ${change.rule}.`, ...overlaps.map(({ message }) => message), note),
         changes: [plannedRule(change.role, `End the ${change.rule}`), ...changes],
       };
     },
     async run(run, input) {
       const [cluster, change] = [await load(run.services, input), find(input)];
-      return reportRules(
-        cluster.blueprint.name,
-        `The ${change.rule} has ended`,
-        await applyRules(run, cluster, change),
-      );
+      const lacking = await applyRules(run, cluster, change);
+      const overlaps = findOverlaps(cluster, input, run.services.clock.now());
+      return reportRules(cluster, { done: `The ${change.rule} has ended`, lacking, overlaps });
     },
   });
 }

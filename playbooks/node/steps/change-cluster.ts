@@ -14,10 +14,14 @@ interface ClusterChange {
   /** Nodes with a new network: only connections from or to them are probed. */
   readonly fresh?: readonly Node[];
   readonly data?: Readonly<Record<string, Json>>;
+  /** What does the work that is left. */
+  readonly next?: readonly SuggestedCommand[];
 }
 
 /** Why nothing was changed; `again` asks once more. */
-type NoChange = { readonly unchanged: string } | { readonly refused: string; readonly again: SuggestedCommand };
+type NoChange =
+  | ({ readonly unchanged: string } & Pick<ClusterChange, "data" | "next">)
+  | { readonly refused: string; readonly again: SuggestedCommand };
 
 /** Changes a cluster, verifies it, and reports the outage and what has changed in firewall and replication. */
 export async function changeCluster(
@@ -30,16 +34,17 @@ export async function changeCluster(
     const change = await work(measure);
     if ("refused" in change) return { ok: false, verdict: change.refused, next: [change.again] };
     if ("unchanged" in change) {
-      return { ok: true, verdict: change.unchanged, ...(await inspectAfter(run, cluster, before)) };
+      const { unchanged: verdict, ...rest } = change;
+      return { ok: true, verdict, ...rest, ...(await inspectAfter(run, cluster, before)) };
     }
-    const { done, after = cluster, fresh, data } = change;
+    const { done, after = cluster, fresh, data, next = [] } = change;
     const verification = await verifyCluster(run, after, fresh);
     const last = await inspectAfter(run, after, before);
     return {
       ok: verification.ok,
       verdict: formatVerified(done, verification, last),
       ...last,
-      next: verification.next,
+      next: [...verification.next, ...next],
       data: { ...data, proof: verification.results },
     };
   });

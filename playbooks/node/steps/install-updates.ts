@@ -10,7 +10,7 @@ import { loadCluster } from "../../steps/load-cluster.ts";
 import { changeCluster } from "./change-cluster.ts";
 import { changeNodes } from "./change-nodes.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
-import { findPendingUpdates, hasPendingUpdates, PendingUpdates } from "./pending-updates.ts";
+import { findPendingUpdates, hasPendingUpdates, PendingUpdates, selectApproved } from "./pending-updates.ts";
 import { restarts } from "../../../src/cluster/ops/facts/restarts.ts";
 import { deadSources, type Update } from "../../../src/cluster/ops/facts/updates.ts";
 import { restartedSince, unitStartTime } from "../../../src/cluster/ops/restart.ts";
@@ -19,6 +19,7 @@ import { restartMachine } from "../../steps/machines/restart-machine.ts";
 
 /**
  * Installs the pending updates, one node at a time: each is out of service meanwhile, and verified before the next.
+ * A run that was approved for later installs the versions of its plan, and names the other packages.
  * @param isUnattended whether people have allowed whatever is pending; otherwise updates that no plan showed need an approval
  */
 export async function installPendingUpdates(run: Run, name: string, isUnattended = false): Promise<HelpfulResult> {
@@ -29,11 +30,18 @@ export async function installPendingUpdates(run: Run, name: string, isUnattended
     await run.parallel(cluster.nodes, (node) =>
       convergeStep(run, cluster, node, nodeStep(node, "lists", "Update package lists"), lists),
     );
-    const due = await listUpdates(run, cluster, "find newer", "List the newest updates");
+    const pending = await listUpdates(run, cluster, "find newer", "List the newest updates");
     const unread = await describeDeadSources(run, cluster);
-    if (due.length === 0) return { unchanged: `No changes: ${name} has all updates${unread}.` };
-    if (!isUnattended && !(await approveNewerUpdates(run, approved, due))) {
-      const again = { command: `/cluster upgrade ${name}`, label: "Plan all updates" };
+    if (pending.length === 0) return { unchanged: `No changes: ${name} has all updates${unread}.` };
+    const again = { command: `/cluster upgrade ${name}`, label: "Plan all updates" };
+    const { due, left } = run.isScheduled
+      ? selectApproved(pending, run.coverage?.plan?.changes ?? [])
+      : { due: pending, left: [] };
+    const rest =
+      left.length === 0 ? "" : `; left out, because they came after the approval: updates of ${nameSome(left)}`;
+    if (due.length === 0)
+      return { unchanged: `None of the approved updates is pending any more${rest}.`, data: { left }, next: [again] };
+    if (!isUnattended && !run.isScheduled && !(await approveNewerUpdates(run, approved, due))) {
       return { refused: "Nothing was installed: there are newer updates, and they were not approved.", again };
     }
     const packagesOf = (node: Node) => due.find((one) => one.node === node.name)?.packages ?? [];
@@ -42,7 +50,11 @@ export async function installPendingUpdates(run: Run, name: string, isUnattended
       measure,
       change: ({ node }) => installUpdates(run, cluster, node, packagesOf(node)),
     });
-    return { done: `${formatVerdict(name, due)}${unread}`, data: { nodes: changed, updates: countUpdates(due) } };
+    return {
+      done: `${formatVerdict(name, due)}${unread}${rest}`,
+      data: { nodes: changed, updates: countUpdates(due), left },
+      next: left.length === 0 ? [] : [again],
+    };
   });
 }
 

@@ -2,6 +2,7 @@ import { z } from "zod";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { Observed } from "../../../src/core/cluster/fact.ts";
+import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.ts";
 import { queryNode, type QueryTimeouts } from "../../../src/cluster/checks/collect/query-node.ts";
 import { restarts } from "../../../src/cluster/ops/facts/restarts.ts";
@@ -53,6 +54,21 @@ export function findPendingUpdates(
 /** Whether a node needs any update or restart. */
 export const hasPendingUpdates = ({ packages, restarts: { machine, services } }: PendingUpdates): boolean =>
   packages.length + machine.length + services.length > 0;
+
+/**
+ * Divides what is pending into what a plan has approved, and the names of the other packages. An approved version that a newer one has
+ * replaced is among the others, because Debian's archives do not keep it.
+ */
+export function selectApproved(pending: readonly PendingUpdates[], approved: readonly PlannedChange[]) {
+  const isApproved = (node: string, { name, candidate }: Update) =>
+    approved.some((one) => one.node === node && one.key === name && one.changes.some(({ want }) => want === candidate));
+  const due = pending
+    .filter(({ node }) => approved.some((one) => one.node === node))
+    .map((one) => ({ ...one, packages: one.packages.filter((update) => isApproved(one.node, update)) }))
+    .filter(hasPendingUpdates);
+  const others = pending.flatMap(({ node, packages }) => packages.filter((update) => !isApproved(node, update)));
+  return { due, left: [...new Set(others.map(({ name }) => name))] };
+}
 
 function requireKnown<T>(node: Node, observed: Observed<T>): T {
   if (observed.known) return observed.value;

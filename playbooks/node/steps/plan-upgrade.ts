@@ -11,7 +11,7 @@ import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { findNode, loadCluster } from "../../steps/load-cluster.ts";
 import { activeNodes } from "../../failover/steps/active-nodes.ts";
-import { findPendingUpdates, hasPendingUpdates, type PendingUpdates } from "./pending-updates.ts";
+import { findPendingUpdates, hasPendingUpdates, selectApproved, type PendingUpdates } from "./pending-updates.ts";
 import { planLeave } from "./check-leave.ts";
 
 /**
@@ -24,16 +24,19 @@ export async function planUpgrade(context: PlanContext, name: string): Promise<P
     observePatiently(context, cluster),
     findPendingUpdates(context, cluster, cluster.nodes),
   ]);
-  const due = sortForUpgrade(observation, cluster.nodes).flatMap((node) =>
+  const pending = sortForUpgrade(observation, cluster.nodes).flatMap((node) =>
     found.filter((one) => one.node === node.name && hasPendingUpdates(one)),
   );
+  // The lists change every day. A run for later keeps its plan, and installs what is left of it.
+  const approved = context.scheduledPlan?.changes;
+  const due = approved === undefined ? pending : selectApproved(pending, approved).due;
   for (const { node } of due) await requireHealthyPair(context, observation, findNode(cluster, node));
   const changes = due.flatMap(toPlannedChanges);
   const isSecurity = ({ operation }: PlannedChange) => operation === "security update";
   return {
     summary: formatSummary(cluster, found, due),
     impact: "One node at a time is out of service; an active one fails over first.",
-    changes: [...changes.filter(isSecurity), ...changes.filter((one) => !isSecurity(one))],
+    changes: approved ?? [...changes.filter(isSecurity), ...changes.filter((one) => !isSecurity(one))],
   };
 }
 
@@ -98,7 +101,7 @@ function formatSummary(cluster: Cluster, found: readonly PendingUpdates[], due: 
   const held = found.filter((one) => one.held.length > 0).map((one) => `${joinWithAnd(one.held)} on ${one.node}`);
   const keptBack = found.reduce((sum, one) => sum + one.keptBack, 0);
   const notes = joinSentences(
-    "The run updates the package lists first, and asks again if there are newer updates.",
+    "The run updates the package lists first, and asks again if there are newer updates; a run for later leaves those out.",
     held.length > 0 && `Held packages stay as they are: ${held.join("; ")}.`,
     keptBack > 0 && `apt keeps back ${pluralize(keptBack, "package")}.`,
   );

@@ -40,7 +40,7 @@ export async function planServiceState(
   };
   const own: PlannedChange = { node: node.name, operation: "service state", key: node.name, changes: [change] };
   if (node.role !== "web") return { changes: [own], note: "" };
-  const { changes, note } = await planRules(context, cluster, toRuleChange(node, drain), input);
+  const { changes, note } = await planRules(context, cluster, toRuleChange(node, drain));
   return { changes: [own, ...changes], note };
 }
 

@@ -1,3 +1,4 @@
+import { plannedEndText } from "../desired/firewall.ts";
 import { cidrContains, parseCidr, type Cidr } from "../desired/cidr.ts";
 import { withoutRoom } from "../desired/firewall.ts";
 
@@ -163,7 +164,7 @@ function toMatch(name: string, value: string): Match {
       // The samples of established connections are replies.
       return ({ state }) => (value === "ORIGINAL") === (state === "NEW");
     case "--datestop":
-      return () => Date.now() <= Date.parse(`${value}Z`);
+      return () => value === plannedEndText || Date.now() <= Date.parse(`${value}Z`);
     case "--icmp-type":
     case "--icmpv6-type":
       return ({ type }) => (/^\d+$/.test(value) ? Number(value) === type : undefined);

@@ -1,5 +1,6 @@
 import { type Opening } from "../../core/settings/firewall.ts";
 import type { Cluster, Node } from "../../core/cluster/cluster.ts";
+import { plannedEnd } from "../../core/cluster/temporary-rules.ts";
 import type { FirewallTables } from "../ops/facts/firewall.ts";
 import { parseCidr, type Cidr } from "./cidr.ts";
 import { flowMatrix, flowSources, type Flow } from "./flows.ts";
@@ -55,8 +56,12 @@ const acceptEstablished = "-m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT"
 /** The kernel ignores the rule from then on. It counts in UTC. */
 const endAt = (until: number | null): string => (until === null ? "" : ` -m time --datestop ${formatRuleEnd(until)}`);
 
+/** What a plan shows for the end of the rule that it adds. */
+export const plannedEndText = "(end)";
+
 /** As iptables prints it. */
-export const formatRuleEnd = (until: number): string => new Date(until).toISOString().slice(0, 19);
+const formatRuleEnd = (until: number): string =>
+  until === plannedEnd ? plannedEndText : new Date(until).toISOString().slice(0, 19);
 
 /** They also end the connections that an address has opened, but not those that the node has opened to it. */
 const listBlocks = (family: Cidr["family"], { temporaryRules = [] }: Cluster): string[] =>

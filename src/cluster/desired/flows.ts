@@ -8,6 +8,7 @@ import {
   type Node,
   type Role,
 } from "../../core/cluster/cluster.ts";
+import type { Opening } from "../../core/settings/firewall.ts";
 import { isHugeNetwork, parseCidr, type Cidr } from "./cidr.ts";
 
 /** Who may begin: all nodes of a role, the other node of a pair, anybody, or the networks of operators or of those who bring files. */
@@ -73,6 +74,20 @@ export const flowMatrix: readonly Flow[] = [
   ...flows("admin", watched, "eth0", "tcp", [5666], "monitoring checks"),
   ...flows("admin", watched, "eth0", "icmp", [], "monitoring ping"),
 ];
+
+/** The flows that use a port, on any role. */
+export const listFlowsAt = ({ protocol, port }: Pick<Opening, "protocol" | "port">): Flow[] =>
+  flowMatrix.filter(
+    (flow) => flow.protocol === protocol && flow.ports.some(([first, last]) => first <= port && port <= last),
+  );
+
+/** Why an opening needs a second person, if it does; completes “opens …”. */
+export function describeExposure(opening: Opening): string | undefined {
+  if (opening.from.map(parseCidr).some(isHugeNetwork)) return "a port to everybody";
+  const own = listFlowsAt(opening);
+  const isPublic = own.some(({ from, to }) => from === "internet" && to === opening.role);
+  return own.length === 0 || isPublic ? undefined : `the cluster's own port ${opening.port}`;
+}
 
 /** Networks from which people may bring files. */
 const listPeople = ({ blueprint: { files, sites } }: Cluster): string[] =>

@@ -18,7 +18,7 @@ const keptJournalBytes = 50_000_000;
 const sumSizes = (folder: string, pattern: string): Script =>
   sh`find ${folder} -xdev -type f -name ${pattern} -printf '%b\n' 2>/dev/null | awk '{ sum += $1 * 512 } END { printf "%.0f\n", sum }'`;
 
-/** For each kind, a script that prints how many bytes it takes, and one that frees them. */
+/** For each kind, a script that prints its `Usage`, and one that frees them. */
 const scripts: Readonly<Record<Disposable, { readonly count: Script; readonly free: Script }>> = {
   "old logs": { count: sh`python3 -c ${freeLogs} old list`, free: sh`python3 -c ${freeLogs} old free` },
   "large logs": { count: sh`python3 -c ${freeLogs} large list`, free: sh`python3 -c ${freeLogs} large free` },
@@ -33,14 +33,21 @@ const scripts: Readonly<Record<Disposable, { readonly count: Script; readonly fr
   },
 };
 
-/** The bytes that each kind would free. */
-export const disposableBytes: Fact<Readonly<Record<Disposable, number>>> = {
+/** The bytes that a kind takes. Logs are told by their names, so people get to see the largest ones. */
+const Usage = z.union([
+  z.object({ bytes: z.number(), largest: z.array(z.string()) }),
+  z.number().transform((bytes) => ({ bytes: Math.max(0, bytes), largest: [] })),
+]);
+export type Usage = z.infer<typeof Usage>;
+
+/** What each kind would free. */
+export const disposableFiles: Fact<Readonly<Record<Disposable, Usage>>> = {
   name: "disposable files",
   script: joinScripts([sh`set -e`, ...Disposable.options.map((kind) => scripts[kind].count), sh`echo complete`]),
   parse(output) {
     const lines = completeLines(output, "the search for disposable files");
-    const sizes = Disposable.options.map((kind, at) => [kind, Math.max(0, Number(lines[at]))]);
-    return z.record(Disposable, z.number()).parse(Object.fromEntries(sizes));
+    const sizes = Disposable.options.map((kind, at) => [kind, JSON.parse(lines[at] ?? "null") as unknown]);
+    return z.record(Disposable, Usage).parse(Object.fromEntries(sizes));
   },
 };
 

@@ -1,4 +1,6 @@
 import { canonicalJson } from "../util/json.ts";
+import { lineDiff } from "../util/line-diff.ts";
+import type { Change } from "../cluster/operation.ts";
 import type { Plan } from "../run/plan.ts";
 import { removeEffects } from "../run/plan-effects.ts";
 import { formatPrice } from "./plan-lines.ts";
@@ -30,14 +32,18 @@ export function planDiff(before: Plan, after: Plan): PlanDiff {
       removeEffects(before.changes),
       removeEffects(after.changes),
       ({ node, operation, key }) => `${operation} ${key} on ${node}`,
-      ({ changes }) =>
-        changes
-          .map(({ field, have, want }) => (have === null ? `${field} ${want}` : `${field} ${have} → ${want}`))
-          .join(", "),
+      ({ changes }) => changes.map(describeChange).join(", "),
     ),
     deletes: compare(before.deletes, after.deletes, machine, ({ id }) => `machine ${id}`),
     monthlyUsd: before.monthlyUsd === after.monthlyUsd ? null : [before.monthlyUsd, after.monthlyUsd],
   };
+}
+
+/** Of a file or a firewall, only the lines that change. */
+function describeChange({ field, have, want }: Change): string {
+  if (!want.includes("\n")) return have === null ? `${field} ${want}` : `${field} ${have} → ${want}`;
+  const lines = lineDiff((have ?? "").split("\n"), want.split("\n"));
+  return `${field} ${lines.map(({ sign, line }) => `${sign} ${line}`).join(", ")}`;
 }
 
 /** Formats the differences, one line each. Without any, the plans differ only in the observations behind them. */
@@ -55,7 +61,10 @@ function listLines(verb: string, { added, removed, different }: ListDiff): strin
   return [
     ...added.map((name) => `+ ${verb} ${name}`),
     ...removed.map((name) => `- ${verb} ${name}`),
-    ...different.map(({ name, before, after }) => `~ ${verb} ${name}: was ${before}; is now ${after}`),
+    ...different.map(
+      ({ name, before, after }) =>
+        `~ ${verb} ${name}: ${before === after ? "the same change, in other circumstances" : `was ${before}; is now ${after}`}`,
+    ),
   ];
 }
 

@@ -47,6 +47,9 @@ export const InventoryNode = z.object({
 });
 export type InventoryNode = z.infer<typeof InventoryNode>;
 
+/** Whether a machine has its base configuration, which moves sshd off the port of a new one. */
+export const isSetUp = ({ sshPort }: Pick<InventoryNode, "sshPort">): boolean => sshPort === 322;
+
 /** The existing machines and the public address of a cluster. */
 export const Inventory = z.object({
   cluster: ClusterName,

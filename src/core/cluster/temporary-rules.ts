@@ -26,6 +26,9 @@ export const TemporaryRule = z.discriminatedUnion("kind", [
 ]);
 export type TemporaryRule = z.infer<typeof TemporaryRule>;
 
+/** Stands for `until` in a plan: a duration counts from the start of the run, which no plan knows. */
+export const plannedEnd = Date.UTC(2038, 0, 1);
+
 export const hasEnded = ({ until }: Pick<Drain, "until">, now: number): boolean => until !== null && until <= now;
 
 export const withoutDrainRule = (rules: readonly TemporaryRule[], node: string): TemporaryRule[] =>

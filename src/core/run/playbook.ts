@@ -107,6 +107,8 @@ export interface PlanContext extends StepContext {
   readonly services: Services;
   /** Whether the plan was approved and is computed once more: what it wanted may have happened by itself. */
   readonly isAgain?: boolean;
+  /** The plan that was approved for later, once its time has come. Any other plan cancels the run. */
+  readonly scheduledPlan?: Plan | undefined;
 }
 
 /** Identifies a step; a step whose value is used also declares the schema of it. */
@@ -145,6 +147,8 @@ export interface Run {
   readonly services: Services;
   /** What the run may change. Playbooks of extensions have none, and may change anything. */
   readonly coverage?: PlanCoverage | undefined;
+  /** Whether it was approved for later, so that nobody may be there to answer a question. */
+  readonly isScheduled?: boolean;
   /**
    * Executes `work` once and stores its outcome; a replay returns the stored value. A step that a crash interrupted is
    * executed again, so `work` must be idempotent.

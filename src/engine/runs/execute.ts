@@ -122,7 +122,7 @@ async function approvePlan(
     const outcome = await requestApproval(run, execution, request);
     if (outcome !== "approved") return { outcome, input };
     if (startTime !== undefined) await checkScheduledStart(run, cluster, startTime);
-    const current = await makePlan(execution, playbook, input, round + 1);
+    const current = await makePlan(execution, playbook, input, round + 1, run.isScheduled ? plan : undefined);
     const decision = await run.guard(() => finalizeApproval(execution, id, planHash(current)));
     if (decision.use === "used") return { outcome: "approved", input, plan: current };
     reason = `${decision.reason} This is the current plan.`;
@@ -170,6 +170,7 @@ function makePlan(
   playbook: Playbook,
   input: object,
   round: number,
+  scheduledPlan?: Plan,
 ): Promise<Plan> {
   const title = round === 1 ? "Plan" : "Check the plan once more";
   return run.step({ name: `plan ${round}`, title, value: Plan }, async (context) => {
@@ -182,7 +183,9 @@ function makePlan(
         hint: "If it is still needed, somebody with permission must run the command again.",
       });
     }
-    const plan = await playbook.plan({ ...context, isAgain: round > 1 }, input).catch(rethrowAsUnchanged);
+    const plan = await playbook
+      .plan({ ...context, isAgain: round > 1, scheduledPlan }, input)
+      .catch(rethrowAsUnchanged);
     // What a playbook expects holds for real machines.
     const expected = context.services.isSimulated === true ? null : plan.usualSeconds;
     const usualSeconds = expected ?? (await runs.typicalDurations(record.playbook)).run;

@@ -32,6 +32,7 @@ export class DurableRun implements Run {
   readonly actor: string;
   readonly services: Services;
   readonly coverage: Run["coverage"];
+  readonly isScheduled: boolean;
   /** A failure of the engine itself, as opposed to one of a step. */
   fault: unknown;
   /** Resolves once the run has nothing to do but to wait, with the signal for OpenWorkflow to suspend it. */
@@ -52,6 +53,7 @@ export class DurableRun implements Run {
     const { id, actor, services, view } = dependencies;
     [this.id, this.actor, this.services] = [id, actor, services];
     this.coverage = dependencies.coverage;
+    this.isScheduled = view.startTime !== undefined;
     this.#dependencies = dependencies;
     this.#clock = services.clock;
     const { promise, resolve } = Promise.withResolvers<unknown>();

@@ -216,6 +216,7 @@ export async function openHarness(extensions: string | null = null, usual = (blu
         addresses: await real.addresses(id, context),
       };
     },
+    powerOff: async (name: string) => nodes?.cloud?.shutdown(await idOf(name), context),
     /** Protects a machine from being deleted; returns how to end that. */
     async lock(name: string) {
       const asked = { entity_type: "linode", entity_id: await idOf(name), lock_type: "cannot_delete" };
@@ -242,6 +243,20 @@ export async function openHarness(extensions: string | null = null, usual = (blu
     resetScript: () => (script = defaultScript()),
     start,
     finishRun,
+    /** Approves a command that has a start time, and returns the id of its run. */
+    async schedule(text: string): Promise<string> {
+      const [runId, caller] = [await start(text), consoleCaller(machineOwner)];
+      const word = await new Promise<string>((resolve, reject) => {
+        bot.api.follow(runId, ({ card: { question }, result }) => {
+          if (question !== null) resolve(question.approveWith);
+          if (result !== null) reject(new Error(result.verdict));
+        });
+      });
+      await bot.api.answer(runId, caller, word);
+      return runId;
+    },
+    /** Only while the bot is closed, whose leases would end otherwise. */
+    passTime: (milliseconds: number) => void (offset += milliseconds),
     type: async (text: string, answers?: readonly string[]) => finishRun(await start(text), answers),
     wanted: async () => (await clusters().blueprint("demo"))?.nodes.web.count,
     webs: async () =>

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { firewall } from "../../../src/cluster/ops/iptables.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
+import { Blueprint } from "../../../src/core/cluster/cluster.ts";
 import { builtStage } from "../main/cluster-harness.ts";
 
 const stage = await builtStage();
@@ -11,7 +12,7 @@ test("a block is a diff of iptables, and part of the declared rules while it las
   expect(result.verdict).toMatch(/^203\.0\.113\.7\/32 is blocked until /);
   expect(asked[0]?.question?.changes).toContain("lb1, lb2: closes HTTP (TCP 80) and HTTPS (TCP 443) to 203.0.113.7");
   expect(JSON.stringify(await stage.ask(`/runs details ${runId}`))).toMatch(
-    /-s 203\.0\.113\.7\/32 .*--datestop \(in 2h\)/,
+    /-s 203\.0\.113\.7\/32 .*--datestop \(end\)/,
   );
   expect(stage.script().changes).toEqual(["lb1 firewall", "lb2 firewall"]);
   expect(await listRules()).toEqual(["block 203.0.113.7/32"]);
@@ -77,4 +78,38 @@ test.each([
 ])("%s is answered privately", async (line, cause) => {
   expect(await stage.refuse(line)).toContain(cause);
   expect(stage.script().changes).toEqual([]);
+});
+
+test("one of the cluster's own ports needs a second person, and stays open to those who need it", async () => {
+  const { runId } = await stage.type("/firewall open demo 322 admin 3.0.0.0/8 90d contractor");
+  expect(await stage.readRisk(runId)).toBe("outage");
+  const { result } = await stage.type("/firewall close demo 322 admin");
+  expect(result.data).toMatchObject({ overlaps: expect.arrayContaining([expect.objectContaining({ origin: "cluster" })]) });
+});
+
+test("a change names the rules that keep it from having its effect", async () => {
+  const unblock = expect.objectContaining({ command: "/firewall unblock demo 192.0.2.0/24" });
+  for (const network of ["192.0.2.7", "192.0.2.0/24"]) await stage.type(`/firewall block demo ${network} scans`);
+  expect((await stage.type("/firewall unblock demo 192.0.2.7")).result.next).toEqual([unblock]);
+  expect((await stage.type("/firewall open demo 9100 lb 192.0.2.9 metrics")).result.next).toContainEqual(unblock);
+
+  const open = [{ role: "lb", port: 9100, from: "192.0.2.0/28" }];
+  await stage.close();
+  await stage.reopen((old) =>
+    Blueprint.parse({ ...old, operators: [...old.operators, "192.0.2.9/32"], firewall: { open } }),
+  );
+  expect((await stage.type("/cluster build demo")).result.next).toContainEqual(unblock);
+  expect((await stage.type("/firewall close demo 9100 lb")).result.data).toMatchObject({
+    overlaps: [{ origin: "nonet.yaml", network: "192.0.2.0/28" }],
+  });
+  expect((await stage.type("/firewall unblock demo 192.0.2.0/24")).result.next).toEqual([]);
+});
+
+test("a repair fails while a node in service cannot be read", async () => {
+  await stage.powerOff("lb2");
+  expect((await stage.type("/firewall block demo 203.0.113.9 scans")).result.ok).toBe(false);
+  expect((await stage.type("/repair firewall demo")).result).toMatchObject({
+    ok: false,
+    next: [{ command: "/node rejoin demo lb2" }, { command: "/repair firewall demo" }],
+  });
 });

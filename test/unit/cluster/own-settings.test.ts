@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { formatDatabaseSettings, isSetByPeople } from "../../../src/cluster/desired/own-settings.ts";
-import { maskValues } from "../../../src/cluster/ops/facts/database-sessions.ts";
+import { describeExposure } from "../../../src/cluster/desired/flows.ts";
+import { maskValues } from "../../../src/cluster/ops/mask-values.ts";
 import { removeOtherChains } from "../../../src/cluster/ops/other-chains.ts";
 import { aCluster } from "../../../harness/fixtures/cluster.ts";
 
@@ -51,8 +52,26 @@ test.each([
 
 test.each([
   ["SELECT * FROM `t 1` WHERE a = 'it''s' AND b2 = 0x1F", "SELECT * FROM `t 1` WHERE a = ? AND b2 = ?"],
-  [String.raw`UPDATE t SET a = "x\"y", b = 1.5e3 /* ann */`, "UPDATE t SET a = ?, b = ? ?"],
+  [String.raw`UPDATE t SET a = "x\"y\"", b = 1.5e3 /* ann */`, "UPDATE t SET a = ?, b = ? ?"],
+  [String.raw`SELECT 'C:\', 'hunter2', 'ann@example.org'`, "SELECT ?"],
+  [String.raw`SELECT 'it\'s', 'hunter2'`, "SELECT ?"],
+  [String.raw`SELECT "a\", 'b"c\'hunter2'`, "SELECT ?"],
+  ["SELECT --\n'Dear Ann,\nhunter2' FROM t", "SELECT ? ? FROM t"],
+  ["SELECT # a\rit's\n'hunter2' FROM t", "SELECT ? ? FROM t"],
+  ["SELECT /*! 'a*/hunter2' */", "SELECT ?"],
+  ["/* ann */ SELECT a--b", "? SELECT a--b"],
   ["INSERT t VALUES ('cut off in the mid", "INSERT t VALUES (?"],
 ])("%s is shown as %s", (query, masked) => {
   expect(maskValues(query)).toBe(masked);
+});
+
+test.each([
+  ["db", "tcp", 3306, true],
+  ["nfs", "udp", 5407, true],
+  ["web", "tcp", 443, true],
+  ["lb", "tcp", 443, false],
+  ["db", "udp", 3306, false],
+  ["db", "tcp", 9104, false],
+] as const)("on %s, opening %s %i to one network needs a second person: %s", (role, protocol, port, isRisky) => {
+  expect(describeExposure({ role, protocol, port, from: ["2600::/16"] }) !== undefined).toBe(isRisky);
 });

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { Fact } from "../../../core/cluster/fact.ts";
 import { sh } from "../../../core/cluster/shell.ts";
-import { toSingleLine } from "../../../core/util/format.ts";
+import { maskValues } from "../mask-values.ts";
 import { completeLines } from "./unreadable-fact.ts";
 
 /** A connection to MariaDB. */
@@ -83,11 +83,3 @@ function joinRows(rows: readonly Row[]): DatabaseSession[] {
     };
   });
 }
-
-/** A name in backticks, or else a text, a comment or a number. The query may be cut off in the middle of one. */
-const token =
-  /(`[^`]*`)|'(?:[^'\\]|\\[^]?|'')*(?:'|$)|"(?:[^"\\]|\\[^]?|"")*(?:"|$)|\/\*[^]*?(?:\*\/|$)|(?:#|--\s).*|(?<![\p{L}\p{N}_$])\d[\w.]*/gu;
-
-/** Replaces the values in a query with `?`, because they are what visitors have typed. */
-export const maskValues = (query: string): string =>
-  toSingleLine(query.replaceAll(token, (_found, name?: string) => name ?? "?").replaceAll(/\s+/g, " "), 400);

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import { join } from "node:path";
-import { afterAll, describe, expect, test } from "vitest";
+import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { freshDir } from "../../../../harness/engine.ts";
 import { address, openPair } from "../../../../harness/mariadb-pair.ts";
 import { present } from "../../../../harness/rendered-files.ts";
@@ -45,6 +45,19 @@ test("only rotated and large logs are freed, and nothing that a link leads to", 
   const readSize = (path: string) => fs.statSync(join(root, path), { throwIfNoEntry: false })?.size ?? null;
   const left = [...Object.keys(sizes), "folder/c.log.1", "d.log"].map(readSize);
   expect(left.map((size) => size && size / 2 ** 20)).toEqual([0, 1, null, 1, 101, 1, 101]);
+});
+
+test("a rotated log lies beside its current one, and no program has it open", () => {
+  const kept = ["dump.sql", "dump.sql.gz", "remote/10.10.0.21", "mariadb/binlog.000042", "a.log", "a.log.1"];
+  const rotated = { "a.log.2.gz": 2, "a.log-20260101": 1 };
+  const root = fillFolder({ ...Object.fromEntries(kept.map((path) => [path, 1])), ...rotated });
+  const open = fs.openSync(join(root, "a.log.1"), "a");
+  onTestFinished(() => fs.closeSync(open));
+  expect(JSON.parse(runPython("free_logs", "old", "list", root))).toMatchObject({
+    largest: Object.keys(rotated).map((path) => join(root, path)),
+  });
+  runPython("free_logs", "old", "free", root);
+  expect([...kept, ...Object.keys(rotated)].filter((path) => fs.existsSync(join(root, path)))).toEqual(kept);
 });
 
 test("a build changes only the keys that it has given, and never the bot's", () => {
