@@ -116,6 +116,7 @@ export const siteChange = playbook({
         note,
       ),
       ...(mayInterrupt ? addOutage(rollout, `May disrupt ${site.name}.`) : { risk, impact }),
+      ...(mayInterrupt && { disruptedSites: [site.name] }),
       changes: [{ node: firstOf(cluster, "web").name, operation: "site", key: site.name, changes }, ...rollout.changes],
     };
   },

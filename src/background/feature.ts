@@ -4,6 +4,7 @@ import type { MonthlyAvailability } from "../core/monitoring/availability.ts";
 import type { ReportChannel } from "../core/monitoring/notice.ts";
 import type { Log } from "../core/util/log.ts";
 import type { Secret } from "../core/util/secret.ts";
+import type { RunGuard } from "../core/run/run-guard.ts";
 import type { Services } from "../core/run/services.ts";
 import type { ApprovalRules } from "../engine/approvals/request-approval.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -12,6 +13,7 @@ import type { Routes } from "../telemetry/http.ts";
 
 /** How drift detection, hosting, backups and nights connect to a running bot. Private: extensions add commands and playbooks only. */
 export interface Feature extends MonitoredFeature {
+  readonly runGuard?: RunGuard;
   createBackgroundJob?(context: FeatureContext): BackgroundJob;
   createRoutes?(context: Pick<FeatureContext, "services" | "engine" | "log">): Routes;
 }

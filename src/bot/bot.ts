@@ -94,6 +94,7 @@ export async function openBot(live: LiveConfig, access: NodeAccess = sshAccess):
   const engine = await openEngine({
     ...{ state, services, playbooks, log, observe: telemetry.observe },
     rules: createApprovalPolicy(authorizer, accessConfig, chats.isMember),
+    guards: features.flatMap(({ runGuard }) => runGuard ?? []),
     // Made with the store, so that no other store has it.
     storeId: sha256((await state.vault.botKey()).publicKey),
     notifiers: [consoles, ...chats.notifiers],

@@ -16,7 +16,8 @@ import type { RestoredPoint } from "../features/backups/ops/restored-databases.t
 import { trialName } from "../roles/trial-machine.ts";
 import { machineFacts } from "./machine-facts.ts";
 import { listeningOn, scanPorts, sourceFor, type ScanTarget } from "./ports.ts";
-import { measureSites } from "./availability.ts";
+import type { ProbeQuery } from "../features/hosting/availability/ops/facts/site-probes.ts";
+import { checkSites, measureSites, probeSites } from "./availability.ts";
 import { backupFacts } from "./backups.ts";
 import { clusterFacts, type SimulatedFact } from "./cluster-facts.ts";
 import { isRunning, statesOf, textOf, statesOfRole, type SimulatedCluster } from "./cluster-state.ts";
@@ -72,8 +73,9 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
           listUsedServers(simulated, lb).includes(node.privateIp ?? "") ? [lb.privateIp ?? ""] : [],
         )
       : [],
-  "recorded spans": (simulated, node) =>
-    measureSites(simulated, node, (url) => requestPages(simulated, node, { url, times: 1 })[0]?.status ?? 0),
+  "recorded spans": measureSites,
+  "latest checks": checkSites,
+  "site probes": (simulated, node, query) => probeSites(simulated, node, query as ProbeQuery),
   "left out": () => null,
   "site files since": () => 0,
   "balancer gates": (simulated, node) =>

@@ -1,40 +1,35 @@
 import type { Node } from "../core/cluster/cluster.ts";
 import type { Span } from "../core/monitoring/availability.ts";
 import { availabilityUnit } from "../features/hosting/availability/desired/availability.ts";
-import { chooseCheckInterval, listMeasuredSites } from "../features/hosting/availability/measured-sites.ts";
-import type { RecordedSpans } from "../features/hosting/availability/ops/facts/recorded-spans.ts";
+import { checkIntervalMs as intervalMs, listMeasuredSites } from "../features/hosting/availability/measured-sites.ts";
+import type { LatestCheck, RecordedSpans } from "../features/hosting/availability/ops/facts/recorded-spans.ts";
 import { flagNames } from "../features/hosting/traffic/ops/flag-files.ts";
-import { listServedSites } from "../core/settings/served-site.ts";
+import {
+  ownAddress,
+  probeFailures,
+  type ProbeQuery,
+  type SiteProbe,
+} from "../features/hosting/availability/ops/facts/site-probes.ts";
 import { activeNodeOf, isRunning, setState, statesOf, type SimulatedCluster } from "./cluster-state.ts";
 import { historyOf } from "./history.ts";
+import { requestPages } from "./requests.ts";
 import { releaseAnswer } from "./sites.ts";
-
-type CheckResult = Pick<Span, "state" | "detail">;
 
 /**
  * What a simulated admin node has measured. Nothing runs on it, so it checks the sites whenever it is read, and each
  * result holds until the next read.
- * @param requestStatus requests a URL from the admin node
  */
-export function measureSites(
-  simulated: SimulatedCluster,
-  admin: Node,
-  requestStatus: (url: string) => number,
-): RecordedSpans {
+export function measureSites(simulated: SimulatedCluster, admin: Node): RecordedSpans {
   if (!isRunning(simulated, admin.name, availabilityUnit)) {
     return { isInstalled: false, spans: [], position: null, hasMore: false };
   }
 
   const now = Date.now();
-  const sites = listMeasuredSites(simulated.cluster);
-  const intervalMs = chooseCheckInterval(sites.length);
   const stored = statesOf(simulated, admin.name, "open spans")[0]?.["spans"] as readonly Span[] | undefined;
   const extended = (stored ?? []).map((span) => ({ ...span, to: now }));
   const firstCheck = stored === undefined ? (historyOf(simulated)?.since ?? now - intervalMs) : now;
-  const check = createChecker(simulated, requestStatus, now);
 
-  const open = sites.map(({ name: site, domain }): Span => {
-    const result = check(domain);
+  const open = checkSites(simulated, admin).map(({ site, ...result }): Span => {
     const last = extended.find((span) => span.site === site);
     if (last?.state === result.state && last.detail === result.detail) return last;
     return { id: crypto.randomUUID(), site, from: firstCheck, to: now, ...result, intervalMs };
@@ -43,22 +38,37 @@ export function measureSites(
   return { isInstalled: true, spans: [...new Set([...extended, ...open])], position: null, hasMore: false };
 }
 
-function createChecker(simulated: SimulatedCluster, requestStatus: (url: string) => number, now: number) {
-  const { blueprint, floating } = simulated.cluster;
-  const clusterStatus = requestStatus(`https://${floating.lb.address}/`);
+/** What the service of an admin node finds now. */
+export function checkSites(simulated: SimulatedCluster, admin: Node): LatestCheck[] {
+  if (!isRunning(simulated, admin.name, availabilityUnit)) return [];
+  const sites = listMeasuredSites(simulated.cluster);
   const flags = statesOf(simulated, activeNodeOf(simulated, "lb") ?? "", "gate");
-  const activeFlags = new Set(flags.filter(({ until }) => Number(until) * 1000 > now).map(({ name }) => name));
-  const paused = listServedSites(blueprint).filter(({ key }) => activeFlags.has(flagNames.pause(key)));
-  const hasReleases = new Set(blueprint.sites.flatMap(({ source, domains }) => (source === undefined ? [] : domains)));
+  const activeFlags = new Set(flags.filter(({ until }) => Number(until) * 1000 > Date.now()).map(({ name }) => name));
+  const paused = new Set(sites.filter(({ key }) => activeFlags.has(flagNames.pause(key))).map(({ name }) => name));
+  const { address } = simulated.cluster.floating.lb;
+  return probeSites(simulated, admin, { sites, address }).map(({ site, failure }) =>
+    paused.has(site) && failure !== probeFailures.refused
+      ? { site, state: "paused", detail: "" }
+      : { site, state: failure === null ? "up" : "down", detail: failure ?? "" },
+  );
+}
 
-  return (domain: string): CheckResult => {
-    if (clusterStatus === 0) return { state: "down", detail: "no connection" };
-    if (paused.some(({ domains }) => domains.includes(domain))) return { state: "paused", detail: "" };
-
-    const request = { domain, path: "/", at: { address: floating.lb.address } };
-    const { status } = hasReleases.has(domain)
-      ? releaseAnswer(simulated, request, () => clusterStatus)
-      : { status: clusterStatus };
-    return status < 400 ? { state: "up", detail: "" } : { state: "down", detail: `status ${status}` };
-  };
+/** What a node gets when it requests sites. */
+export function probeSites(
+  simulated: SimulatedCluster,
+  node: Node,
+  { sites, address }: Omit<ProbeQuery, "seconds">,
+): SiteProbe[] {
+  const url = `https://${address === ownAddress ? node.privateIp : address}/`;
+  const shared = requestPages(simulated, node, { url, times: 1 })[0]?.status ?? 0;
+  const hasReleases = new Set(
+    simulated.cluster.blueprint.sites.flatMap(({ source, name }) => (source === undefined ? [] : [name])),
+  );
+  return sites.map(({ name: site, domain, path }) => {
+    const status = hasReleases.has(site)
+      ? releaseAnswer(simulated, { domain, path, at: { address } }, () => shared).status
+      : shared;
+    if (status === 0) return { site, failure: probeFailures.refused, seconds: 0 };
+    return { site, failure: status < 400 ? null : `status ${status}`, seconds: 0 };
+  });
 }

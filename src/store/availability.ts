@@ -38,13 +38,7 @@ export function createAvailabilityHistory(store: Store): AvailabilityHistory {
       );
       return rows.map(toSpan);
     },
-    async wasUpBefore(cluster, site, at) {
-      const row = await store.get(
-        "select id from availability_spans where cluster = ? and site = ? and state = 'up' and began_at < ? limit 1",
-        [cluster, site, at],
-      );
-      return row !== undefined;
-    },
+    wasUpBefore: (cluster, site, at) => wasUpBefore(store, cluster, site, at),
     listRuns: (cluster, period) => listRuns(store, cluster, period),
     async readResult(runId) {
       const row = await store.get(`select json from events where run_id = ? and ${findEnd}`, [runId]);
@@ -87,6 +81,22 @@ async function addSpans(store: Store, cluster: string, spans: readonly Span[]): 
       batch.flat(),
     );
   }
+}
+
+/** Checks from before a site was added were answered by a removed site of that name, or by the status page. */
+async function wasUpBefore(store: Store, cluster: string, site: string, at: number): Promise<boolean> {
+  const added = await store.get(
+    `select ${selectEndTime} as ended_at from runs
+       where line = ? and playbook = 'site add' and outcome = 'done' and changed > 0 and input like ? and begun_at < ?
+       order by begun_at desc limit 1`,
+    [cluster, `%"site":"${site}"%`, new Date(at).toISOString()],
+  );
+  const row = await store.get(
+    `select id from availability_spans
+       where cluster = ? and site = ? and state = 'up' and began_at < ? and ended_at - 2 * interval_ms > ? limit 1`,
+    [cluster, site, at, added === undefined ? 0 : Date.parse(String(added["ended_at"]))],
+  );
+  return row !== undefined;
 }
 
 const toSpan = (row: Row): Span => ({

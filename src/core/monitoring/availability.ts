@@ -69,7 +69,7 @@ export interface AvailabilityHistory {
   addSpans(cluster: string, spans: readonly Span[]): Promise<void>;
   /** The spans that overlap a period, in no order. */
   listSpans(cluster: string, period: Period): Promise<Span[]>;
-  /** Whether a site had passed its health check before a time. */
+  /** Whether a site had passed its health check before a time, and since it was last added. */
   wasUpBefore(cluster: string, site: string, at: number): Promise<boolean>;
   /** The runs that overlap a period, oldest first. */
   listRuns(cluster: string, period: Period): Promise<PastRun[]>;

@@ -1,7 +1,8 @@
 import type { BackupKind } from "../cluster/backup-access.ts";
 import type { TopologyDrawing } from "../cards/drawing.ts";
 import type { Json } from "../util/json.ts";
-import type { Notice, NoticeResolution, NoticeInput, Severity } from "./notice.ts";
+import { severities, type Notice, type NoticeResolution, type NoticeInput, type Severity } from "./notice.ts";
+import type { SiteHealth } from "./site-health.ts";
 import type { StateSample } from "./metric-history.ts";
 
 /** A problem that monitoring has found and that still exists. */
@@ -107,10 +108,18 @@ export interface CheckRound {
   /** `null` for a cluster without backups; earlier versions stored none. */
   readonly backups?: BackupSummary | null;
   readonly sites?: readonly SiteSummary[];
+  /** What visitors got when all sites were last judged. */
+  readonly siteHealth?: readonly SiteHealth[];
   readonly load?: LoadSummary | null;
   /** By the names of nodes. */
   readonly losses?: Readonly<Record<string, NodeLoss>>;
 }
+
+/** The open alerts with which a cluster is not healthy, the worst first. */
+export const listOpenProblems = (round: CheckRound | undefined): ActiveAlert[] =>
+  (round?.open ?? [])
+    .filter(({ severity }) => severity !== "info")
+    .toSorted((a, b) => severities.indexOf(b.severity) - severities.indexOf(a.severity));
 
 /** Reads monitoring results. */
 export interface MonitorReader {

@@ -1,4 +1,8 @@
 import { z } from "zod";
+import { joinWithAnd } from "../util/format.ts";
+
+/** Stands for a cluster without sites. No site can have this name, because of the hyphen. */
+export const statusPageName = "status-page";
 
 /**
  * What visitors of a site get, the worst first. With `errors` some of them fail; `unknown` has no fresh evidence; an
@@ -23,3 +27,9 @@ export type SiteHealth = z.infer<typeof SiteHealth>;
 /** What visitors of a cluster get: the worst state of its sites. */
 export const findWorstState = (sites: readonly SiteHealth[] = []): SiteState =>
   siteStates.find((state) => sites.some((site) => site.state === state)) ?? "unknown";
+
+/** `shop and blog`; `shop, blog and 198 more sites`. */
+export function nameSites(sites: readonly Pick<SiteHealth, "site">[]): string {
+  const names = sites.map(({ site }) => (site === statusPageName ? "the status page" : site));
+  return joinWithAnd(names.length > 3 ? [...names.slice(0, 2), `${names.length - 2} more sites`] : names);
+}

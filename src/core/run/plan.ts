@@ -56,6 +56,8 @@ export const Plan = z.object({
   summary: z.string(),
   /** What visitors or data suffer, in a sentence or two. Without it, cards say what the risk allows, and promise nothing. */
   impact: z.string().exactOptional(),
+  /** Sites of which `impact` warns that they may not answer afterwards. The loss of any other fails the run. */
+  disruptedSites: z.array(z.string()).readonly().exactOptional(),
   /** How the bill changes, where that is not the price of `creates` and `deletes`: `$24.00 more a month`. */
   cost: z.string().exactOptional(),
   creates: z.array(PlannedNode).readonly(),
@@ -108,6 +110,13 @@ export function isEmptyPlan(plan: Plan): boolean {
 
 /** SHA-256 (hexadecimal) of what people approve: the plan without its explanations and typical duration. */
 export function planHash(plan: Plan): string {
-  const { summary: _summary, impact: _impact, cost: _cost, usualSeconds: _usualSeconds, ...approved } = plan;
+  const {
+    summary: _summary,
+    impact: _impact,
+    disruptedSites: _sites,
+    cost: _cost,
+    usualSeconds: _usualSeconds,
+    ...approved
+  } = plan;
   return sha256(canonicalJson({ ...approved, changes: removeEffects(plan.changes) }));
 }

@@ -9,6 +9,7 @@ import { sha256 } from "../../core/util/hash.ts";
 import type { Json } from "../../core/util/json.ts";
 import { isEmptyPlan, planHash, Plan } from "../../core/run/plan.ts";
 import type { Playbook, Result } from "../../core/run/playbook.ts";
+import type { RunGuard } from "../../core/run/run-guard.ts";
 import type { DurableRun } from "./run.ts";
 import { isUnavailable } from "../../store/sql/store.ts";
 import type { Runs } from "./runs.ts";
@@ -20,6 +21,7 @@ export interface Execution extends ApprovalContext {
   readonly run: DurableRun;
   readonly playbook: Playbook | undefined;
   readonly runs: Runs;
+  readonly guards: readonly RunGuard[];
   /** Aborted when the engine stops or the lease is lost: the run must stay as it is. */
   readonly halted: AbortSignal;
 }
@@ -45,7 +47,7 @@ async function runPlaybook(
     // A run that waited through an update has done nothing yet, and has just been planned by today's version.
     if ((plan ?? record).version !== playbook.version) throw changedError(record, `had version ${record.version}`);
     if (plan !== undefined) run.coverage?.adopt(plan);
-    return { outcome: "done", result: await playbook.run(run, input) } as const;
+    return { outcome: "done", result: await runGuarded(execution, playbook, input, plan) } as const;
   };
   const changed = async () => {
     throw changedError(record, `has changed since: ${await run.replay.changed}`);
@@ -64,6 +66,30 @@ async function runPlaybook(
       failure: isOutdated ? toFailure(changedError(record, `has changed since: ${failure.message}`)) : failure,
     };
   }
+}
+
+/** Guards are no steps, so a run that an earlier version began still finds its own. */
+async function runGuarded(
+  execution: Execution,
+  playbook: Playbook,
+  input: object,
+  plan: Plan | undefined,
+): Promise<Result> {
+  const { run, record, guards, halted } = execution;
+  const { cluster } = record;
+  if (cluster === null || playbook.risk === "read" || playbook.isApart === true) return playbook.run(run, input);
+
+  const context = { services: run.services, signal: halted };
+  for (const guard of guards) await guard.begin(context, cluster, record.id, plan);
+  const result = await playbook.run(run, input);
+  if (!result.ok) return result;
+  try {
+    for (const guard of guards) await guard.verify(context, cluster);
+  } catch (error) {
+    if (!(error instanceof OpsError) || isUnavailable(error)) throw error;
+    throw new OpsError({ ...toFailure(error), state: "All steps were completed, and their changes stay." });
+  }
+  return result;
 }
 
 function checkPlaybook({ record, playbook }: Execution): { playbook: Playbook; input: object } {

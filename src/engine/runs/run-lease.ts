@@ -2,6 +2,7 @@ import { withFencingToken } from "../../core/run/fencing-token.ts";
 import { PlanCoverage, withPlanCoverage } from "../../core/run/plan-coverage.ts";
 import { isScheduled, type RunEventBody, type RunView } from "../../core/run/run-events.ts";
 import type { Playbook } from "../../core/run/playbook.ts";
+import type { RunGuard } from "../../core/run/run-guard.ts";
 import type { Services } from "../../core/run/services.ts";
 import { withTimeout } from "../../core/util/with-timeout.ts";
 import type { Approvals } from "../approvals/approvals.ts";
@@ -23,6 +24,7 @@ export interface ExecutionOptions {
   readonly services: Services;
   readonly playbooks: readonly Playbook[];
   readonly rules: ApprovalRules;
+  readonly guards?: readonly RunGuard[];
   /** One word that names this store on the nodes that its runs change. */
   readonly storeId: string;
 }
@@ -83,7 +85,7 @@ export async function executeWithLease(
       scrub: (text) => state.vault.scrub(text),
       ask: (question) => askDuringRun(run, approvalContext, question),
     });
-    const finished = execute({ ...approvalContext, run, playbook, runs, halted });
+    const finished = execute({ ...approvalContext, run, playbook, runs, halted, guards: context.guards ?? [] });
     const sleep = await withTimeout(halted, Promise.race([finished, run.suspended]));
     if (sleep === undefined) return;
     await runs.suspend(id, lease, hasNotBegun(await journal.view(id)));

@@ -19,16 +19,16 @@ import { syncState } from "../../ops/facts/sync-state.ts";
 
 /**
  * Queries Linode and all nodes in parallel, one round trip each. Never fails: the result says what did not answer.
- * @param more facts that every node reports besides
+ * @param more facts that nodes report besides
  */
 export async function observeCluster(
   context: PlanContext,
   cluster: Cluster,
-  more: StatusFacts = {},
+  more: StatusFacts | ((node: Node) => StatusFacts) = {},
 ): Promise<ClusterObservation> {
   const [provider, ...observations] = await Promise.all([
     observeValue(context, () => queryProvider(context, cluster)),
-    ...cluster.nodes.map((node) => observeNode(context, cluster, node, more)),
+    ...cluster.nodes.map((node) => observeNode(context, cluster, node, typeof more === "function" ? more(node) : more)),
   ]);
   return { cluster, observations, provider };
 }
@@ -60,7 +60,7 @@ async function observeNode(
   return toNodeObservation(node, facts, failure, observed);
 }
 
-type StatusFacts = Partial<Record<Exclude<keyof NodeObservation, "node" | "failure">, Fact<unknown>>>;
+export type StatusFacts = Partial<Record<Exclude<keyof NodeObservation, "node" | "failure">, Fact<unknown>>>;
 
 /** Facts that a node reports for the status of its cluster. */
 export function statusFacts(cluster: Cluster, node: Node): StatusFacts {

@@ -44,6 +44,7 @@ $file = $file === false ? null : trim($file);
 $ok = $text !== null && $file !== null;
 http_response_code($ok ? 200 : 502);
 header('Cache-Control: no-store');
+header('X-Nonet-Status-Page: 1');
 header('X-Served-By: ' . $site['server']);
 if (isset($_GET['json'])) {
   header('Content-Type: application/json');

@@ -21,6 +21,12 @@ export const confirmationMs = 2 * minuteMs;
 const harmlessCommands =
   /^\/(backup|weekly backup|mail) |^\/(nights allow|cluster delete-copies|site (export|pause|resume|throttle)) /;
 
+/** The last of some runs, oldest first, that can have changed what a site answers. */
+export const findLastChange = (runs: readonly PastRun[], site: string): PastRun | undefined =>
+  runs.findLast(
+    (run) => (run.site ?? site) === site && !run.failedWithoutChange && !harmlessCommands.test(run.command),
+  );
+
 /** When the change that a check first saw at this time can have happened. */
 const listMoments = (seenAt: number, { intervalMs }: Interruption): Period => ({
   from: seenAt - intervalMs - toleranceMs,
@@ -79,9 +85,7 @@ export function isEndedBy(outage: Interruption, { window, isTimeKnown }: Failove
 export function findEnding(outage: Interruption, events: ClusterEvents): string | null {
   if (!outage.isEndSeen) return null;
 
-  const lastRun = findRun(outage, outage.to, events);
-  // People try commands during an outage, and one that is refused has not ended it.
-  const run = lastRun?.failedWithoutChange === true ? undefined : lastRun;
+  const run = findRun(outage, outage.to, events);
   if (run?.site != null) return run.command;
 
   const successors = new Set(events.failovers.filter((failover) => isEndedBy(outage, failover)).map(({ to }) => to));

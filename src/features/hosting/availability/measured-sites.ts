@@ -1,27 +1,45 @@
 import type { Cluster } from "../../../core/cluster/cluster.ts";
+import { statusPageName } from "../../../core/monitoring/site-health.ts";
+import type { Services } from "../../../core/run/services.ts";
 import { listServedSites } from "../../../core/settings/served-site.ts";
 
 /** What the admin node requests to measure a site's availability. */
-interface MeasuredSite {
+export interface MeasuredSite {
+  /** Identifier on nodes. */
+  readonly key: string;
   readonly name: string;
   readonly domain: string;
   readonly path: string;
 }
 
-/** No site can have this name, because of the hyphen. */
-const statusPageName = "status-page";
+export const describeStatusPage = ({ floating }: Cluster): MeasuredSite => ({
+  key: statusPageName,
+  name: statusPageName,
+  domain: floating.lb.address,
+  path: "/",
+});
 
 /** The health check of each site. A cluster without sites is measured by its status page. */
-export function listMeasuredSites({ blueprint, floating }: Cluster): MeasuredSite[] {
+export function listMeasuredSites(cluster: Cluster): MeasuredSite[] {
+  const { blueprint } = cluster;
   const checks = new Map(blueprint.sites.map(({ name, check }) => [name, check]));
   const sites = listServedSites(blueprint).map(({ key, name, domains: [domain = ""] }) => ({
+    key,
     // The single site is named after its database, and a hosted site may have the same name.
     name: checks.has(name) ? key : name,
     domain,
     path: checks.get(key) ?? "/",
   }));
-  return sites.length > 0 ? sites : [{ name: statusPageName, domain: floating.lb.address, path: "/" }];
+  return sites.length > 0 ? sites : [describeStatusPage(cluster)];
 }
 
-/** Milliseconds between two checks of a site. Each check runs PHP, so many sites are checked less often. */
-export const chooseCheckInterval = (siteCount: number): number => (siteCount <= 10 ? 10_000 : 30_000);
+/** The cluster with the sites that its nodes have: an edit of `nonet.yaml` serves nobody before a build. */
+export async function withAppliedSites({ clusters }: Services, cluster: Cluster): Promise<Cluster> {
+  const { site, sites } = (await clusters.applied(cluster.blueprint.name)) ?? cluster.blueprint;
+  return { ...cluster, blueprint: { ...cluster.blueprint, site, sites } };
+}
+
+/** Between two checks of a site. With the timeout and a round of monitoring, an outage is known within 30 s. */
+export const checkIntervalMs = 10_000;
+/** A site that takes longer is down. Shorter than the interval, so that the checks of a site never overlap. */
+export const checkTimeoutSeconds = 8;

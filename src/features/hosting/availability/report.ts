@@ -124,7 +124,8 @@ const toIso = (at: number): string => new Date(at).toISOString();
 
 async function readEvents(services: Services, cluster: Cluster, period: Period): Promise<ClusterEvents> {
   const { name } = cluster.blueprint;
-  const runs = await services.availability.listRuns(name, period);
+  // People try commands during an outage. One that is refused has neither caused nor ended anything.
+  const runs = (await services.availability.listRuns(name, period)).filter((run) => !run.failedWithoutChange);
   const alerts = await services.availability.listAlerts(name, period);
   return { runs, alerts, failovers: await findFailovers(services, cluster, period, runs) };
 }

@@ -9,7 +9,7 @@ import type { Stage } from "../../../../core/cluster/converge.ts";
 import { readNodeProgram } from "../../../../core/cluster/node-program.ts";
 import type { ClusterSecrets } from "../../../../core/cluster/secrets.ts";
 import { flagNames, flagsFolder } from "../../traffic/ops/flag-files.ts";
-import { chooseCheckInterval, listMeasuredSites } from "../measured-sites.ts";
+import { checkIntervalMs, checkTimeoutSeconds, listMeasuredSites } from "../measured-sites.ts";
 import { spanFolder } from "../ops/facts/recorded-spans.ts";
 
 const programFolder = `${toolsFolder}/availability`;
@@ -17,9 +17,6 @@ const settingsFile = "/etc/nonet/availability.json";
 const pausePath = "/.nonet/pause-state";
 
 export const availabilityUnit = "nonet-availability.service";
-
-/** Shorter than any interval, so that the checks of a site never overlap. */
-const timeoutSeconds = 8;
 
 const programs = ["check_sites.py", "span_log.py"].map((name) => ({
   path: `${programFolder}/${name}`,
@@ -57,13 +54,13 @@ function listReferences(cluster: Cluster, { fencing }: ClusterSecrets) {
 }
 
 function renderSettings(cluster: Cluster, secrets: ClusterSecrets): string {
-  const sites = listMeasuredSites(cluster);
+  const sites = listMeasuredSites(cluster).map(({ name, domain, path }) => ({ name, domain, path }));
   const settings = {
     balancer: { host: cluster.floating.lb.address, port: 443 },
     pause_path: pausePath,
     references: listReferences(cluster, secrets),
-    interval_seconds: chooseCheckInterval(sites.length) / 1000,
-    timeout_seconds: timeoutSeconds,
+    interval_seconds: checkIntervalMs / 1000,
+    timeout_seconds: checkTimeoutSeconds,
     sites,
   };
   return `${JSON.stringify(settings, null, 2)}\n`;

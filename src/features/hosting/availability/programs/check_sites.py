@@ -21,6 +21,7 @@ from span_log import Result, SpanLog
 MAX_BODY_BYTES = 2_000_000
 # A check that ends this much after its deadline was frozen together with this machine.
 MAX_OVERRUN_SECONDS = 1
+STATUS_PAGE = "status-page"
 
 
 class Endpoint(TypedDict):
@@ -131,8 +132,11 @@ class SiteChecker:
         if b"\r\nx-nonet-paused: 1\r\n" in head.lower():
             return Result("paused")
         writer.write(format_request("GET", domain, self.site["path"], "close"))
-        status, _ = await read_head(reader)
+        status, head = await read_head(reader)
         await discard_body(reader)
+        # A web server that does not know a domain yet answers with the status page, which is no success of the site.
+        if b"\r\nx-nonet-status-page: 1\r\n" in head.lower() and self.site["name"] != STATUS_PAGE:
+            return Result("down", "not set up")
         return Result("up") if status < 400 else Result("down", f"status {status}")
 
     async def is_online(self, timeout: float) -> bool:
@@ -160,8 +164,12 @@ async def check_repeatedly(checker: SiteChecker, log: SpanLog, first_due: float)
 
 
 async def save_repeatedly(log: SpanLog) -> None:
+    """Twice per interval, and sooner after a new result, for which an alert waits."""
     while True:
-        await asyncio.sleep(log.interval / 2)
+        for _ in range(10):
+            await asyncio.sleep(log.interval / 20)
+            if log.has_news:
+                break
         log.save()
 
 

@@ -61,6 +61,7 @@ class SpanLog:
         self.interval = interval
         self.offset = read_clock_offset()
         self.open_spans: dict[str, Span] = {}
+        self.has_news = False
         left_open = folder / "open"
         if left_open.exists():
             self.append(left_open.read_bytes())
@@ -77,10 +78,12 @@ class SpanLog:
         if span is not None:
             self.append(self.format(span))
         self.open_spans[site] = Span(site, result, started, next_due)
+        self.has_news = True
 
     def save(self) -> None:
         """Stores the open spans up to now."""
         self.follow_clock()
+        self.has_news = False
         draft = self.folder / "open.new"
         write_durably(draft, "wb", b"".join(self.format(span) for span in self.open_spans.values()))
         draft.replace(self.folder / "open")

@@ -59,7 +59,6 @@ const reboot = "/node reboot prod web1";
 
 test.each<[string, Partial<ClusterEvents>, string | null, string | null]>([
   ["nothing", {}, null, null],
-  ["a refused command", { runs: [{ ...run(reboot, 1290, 1300), failedWithoutChange: true }] }, null, null],
   [
     "a lost node",
     { alerts: [lost("db1", 1020, 5000)], failovers: [failover(1305)] },

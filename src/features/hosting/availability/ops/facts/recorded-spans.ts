@@ -3,6 +3,7 @@ import type { Fact } from "../../../../../core/cluster/fact.ts";
 import { sh } from "../../../../../core/cluster/shell.ts";
 import { spanStates, type LogPosition, type Span } from "../../../../../core/monitoring/availability.ts";
 import { attempt } from "../../../../../core/util/attempt.ts";
+import { checkTimeoutSeconds } from "../../measured-sites.ts";
 
 /** Where the admin node keeps its measurements. */
 export const spanFolder = "/var/lib/nonet-availability";
@@ -59,3 +60,17 @@ function parseSpans(output: string, after: LogPosition | null): RecordedSpans {
   const hasMore = logLines === maxLines && position !== after;
   return { isInstalled: output.trim() !== "missing", spans, position, hasMore };
 }
+
+export type LatestCheck = Pick<Span, "site" | "state" | "detail">;
+
+/** The last check of each site that the admin node is still measuring. Its own clock says which are too old. */
+export const latestChecks: Fact<readonly LatestCheck[]> = {
+  name: "latest checks",
+  script: sh`date +%s; sed 's/^/open 0 /' ${spanFolder}/open 2>/dev/null || true`,
+  parse(output) {
+    const now = Number.parseInt(output) * 1000;
+    // Spans are saved twice per interval, and do not grow while a check waits for its page.
+    const isFresh = ({ to, intervalMs }: Span) => Math.abs(now - to) <= intervalMs / 2 + checkTimeoutSeconds * 1000;
+    return parseSpans(output, null).spans.filter(isFresh);
+  },
+};

@@ -1,0 +1,84 @@
+import { addressHolders, type NodeObservation } from "../../../../cluster/checks/consistency/observation.ts";
+import type { Cluster } from "../../../../core/cluster/cluster.ts";
+import { valueIfKnown, type Observed } from "../../../../core/cluster/fact.ts";
+import { statusPageName } from "../../../../core/monitoring/site-health.ts";
+import type { Services } from "../../../../core/run/services.ts";
+import { findPauses } from "../../traffic/ops/flag-files.ts";
+import { listMeasuredSites } from "../measured-sites.ts";
+import type { LatestCheck } from "../ops/facts/recorded-spans.ts";
+import type { SiteProbe } from "../ops/facts/site-probes.ts";
+import type { VisitorErrors } from "../ops/facts/visitor-errors.ts";
+import { briefSeconds, keepConclusive, type NodeProbe } from "./ask-sites.ts";
+import type { SiteEvidence } from "./judge-site.ts";
+
+/** What a node says about the sites, besides its status. */
+interface SiteObservation extends NodeObservation {
+  readonly latestChecks?: Observed<readonly LatestCheck[]>;
+  readonly publicProbes?: Observed<readonly SiteProbe[]>;
+  readonly ownProbes?: Observed<readonly SiteProbe[]>;
+  readonly visitorErrors?: Observed<readonly VisitorErrors[]>;
+  readonly activeFlags?: Observed<Readonly<Record<string, number>>>;
+}
+
+/** What all nodes say about all sites. Of two requests for the same thing, the later in its list counts. */
+export interface SiteReadings {
+  readonly recorded: readonly Omit<NodeProbe, "seconds">[];
+  readonly publicProbes: readonly NodeProbe[];
+  readonly ownProbes: readonly NodeProbe[];
+  readonly visitorErrors: readonly VisitorErrors[];
+  /** Names of sites. */
+  readonly paused: readonly string[];
+}
+
+export function collectReadings(cluster: Cluster, observations: readonly SiteObservation[]): SiteReadings {
+  const collect = <T>(pick: (one: SiteObservation) => Observed<readonly T[]> | undefined) =>
+    observations.flatMap((one) => (valueIfKnown(pick(one)) ?? []).map((value) => ({ ...value, node: one.node.name })));
+  const holders = addressHolders(observations, cluster.floating.lb.address);
+  const active = observations.find(({ node }) => holders.includes(node.name));
+  const checks = collect((one) => one.latestChecks);
+  const flags = valueIfKnown(active?.activeFlags);
+  const pauses = findPauses(cluster.blueprint, flags === undefined ? [] : [flags]);
+  return {
+    recorded: checks.flatMap(({ site, node, state, detail }) =>
+      state === "paused" ? [] : [{ site, node, failure: state === "up" ? null : detail }],
+    ),
+    publicProbes: keepConclusive(
+      collect((one) => one.publicProbes),
+      briefSeconds,
+    ),
+    ownProbes: collect((one) => one.ownProbes),
+    visitorErrors: valueIfKnown(active?.visitorErrors) ?? [],
+    paused:
+      flags === undefined
+        ? checks.filter(({ state }) => state === "paused").map(({ site }) => site)
+        : listMeasuredSites(cluster)
+            .filter(({ key }) => pauses.has(key))
+            .map(({ name }) => name),
+  };
+}
+
+/** Sorts the readings by site. Reads the history only of sites that fail. */
+export function gatherEvidence(
+  { availability, clock }: Services,
+  cluster: Cluster,
+  readings: SiteReadings,
+): Promise<SiteEvidence[]> {
+  const latest = new Map([...readings.recorded, ...readings.publicProbes].map((probe) => [probe.site, probe]));
+  const isClusterServing = latest.values().some(({ failure }) => failure === null);
+  return Promise.all(
+    listMeasuredSites(cluster).map(async ({ name: site, key, path }) => {
+      const probe = latest.get(site);
+      const own = readings.ownProbes.filter((one) => one.site === site);
+      const mayBeNew = probe?.failure != null && site !== statusPageName;
+      return {
+        site,
+        probe: probe === undefined ? null : { by: probe.node, path, failure: probe.failure },
+        isPaused: readings.paused.includes(site),
+        isNew: mayBeNew && !(await availability.wasUpBefore(cluster.blueprint.name, site, clock.now())),
+        isClusterServing,
+        servers: [...new Map(own.map((one) => [one.node, one])).values()],
+        visitors: readings.visitorErrors.find((errors) => errors.key === key),
+      };
+    }),
+  );
+}

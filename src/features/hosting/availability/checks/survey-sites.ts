@@ -1,0 +1,151 @@
+import { observeCluster, type StatusFacts } from "../../../../cluster/checks/collect/observe-cluster.ts";
+import type { NodeContext } from "../../../../cluster/checks/collect/query-node.ts";
+import type { SiteSurvey } from "../../../../cluster/checks/collect/site-survey.ts";
+import type { ClusterObservation, NodeObservation } from "../../../../cluster/checks/consistency/observation.ts";
+import type { Cluster, Node } from "../../../../core/cluster/cluster.ts";
+import { statusPageName, type SiteHealth } from "../../../../core/monitoring/site-health.ts";
+import type { PlanContext } from "../../../../core/run/playbook.ts";
+import { activeFlags } from "../../traffic/ops/flag-files.ts";
+import {
+  checkIntervalMs,
+  checkTimeoutSeconds,
+  describeStatusPage,
+  listMeasuredSites,
+  withAppliedSites,
+  type MeasuredSite,
+} from "../measured-sites.ts";
+import { latestChecks } from "../ops/facts/recorded-spans.ts";
+import { ownAddress, parallelProbes, siteProbes } from "../ops/facts/site-probes.ts";
+import { visitorErrors } from "../ops/facts/visitor-errors.ts";
+import { askPublicAddress, askWebServers, briefSeconds, listWitnesses } from "./ask-sites.ts";
+import { hasFreshErrors, judgeSite, type SiteEvidence } from "./judge-site.ts";
+import { collectReadings, gatherEvidence, type SiteReadings } from "./site-evidence.ts";
+
+interface SurveyScope {
+  readonly context: NodeContext;
+  readonly cluster: Cluster;
+  /** In the order in which they get a turn. */
+  readonly sites: readonly MeasuredSite[];
+  /** What monitoring found last. */
+  readonly before: readonly SiteHealth[];
+  /** Whether it makes requests of its own, because the last check of the admin node may precede a command. */
+  readonly isLive: boolean;
+}
+
+/** Sites that each web server requests from itself in a round of monitoring. */
+const sitesPerRound = 2;
+
+/** `observeCluster`, with what visitors get at this moment. */
+export async function observeWithSites(
+  context: PlanContext,
+  cluster: Cluster,
+  listMore: (node: Node) => StatusFacts = () => ({}),
+): Promise<Required<ClusterObservation>> {
+  const round = await context.services.monitor.round(cluster.blueprint.name);
+  const survey = await createSiteSurvey(context, cluster, round?.siteHealth ?? [], true);
+  const observation = await observeCluster(context, cluster, (node) => ({
+    ...listMore(node),
+    ...survey.listFacts(node),
+  }));
+  return { ...observation, sites: await survey.conclude(observation.observations) };
+}
+
+export async function createSiteSurvey(
+  context: NodeContext,
+  configured: Cluster,
+  before: readonly SiteHealth[],
+  isLive = false,
+): Promise<SiteSurvey> {
+  const cluster = await withAppliedSites(context.services, configured);
+  const all = listMeasuredSites(cluster);
+  const first = (Math.floor(context.services.clock.now() / checkIntervalMs) * sitesPerRound) % all.length;
+  const scope = { context, cluster, sites: [...all.slice(first), ...all.slice(0, first)], before, isLive };
+  return {
+    listFacts: (node) => listFacts(scope, node),
+    conclude: (observations) => conclude(scope, observations),
+    spotCheck: (lostNodes) => spotCheck(scope, lostNodes),
+  };
+}
+
+function listFacts({ cluster, sites, isLive }: SurveyScope, node: Node): ReturnType<SiteSurvey["listFacts"]> {
+  const probe = (address: string) =>
+    siteProbes({ sites: sites.slice(0, isLive ? parallelProbes : sitesPerRound), address, seconds: briefSeconds });
+  if (node.role === "admin")
+    return { latestChecks, ...(isLive && { publicProbes: probe(cluster.floating.lb.address) }) };
+  if (sites[0]?.name === statusPageName) return {};
+  if (node.role === "lb") return { visitorErrors: visitorErrors(sites.map(({ key }) => key)), activeFlags };
+  return node.role === "web" && node.drain === undefined ? { ownProbes: probe(ownAddress) } : {};
+}
+
+async function conclude(scope: SurveyScope, observations: readonly NodeObservation[]): Promise<SiteHealth[]> {
+  const { context, cluster, sites } = scope;
+  const readings = collectReadings(cluster, observations);
+  const evidence = await gatherEvidence(context.services, cluster, readings);
+  const select = (isWanted: (one: SiteEvidence) => boolean) => {
+    const names = new Set(evidence.filter(isWanted).map(({ site }) => site));
+    return sites.filter(({ name }) => names.has(name));
+  };
+  const unasked = select((one) => !one.isPaused && (one.probe === null || isContradicted(scope, readings, one)));
+  const doubtful = select((one) => isDoubtful(scope, readings, one)).slice(0, parallelProbes - 1);
+  if (unasked.length + doubtful.length === 0) return evidence.map(judgeSite);
+
+  // A second opinion comes from another node, because the admin node's own network may be at fault.
+  const witnesses = listWitnesses(cluster)
+    .filter(({ name }) => observations.some(({ node, failure }) => node.name === name && failure === null))
+    .toSorted((a, b) => Number(a.role === "admin") - Number(b.role === "admin"));
+  const wanted = addStatusPage(cluster, [...new Set([...doubtful, ...unasked])]);
+  const [publicProbes, ownProbes] = await Promise.all([
+    askPublicAddress(context, cluster, witnesses, wanted, unasked.length > 0 ? checkTimeoutSeconds : briefSeconds),
+    askWebServers(
+      context,
+      cluster,
+      witnesses.filter(({ role }) => role === "web"),
+      doubtful,
+    ),
+  ]);
+  const completed = {
+    ...readings,
+    publicProbes: [...readings.publicProbes, ...publicProbes],
+    ownProbes: [...readings.ownProbes, ...ownProbes],
+  };
+  return (await gatherEvidence(context.services, cluster, completed)).map(judgeSite);
+}
+
+/** The status page tells a site without files from a cluster that serves nothing. */
+const addStatusPage = (cluster: Cluster, sites: readonly MeasuredSite[]): MeasuredSite[] => [
+  describeStatusPage(cluster),
+  ...sites.filter(({ name }) => name !== statusPageName),
+];
+
+/** Whether a site is recorded as up, although no request of this survey has succeeded: an outage may just have begun. */
+const isContradicted = ({ isLive }: SurveyScope, { publicProbes }: SiteReadings, { probe }: SiteEvidence): boolean =>
+  isLive && probe?.failure === null && publicProbes.every(({ failure }) => failure !== null);
+
+/** One failed request makes no outage, and does not say which web server is to blame. */
+function isDoubtful({ before }: SurveyScope, { publicProbes }: SiteReadings, evidence: SiteEvidence): boolean {
+  const { site, state, servers } = judgeSite(evidence);
+  if (state === "paused" || state === "empty") return false;
+  if (state === "down") {
+    const hasJustFailed = publicProbes.some((probe) => probe.site === site && probe.failure?.startsWith("status "));
+    return !hasJustFailed || evidence.isNew || evidence.servers.some(({ failure }) => failure === null);
+  }
+  return (
+    servers.length > 0 || hasFreshErrors(evidence) || before.some((one) => one.site === site && one.servers.length > 0)
+  );
+}
+
+async function spotCheck(
+  { context, cluster, sites, before }: SurveyScope,
+  lostNodes: readonly string[],
+): Promise<SiteHealth[]> {
+  const witnesses = listWitnesses(cluster).filter(({ name }) => !lostNodes.includes(name));
+  const wanted = addStatusPage(cluster, sites).slice(0, parallelProbes);
+  const publicProbes = await askPublicAddress(context, cluster, witnesses.slice(0, 1), wanted, briefSeconds);
+  const paused = before.filter(({ state }) => state === "paused").map(({ site }) => site);
+  const evidence = await gatherEvidence(context.services, cluster, {
+    ...collectReadings(cluster, []),
+    publicProbes,
+    paused,
+  });
+  return evidence.filter(({ site }) => wanted.some(({ name }) => name === site)).map(judgeSite);
+}
