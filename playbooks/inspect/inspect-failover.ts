@@ -3,6 +3,8 @@ import { NodeName } from "../../src/core/command/option.ts";
 import { nodesWith, pairRoles, peerOf, type PairRole, type Cluster } from "../../src/core/cluster/cluster.ts";
 import { valueIfKnown } from "../../src/core/cluster/fact.ts";
 import type { PlanContext } from "../../src/core/run/playbook.ts";
+import { findReplicaProblems } from "../../src/cluster/checks/databases.ts";
+import { databaseState } from "../../src/cluster/ops/facts/database.ts";
 import { pairStatus } from "../../src/cluster/ops/facts/pacemaker-status.ts";
 import { simulateNodeFailure, type Transition } from "../../src/cluster/ops/facts/simulated-failover.ts";
 import { fenceDevice } from "../../src/cluster/desired/fencing.ts";
@@ -43,7 +45,11 @@ export async function failoverReport(
   const simulations = await Promise.all(
     nodesWith(cluster, role).map(async (node) => {
       const dead = peerOf(cluster, node)?.name ?? "";
-      const facts = { pair: pairStatus, transition: simulateNodeFailure(dead, true) };
+      const facts = {
+        pair: pairStatus,
+        transition: simulateNodeFailure(dead, true),
+        ...(role === "db" && { database: databaseState }),
+      };
       return { dead, ...(await queryByName(context, cluster, node, facts, slowQueryTimeouts)) };
     }),
   );
@@ -54,7 +60,11 @@ export async function failoverReport(
   if (survivor === undefined) return reportUnknown(`${dead} is not in the ${role} pair`);
   const { transition } = survivor;
   if (!transition.known) return reportUnknown(`${survivor.node.name}: ${transition.why}`);
-  return toReport(role, dead, survivor.node.name, transition.value);
+  const report = toReport(role, dead, survivor.node.name, transition.value);
+  // The scheduler does not know that a standby has to apply all writes first.
+  const database = valueIfKnown(survivor.database);
+  const obstacles = database?.readOnly === true ? findReplicaProblems(cluster, survivor.node, database) : [];
+  return { ...report, findings: [...obstacles, ...report.findings] };
 }
 
 function toReport(role: PairRole, dead: string, survivor: string, transition: Transition): InspectionReport {

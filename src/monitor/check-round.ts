@@ -6,6 +6,7 @@ import type { MetricSample } from "../core/monitoring/metric-history.ts";
 import {
   isMuted,
   activeRun,
+  type ChangingRun,
   type CheckRoundRecord,
   type ActiveAlert,
   type ClusterSnapshot,
@@ -28,7 +29,7 @@ import { metricSamples, sampleMonitoringBreak, stateSamples } from "../cluster/c
 import { checkConsistency } from "../cluster/checks/alerts/consistency.ts";
 import { queryNodes, queryOtherSources, type NodeAnswer } from "./query-nodes.ts";
 import type { CheckStates } from "../cluster/checks/periodic-check.ts";
-import { markAllDue, evaluateChecks, nextDueCheck } from "./evaluate-checks.ts";
+import { listRechecks, markAllDue, evaluateChecks, nextDueCheck } from "./evaluate-checks.ts";
 import { nodesToSkip } from "./node-timeouts.ts";
 import { checkFailedReadings } from "./failed-readings.ts";
 import type { MonitorState, CheckRoundContext, ResponseTimes } from "./monitor-state.ts";
@@ -43,7 +44,13 @@ export interface CheckRoundResult {
 }
 
 /** Asks the nodes and Linode, and with them what the periodic check needs that is due. */
-async function observe(context: CheckRoundContext, cluster: Cluster, before: MonitorState, last: CheckStates) {
+async function observe(
+  context: CheckRoundContext,
+  cluster: Cluster,
+  before: MonitorState,
+  last: CheckStates,
+  runs: readonly ChangingRun[],
+) {
   const { services, provider, signal } = context;
   const began = services.clock.now();
   const suspected = [...new Set([...before.silent, ...context.stopped])];
@@ -54,7 +61,7 @@ async function observe(context: CheckRoundContext, cluster: Cluster, before: Mon
   const possible = context.schedules.filter(({ facts, loadFacts }) =>
     resting.every((node) => !wasUnsure && loadFacts === undefined && facts(cluster, node, began).length === 0),
   );
-  const due = nextDueCheck(possible, last, began);
+  const due = listRechecks(possible, { ...before, schedules: last }, runs)[0] ?? nextDueCheck(possible, last, began);
   const [earlyReply, external, replies] = await Promise.all([
     provider.ask(cluster, signal, suspected.length > 0),
     queryOtherSources(context, cluster, due),
@@ -86,6 +93,7 @@ export async function runCheckRound(
     cluster,
     before,
     last,
+    changesBefore,
   );
   const changes = busyBefore ? changesBefore : await context.changes();
   const explainedBy = activeRun(changes)?.command ?? null;

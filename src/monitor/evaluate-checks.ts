@@ -1,8 +1,10 @@
 import type { Cluster } from "../core/cluster/cluster.ts";
 import type { Observed } from "../core/cluster/fact.ts";
 import type { MetricSample } from "../core/monitoring/metric-history.ts";
-import { matchesKeyPrefix } from "../core/monitoring/monitoring.ts";
+import { activeRun, matchesKeyPrefix, type ChangingRun } from "../core/monitoring/monitoring.ts";
 import { mergeResults, type CheckResult } from "../cluster/checks/alerts/alert.ts";
+import { activeAlerts } from "../cluster/checks/alerts/alert-state.ts";
+import type { MonitorState } from "./monitor-state.ts";
 import { countFailedReadings } from "./failed-readings.ts";
 import type { NodeAnswer } from "./query-nodes.ts";
 import type { PeriodicCheck, CheckStates } from "../cluster/checks/periodic-check.ts";
@@ -44,6 +46,25 @@ export function evaluateChecks(
 /** Makes all checks due, and keeps what they stored. */
 export const markAllDue = (checks: CheckStates): CheckStates =>
   Object.fromEntries(Object.entries(checks).map(([name, state]) => [name, { ...state, at: 0 }]));
+
+/**
+ * The checks whose open alerts a run may have ended since they ran. They go before all others, also after a run that was too short for
+ * a round to see it.
+ */
+export function listRechecks(
+  checks: readonly PeriodicCheck[],
+  { schedules, alerts }: Pick<MonitorState, "schedules" | "alerts">,
+  runs: readonly ChangingRun[],
+): PeriodicCheck[] {
+  if (activeRun(runs) !== undefined) return [];
+  const lastEnd = Math.max(...runs.map(({ endedAt }) => endedAt ?? 0));
+  const open = activeAlerts(alerts).map(({ alert }) => alert.key);
+  const ranAt = ({ name }: PeriodicCheck) => schedules[name]?.at ?? 0;
+  return checks
+    .filter((check) => ranAt(check) <= lastEnd)
+    .filter(({ keyPrefixes }) => keyPrefixes.some((prefix) => open.some((key) => matchesKeyPrefix(prefix, key))))
+    .toSorted((a, b) => ranAt(a) - ranAt(b) || a.everyMs - b.everyMs);
+}
 
 /** Milliseconds after which a check that failed on a node is due again, at the latest. */
 const retryMs = 5 * 60_000;

@@ -10,7 +10,11 @@ const check = periodicCheck({
   keyPrefixes: ["drift"],
   everyMs: 5 * 60_000,
   loadFacts: async (services, { blueprint }, node) => [await loadDriftFact(services, blueprint.name, node)] as const,
-  evaluate: (readings, { cluster }) => ({ results: [checkDrift(cluster, readings)] }),
+  evaluate(readings, { cluster, before }) {
+    // Only this check writes it.
+    const { differing, ...result } = checkDrift(cluster, readings, before as readonly string[] | null);
+    return { results: [result], keep: differing };
+  },
 });
 
 export const drift: Feature = { checks: [check, settingsCheck] };

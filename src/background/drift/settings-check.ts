@@ -1,7 +1,12 @@
 import { listManaged } from "../../../playbooks/steps/rollout/find-drift.ts";
 import { type Alert } from "../../cluster/checks/alerts/alert.ts";
 import { basename } from "node:path";
-import { checkValidity, compareSettings, type SettingsReading } from "../../cluster/checks/alerts/used-settings.ts";
+import {
+  checkValidity,
+  compareSettings,
+  listUncompared,
+  type SettingsReading,
+} from "../../cluster/checks/alerts/used-settings.ts";
 import { periodicCheck } from "../../cluster/checks/periodic-check.ts";
 import { checkServerSettings } from "../../cluster/desired/db-accounts.ts";
 import { systems } from "../../cluster/desired/debian.ts";
@@ -59,7 +64,7 @@ export const settingsCheck = periodicCheck({
       const nodes = nodesWith(cluster, role).filter(isInService);
       const own = known.filter(({ node }) => node.role === role);
       if (external.known && own.length === nodes.length)
-        return { alerts: checkRole(name, role, own, external.value), unknown: [] };
+        return { alerts: checkRole(name, role, own, external.value), unknown: listUncompared(role, own) };
       return { alerts: [], unknown: [`settings ${role}`, ...nodes.map((node) => `settings invalid ${node.name}`)] };
     });
     return { results };

@@ -35,14 +35,19 @@ export function findDatabaseProblems(
       valueIfKnown(database) === null ? [degraded(`MariaDB does not answer on ${name}`, `server ${name}`)] : [],
     ),
     ...states.flatMap(({ node, state }) => [
-      ...checkFilters(node, state),
-      ...checkReplication(cluster, node, state),
+      ...findReplicaProblems(cluster, node, state),
       ...findOwnWrites(node, state, states.find((one) => one.node.name === active)?.state, active, earlier[node.name]),
       ...checkSettings(node, state),
     ]),
     ...missingObservations(observations, ({ database }) => database),
   ];
 }
+
+/** Why a database may lack writes of its peer. */
+export const findReplicaProblems = (cluster: Cluster, node: Node, state: DatabaseState): Finding[] => [
+  ...checkFilters(node, state),
+  ...checkReplication(cluster, node, state),
+];
 
 function checkWriters(observations: readonly DatabaseObservation[], active: string | undefined): Finding[] {
   const writable = writableDatabases(observations);
@@ -102,6 +107,10 @@ function checkReplication(cluster: Cluster, node: Node, { source }: DatabaseStat
   if (source.host !== peer?.privateIp)
     return [wrong(`${name} replicates from ${source.host} instead of ${peer?.name}`)];
   if (!source.byGtid) return [wrong(`${name} does not replicate by GTID`)];
+  if (source.delaySeconds !== undefined)
+    return [
+      degraded(`${name} applies writes ${source.delaySeconds} s late, because of MASTER_DELAY`, `delayed ${name}`),
+    ];
   return source.lag !== null && source.lag > maxLagSeconds
     ? [degraded(`${name} has ${source.lag} s of replication lag`, `lag ${name}`)]
     : [];

@@ -95,6 +95,7 @@ function checkReplication({ cluster, to, findings }: Pair) {
   const stop = findStop(findings, [
     ["filtered", "filtered", () => copy],
     ["replication", "not_replicating", () => way],
+    ["delayed", "lags", () => `Remove the delay: ${findWayOut("unused", cluster, to.node.name).command}.`],
   ]);
   return stop ?? { finding: "All four replication threads run." };
 }

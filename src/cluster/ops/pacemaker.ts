@@ -124,6 +124,7 @@ export const pacemaker = operation<Configuration>({
   read: () => sh`configuration=$(cibadmin -Q -o configuration 2>/dev/null)
 printf '%s\n' "$configuration"
 case $configuration in *date_expression*) date +'<!-- %s -->' ;; esac`,
+  isUnanswered: (output) => !output.includes("<configuration"),
   parse(output, wants) {
     const root = output.includes("<configuration") ? parseXml(output)[0] : undefined;
     const now = Number(/<!-- (\d+) -->\n?$/.exec(output)?.[1] ?? 0) * 1000;

@@ -28,7 +28,7 @@ const Replication = z.strictObject({
 type Replication = z.infer<typeof Replication>;
 
 /** What was found, and why replication must not be started from there; `null` when it may. */
-type Found = Replication & { readonly hazard: ReplicationRisk | null };
+type Found = Replication & { readonly hazard: ReplicationRisk | null; readonly delay?: string };
 
 function parsePeer(text: string | undefined): ReplicationPeer | null {
   const [, readOnly, written = "", applied = ""] = /^(\d)\|([\d,-]*)\|([\d,-]*)$/.exec(text ?? "") ?? [];
@@ -73,6 +73,7 @@ export const replication = operationWithReader(mariadbReader, {
     const running = found.get("Slave_IO_Running") !== "No" && found.get("Slave_SQL_Running") === "Yes";
     const byGtid = found.get("Using_Gtid") === "Slave_Pos";
     const hash = found.get("password") ?? "";
+    const delay = found.get("SQL_Delay") ?? "0";
     return {
       masterHost: byGtid ? (masterHost ?? "") : `${masterHost ?? "nobody"} (not by GTID)`,
       user: found.get("Master_User") ?? "",
@@ -81,12 +82,15 @@ export const replication = operationWithReader(mariadbReader, {
       running: masterHost !== undefined && running,
       names: want.names,
       hazard: risk,
+      ...(delay !== "0" && { delay }),
     };
   },
   diff(have, want) {
     const risk = riskOf(have, want);
     // What people call them is no state of a server.
     const found = diffFields(have, want).filter(({ field }) => field !== "names");
+    const delay = (have as Found | undefined)?.delay;
+    if (delay !== undefined) found.push({ field: "delay", have: `${delay} s`, want: "none" });
     return found.map((change): Change => {
       return change.field === "running" && risk !== undefined ? { ...change, have: `no: ${risk.words}` } : change;
     });
@@ -95,7 +99,7 @@ export const replication = operationWithReader(mariadbReader, {
     const risk = riskOf(have, want);
     if (risk !== undefined) throw divergedError(want, risk);
     const source = changes.some(({ field }) => field !== "running");
-    const change = `CHANGE MASTER TO MASTER_HOST=${sqlText(want.masterHost)}, MASTER_USER=${sqlText(want.user)}, MASTER_PASSWORD=${sqlText(want.password.reveal())}, MASTER_CONNECT_RETRY=2, MASTER_USE_GTID=slave_pos, MASTER_SSL_VERIFY_SERVER_CERT=${want.verified ? 1 : 0};\n`;
+    const change = `CHANGE MASTER TO MASTER_HOST=${sqlText(want.masterHost)}, MASTER_USER=${sqlText(want.user)}, MASTER_PASSWORD=${sqlText(want.password.reveal())}, MASTER_CONNECT_RETRY=2, MASTER_DELAY=0, MASTER_USE_GTID=slave_pos, MASTER_SSL_VERIFY_SERVER_CERT=${want.verified ? 1 : 0};\n`;
     // A server whose master.info was emptied by a power cut has no source, and accepts none before a reset.
     const stop = have === undefined || have.user === "" ? "RESET SLAVE ALL;\n" : "STOP SLAVE;\n";
     const sql = `${source || !want.running ? stop : ""}${source ? change : ""}${want.running ? "START SLAVE;\n" : ""}`;

@@ -23,6 +23,11 @@ export interface StateReader<Q, A> {
   read(queries: readonly Q[]): Script;
   /** Parses the script's output into one answer per query, in their order. */
   parse(output: string, queries: readonly Q[]): readonly A[];
+  /**
+   * Whether the output lacks the answer of a server that the script asks. To a build, all of it is then missing, as on a new node; to
+   * monitoring, it is unknown.
+   */
+  isUnanswered?(output: string, queries: readonly Q[]): boolean;
 }
 
 /**
@@ -65,11 +70,11 @@ export type OperationDefinition<S extends object> = Omit<Operation<S>, "source" 
 
 /** Declares an operation with a reader of its own, whose answers are states. */
 export function operation<S extends object>(
-  definition: OperationDefinition<S> & Pick<StateReader<S, S | undefined>, "read" | "parse">,
+  definition: OperationDefinition<S> & Pick<StateReader<S, S | undefined>, "read" | "parse" | "isUnanswered">,
 ): Operation<S> {
-  const { read, parse, ...rest } = definition;
+  const { read, parse, isUnanswered, ...rest } = definition;
   return operationWithReader(
-    { name: rest.name, read, parse },
+    { name: rest.name, read, parse, ...(isUnanswered && { isUnanswered }) },
     { ...rest, query: (want) => want, fromAnswer: (have) => have },
   );
 }

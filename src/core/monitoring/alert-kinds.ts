@@ -48,6 +48,7 @@ const kinds = {
   "database filtered": { key: "database filtered {node}", scope: "role" },
   "database filter": { key: "database filter {node}", scope: "role" },
   "database errant": { key: "database errant {node}", scope: "role" },
+  "database delayed": { key: "database delayed {node}", scope: "role" },
   "database lag": { key: "database lag {node}", scope: "role" },
   "database settings": { key: "database settings {node}", scope: "role" },
 

@@ -38,10 +38,10 @@ test.each<[string, Record<string, UsedSettings>, string[]]>([
   [
     "a delay of replication, for which the standby is rebuilt first",
     {
-      db1: { replica: { SQL_Delay: "0" }, database: { read_only: "0" } },
-      db2: { replica: { SQL_Delay: "3600" }, database: { read_only: "1" } },
+      db1: { replica: { Connect_Retry: "2" }, database: { read_only: "0" } },
+      db2: { replica: { Connect_Retry: "3600" }, database: { read_only: "1" } },
     },
-    ["db1 and db2 differ in SQL_Delay", "/node replace demo db2", "/node replace demo db1"],
+    ["db1 and db2 differ in Connect_Retry", "/node replace demo db2", "/node replace demo db1"],
   ],
   [
     "a schema that a rebuild of the active database would delete",
@@ -59,7 +59,7 @@ test.each<[string, Record<string, UsedSettings>, string[]]>([
 
 test("what is the same on all nodes, may differ, or is compared as drift makes none", async () => {
   const file = { ...own, "/etc/ssh/ssh_host_ed25519_key": "content 1", "/etc/corosync/corosync.conf": "content 2" };
-  const replica = (position: string) => ({ Exec_Master_Log_Pos: position, SQL_Delay: "0" });
+  const replica = (position: string) => ({ Exec_Master_Log_Pos: position, Connect_Retry: "2" });
   expect(await watch({ db1: { file: own, replica: replica("4") }, db2: { file, replica: replica("900") } })).toEqual(
     [],
   );

@@ -65,7 +65,12 @@ async function submit(line: string, { hasRef = async (): Promise<boolean> => fal
     engine: { start, latest: async () => ({ runs: [] }) },
     services: {
       clock: { now: () => Date.parse("2027-03-26T16:00Z") },
-      clusters: { list: async () => ["demo"], blueprint: async () => blueprint, inventory: async () => undefined },
+      clusters: {
+        list: async () => ["demo"],
+        blueprint: async () => blueprint,
+        applied: async () => blueprint,
+        inventory: async () => undefined,
+      },
       vault: { archiveAddresses: { hide: async (_cluster: string, address: string) => address } },
     },
   } as unknown as BotApiContext;

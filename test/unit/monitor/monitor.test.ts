@@ -38,6 +38,7 @@ function world(names: readonly string[], hangs: string) {
   };
   const store = {
     list: async () => [...names],
+    applied: async (name: string) => clusters.get(name)?.blueprint,
     blueprint: async (name: string) => clusters.get(name)?.blueprint,
     inventory: async (name: string) => inventoryOf(clusters.get(name)),
   };

@@ -100,6 +100,12 @@ const alertRules: Readonly<Partial<Record<AlertKind, AlertRule>>> = {
     severity: "warning",
     text: "After a failover it would skip writes, and need a new copy. Remove the filter while its replication is stopped.",
   },
+  "database delayed": {
+    severity: "warning",
+    text: "It would need that long to take over. Rejoining the standby removes the delay from both databases.",
+    trouble: "unused",
+    of: "standby",
+  },
   "database errant": {
     severity: "warning",
     text: "The active database lacks these transactions: they were not replicated before a takeover, or were written to the standby. No failover is possible until both are compared.",

@@ -19,9 +19,9 @@ const mayDiffer: Readonly<Record<Compared, RegExp | null>> = {
   file: /nonet|^\/etc\/(ssh\/ssh_host_|corosync\/(qdevice|qnetd)\/|systemd\/network\/|default\/grub)|(~|\.(swp|sav|dpkg-\w+|ucf-\w+))$/,
   hold: null,
   corosync: /bindnetaddr$|exec_vlan$/,
-  // Its source, position and state; filters have an alert of their own.
+  // Its source, position and state; filters and a delay have alerts of their own.
   replica:
-    /Log_(File|Pos|Space)$|State$|Running$|Err|^Master_(Host|Server_Id)$|^Seconds_|^Gtid_|_Groups$|Remaining|^Replicate_.*(DB|Table)$/,
+    /Log_(File|Pos|Space)$|State$|Running$|Err|^Master_(Host|Server_Id)$|^Seconds_|^Gtid_|_Groups$|_Delay$|^Replicate_.*(DB|Table)$/,
   // Root's account is people's own, and the server's own schemas depend on its version.
   database: /^read_only$|^account root@|^tables of (mysql|sys|\w+_schema)$/,
 };
@@ -95,6 +95,14 @@ export function compareSettings(
       ...(group === "database" && { confirmations: 2 }),
     };
   });
+}
+
+/** The keys of the comparisons that lack the answer of a program on some of the nodes. */
+export function listUncompared(role: Role, readings: readonly SettingsReading[]): string[] {
+  const isPartial = (source: Compared) => new Set(readings.map(({ settings }) => source in settings)).size > 1;
+  return groups
+    .filter(({ sources }) => sources.some(isPartial))
+    .map(({ name }) => identifyAlert("settings differ", { role, detail: name }).key);
 }
 
 /** Where the diff does not tell which node is wrong, people choose. The active node comes last, and a database never for what only it may have. */

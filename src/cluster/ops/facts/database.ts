@@ -25,6 +25,8 @@ interface ReplicationSource {
   readonly at: string;
   /** Settings by which it skips or redirects writes: `replicate_ignore_db = shop`. Absent without any. */
   readonly filters?: readonly string[];
+  /** Its `MASTER_DELAY`, which shows as lag only while there are writes. Absent without one. */
+  readonly delaySeconds?: number;
 }
 
 /** Role, position and replication of a database server. */
@@ -128,6 +130,7 @@ function sourceOf(
   const error = (code: string, words: string): SqlError | null =>
     number(code) === 0 ? null : { code: number(code), text: text(words) };
   const lag = text("Seconds_Behind_Master");
+  const delaySeconds = Number(found.get("SQL_Delay") ?? 0);
   const filters = [...found].flatMap(([name, value]) =>
     name.startsWith("Replicate_") && value !== "" ? `${name.toLowerCase()} = ${value}` : [],
   );
@@ -142,6 +145,7 @@ function sourceOf(
     received: text("Gtid_IO_Pos"),
     at: `${text("Relay_Master_Log_File")}:${text("Exec_Master_Log_Pos")}`,
     ...(filters.length > 0 && { filters }),
+    ...(delaySeconds > 0 && { delaySeconds }),
   };
 }
 

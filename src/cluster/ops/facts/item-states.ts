@@ -4,8 +4,8 @@ import { joinScripts, sh } from "../../../core/cluster/shell.ts";
 import { planStateReads } from "../../../core/cluster/state-reads.ts";
 import { unreadableFactError } from "./unreadable-fact.ts";
 
-/** The current states of the items in its `query`, in their order; `null` for what does not exist. */
-export interface ItemStates extends Fact<readonly (object | null)[]> {
+/** The current states of the items in its `query`, in their order; `null` for what does not exist, `unknown` where its server did not answer. */
+export interface ItemStates extends Fact<readonly (object | null | "unknown")[]> {
   readonly query: readonly DesiredItem[];
 }
 
@@ -27,7 +27,9 @@ printf '\n%s\n' "$nonet_mark"`,
       if (outputs.length !== reads.length) throw unreadableFactError("The states of the node are incomplete.");
       const answers = reads.map((read, at) => {
         try {
-          return read.parse(outputs[at] ?? "");
+          const own = outputs[at] ?? "";
+          const isUnanswered = read.isUnanswered(own);
+          return read.parse(own).map((state) => (isUnanswered ? ("unknown" as const) : state));
         } catch {
           // A parser may quote a file with a password.
           throw unreadableFactError(`The answer about ${read.name} cannot be read.`);

@@ -8,6 +8,8 @@ import { address, openPair } from "../../../../harness/mariadb-pair.ts";
 import { present } from "../../../../harness/rendered-files.ts";
 import { endedSession } from "../../../../src/cluster/ops/ended-session.ts";
 import { databaseSessions } from "../../../../src/cluster/ops/facts/database-sessions.ts";
+import { databaseState } from "../../../../src/cluster/ops/facts/database.ts";
+import { itemStates } from "../../../../src/cluster/ops/facts/item-states.ts";
 import { largestFiles } from "../../../../src/cluster/ops/facts/largest-files.ts";
 import { teamKeys } from "../../../../src/cluster/ops/team-keys.ts";
 import { readShellFunctions, readNodeProgram } from "../../../../src/core/cluster/node-program.ts";
@@ -127,6 +129,15 @@ describe.runIf(present("mariadbd"))("on MariaDB", async () => {
     expect(pair.converge(1, desiredItem(endedSession, { ...session, queryId: 1 }))).toBe(0);
     expect(pair.converge(1, desiredItem(endedSession, session))).toBe(1);
     expect([(await blocker.ended)[0], (await waiter.ended)[0]]).toEqual([1, 0]);
+  });
+
+  test("a delay of replication is read, and removed without losing what it held back", async () => {
+    pair.sql(2, "STOP SLAVE; CHANGE MASTER TO MASTER_DELAY = 3600; START SLAVE");
+    pair.sql(1, "INSERT shop.t VALUES (3600, 'late')");
+    expect(pair.read(2, databaseState)?.source?.delaySeconds).toBe(3600);
+    expect(pair.read(2, itemStates([pair.replicates(2)]))).toMatchObject([{ delay: "3600" }]);
+    expect(pair.converge(2, pair.replicates(2))).toBe(1);
+    await expect.poll(() => pair.sql(2, "SELECT note FROM shop.t")).toContain("late");
   });
 
   test("no session is ended while a commit waits for the standby", async () => {

@@ -73,7 +73,9 @@ it("tells the states of more items than fit into an argument, beside another fac
   const asked = batchFacts([itemStates([...items, wrong]), fact("good", sh`echo one`)], 20);
   expect(asked.script.length).toBeGreaterThan(128 * 1024);
   const [found, other] = asked.parse(spawnSync("sh", { encoding: "utf8", input: here(asked.script) }).stdout);
-  const haves = (valueIfKnown(found) ?? []).map((state) => state ?? undefined);
+  const haves = (valueIfKnown(found) ?? []).map((state) =>
+    state === "unknown" ? expect.unreachable() : (state ?? undefined),
+  );
   expect(compareStates([...items, wrong], haves).map(({ item }) => item.key)).toEqual([items[7]?.key, wrong.key]);
   expect(other).toEqual({ known: true, value: "one\n" });
 });

@@ -1,0 +1,50 @@
+// @module-tag ci
+import { expect, test } from "vitest";
+import { freshDir, never } from "../../../harness/engine.ts";
+import { features } from "../../../src/bot/features.ts";
+import type { DatabaseState } from "../../../src/cluster/ops/facts/database.ts";
+import { listPeriodicChecks } from "../../../src/monitor/periodic-checks.ts";
+import { openWatched } from "./monitored-bot.ts";
+
+async function watch() {
+  const watched = await openWatched({ stateDir: freshDir(), databaseUrl: null });
+  return { ...watched, listOpen: () => watched.rounds.at(-1)?.open.map(({ key }) => key) };
+}
+
+const allChecks = listPeriodicChecks(features).length;
+
+test("the first round after a run checks what it may have repaired", async () => {
+  const { nodes, look, listOpen, engine, failover } = await watch();
+  nodes.append("lb2", "/etc/nginx/nginx.conf", "oops;");
+  await look(allChecks);
+  expect(listOpen()).toEqual(["drift"]);
+  nodes.heal();
+  await engine.finished((await engine.start(failover, { cluster: "demo" }, "alice")).runId, never);
+  await look();
+  expect(listOpen()).toEqual([]);
+});
+
+test("edits of nonet.yaml are no fault before a build", async () => {
+  const { state, cluster, look, listOpen, result } = await watch();
+  await state.clusters.configure({
+    ...cluster.blueprint,
+    operators: [...cluster.blueprint.operators, "192.0.2.9/32"],
+    firewall: { open: [{ role: "db", port: 9104, protocol: "tcp", from: ["192.0.2.0/24"] }], chains: [] },
+  });
+  await look(allChecks);
+  expect(listOpen()).toEqual([]);
+  expect(await result("/inspect iptables demo")).toMatchObject({ ok: true });
+});
+
+test("a delayed standby is named, also without lag", async () => {
+  const { nodes, look, listOpen, result } = await watch();
+  nodes.tell<DatabaseState>("db2", "database state", (state) => ({
+    ...state,
+    source: { ...state.source, delaySeconds: 3600 },
+  }));
+  await look(2);
+  expect(listOpen()).toEqual(["database delayed db2"]);
+  const rejoin = expect.objectContaining({ command: "/node rejoin demo db2" });
+  for (const line of ["/inspect replication demo", "/inspect failover db demo"])
+    expect(await result(line)).toMatchObject({ ok: false, next: expect.arrayContaining([rejoin]) });
+});
