@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { Result } from "../../src/core/run/playbook.ts";
-import type { Testbed, Visit } from "./testbed.ts";
+import type { Testbed, VisitOutcome } from "./testbed.ts";
 
 export interface Violation {
   readonly code: "outage" | "status_differs" | "hidden_node" | "crash" | "dead_end";
@@ -19,10 +19,15 @@ const StatusData = z.object({ sites: z.array(z.object({ site: z.string(), state:
 /** The states of a site in the status that agree with what a visitor gets. */
 const agreeing = { served: ["up", "errors"], paused: ["paused"], failed: ["down", "errors"] };
 
-export const isFailing = ({ sites }: Visit): boolean => Object.values(sites).includes("failed");
+export const isFailing = ({ sites }: VisitOutcome): boolean => Object.values(sites).includes("failed");
 
 /** Compares what visitors get with what they should get, and with what the status says. */
-export async function findViolations({ faults }: Testbed, visit: Visit, status: Result, excuses: Excuses): Promise<Violation[]> {
+export async function findViolations(
+  { faults }: Testbed,
+  visit: VisitOutcome,
+  status: Result,
+  excuses: Excuses,
+): Promise<Violation[]> {
   const violations: Violation[] = [];
   const said = status.brief?.verdict ?? status.verdict;
   const { sites } = StatusData.parse(status.data ?? {});

@@ -6,9 +6,9 @@ import { createFaultInjector } from "./fault-injector.ts";
 import type { Violation } from "./invariants.ts";
 import { playSequence } from "./play-sequence.ts";
 import { formatStep, type Step } from "./steps.ts";
-import type { Testbed, Visit } from "./testbed.ts";
+import type { Testbed, VisitOutcome } from "./testbed.ts";
 
-async function visitSites(address: string): Promise<Visit> {
+async function visitSites(address: string): Promise<VisitOutcome> {
   const sites = usualSites.map(async ({ name, domains: [host] }) => {
     // Past the cache, and often enough to meet each web server.
     const failures = await Promise.all(

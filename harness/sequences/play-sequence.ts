@@ -18,7 +18,11 @@ const listOffers = ({ next = [] }: Result): string[] => next.map(({ command }) =
  * Plays steps until one of them violates an invariant. Then it presses the offered buttons, which must lead to a healthy cluster
  * with an empty plan. Returns the violations.
  */
-export async function playSequence(testbed: Testbed, steps: readonly Step[], log: (line: string) => void): Promise<Violation[]> {
+export async function playSequence(
+  testbed: Testbed,
+  steps: readonly Step[],
+  log: (line: string) => void,
+): Promise<Violation[]> {
   const { faults } = testbed;
   const violations: Violation[] = [];
   const excuses: Excuses = { hasLostRole: false, hasPaused: false };

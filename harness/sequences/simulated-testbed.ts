@@ -16,7 +16,7 @@ import { createFaultInjector } from "./fault-injector.ts";
 import type { Violation } from "./invariants.ts";
 import { playSequence } from "./play-sequence.ts";
 import type { Step } from "./steps.ts";
-import type { Testbed, Visit } from "./testbed.ts";
+import type { Testbed, VisitOutcome } from "./testbed.ts";
 
 const shop = {
   name: "shop",
@@ -26,14 +26,15 @@ const shop = {
 };
 const cluster = { nodes: { web: { count: 2, max: 3 } }, sites: [...usualSites, shop] };
 
-function visitSites(simulated: SimulatedCluster): Visit {
+function visitSites(simulated: SimulatedCluster): VisitOutcome {
   const { blueprint, floating } = simulated.cluster;
   const pages = requestPages(simulated, "192.0.2.1", { url: `https://${floating.lb.address}/`, times: 6 });
   const served = pages.filter(({ status }) => status === 200);
   const flags = statesOf(simulated, activeNodeOf(simulated, "lb") ?? "", "gate");
   const visitSite = (domain: string) => {
     const key = listServedSites(blueprint).find(({ domains }) => domains.includes(domain))?.key ?? "";
-    if (flags.some(({ name, until }) => name === flagNames.pause(key) && Number(until) * 1000 > Date.now())) return "paused";
+    if (flags.some(({ name, until }) => name === flagNames.pause(key) && Number(until) * 1000 > Date.now()))
+      return "paused";
     return served.length === pages.length ? "served" : "failed";
   };
   return {

@@ -98,5 +98,7 @@ export function parseStep(line: string): Step {
   if (kind === "edit" && rest in edits) return { kind, key: rest as keyof typeof edits };
   if ((kind === "fail" || kind === "kill") && at !== undefined)
     return { kind: "command", text: rest, interruption: { kind, at: Number(at) } };
-  throw new Error(`“${line}” is no step. Examples: off lb2, edit mariadb, /failover db demo, kill@3 /failover db demo.`);
+  throw new Error(
+    `“${line}” is no step. Examples: off lb2, edit mariadb, /failover db demo, kill@3 /failover db demo.`,
+  );
 }

@@ -2,7 +2,7 @@ import type { Result } from "../../src/core/run/playbook.ts";
 import type { FaultInjector } from "./fault-injector.ts";
 
 /** What visitors get through the public address, found out without asking the bot. */
-export interface Visit {
+export interface VisitOutcome {
   readonly sites: Readonly<Record<string, "served" | "paused" | "failed">>;
   /** The web servers that answered. */
   readonly webs: readonly string[];
@@ -17,5 +17,5 @@ export interface Testbed {
   type(text: string): Promise<Result>;
   /** Ends the bot in the middle of whatever it does, and starts one with these further keys in nonet.yaml. */
   restart(keys: object): Promise<void>;
-  visit(): Promise<Visit>;
+  visit(): Promise<VisitOutcome>;
 }

@@ -10,7 +10,12 @@ import { toCardTable } from "../core/cards/table.ts";
 export function resultOf(view: RunView): Result | null {
   if (view.finishedAt === null) return null;
   const verdict = describeRunState(view);
-  const data = { run: view.id, changed: view.changed, state: view.state, ...(view.failure && { code: view.failure.code }) };
+  const data = {
+    run: view.id,
+    changed: view.changed,
+    state: view.state,
+    ...(view.failure && { code: view.failure.code }),
+  };
   const { result } = view;
   if (result === null) return { ok: false, verdict, data, ...(view.failure?.next && { next: view.failure.next }) };
   const own = typeof result.data === "object" && result.data !== null && !Array.isArray(result.data) ? result.data : {};

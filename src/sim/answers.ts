@@ -20,7 +20,7 @@ import type { ProbeQuery } from "../features/hosting/availability/ops/facts/site
 import { checkSites, measureSites, probeSites } from "./availability.ts";
 import { backupFacts } from "./backups.ts";
 import { clusterFacts, type SimulatedFact } from "./cluster-facts.ts";
-import { isRunning, statesOf, textOf, statesOfRole, type SimulatedCluster } from "./cluster-state.ts";
+import { activeNodeOf, isRunning, statesOf, textOf, statesOfRole, type SimulatedCluster } from "./cluster-state.ts";
 import { listUpstreams, listUsedServers, requestPages } from "./requests.ts";
 import { copiesOf, readArchive, releaseAnswer, releasesOf, taskResult, versionsOf } from "./sites.ts";
 import { trafficAt } from "./traffic.ts";
@@ -181,6 +181,8 @@ function outageAt(simulated: SimulatedCluster, node: Node, id: string): ProbeMea
   const url = `http://${simulated.cluster.floating.lb.address}${livenessPath}`;
   const status = requestPages(simulated, node, { url, times: 1 })[0]?.status ?? 0;
   const failing = { ...calm, failed: 1, isOpen: true, whys: [{ count: 1, why: `status ${status}` }] };
-  const probes = names.map((name) => ({ name, ...(name === "page" && status !== 200 ? failing : calm) }));
+  // Until the balancers are set up, there is no page to lose.
+  const isDown = status !== 200 && activeNodeOf(simulated, "lb") !== undefined;
+  const probes = names.map((name) => ({ name, ...(name === "page" && isDown ? failing : calm) }));
   return { to: now, heldUpMs: 0, probes, rows };
 }

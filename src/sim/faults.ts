@@ -4,7 +4,15 @@ import { nodesWith, pairRoles, type Node, type PairRole, type Role } from "../co
 import type { SqlError } from "../cluster/ops/facts/database.ts";
 import type { Placement } from "../cluster/ops/placement.ts";
 import type { FencingEvent } from "../cluster/ops/facts/pacemaker-status.ts";
-import { stateName, activeNodeOf, isRunning, setState, statesOf, statesOfRole, type SimulatedCluster } from "./cluster-state.ts";
+import {
+  stateName,
+  activeNodeOf,
+  isRunning,
+  setState,
+  statesOf,
+  statesOfRole,
+  type SimulatedCluster,
+} from "./cluster-state.ts";
 import { transactionsOf, type Transactions } from "./transactions.ts";
 
 // What happens to simulated nodes without Nonet. Each changes only their state; checks find it as on real nodes.

@@ -24,11 +24,14 @@ test("a printed sequence can be played again", () => {
   expect(steps.map(formatStep).map(parseStep)).toEqual(steps);
 });
 
-test.for(seeds)("seed %i: visitors are served, status agrees, and the buttons lead to a healthy cluster", async (seed) => {
-  const lines: string[] = [];
-  const violations = await testbed.play(drawSequence(seed), (line) => lines.push(line));
-  expect({ violations, lines }).toEqual({ violations: [], lines });
-});
+test.for(seeds)(
+  "seed %i: visitors are served, status agrees, and the buttons lead to a healthy cluster",
+  async (seed) => {
+    const lines: string[] = [];
+    const violations = await testbed.play(drawSequence(seed), (line) => lines.push(line));
+    expect({ violations, lines }).toEqual({ violations: [], lines });
+  },
+);
 
 test.skipIf(!hasCommit("9ab4e434"))("9ab4e434 fails on these seeds", { tags: "full" }, async () => {
   const released = await openSimulatedTestbed("9ab4e434");
