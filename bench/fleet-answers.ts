@@ -17,6 +17,7 @@ import { hostState } from "../src/cluster/ops/facts/host.ts";
 import { batchFacts } from "../src/cluster/ops/facts/batch.ts";
 import { listPeriodicChecks } from "../src/monitor/periodic-checks.ts";
 import { framed, recordings } from "../harness/fixtures/recorded.ts";
+import { latestChecks } from "../src/features/hosting/availability/ops/facts/recorded-spans.ts";
 import { features } from "../src/bot/features.ts";
 
 const periodicChecks = listPeriodicChecks(features);
@@ -29,6 +30,7 @@ const idleAnswers: Readonly<Record<string, string>> = {
   [databaseVariables.name]: readFileSync(new URL("fleet-variables.txt", import.meta.url), "utf8"),
   [rootKeysFact.name]: "complete\n",
   [largestFiles("/").name]: "complete\n",
+  [latestChecks.name]: '60\nopen 0 ["0","status-page",0,60000,"up","",10000]\n',
   [siteShares.name]: "",
   [backupNotes.name]: "",
 };
@@ -45,7 +47,10 @@ interface Printed {
  */
 export function answersOf(cluster: Cluster, node: Node): (script: string, now: number) => Printed | undefined {
   const outputOf = outputs(cluster, node);
-  const truth: readonly Fact<unknown>[] = Object.values(statusFacts(cluster, node));
+  const truth: readonly Fact<unknown>[] = [
+    ...Object.values(statusFacts(cluster, node)),
+    ...(node.role === "admin" ? [latestChecks] : []),
+  ];
   const periodic = [[], ...periodicChecks.map((check) => check.facts(cluster, node, Date.now()))];
   const asked = [truth, [...truth, reachableCorosyncPeers]].flatMap((status) =>
     periodic.map((facts) => [...status, ...facts]),

@@ -1,3 +1,4 @@
+import type { RunGuard } from "../src/core/run/run-guard.ts";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -81,6 +82,7 @@ export interface TestEngine {
 }
 
 interface Options {
+  readonly guards?: readonly RunGuard[];
   readonly location: StorageLocation;
   readonly rules?: Partial<EngineOptions["rules"]>;
   readonly clock?: FakeClock;
@@ -126,6 +128,7 @@ export async function openTestEngine(
     onChatFailure,
     clusters = [],
     overrides,
+    guards = [],
   }: Options,
 ): Promise<TestEngine> {
   const state = await openState(location, { NONET_KEY: key }, clock.now);
@@ -155,6 +158,7 @@ export async function openTestEngine(
     playbooks,
     log,
     rules: { ...team, ...rules },
+    guards,
     storeId: "store",
     notifiers,
     routesFor,

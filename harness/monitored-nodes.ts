@@ -1,7 +1,7 @@
 import { type DesiredItem } from "../src/core/cluster/operation.ts";
 import { once } from "node:events";
 import type { Cloud } from "../src/core/cluster/cloud.ts";
-import { nodesWith, pairRoles, type Cluster } from "../src/core/cluster/cluster.ts";
+import { nodesWith, pairRoles, type Cluster, type Role } from "../src/core/cluster/cluster.ts";
 import { OpsError } from "../src/core/util/errors.ts";
 import type { Observed } from "../src/core/cluster/fact.ts";
 import type { Services } from "../src/core/run/services.ts";
@@ -9,6 +9,8 @@ import type { BatchQuery } from "../src/cluster/ops/facts/batch.ts";
 import { syncGuardUnit, syncGuardUnitPath } from "../src/cluster/ops/facts/sync-state.ts";
 import { firewallRules } from "../src/cluster/desired/firewall.ts";
 import { requiredUnits } from "../src/cluster/desired/debian.ts";
+import { listMeasuredSites } from "../src/features/hosting/availability/measured-sites.ts";
+import { ownAddress, type ProbeQuery } from "../src/features/hosting/availability/ops/facts/site-probes.ts";
 import { simulatedTarget } from "../src/sim/target.ts";
 import { stateName, type NodeState } from "../src/sim/cluster-state.ts";
 
@@ -23,6 +25,8 @@ export interface WatchedNodes {
   readonly needsMs: Map<string, number>;
   /** What the provider says of machines that do not run: `offline`, by name. */
   readonly machines: Map<string, string>;
+  /** How requests fail, by site (`shop`) or by site and web server (`shop web1`). All fail while a whole role is dead. */
+  readonly failures: Map<string, string>;
   /** From now on a node tells this of a fact. */
   // Who tells a fact knows what its value is.
   // oxlint-disable-next-line no-unnecessary-type-parameters
@@ -48,6 +52,12 @@ export function watchedNodes(cluster: Cluster): WatchedNodes {
   const changes = new Map<string, (observed: Observed<unknown>) => Observed<unknown>>();
   const added = new Map<string, string>();
   const trips = new Map<string, number>();
+  const failures = new Map<string, string>();
+  const isDead = (role: Role) => nodesWith(cluster, role).every(({ name }) => dead.has(name));
+  const request = (site: string, web = "") =>
+    failures.get(`${site} ${web}`) ??
+    failures.get(site) ??
+    (isDead("web") || pairRoles.some(isDead) ? "status 502" : null);
   const connect: Services["connect"] = (_cluster, { name }) => {
     const node = cluster.nodes.find((one) => one.name === name);
     if (node === undefined) throw new Error(`there is no node ${name}`);
@@ -62,8 +72,10 @@ export function watchedNodes(cluster: Cluster): WatchedNodes {
           ? { ...want, content: `${String(want.content)}${line}\n` }
           : want;
       });
-    const answer = (asked: BatchQuery | undefined) =>
-      asked?.name === "item states" ? readStates(asked.query as readonly DesiredItem[]) : datedBy(asked, nodes.now());
+    const answer = (asked: BatchQuery | undefined) => {
+      if (asked?.name === "item states") return readStates(asked.query as readonly DesiredItem[]);
+      return answerAboutSites(cluster, name, asked, request) ?? datedBy(asked, nodes.now());
+    };
     return {
       ...target,
       async ping(options) {
@@ -108,16 +120,40 @@ export function watchedNodes(cluster: Cluster): WatchedNodes {
   } as unknown as Cloud;
   const nodes: WatchedNodes = {
     reached: { connect, cloud },
-    ...{ dead, slow, needsMs, machines, trips, now: () => Date.now() },
+    ...{ dead, slow, needsMs, machines, failures, trips, now: () => Date.now() },
     tell: (node, fact, change) =>
       void changes.set(`${node} ${fact}`, (observed) =>
         observed.known ? { known: true, value: change(observed.value as never) } : observed,
       ),
     hide: (node, fact) => void changes.set(`${node} ${fact}`, () => ({ known: false, why: "it cannot be read" })),
     append: (node, path, line) => void added.set(`${node} ${path}`, line),
-    heal: () => [dead, slow, needsMs, machines, changes, added].forEach((each) => each.clear()),
+    heal: () => [dead, slow, needsMs, machines, failures, changes, added].forEach((each) => each.clear()),
   };
   return nodes;
+}
+
+/** These nodes have no configuration of nginx, so the test says what requests get. */
+function answerAboutSites(
+  cluster: Cluster,
+  node: string,
+  asked: BatchQuery | undefined,
+  request: (site: string, web?: string) => string | null,
+): unknown {
+  if (asked?.name === "used servers") return nodesWith(cluster, "web").map(({ privateIp }) => privateIp);
+  if (asked?.name === "latest checks") {
+    return listMeasuredSites(cluster).map(({ name: site }) => ({
+      site,
+      state: request(site) === null ? "up" : "down",
+      detail: request(site) ?? "",
+    }));
+  }
+  if (asked?.name !== "site probes") return undefined;
+  const { sites, address } = asked.query as ProbeQuery;
+  return sites.map(({ name: site }) => ({
+    site,
+    failure: request(site, address === ownAddress ? node : ""),
+    seconds: 0,
+  }));
 }
 
 /** What depends on the time: it is that of the test. */

@@ -4,6 +4,7 @@ import type { ConsistencyRow } from "../../src/cluster/checks/consistency/observ
 import { nodeTable } from "../../src/cluster/checks/consistency/node-table.ts";
 import { isFine, remainingFindings, summarizeFindings } from "../../src/cluster/checks/finding.ts";
 import type { Table } from "../../src/core/cards/table.ts";
+import { findWorstState } from "../../src/core/monitoring/site-health.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
@@ -37,6 +38,8 @@ export const status = playbook({
       drawing: health.drawing,
       next,
       data: {
+        visitors: findWorstState(health.sites),
+        sites: health.sites,
         truth: health.rows.map(({ findings: own, ...row }) => ({
           ...row,
           verdict: summarizeFindings(own),

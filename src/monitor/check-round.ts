@@ -13,6 +13,7 @@ import {
 } from "../core/monitoring/monitoring.ts";
 import { isFine } from "../cluster/checks/finding.ts";
 import { topologyDrawing } from "../cluster/checks/consistency/drawing.ts";
+import { listSiteRows } from "../cluster/checks/consistency/visitors.ts";
 import { clusterConsistency } from "../cluster/checks/consistency/rows.ts";
 import type { ClusterObservation } from "../cluster/checks/consistency/observation.ts";
 import { mergeResults } from "../cluster/checks/alerts/alert.ts";
@@ -62,18 +63,30 @@ async function observe(
     resting.every((node) => !wasUnsure && loadFacts === undefined && facts(cluster, node, began).length === 0),
   );
   const due = listRechecks(possible, { ...before, schedules: last }, runs)[0] ?? nextDueCheck(possible, last, began);
-  const [earlyReply, external, replies] = await Promise.all([
+  const surveying = context.features.find((feature) => feature.createSiteSurvey !== undefined);
+  const survey = await surveying?.createSiteSurvey?.(context, cluster, before.siteHealth);
+  const [earlyReply, external, replies, spotted] = await Promise.all([
     provider.ask(cluster, signal, suspected.length > 0),
     queryOtherSources(context, cluster, due),
-    queryNodes(context, cluster, { resting: skipped, suspected, due, before }),
+    queryNodes(context, cluster, { resting: skipped, suspected, due, before, survey: wasUnsure ? undefined : survey }),
+    wasUnsure ? survey?.spotCheck(suspected) : undefined,
   ]);
   const isComplete = replies.every(({ tookMs }) => tookMs !== null);
   const observations = replies.map(({ observation }) => observation);
   const silent = observations.flatMap(({ node, failure }) => (failure === null ? [] : [node.name]));
   const isNew = silent.some((name) => !before.silent.includes(name));
-  const latest = isNew ? await provider.ask(cluster, signal, true) : earlyReply;
-  const observation: ClusterObservation = { cluster, observations, provider: latest };
-  return { observation, replies, external, due, silent, isNew, isComplete };
+  // The confirmation of a failure does not wait for pages that hang.
+  const isHurried = isNew || wasUnsure;
+  const [latest, sites = []] = await Promise.all([
+    isNew ? provider.ask(cluster, signal, true) : earlyReply,
+    isHurried ? (spotted ?? survey?.spotCheck(silent)) : survey?.conclude(observations),
+  ]);
+  const observation: ClusterObservation = { cluster, observations, provider: latest, sites };
+  const visitors = {
+    health: isHurried ? before.siteHealth : sites,
+    result: (await survey?.findAlerts(isHurried ? null : sites)) ?? mergeResults(),
+  };
+  return { observation, visitors, replies, external, due, silent, isNew, isComplete };
 }
 
 /** Checks a cluster once, with one round trip for each node. @throws when `signal` is aborted */
@@ -88,7 +101,7 @@ export async function runCheckRound(
   const busyBefore = activeRun(changesBefore) !== undefined;
   // After a run, all periodic checks are due.
   const last = before.explained && !busyBefore ? markAllDue(before.schedules) : before.schedules;
-  const { observation, replies, external, due, silent, isNew, isComplete } = await observe(
+  const { observation, visitors, replies, external, due, silent, isNew, isComplete } = await observe(
     context,
     cluster,
     before,
@@ -106,7 +119,13 @@ export async function runCheckRound(
   const isExplained = explainedBy !== null || status.alerts.some(({ key }) => before.alerts[key]?.open === true);
   const input = { cluster, now, last, external, unreachable, isExplained };
   const periodic = evaluateChecks(context.schedules, due, replies, input);
-  const found = mergeResults(status, moves.result, periodic.result, checkFailedReadings(name, periodic.schedules));
+  const found = mergeResults(
+    status,
+    visitors.result,
+    moves.result,
+    periodic.result,
+    checkFailedReadings(name, periodic.schedules),
+  );
   const times = roundTripTimes(replies);
   const circumstances = await alertContext(context, now, explainedBy);
   const { result, ...lost } = await weighRound(context, found, {
@@ -123,6 +142,7 @@ export async function runCheckRound(
   const state: MonitorState = {
     ...{ alerts: memory, homes: moves.homes, schedules: periodic.schedules, silent, isUnsure, snapshot, ...lost },
     explained: explainedBy !== null,
+    siteHealth: visitors.health,
     pace: updateResponseTimes(replies, before),
     asked: { ...before.asked, ...Object.fromEntries(replies.map((one) => [one.observation.node.name, one.askedAt])) },
   };
@@ -145,11 +165,11 @@ async function alertContext({ mutes }: CheckRoundContext, now: number, run: stri
 }
 
 /** What others learn of the monitor's state. */
-const summarizeState = (context: CheckRoundContext, { schedules, alerts, losses }: MonitorState) => ({
+const summarizeState = (context: CheckRoundContext, { schedules, alerts, losses, siteHealth }: MonitorState) => ({
   schedules: context.schedules.map(({ name, everyMs }) => ({ name, everyMs, at: schedules[name]?.at ?? 0 })),
   open: toActiveAlerts(alerts),
   losses,
-  ...summarizeFeatures(context.features, schedules),
+  ...summarizeFeatures(context.features, schedules, siteHealth),
 });
 
 /** Whether the alert about an unreachable node still needs another confirmation. */
@@ -162,7 +182,7 @@ const isUncertain = (memory: AlertStates, silent: readonly string[]): boolean =>
 const minuteMs = 60_000;
 
 function createSnapshot(observation: ClusterObservation, now: number): ClusterSnapshot {
-  const rows = clusterConsistency(observation);
+  const rows = [...clusterConsistency(observation), ...listSiteRows(observation)];
   const findings = rows.flatMap((row) => row.findings);
   const drawing = topologyDrawing(observation, rows, Math.floor(now / minuteMs) * minuteMs);
   return { at: now, ok: isFine(findings), verdict: drawing.verdict, drawing };

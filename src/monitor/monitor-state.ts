@@ -1,4 +1,5 @@
 import type { NodeLosses } from "../cluster/checks/alerts/lost-nodes.ts";
+import type { SiteHealth } from "../core/monitoring/site-health.ts";
 import type { Services } from "../core/run/services.ts";
 import type { Semaphore } from "../core/util/semaphore.ts";
 import type { ChangingRun, Mute, ClusterSnapshot } from "../core/monitoring/monitoring.ts";
@@ -26,6 +27,7 @@ export interface MonitorState {
   readonly losses: NodeLosses;
   /** When an alert last said what `nights` would have done; milliseconds since 1970. */
   readonly hintedAt: number;
+  readonly siteHealth: readonly SiteHealth[];
   readonly snapshot: ClusterSnapshot | null;
 }
 
@@ -40,6 +42,7 @@ export const initialMonitorState: MonitorState = {
   explained: false,
   losses: {},
   hintedAt: 0,
+  siteHealth: [],
   snapshot: null,
 };
 

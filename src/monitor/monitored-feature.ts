@@ -1,11 +1,14 @@
 import type { Cluster, Node } from "../core/cluster/cluster.ts";
 import type { Fact } from "../core/cluster/fact.ts";
 import type { CheckRound } from "../core/monitoring/monitoring.ts";
+import type { SiteHealth } from "../core/monitoring/site-health.ts";
+import type { SiteSurvey } from "../cluster/checks/collect/site-survey.ts";
+import type { NodeContext } from "../cluster/checks/collect/query-node.ts";
 import type { Services } from "../core/run/services.ts";
 import type { CheckStates, PeriodicCheck } from "../cluster/checks/periodic-check.ts";
 
 /** The parts of a check round that features fill. */
-export type FeatureSummary = Pick<CheckRound, "backups" | "sites" | "load">;
+export type FeatureSummary = Pick<CheckRound, "backups" | "sites" | "siteHealth" | "load">;
 
 /** How far Nonet recovers a cluster without people at the moment, which decides who is called. */
 export interface UnattendedRecovery {
@@ -22,6 +25,8 @@ export interface UnattendedRecovery {
 /** What a feature adds to monitoring. */
 export interface MonitoredFeature {
   readonly checks?: readonly PeriodicCheck[];
+  /** Finds out in every round what visitors get. `before` is what it found last. */
+  createSiteSurvey?(context: NodeContext, cluster: Cluster, before: readonly SiteHealth[]): Promise<SiteSurvey>;
   /** Facts that every round sends to a node for their effect; their values are not used. */
   listHeartbeats?(cluster: Cluster, node: Node): readonly Fact<unknown>[];
   /** Its part of a check round. `earlier` has the parts of the features before it. */
@@ -35,8 +40,12 @@ export interface MonitoredFeature {
   ): Promise<UnattendedRecovery>;
 }
 
-export function summarizeFeatures(features: readonly MonitoredFeature[], states: CheckStates): FeatureSummary {
-  let summary: FeatureSummary = {};
+export function summarizeFeatures(
+  features: readonly MonitoredFeature[],
+  states: CheckStates,
+  siteHealth: readonly SiteHealth[],
+): FeatureSummary {
+  let summary: FeatureSummary = { siteHealth };
   for (const feature of features) summary = { ...summary, ...feature.summarize?.(states, summary) };
   return summary;
 }

@@ -6,6 +6,7 @@ import { toNodeObservation, statusFacts } from "../cluster/checks/collect/observ
 import { reachableCorosyncPeers } from "../cluster/ops/facts/corosync-peers.ts";
 import type { NodeObservation } from "../cluster/checks/consistency/observation.ts";
 import type { CheckReading, PeriodicCheck } from "../cluster/checks/periodic-check.ts";
+import type { SiteSurvey } from "../cluster/checks/collect/site-survey.ts";
 import { observeWithin } from "./in-time.ts";
 import { roundTimeouts } from "./node-timeouts.ts";
 import type { MonitorState, CheckRoundContext } from "./monitor-state.ts";
@@ -36,6 +37,7 @@ interface QueryPlan {
   /** Names of nodes that may be down. */
   readonly suspected: readonly string[];
   readonly due: PeriodicCheck | undefined;
+  readonly survey: SiteSurvey | undefined;
   readonly before: MonitorState;
 }
 
@@ -67,13 +69,17 @@ async function queryOne(
   { services, features, slots, signal }: CheckRoundContext,
   cluster: Cluster,
   node: Node,
-  { due, suspected, withCorosyncPeers }: QueryPlan & { readonly withCorosyncPeers: boolean },
+  { due, suspected, survey, withCorosyncPeers }: QueryPlan & { readonly withCorosyncPeers: boolean },
 ): Promise<NodeAnswer> {
   const mayBeDown = suspected.includes(node.name);
   const release = await slots[mayBeDown ? "silent" : "sound"].take(signal);
   try {
     await yieldToEventLoop();
-    const parts = { ...statusFacts(cluster, node), ...(withCorosyncPeers ? { heard: reachableCorosyncPeers } : {}) };
+    const parts = {
+      ...statusFacts(cluster, node),
+      ...(mayBeDown ? {} : survey?.listFacts(node)),
+      ...(withCorosyncPeers ? { heard: reachableCorosyncPeers } : {}),
+    };
     const status: readonly Fact<unknown>[] = Object.values(parts);
     // A node that may be down is queried for its status only.
     const listed = await listFacts({ services, signal }, cluster, node, mayBeDown ? undefined : due);

@@ -1,6 +1,6 @@
 import { listDrained } from "../../../src/cluster/checks/drained-nodes.ts";
 import { findCause, describeSite } from "../../../src/cluster/checks/consistency/incident.ts";
-import { severities } from "../../../src/core/monitoring/notice.ts";
+import { SiteHealth } from "../../../src/core/monitoring/site-health.ts";
 import { z } from "zod";
 import { describeLock } from "../../../src/core/cards/run-queue-position.ts";
 import type { TopologyDrawing } from "../../../src/core/cards/drawing.ts";
@@ -9,13 +9,15 @@ import { Table } from "../../../src/core/cards/table.ts";
 import { findWorstLevel, isFine, summarizeFindings, type Finding } from "../../../src/cluster/checks/finding.ts";
 import { topologyDrawing } from "../../../src/cluster/checks/consistency/drawing.ts";
 import { clusterConsistency } from "../../../src/cluster/checks/consistency/rows.ts";
-import { observeCluster } from "../../../src/cluster/checks/collect/observe-cluster.ts";
+import { listSiteRows, listUpstreamRows } from "../../../src/cluster/checks/consistency/visitors.ts";
+import { activeUpstreams } from "../../../src/cluster/ops/facts/nginx-upstreams.ts";
 import { describeBackups } from "../../../src/features/backups/checks/observe-backups.ts";
 import { observeValue } from "../../../src/cluster/checks/collect/query-node.ts";
-import { findFailingSites } from "../../../src/features/hosting/sites/checks/failing-sites.ts";
-import type { ActiveAlert, CheckRound } from "../../../src/core/monitoring/monitoring.ts";
+import { findSiteHelp } from "../../../src/features/hosting/availability/checks/site-alerts.ts";
+import { observeWithSites } from "../../../src/features/hosting/availability/checks/survey-sites.ts";
+import { listOpenProblems, type ActiveAlert, type CheckRound } from "../../../src/core/monitoring/monitoring.ts";
 import { formatDuration, formatUtcTime } from "../../../src/core/util/format.ts";
-import { ConsistencyRow } from "../../../src/cluster/checks/consistency/observation.ts";
+import { ConsistencyRow, type ClusterObservation } from "../../../src/cluster/checks/consistency/observation.ts";
 import {
   alertKeyOf,
   diskSpaceRows,
@@ -47,6 +49,7 @@ export const Health = z.object({
   backups: z.array(z.string()).default([]),
   /** For people: whether the site is up, the cause, and what it risks. */
   incident: z.string().exactOptional(),
+  sites: z.array(SiteHealth).readonly().default([]),
   /** Titles of the alerts that are open, the worst first. */
   alerts: z.array(z.string()).default([]),
   /** Names of the nodes that are drained; a note in their rows says more. */
@@ -59,14 +62,23 @@ export type Health = z.infer<typeof Health>;
 /** Asks all nodes and Linode, and adds what monitoring knows. */
 export async function readHealth(context: PlanContext, cluster: Cluster): Promise<{ sentence: string; value: Health }> {
   const [{ services }, { name }] = [context, cluster.blueprint];
-  const [observation, sites, backups, proofs] = await Promise.all([
-    observeCluster(context, cluster, { disks: fileSystems, leftOut, host: hostState }),
-    findFailingSites(context, cluster),
+  const [observation, backups, proofs] = await Promise.all([
+    observeWithSites(context, cluster, ({ role }) => ({
+      disks: fileSystems,
+      leftOut,
+      host: hostState,
+      ...(role === "lb" && { upstreams: activeUpstreams }),
+    })),
     observeValue(context, () => describeBackups(context, cluster)),
     findFailoverProofs(services.runResults, name),
   ]);
-  const unused = leftOutRows(observation);
-  const rows = [...clusterConsistency(observation), ...diskSpaceRows(observation), ...unused, ...sites];
+  const rows = [
+    ...clusterConsistency(observation),
+    ...diskSpaceRows(observation),
+    ...leftOutRows(observation),
+    ...listSiteRows(observation),
+    ...listUpstreamRows(observation),
+  ];
   const answered = observation.observations.filter(({ failure }) => failure === null).length;
   const locks = (await services.clusters.locks()).filter(({ cluster: of }) => of === null || of === name);
   const now = services.clock.now();
@@ -75,21 +87,18 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
   const round = await services.monitor.round(name);
   const since = describeSince(rows, round, now);
   const cause = findCause(observation);
-  const site = sites.length > 0 ? "Not every site works" : describeSite(observation);
+  const site = describeSite(observation);
   const level = findWorstLevel(all) === "split" ? "split" : "degraded";
-  const help = helpfulCommands(observation);
-  // A disk can refuse to be written to without saying so.
-  const [broken] = help.every(({ command }) => command.startsWith("/inspect ")) ? unused : [];
-  const next = broken === undefined ? help : [findWayOut("unwritable", name, broken.web)];
   const value = {
     rows,
     verdict: summarizeFindings(all).replace(/^\w+/, (word) => `${word}${since}`),
     locks: locks.map(describeLock),
     drawing,
     glance: nodeTable(drawing, observation.observations),
-    next: isFine(all) ? [] : next,
+    next: isFine(all) ? [] : chooseHelp(observation),
+    sites: observation.sites,
     ...(cause && { incident: `${site}. ${name} is ${level}${since}: ${cause.title}. ${cause.text}` }),
-    alerts: listOpenAlerts(round),
+    alerts: listOpenProblems(round).map(({ title }) => title),
     drained: listDrained(cluster).map((node) => node.name),
     backups: backups.known ? backups.value : [],
     failovers: { proofs, sentence: describeFailoverProofs(proofs, now) },
@@ -97,11 +106,18 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
   return { sentence: `${answered} of ${observation.observations.length} nodes answered.`, value };
 }
 
-const listOpenAlerts = (round: CheckRound | undefined): string[] =>
-  (round?.open ?? [])
-    .filter(({ severity }) => severity !== "info")
-    .toSorted((a, b) => severities.indexOf(b.severity) - severities.indexOf(a.severity))
-    .map(({ title }) => title);
+/** A repair of the nodes comes before a look at the sites, whose failure may follow from it. */
+function chooseHelp(observation: ClusterObservation): SuggestedCommand[] {
+  const { name } = observation.cluster.blueprint;
+  const help = helpfulCommands(observation);
+  if (help.some(({ command }) => !command.startsWith("/inspect "))) return help;
+  // A disk can refuse to be written to without saying so.
+  const [broken] = leftOutRows(observation);
+  if (broken !== undefined) return [findWayOut("unwritable", name, broken.web)];
+  if (listUpstreamRows(observation).length > 0) return [findWayOut("different", name, "")];
+  const ofSites = findCause(observation) === undefined ? findSiteHelp(name, observation.sites ?? []) : [];
+  return ofSites.length > 0 ? ofSites : help;
+}
 
 /** Milliseconds after which the last monitoring round is too old to date a problem. */
 const staleMs = 5 * 60_000;

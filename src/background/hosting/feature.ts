@@ -11,7 +11,10 @@ export const hosting: Feature = {
   // The admin node sends mail when the bot stops checking the cluster.
   listHeartbeats: ({ blueprint }, { role }) => (role === "admin" && blueprint.mail !== undefined ? [botStamp] : []),
 
-  summarize: (states) => ({ sites: findSiteSummaries(states), load: findLoadSummary(states) }),
+  summarize: (states, { siteHealth = [] }) => ({
+    sites: findSiteSummaries(states, siteHealth),
+    load: findLoadSummary(states),
+  }),
 
   createBackgroundJob: (context) => ({
     failure: "The certificates of sites could not be looked after.",

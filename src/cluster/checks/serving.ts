@@ -21,7 +21,7 @@ function isServing(
   return isActive[node.role] && interfaces.value.addresses.some((held) => held.address === address);
 }
 
-/** Whether visitors get what a role is for; `undefined` when that is not known. They need no admin node. */
+/** Whether a node does the work of a role, which does not prove that a site is up; `undefined` when that is not known. */
 export function isRoleServed(observation: ClusterObservation, role: Role): boolean | undefined {
   const all = observationsOfRole(observation, role).map((one) => isServing(observation.cluster, one));
   if (role === "admin" || all.includes(true)) return true;

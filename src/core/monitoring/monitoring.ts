@@ -51,7 +51,7 @@ export interface BackupSummary {
 /** A site in the last ten minutes, as monitoring saw it. Times are milliseconds since 1970. */
 export interface SiteSummary {
   readonly name: string;
-  /** `idle` without requests, `failing` when one in twenty fails. */
+  /** `idle` without requests or pages, `failing` when it is down or has errors. */
   readonly state: "serving" | "idle" | "paused" | "failing" | "unknown";
   readonly visitors: number;
   readonly requests: number;

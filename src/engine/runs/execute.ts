@@ -147,7 +147,7 @@ async function approvePlan(
     const request = { id, step, risk, cluster, plan, question: null, hash: planHash(plan), reason, drift };
     const outcome = await requestApproval(run, execution, request);
     if (outcome !== "approved") return { outcome, input };
-    if (startTime !== undefined) await checkScheduledStart(run, cluster, startTime);
+    if (startTime !== undefined) await checkScheduledStart(run, plan, startTime);
     const current = await makePlan(execution, playbook, input, round + 1, run.isScheduled ? plan : undefined);
     const decision = await run.guard(() => finalizeApproval(execution, id, planHash(current)));
     if (decision.use === "used") return { outcome: "approved", input, plan: current };

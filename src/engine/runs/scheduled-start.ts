@@ -1,6 +1,9 @@
 import { type StartTime } from "../../core/run/run-events.ts";
 import { describeLock } from "../../core/cards/run-queue-position.ts";
 import { formatStartTime } from "../../core/command/start-time.ts";
+import { parseAlertKey } from "../../core/monitoring/alert-kinds.ts";
+import { listOpenProblems } from "../../core/monitoring/monitoring.ts";
+import type { Plan } from "../../core/run/plan.ts";
 import type { PlanContext, Run } from "../../core/run/playbook.ts";
 import { OpsError } from "../../core/util/errors.ts";
 import { endSentence, formatDuration } from "../../core/util/format.ts";
@@ -22,13 +25,13 @@ export const notStartedError = (startTime: StartTime, why: string, output?: stri
   });
 
 /** Nobody watches such a run, so it needs more than one that starts at once. @throws OpsError `not_started` */
-export function checkScheduledStart(run: Run, cluster: string | null, startTime: StartTime): Promise<void> {
+export function checkScheduledStart(run: Run, { cluster, playbook }: Plan, startTime: StartTime): Promise<void> {
   return run.step({ name: "start time", title: "Check that it may start" }, async (context) => {
     const { clock, clusters } = context.services;
     const lateMs = clock.now() - startTime.at;
     if (lateMs > latestMs)
       throw notStartedError(startTime, `Nonet was down or busy until ${formatDuration(lateMs)} after that`);
-    const problem = cluster === null ? null : await findProblem(context, cluster);
+    const problem = cluster === null ? null : await findProblem(context, cluster, playbook);
     const lock = (await clusters.locks()).find((one) => one.cluster === null || one.cluster === cluster);
     const why = lock === undefined ? problem : describeLock(lock);
     if (why !== null) throw notStartedError(startTime, why);
@@ -36,16 +39,26 @@ export function checkScheduledStart(run: Run, cluster: string | null, startTime:
   });
 }
 
+/** A run is not stopped by the alert that asks for it; its plan has shown what it repairs. */
+function isRemedy(playbook: string, alertKey: string): boolean {
+  const { kind } = parseAlertKey(alertKey);
+  return (playbook === "cluster upgrade" && kind === "updates") || (playbook === "build" && kind === "drift");
+}
+
 /** What monitoring has found; a cluster that is yet to be built has nothing to find. */
-async function findProblem({ services, signal }: PlanContext, cluster: string): Promise<string | null> {
+async function findProblem(
+  { services, signal }: PlanContext,
+  cluster: string,
+  playbook: string,
+): Promise<string | null> {
   const { clock, clusters, monitor } = services;
   if (Object.keys((await clusters.inventory(cluster))?.nodes ?? {}).length === 0) return null;
   for (const end = clock.now() + freshMs; clock.now() < end; await clock.sleep(2000, signal)) {
     const round = await monitor.round(cluster);
     if (round?.snapshot == null || clock.now() - round.snapshot.at > freshMs) continue;
-    const critical = round.open.find(({ severity }) => severity === "critical");
-    if (round.snapshot.ok && critical === undefined) return null;
-    return `${cluster} is not healthy (${critical?.title ?? round.snapshot.verdict})`;
+    const problem = listOpenProblems(round).find(({ key }) => !isRemedy(playbook, key));
+    if (round.snapshot.ok && problem === undefined) return null;
+    return `${cluster} is not healthy (${problem?.title ?? round.snapshot.verdict})`;
   }
   return `monitoring does not know whether ${cluster} is healthy`;
 }

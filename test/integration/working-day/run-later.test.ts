@@ -10,12 +10,12 @@ onBothStores((store) => {
   /** alice has approved a run for 02:00, which is two hours away. */
   async function schedule() {
     const [location, clock] = [await store.location(), new FakeClock()];
-    const world = { facts: "facts", mayRequest: true, isHealthy: true, runs: 0 };
+    const world = { facts: "facts", mayRequest: true, isHealthy: true, open: [] as object[], runs: 0 };
     const plan = async () => ({ ...testPlan("reversible", "demo", world.facts), summary: world.facts });
     const playbook = testPlaybook({ plan, run: async () => ((world.runs += 1), ok) });
     const round = async () =>
       ({
-        open: [],
+        open: world.open,
         snapshot: { at: clock.now(), ok: world.isHealthy, verdict: "db2 is gone" },
       }) as unknown as CheckRound;
     const open = async () => {
@@ -76,6 +76,7 @@ onBothStores((store) => {
   test.each<[string, (scheduled: Scheduled) => unknown, number]>([
     ["was down or busy until 3 h after that", () => undefined, 3 * hourMs],
     ["demo is not healthy (db2 is gone)", ({ world }) => (world.isHealthy = false), 0],
+    ["nginx.conf", ({ world }) => world.open.push({ key: "drift", severity: "warning", title: "nginx.conf" }), 0],
     ["audit", ({ engine }) => engine.lock("demo", "carol", "audit"), 0],
     ["changed", ({ world }) => (world.facts = "other facts"), 0],
     ["alice", ({ world }) => (world.mayRequest = false), 0],

@@ -114,7 +114,8 @@ it("asks only those who can tell when a node has stopped answering since the las
   const { raised, round } = await look(2, ["lb1"]);
   expect(raised).toEqual(["watch:demo node lb1 gone"]);
   expect(round.silent).toEqual(["lb1"]);
-  expect(Object.fromEntries(nodes.trips)).toMatchObject({ lb1: 2, lb2: 2, web1: 1, db2: 1, admin1: 1 });
+  // admin1 says what visitors get.
+  expect(Object.fromEntries(nodes.trips)).toMatchObject({ lb1: 2, lb2: 2, web1: 1, db2: 1, admin1: 2 });
 });
 
 it("waits for a node that has suddenly become busy", async () => {

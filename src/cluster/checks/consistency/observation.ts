@@ -34,6 +34,8 @@ export interface NodeObservation {
   readonly host?: Observed<HostState>;
   /** Only for a status: why load balancers do not use it. */
   readonly leftOut?: Observed<string | null>;
+  /** Only for a status: addresses of the web servers in the configuration of a load balancer. */
+  readonly upstreams?: Observed<readonly string[]>;
   /** Why the node is unreachable; `null` when it answered. */
   readonly failure: string | null;
 }

@@ -22,7 +22,7 @@ const harmlessCommands =
   /^\/(backup|weekly backup|mail) |^\/(nights allow|cluster delete-copies|site (export|pause|resume|throttle)) /;
 
 /** The last of some runs, oldest first, that can have changed what a site answers. */
-export const findLastChange = (runs: readonly PastRun[], site: string): PastRun | undefined =>
+export const findLastChange = (runs: readonly PastRun[], site: string | undefined): PastRun | undefined =>
   runs.findLast(
     (run) => (run.site ?? site) === site && !run.failedWithoutChange && !harmlessCommands.test(run.command),
   );

@@ -1,4 +1,5 @@
-import { observeCluster } from "../../../cluster/checks/collect/observe-cluster.ts";
+import { listSiteRows } from "../../../cluster/checks/consistency/visitors.ts";
+import { observeWithSites } from "../../hosting/availability/checks/survey-sites.ts";
 import { reachableCorosyncPeers } from "../../../cluster/ops/facts/corosync-peers.ts";
 import { arpReplies } from "../../../cluster/ops/facts/arp.ts";
 import { valueIfKnown } from "../../../core/cluster/fact.ts";
@@ -42,7 +43,7 @@ const disruptiveJob = /^(?:linode_(?:migrate|resize|rebuild|mutate|delete)|disk_
 
 /** Proves from fresh observations that a node is off, that nobody wanted that, and that nothing else is wrong. */
 export async function proveOff(context: PlanContext, cluster: Cluster, node: Node): Promise<TaskEvidence> {
-  const observation = await observeCluster(context, cluster);
+  const observation = await observeWithSites(context, cluster);
   const machine = providerMachine(observation, node);
   if (observation.provider.known && machine !== "offline") {
     const why = `it is ${machine} at Linode, and Nonet only boots what is offline`;
@@ -68,7 +69,7 @@ export async function proveOff(context: PlanContext, cluster: Cluster, node: Nod
 
 /** Proves that nothing is wrong, and that the network is not slow, which would make servers seem idle or full. */
 export async function proveHealthy(context: PlanContext, cluster: Cluster): Promise<TaskEvidence> {
-  const doubt = await findDoubt(context, await observeCluster(context, cluster));
+  const doubt = await findDoubt(context, await observeWithSites(context, cluster));
   if (doubt !== null) return inDoubt(doubt);
 
   for (const node of cluster.nodes) {
@@ -120,7 +121,7 @@ function findBlindSpot(observation: ClusterObservation, lost?: Node): string | n
   return null;
 }
 
-/** An alert that the lost node does not explain, or a role that no node serves. */
+/** An alert that the lost node does not explain, a role that no node serves, or a site that is not known to work. */
 async function findOtherProblem(
   context: PlanContext,
   observation: ClusterObservation,
@@ -133,7 +134,8 @@ async function findOtherProblem(
   if (unexplained !== undefined) return `something else is wrong: ${unexplained.title}`;
 
   const unserved = roles.find((role) => isRoleServed(observation, role) !== true);
-  return unserved === undefined ? null : `no ${unserved} node serves`;
+  if (unserved !== undefined) return `no ${unserved} node serves`;
+  return listSiteRows(observation)[0]?.findings[0]?.message ?? null;
 }
 
 async function findMaintenance(context: PlanContext, cluster: Cluster): Promise<string | null> {

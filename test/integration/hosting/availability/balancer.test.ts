@@ -4,7 +4,10 @@ import { readdirSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { recordedSpans } from "../../../../src/features/hosting/availability/ops/facts/recorded-spans.ts";
+import { latestChecks, recordedSpans } from "../../../../src/features/hosting/availability/ops/facts/recorded-spans.ts";
+import { listMeasuredSites } from "../../../../src/features/hosting/availability/measured-sites.ts";
+import { siteProbes } from "../../../../src/features/hosting/availability/ops/facts/site-probes.ts";
+import type { Script } from "../../../../src/core/cluster/shell.ts";
 import { flagNames } from "../../../../src/features/hosting/traffic/ops/flag-files.ts";
 import { createWebCertificate, generateSecrets } from "../../../../src/store/generate.ts";
 import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
@@ -20,11 +23,14 @@ test("checks pass the page cache of the real nginx, see a pause, and are no visi
   const cluster = { ...built, nodes };
 
   let shopStatus = 200;
+  let isSetUp = false;
   const requests = new Set<string>();
   const { authority } = await generateSecrets("demo", [], Date.now());
   const { certificate, key } = await createWebCertificate(authority, Date.now());
   const web = createServer({ cert: certificate, key: key.reveal() }, ({ method, headers, url }, response) => {
     requests.add(`${method} ${headers.host}${url}`);
+    if (url === "/hangs") return;
+    if (!isSetUp && headers.host === "shop.example.org") response.setHeader("X-Nonet-Status-Page", "1");
     response.writeHead(headers.host === "shop.example.org" ? shopStatus : 302).end("page");
   });
   const port = await freePort();
@@ -45,10 +51,23 @@ test("checks pass the page cache of the real nginx, see a pause, and are no visi
   const waitForShop = (result: string) =>
     vi.waitFor(async () => expect(await listResults("shop")).toContain(result), { timeout: 30_000 });
 
+  const probe = async (sites = listMeasuredSites(cluster), seconds = 20) => {
+    const fact = siteProbes({ sites, address: "127.0.0.1", seconds });
+    const probes = await admin.read({ ...fact, script: fact.script.replace(":443", `:${balancer.https}`) as Script });
+    return Object.fromEntries(probes.map(({ site, failure }) => [site, failure]));
+  };
+
+  await waitForShop("down not set up");
+  expect(await probe()).toEqual({ shop: "not set up", blog: null });
+  isSetUp = true;
   await waitForShop("up");
+  expect(await probe()).toEqual({ shop: null, blog: null });
   // The cache would go on serving the old page.
   shopStatus = 500;
   await waitForShop("down status 500");
+  expect(await probe()).toEqual({ shop: "status 500", blog: null });
+  const hanging = listMeasuredSites(cluster).map((site) => ({ ...site, path: "/hangs" }));
+  await expect.poll(() => probe(hanging, 0.2), { timeout: 30_000 }).toEqual({ shop: "no answer", blog: "no answer" });
   writeFileSync(join(balancer.folder, "gates", flagNames.pause("shop")), "Back soon");
   await waitForShop("paused");
 
@@ -59,6 +78,8 @@ test("checks pass the page cache of the real nginx, see a pause, and are no visi
 
   await closeBalancer();
   await waitForShop("down no connection");
+  expect(await probe()).toEqual({ shop: "no connection", blog: "no connection" });
+  expect(await admin.read(latestChecks)).toContainEqual(expect.objectContaining({ site: "shop", state: "down" }));
   child.kill("SIGTERM");
   expect(await ended).toEqual([0, null]);
 });

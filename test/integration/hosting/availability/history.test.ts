@@ -1,3 +1,5 @@
+import { z } from "zod";
+import { OpsError } from "../../../../src/core/util/errors.ts";
 import { ClusterName } from "../../../../src/core/cluster/cluster.ts";
 import { expect, onTestFinished, test } from "vitest";
 import { clusterReport } from "../../../../playbooks/cluster/cluster-report.ts";
@@ -27,6 +29,16 @@ const build = testPlaybook({
   },
 });
 
+const addSite = testPlaybook({
+  ...build,
+  name: "site add",
+  input: z.object({ cluster: z.string(), site: z.string() }),
+});
+const refusedFailover = testPlaybook({
+  name: "failover db",
+  run: () => Promise.reject(new OpsError({ code: "not_ready", message: "db2 lags." })),
+});
+
 function clockAt(time: string): FakeClock {
   const clock = new FakeClock();
   clock.pass(Date.parse(time) - clock.now());
@@ -34,7 +46,11 @@ function clockAt(time: string): FakeClock {
 }
 
 async function open(location: StorageLocation, clock: FakeClock) {
-  const opened = await openTestEngine([build, clusterReport], { location, clock, clusters: [name] });
+  const opened = await openTestEngine([build, addSite, refusedFailover, clusterReport], {
+    location,
+    clock,
+    clusters: [name],
+  });
   let closed: Promise<void> | undefined;
   const close = () => (closed ??= opened.close());
   onTestFinished(close);
@@ -142,6 +158,42 @@ onBothStores((store) => {
     expect(within.report.outages).toMatchObject([
       { lengthMs: 20_000, cause: "db1 is offline at Linode", end: "ongoing", endedBy: null },
     ]);
+  });
+
+  test("a refused command causes neither an outage nor a failover", async () => {
+    const clock = clockAt("2027-03-10T12:00Z");
+    const { services, engine, state } = await open(await store.location(), clock);
+    const start = clock.now();
+    await engine.finished((await engine.start(refusedFailover, { cluster: name }, "alice")).runId, never);
+    const metric = stateMetrics.holder("db");
+    await writeStateSamples(state.store, name, [{ node: null, metric, text: "db1" }], start - dayMs);
+    await writeStateSamples(state.store, name, [{ node: null, metric, text: "db2" }], start + 15_000);
+    await services.availability.addSpans(name, [
+      span("shop", "up", start - hourMs, start + 3000),
+      span("shop", "down", start + 3000, start + 13_000),
+      span("shop", "up", start + 13_000, start + hourMs),
+    ]);
+
+    const period = { from: start - hourMs, to: start + hourMs };
+    expect(await services.availability.listRuns(name, period)).toHaveLength(1);
+    const { report } = await buildReport(services, cluster, period);
+    expect(report).toMatchObject({ failovers: [{ to: "db2", runId: null }], outages: [{ cause: null }] });
+  });
+
+  test("a site that is added does not inherit earlier good answers", async () => {
+    const clock = clockAt("2027-03-10T12:00Z");
+    const { services, engine } = await open(await store.location(), clock);
+    const start = clock.now();
+    const wasUp = (site: string) => services.availability.wasUpBefore(name, site, start + dayMs);
+    await services.availability.addSpans(
+      name,
+      ["shop", "fresh"].map((site) => span(site, "up", start - hourMs, start + 5000)),
+    );
+    const input = { cluster: name, site: "fresh" };
+    await engine.finished((await engine.start(addSite, input, "alice")).runId, never);
+    expect([await wasUp("shop"), await wasUp("fresh")]).toEqual([true, false]);
+    await services.availability.addSpans(name, [span("fresh", "up", start + hourMs, start + 2 * hourMs)]);
+    expect(await wasUp("fresh")).toBe(true);
   });
 
   test("each channel gets each month once, also when the bot was stopped on the first", async () => {

@@ -19,6 +19,7 @@ import { ownAddress, parallelProbes, siteProbes } from "../ops/facts/site-probes
 import { visitorErrors } from "../ops/facts/visitor-errors.ts";
 import { askPublicAddress, askWebServers, briefSeconds, listWitnesses } from "./ask-sites.ts";
 import { hasFreshErrors, judgeSite, type SiteEvidence } from "./judge-site.ts";
+import { checkSiteHealth } from "./site-alerts.ts";
 import { collectReadings, gatherEvidence, type SiteReadings } from "./site-evidence.ts";
 
 interface SurveyScope {
@@ -64,6 +65,7 @@ export async function createSiteSurvey(
     listFacts: (node) => listFacts(scope, node),
     conclude: (observations) => conclude(scope, observations),
     spotCheck: (lostNodes) => spotCheck(scope, lostNodes),
+    findAlerts: (sites) => checkSiteHealth(context.services, cluster.blueprint.name, sites),
   };
 }
 

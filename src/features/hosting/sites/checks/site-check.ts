@@ -10,7 +10,7 @@ import { type CheckReading, periodicCheck, type CheckStates } from "../../../../
 import { type Fact, type Observed, valueIfKnown } from "../../../../core/cluster/fact.ts";
 import { mailQueue } from "../../mail/ops/mail.ts";
 import { servedReleases } from "../ops/facts/site-releases.ts";
-import { activeFlags, findPauses } from "../../traffic/ops/flag-files.ts";
+import type { SiteHealth } from "../../../../core/monitoring/site-health.ts";
 import { siteTraffic, type Traffic } from "../../traffic/ops/facts/site-logs.ts";
 import { minuteMs } from "../../../../core/util/time-units.ts";
 import { listServedSites, type ServedSite } from "../../../../core/settings/served-site.ts";
@@ -19,11 +19,11 @@ import { nodesWith, type Blueprint, type Cluster, type Node } from "../../../../
 const checkName = "sites";
 const trafficWindowMs = 10 * minuteMs;
 
-type SiteState = Omit<SiteSummary, "backedUpAt">;
+type SiteFigures = Omit<SiteSummary, "state" | "backedUpAt">;
 
 /** State that this check stores between rounds; nothing else writes it. */
 interface SitesCheckState {
-  readonly sites: readonly SiteState[];
+  readonly sites: readonly SiteFigures[];
   readonly load?: LoadState;
 }
 
@@ -39,7 +39,7 @@ interface ExternalInputs {
 /** Cautious assumptions for when the inputs cannot be read. */
 const unknownInputs: ExternalInputs = { certificates: new Map(), hasProblem: true, monthlyUsd: null };
 
-/** Periodic check of the sites' health, their outgoing mail and the load of the cluster. */
+/** Periodic check of the sites' traffic, their outgoing mail and the load of the cluster. */
 export const sitesCheck = periodicCheck({
   name: checkName,
   keyPrefixes: ["mail", "load"],
@@ -53,11 +53,10 @@ export const sitesCheck = periodicCheck({
     const read = <K extends keyof SiteFacts>(fact: K) => collectValues(cluster, readings, fact);
 
     const traffic = mergeTrafficBySite(blueprint, read("traffic"));
-    const pauses = findPauses(blueprint, read("gates"));
     const [releases] = read("releases");
-    const sites = listServedSites(blueprint).map((site): SiteState => ({
+    const sites = listServedSites(blueprint).map((site): SiteFigures => ({
       name: site.name,
-      ...summarizeTraffic(traffic?.get(site.key) ?? null, pauses.has(site.key)),
+      ...summarizeTraffic(traffic?.get(site.key) ?? null),
       release: releases?.[site.key] ?? null,
       certificateUntil: findCertificate(blueprint, certificates, site)?.until ?? null,
     }));
@@ -105,7 +104,7 @@ function listFacts({ blueprint }: Cluster, { role }: Node, now: number) {
   const isWeb = hasSites && role === "web";
   const isDb = hasSites && role === "db";
   return {
-    ...(isLb && { traffic: siteTraffic(keys, { from: now - trafficWindowMs, to: now }, "sums"), gates: activeFlags }),
+    ...(isLb && { traffic: siteTraffic(keys, { from: now - trafficWindowMs, to: now }, "sums") }),
     ...(isWeb && { releases: servedReleases, web: nodeLoad }),
     ...(isDb && { database: nodeLoad }),
     ...(isWeb && blueprint.mail !== undefined && { mail: mailQueue }),
@@ -136,19 +135,9 @@ function mergeTrafficBySite(blueprint: Blueprint, logs: readonly FactValue<"traf
   return new Map(listServedSites(blueprint).map(({ key }) => [key, mergeSite(key)]));
 }
 
-function summarizeTraffic(traffic: Traffic | null, isPaused: boolean) {
+function summarizeTraffic(traffic: Traffic | null) {
   const { requests, errors } = totalTraffic(traffic?.minutes ?? []);
-  return { state: classifySite(traffic, isPaused), visitors: traffic?.visitors ?? 0, requests, errors };
-}
-
-/** A site is failing if at least one in 20 requests of the last two minutes failed. */
-function classifySite(traffic: Traffic | null, isPaused: boolean): SiteSummary["state"] {
-  if (traffic === null) return "unknown";
-  if (isPaused) return "paused";
-
-  const { requests, errors } = totalTraffic(traffic.minutes.slice(-2));
-  if (requests === 0) return "idle";
-  return errors * 20 >= requests ? "failing" : "serving";
+  return { visitors: traffic?.visitors ?? 0, requests, errors };
 }
 
 /** Certificate that serves the site's first domain. */
@@ -173,8 +162,20 @@ export function findLoadSummary(states: CheckStates): LoadSummary | null {
   return { at, tightMinutes, needsServer, quietSince };
 }
 
+const summaryStates = {
+  up: "serving",
+  down: "failing",
+  errors: "failing",
+  paused: "paused",
+  empty: "idle",
+  unknown: "unknown",
+} as const;
+
 /** Sites of a cluster at the last check. The backups feature fills in `backedUpAt`. */
-export function findSiteSummaries(states: CheckStates): SiteSummary[] {
+export function findSiteSummaries(states: CheckStates, health: readonly SiteHealth[]): SiteSummary[] {
   const sites = readStoredState(states)?.sites ?? [];
-  return sites.map((site) => ({ ...site, backedUpAt: null }));
+  return sites.map((site) => {
+    const state = health.find((one) => one.site === site.name)?.state ?? "unknown";
+    return { ...site, state: state === "up" && site.requests === 0 ? "idle" : summaryStates[state], backedUpAt: null };
+  });
 }

@@ -1,0 +1,109 @@
+import type { Alert, CheckResult } from "../../../../cluster/checks/alerts/alert.ts";
+import { describeFailingSites, describeSymptoms } from "../../../../cluster/checks/consistency/visitors.ts";
+import type { SuggestedCommand } from "../../../../core/command/action.ts";
+import { identifyAlert } from "../../../../core/monitoring/alert-kinds.ts";
+import type { PastRun } from "../../../../core/monitoring/availability.ts";
+import { nameSites, statusPageName, type SiteHealth } from "../../../../core/monitoring/site-health.ts";
+import type { Services } from "../../../../core/run/services.ts";
+import { formatUtcTime } from "../../../../core/util/format.ts";
+import { dayMs } from "../../../../core/util/time-units.ts";
+import { findLastChange } from "../explanations.ts";
+
+/** Runs that take all sites away for as long as they last. */
+const takesSitesAway = /^\/cluster (destroy|restore) /;
+
+/**
+ * Alerts about sites that are down or fail for many visitors, and about web servers that fail what others serve.
+ * @param sites `null` in a round that has not judged them all
+ */
+export async function checkSiteHealth(
+  services: Services,
+  cluster: string,
+  sites: readonly SiteHealth[] | null,
+): Promise<CheckResult> {
+  if (sites === null) return { alerts: [], unknown: ["site", "pages"] };
+  const unknown = sites.filter(({ state }) => state === "unknown").map(({ site }) => `site ${site}`);
+  const found = listProblems(cluster, sites);
+  if (found.length === 0) return { alerts: [], unknown };
+
+  const now = services.clock.now();
+  const open = (await services.monitor.round(cluster))?.open ?? [];
+  const findOnset = ({ key }: Alert) => open.find((one) => one.key === key)?.since ?? now;
+  const runs = await services.availability.listRuns(cluster, {
+    from: Math.min(...found.map(findOnset)) - dayMs,
+    to: now + 1,
+  });
+  const active = runs.find(({ to }) => to === Infinity);
+  return {
+    alerts: found.map((alert) => weighDuringRun(addLastChange(alert, runs, findOnset(alert)), active)),
+    unknown,
+  };
+}
+
+/** What helps with the worst problem of some sites. */
+export const findSiteHelp = (cluster: string, sites: readonly SiteHealth[]): SuggestedCommand[] =>
+  listProblems(cluster, sites)
+    .slice(0, 1)
+    .flatMap(({ next }) => next ?? []);
+
+/** The worst first. Errors for which a web server is to blame are reported as its own. */
+function listProblems(cluster: string, sites: readonly SiteHealth[]): Alert[] {
+  const failures = sites.flatMap(({ site, servers }) => servers.map((server) => ({ site, ...server })));
+  return [
+    ...sites.filter(({ state }) => state === "down").map((site) => reportDown(cluster, site)),
+    ...[...Map.groupBy(failures, ({ node }) => node)].map(([node, own]) => reportServer(cluster, node, own)),
+    ...sites
+      .filter(({ state, servers }) => state === "errors" && servers.length === 0)
+      .map((site) => reportErrors(cluster, site)),
+  ];
+}
+
+/** Needs no second round: the survey has asked again. */
+const reportDown = (cluster: string, health: SiteHealth): Alert => ({
+  ...identifyAlert("site down", { site: health.site }),
+  severity: "critical",
+  title: describeFailingSites([health]),
+  text: `Its health check fails at the public address (${describeSymptoms(health)}).`,
+  next:
+    health.site === statusPageName
+      ? { command: `/inspect all ${cluster}`, label: "Inspect all" }
+      : { command: `/site status ${cluster} ${health.site}`, label: `Check ${health.site}` },
+});
+
+const reportErrors = (cluster: string, health: SiteHealth): Alert => ({
+  ...identifyAlert("site errors", { site: health.site }),
+  severity: "warning",
+  title: describeFailingSites([health]),
+  text: `Visitors keep getting errors (${describeSymptoms(health)}).`,
+  next: { command: `/site logs ${cluster} ${health.site} errors`, label: "Show the errors" },
+  confirmations: 2,
+});
+
+const reportServer = (
+  cluster: string,
+  node: string,
+  failures: readonly { readonly site: string; readonly failure: string }[],
+): Alert => ({
+  ...identifyAlert("pages", { node, ...(failures.length === 1 && failures[0] && { site: failures[0].site }) }),
+  severity: "warning",
+  title: `${node} fails to serve ${nameSites(failures)}`,
+  text: `The health check fails there (${failures[0]?.failure}), and passes on another web server.`,
+  next: { command: `/node drain ${cluster} ${node} failing pages`, label: `Drain ${node}` },
+  confirmations: 2,
+});
+
+function addLastChange(alert: Alert, runs: readonly PastRun[], onset: number): Alert {
+  const run = findLastChange(
+    runs.filter(({ from, to }) => from <= onset && to >= onset - dayMs),
+    alert.site,
+  );
+  const change = run === undefined ? "none by Nonet in the day before" : `${run.command} at ${formatUtcTime(run.from)}`;
+  return { ...alert, facts: [["last change", change]] };
+}
+
+/** A run explains the gap of a failover, but no outage that two rounds find: they are further apart during a run. */
+function weighDuringRun(alert: Alert, run: PastRun | undefined): Alert {
+  if (run === undefined || alert.kind !== "site down" || run.site === alert.site || takesSitesAway.test(run.command))
+    return alert;
+  return { ...alert, always: true, confirmations: 2 };
+}

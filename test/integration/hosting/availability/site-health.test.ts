@@ -1,0 +1,144 @@
+// @module-tag ci
+import { expect, test } from "vitest";
+import { freshDir, never } from "../../../../harness/engine.ts";
+import { aSite } from "../../../../harness/fixtures/cluster.ts";
+import { parseAlertKey, findScope } from "../../../../src/core/monitoring/alert-kinds.ts";
+import { checkSiteHealth } from "../../../../src/features/hosting/availability/checks/site-alerts.ts";
+import { latestChecks } from "../../../../src/features/hosting/availability/ops/facts/recorded-spans.ts";
+import { visitorErrors } from "../../../../src/features/hosting/availability/ops/facts/visitor-errors.ts";
+import { flagNames } from "../../../../src/features/hosting/traffic/ops/flag-files.ts";
+import { proveHealthy } from "../../../../src/features/nights/checks/proofs.ts";
+import { openWatched } from "../../monitor/monitored-bot.ts";
+
+/** shop has answered before; the others are new. */
+async function openSites(others = ["blog"], change = async (): Promise<void> => undefined) {
+  const blueprint = { sites: ["shop", ...others].map((name) => aSite(name)) };
+  const watched = await openWatched({ stateDir: freshDir(), databaseUrl: null }, { blueprint, change });
+  const { services, clock, rounds } = watched;
+  const { name } = watched.cluster.blueprint;
+  await services.availability.addSpans(name, [
+    { id: "1", site: "shop", from: 0, to: clock.now(), state: "up", detail: "", intervalMs: 10_000 },
+  ]);
+  return {
+    ...watched,
+    name,
+    status: () => watched.result(`/cluster status ${name}`),
+    listOpen: () =>
+      rounds
+        .at(-1)
+        ?.open.map(({ key }) => key)
+        .filter((key) => findScope(parseAlertKey(key)) === "visitors"),
+  };
+}
+
+test("a site whose pages hang is down for status, alerts and nights, although all units run", async () => {
+  const { nodes, look, status, listOpen, rounds, services, cluster } = await openSites();
+  expect(await status()).toMatchObject({ ok: true, data: { visitors: "up" } });
+  expect(new Set(nodes.trips.values())).toEqual(new Set([1]));
+
+  nodes.failures.set("shop", "no answer");
+  expect(await status()).toMatchObject({
+    ok: false,
+    data: { sites: [{ site: "shop", state: "down" }, { state: "up" }] },
+  });
+  const context = { services, signal: never, shutdownSignal: never, report: () => undefined };
+  expect(await proveHealthy(context, cluster)).toMatchObject({
+    code: "in_doubt",
+    why: expect.stringContaining("shop"),
+  });
+  await look();
+  expect(rounds.at(-1)).toMatchObject({
+    snapshot: { ok: false },
+    open: [{ key: "site shop down", severity: "critical", told: true }],
+  });
+  nodes.heal();
+  await look();
+  expect(listOpen()).toEqual([]);
+});
+
+test("an alert about errors names the page and the last change", async () => {
+  const { nodes, look, listOpen, engine, failover, name, services, rounds } = await openSites();
+  await engine.finished((await engine.start(failover, { cluster: name }, "alice")).runId, never);
+  nodes.tell("lb1", "visitor errors", () =>
+    visitorErrors([]).parse("shop 1,99/200,99/200,99/200 0,99/99,99/99,99/99 500 /pay.php\n"),
+  );
+  await look(2);
+  expect(listOpen()).toEqual(["site shop errors"]);
+  const { alerts } = await checkSiteHealth(services, name, rounds.at(-1)?.siteHealth ?? null);
+  expect(alerts).toMatchObject([
+    { text: expect.stringContaining("/pay.php"), facts: [["last change", expect.stringContaining("failover")]] },
+  ]);
+});
+
+test.each([
+  ["status 500", "errors"],
+  ["no answer", "errors"],
+  ["status 502", "up"],
+])("one web server with %s has one alert after two rounds", async (failure, visitors) => {
+  const { nodes, look, listOpen, status } = await openSites();
+  nodes.failures.set("shop web2", failure).set("blog web2", failure);
+  await look(2);
+  expect(listOpen()).toEqual(["pages web2"]);
+  expect(await status()).toMatchObject({ ok: false, data: { visitors } });
+});
+
+test("a paused site, empty ones and a single failed check raise nothing", async () => {
+  const { nodes, look, listOpen, status } = await openSites(["blog", "wiki", "news"]);
+  nodes.failures.set("shop", "status 500").set("blog", "status 403").set("wiki", "status 502");
+  nodes.tell("lb1", "balancer gates", () => ({ [flagNames.pause("shop")]: 1 }));
+  nodes.tell<object[]>("admin1", "latest checks", (checks) =>
+    checks.with(3, { site: "news", state: "down", detail: "status 500" }),
+  );
+  await look(2);
+  expect(listOpen()).toEqual([]);
+  expect(await status()).toMatchObject({
+    ok: true,
+    data: { sites: ["paused", "empty", "empty", "up"].map((state) => ({ state })) },
+  });
+});
+
+test("without admin1 another node asks, and without any evidence an alert stays", async () => {
+  const { nodes, look, listOpen, status, cluster } = await openSites();
+  nodes.dead.add("admin1");
+  nodes.machines.set("admin1", "offline");
+  nodes.failures.set("shop", "status 403");
+  await look(3);
+  expect(await status()).toMatchObject({
+    data: { sites: [{ state: "down", probe: { by: "web1" } }, { state: "up" }] },
+  });
+
+  nodes.heal();
+  nodes.tell("admin1", "latest checks", () => latestChecks.parse('100\nopen 0 ["1","shop",0,60000,"up","",10000]\n'));
+  for (const { name } of cluster.nodes) nodes.hide(name, "site probes");
+  await look(2);
+  expect(listOpen()).toEqual(["site shop down"]);
+  expect(await status()).toMatchObject({ ok: false, data: { visitors: "unknown" } });
+});
+
+test("status names a balancer that leaves out a web server, and offers the build", async () => {
+  const { nodes, status, name } = await openSites();
+  nodes.tell<string[]>("lb1", "used servers", (used) => used.slice(1));
+  expect(await status()).toMatchObject({ ok: false, next: [{ command: `/cluster build ${name}` }] });
+});
+
+test("a run hides a short outage, and no lasting one", async () => {
+  const [begun, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const { nodes, look, listOpen, engine, failover, name } = await openSites([], () => (begun.resolve(), ended.promise));
+  await engine.start(failover, { cluster: name }, "alice");
+  await begun.promise;
+  nodes.failures.set("shop", "status 502");
+  await look(2);
+  const early = listOpen();
+  await look(3);
+  ended.resolve();
+  expect([early, listOpen()]).toEqual([[], ["site shop down"]]);
+});
+
+test("200 sites cost one round trip per node, and one of them that is down is found in one round", async () => {
+  const { nodes, look, listOpen } = await openSites(Array.from({ length: 199 }, (_, index) => `site${index}`));
+  await look();
+  expect(new Set(nodes.trips.values())).toEqual(new Set([1]));
+  nodes.failures.set("site150", "status 500");
+  await look();
+  expect(listOpen()).toEqual(["site site150 down"]);
+});

@@ -1,0 +1,57 @@
+// @module-tag ci
+import { execFileSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { freshDir } from "../../../../harness/engine.ts";
+import { judgeSite } from "../../../../src/features/hosting/availability/checks/judge-site.ts";
+import { visitorErrors } from "../../../../src/features/hosting/availability/ops/facts/visitor-errors.ts";
+import { trafficLogs } from "../../../../src/features/hosting/traffic/ops/facts/site-logs.ts";
+
+/** The last minute lies in two files. */
+const now = Date.parse("2027-03-10T12:00:30Z") / 1000;
+
+/** Requests at an even rate, `from` and `until` so many seconds ago. */
+function visit(path: string, status: number, perSecond: number, { from = 90, until = 0, gate = "-" } = {}): string[] {
+  return Array.from({ length: (from - until) * perSecond }, (_, index) =>
+    [(now - from + index / perSecond).toFixed(3), "203.0.113.7", status, "0.010", "-", gate, "", `${path}\n`].join(
+      "\t",
+    ),
+  );
+}
+
+function judgeLog(...visits: readonly string[][]) {
+  const folder = freshDir();
+  const byHour = Map.groupBy(visits.flat().toSorted(), (line) =>
+    new Date(Number.parseInt(line) * 1000).toISOString().slice(0, 13),
+  );
+  for (const [hour, lines] of byHour) writeFileSync(`${folder}/shop.${hour}.log`, `${lines.join("")}${now}.9\t203.0`);
+  const fact = visitorErrors(["blog", "shop"]);
+  const script = fact.script.replace(trafficLogs, folder).replace("time.time()", String(now));
+  const [visitors] = fact.parse(
+    execFileSync("sh", ["-c", script], { encoding: "utf8", env: { ...process.env, TZ: "UTC" } }),
+  );
+  const probe = { by: "admin1", path: "/", failure: null };
+  return {
+    visitors,
+    ...judgeSite({ site: "shop", probe, isPaused: false, isNew: false, isClusterServing: true, servers: [], visitors }),
+  };
+}
+
+test.each([5, 500])(
+  "a page that keeps failing is found among %i good answers a second, in a bounded sample",
+  (rate) => {
+    const { visitors, ...health } = judgeLog(visit("/", 200, rate), visit("/pay.php", 500, 5, { from: 60 }));
+    expect(health).toMatchObject({ state: "errors", errors: { path: "/pay.php", status: 500 } });
+    expect(visitors?.all.slices[0]?.requests).toBeLessThan(4000);
+  },
+);
+
+test.each([
+  ["missing pages", visit("/wp-login.php", 404, 20)],
+  ["a handful of errors", visit("/pay.php", 500, 0.1)],
+  ["the burst of a failover", visit("/", 502, 50, { from: 15 })],
+  ["errors that have just ended", visit("/", 502, 50, { until: 4 })],
+  ["the answers of a pause", visit("/", 503, 20, { gate: "paused" })],
+])("%s leave a site up", (_, lines) => {
+  expect(judgeLog(visit("/", 200, 5), lines).state).toBe("up");
+});
