@@ -86,6 +86,7 @@ async function drainWeb() {
     "gets no request": !(await serves("web2")),
     "status says why": await says("/cluster status demo", "new disk"),
     "the last one is refused": !(await succeeds("/node drain demo web1 too")),
+    "stays out through a restart": (await succeeds("/node reboot demo web2")) && !(await serves("web2")),
     ...(await workUnnoticed("web2", "systemctl stop nginx; echo '# by hand' >>/etc/nginx/nginx.conf")),
     rejoined: await succeeds("/node rejoin demo web2"),
     "the change is undone": !(await run("web2", "cat /etc/nginx/nginx.conf")).includes("by hand"),
@@ -95,7 +96,7 @@ async function drainWeb() {
 }
 
 const handWork: Readonly<Record<PairRole, string>> = {
-  lb: "echo '# by hand' >>/etc/nginx/nginx.conf",
+  lb: "systemctl stop nginx; echo '# by hand' >>/etc/nginx/nginx.conf",
   db: "mariadb -e 'STOP SLAVE SQL_THREAD'",
   nfs: "systemctl stop nagios-nrpe-server",
 };
@@ -109,6 +110,9 @@ async function drainPair(role: PairRole) {
     "its peer is active": (await harness.active(role)).name !== name,
     "a failover is refused": !(await succeeds(`/failover ${role} demo`)),
     ...(await workUnnoticed(name, handWork[role])),
+    ...(role === "lb" && {
+      "nginx stays stopped": (await run(name, "systemctl is-active nginx || true")).trim() === "inactive",
+    }),
     ...(role === "db" && {
       "replication stays stopped": (await ask(name, "SHOW STATUS LIKE 'Slave_running'")).endsWith("OFF"),
     }),

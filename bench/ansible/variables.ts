@@ -1,7 +1,8 @@
+import { drainRules } from "../../src/cluster/ops/drain-rules.ts";
 import { teamKeys } from "../../src/cluster/ops/team-keys.ts";
 import { freedSpace } from "../../src/cluster/ops/freed-space.ts";
 import { endedSession } from "../../src/cluster/ops/ended-session.ts";
-import { drainBan } from "../../src/cluster/ops/drain.ts";
+import { drainBan, drainMaintenance } from "../../src/cluster/ops/drain.ts";
 import { unmountedContent } from "../../src/cluster/ops/unmounted-content.ts";
 import { corosyncQuorum } from "../../src/cluster/ops/corosync-quorum.ts";
 import { savedFiles } from "../../src/cluster/ops/saved-files.ts";
@@ -218,7 +219,7 @@ export const kinds: ReadonlyMap<Operation<object>, Kind> = new Map<Operation<obj
   ...leaves("copies a database again", seededData, oldData, gtidPosition, ownWrites, upgradedTables, keptCopies),
   ...leaves("exchanges keys", hostKey),
   ...leaves("prepares the deletion of a web server", unmountedContent),
-  ...leaves("belongs to an operator's day", drainBan, endedSession, freedSpace),
+  ...leaves("belongs to an operator's day", drainBan, drainMaintenance, drainRules, endedSession, freedSpace),
   // The cluster of the benchmark has no `rootKeys`.
   covers(teamKeys, () => undefined),
   // A new node never has the old option.

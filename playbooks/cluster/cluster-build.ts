@@ -1,4 +1,6 @@
-import { Blueprint } from "../../src/core/cluster/cluster.ts";
+import { listDrained } from "../../src/cluster/checks/drained-nodes.ts";
+import { findWayOut } from "../../src/cluster/checks/ways-out.ts";
+import { Blueprint, peerOf } from "../../src/core/cluster/cluster.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
 import { findLockouts } from "../firewall/steps/needed-networks.ts";
 import { formatChecked, inspectAfter, inspectBefore } from "../inspect/steps/compare-inspections.ts";
@@ -9,6 +11,7 @@ import { loadAppliedBlueprint, loadNodes } from "../steps/load-cluster.ts";
 import { configure } from "./steps/configure.ts";
 import { createMachines } from "../steps/machines/create.ts";
 import { withOutageMeasurementPerNode } from "../node/steps/measure-outage.ts";
+import { returnLeftOut, updateDrained } from "./steps/nodes-out.ts";
 import { planBuild } from "./steps/plan-build.ts";
 import { resizeNodes, takeOverPlans } from "../steps/machines/resize-role.ts";
 import { describeSheetStep, switchOnConfiguredBackups } from "../backups/steps/switch-on-backups.ts";
@@ -39,11 +42,13 @@ export const build = playbook({
     });
     const before = await inspectBefore(run, blueprint);
     const started = await createMachines(run, blueprint);
+    const keys = await updateDrained(run, await loadNodes(run.services, blueprint));
     const cluster = await loadNodes(run.services, blueprint);
     const result = await withOutageMeasurementPerNode(run, cluster, async (measure) => {
       const { checked, changed: configured, left } = await configure(run, cluster, { measure });
+      const returned = await returnLeftOut(run, cluster);
       const resized = await resizeNodes(run, cluster, measure);
-      const changed = started + configured + resized.changes;
+      const changed = started + keys + configured + returned + resized.changes;
       const backups = await switchOnConfiguredBackups(run, cluster);
       const verification = await verifyCluster(run, cluster);
       const after = await inspectAfter(run, cluster, before);
@@ -51,9 +56,13 @@ export const build = playbook({
       const lockouts = findLockouts(run.services, cluster);
       const address = `Public address: ${cluster.floating.lb.address}.`;
       const again = `/cluster build ${input.cluster}`;
+      const rejoins = listDrained(cluster)
+        .filter((node) => left.some((what) => what.node === peerOf(cluster, node)?.name))
+        .map((node) => findWayOut("unused", input.cluster, node.name));
+      const ways = rejoins.length > 0 ? rejoins : [{ command: again, label: "Build again" }];
       const rest =
         left.length > 0 &&
-        `Not applied, because the plan did not have it or a pair lacked a node: ${nameSome(left)}. Run ${again} again.`;
+        `Not applied, because the plan did not have it or a pair lacked a node: ${nameSome(left.map(({ key, node }) => `${key} on ${node}`))}. Run ${rejoins.map(({ command }) => `${command}, then `).join("")}${again} again.`;
       return {
         ok: verification.ok,
         ...(verification.ok && {
@@ -65,11 +74,7 @@ export const build = playbook({
         ...after,
         ...(backups !== "" && { manualStep: describeSheetStep(input.cluster) }),
         text: joinLines(...lockouts.map(({ message }) => message), rest, backups, after.text),
-        next: [
-          ...verification.next,
-          ...lockouts.flatMap(({ next }) => next ?? []),
-          ...(rest ? [{ command: again, label: "Build again" }] : []),
-        ],
+        next: [...verification.next, ...lockouts.flatMap(({ next }) => next ?? []), ...(rest ? ways : [])],
         data: { checked, changed, nodes: cluster.nodes.length, proof: verification.results },
       };
     });

@@ -7,9 +7,8 @@ import { isFine, summarizeFindings } from "../../src/cluster/checks/finding.ts";
 import { clusterConsistency } from "../../src/cluster/checks/consistency/rows.ts";
 import { observePatiently } from "../../src/cluster/checks/collect/observe-cluster.ts";
 import { changeCluster } from "../node/steps/change-cluster.ts";
-import { describeRekey, planExchange, rotateSecrets } from "../node/steps/exchange-secrets.ts";
+import { describeRekey, planExchange, rotateSecrets, loadClusterToRotate } from "../node/steps/exchange-secrets.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
-import { loadAppliedCluster } from "../steps/load-cluster.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { describePendingEdits } from "../steps/rollout/pending-edits.ts";
 import { verifyRotation } from "../node/steps/verify-rotation.ts";
@@ -22,10 +21,10 @@ export const clusterRekey = playbook({
   version: 3,
   input: clusterInput,
   risk: "outage",
-  plan: async (context, { cluster }) => planRekey(context, await loadAppliedCluster(context.services, cluster)),
+  plan: async (context, { cluster }) => planRekey(context, await loadClusterToRotate(context.services, cluster)),
 
   async run(run, { cluster: name }) {
-    const cluster = await loadAppliedCluster(run.services, name);
+    const cluster = await loadClusterToRotate(run.services, name);
     const result = await changeCluster(run, cluster, async (measure) => {
       await rotateSecrets(run, cluster, measure);
       const isOwnBucket = (await run.services.vault.backups.read(name))?.region === null;
@@ -51,7 +50,11 @@ async function planRekey(context: PlanContext, cluster: Cluster): Promise<PlanDe
   const made = `Rotates all generated keys and passwords of ${name}, node by node, while it keeps serving.`;
   const rollout = await planExchange(context, cluster);
   return {
-    summary: joinSentences(made, describeRekey(cluster), await describePendingEdits(context.services, cluster)),
+    summary: joinSentences(
+      made,
+      describeRekey(cluster),
+      await describePendingEdits(context.services, cluster, cluster.blueprint),
+    ),
     ...addOutage(rollout, "The old keys and passwords stop working, and so do root keys that were added by hand."),
     changes: rollout.changes,
   };

@@ -1,21 +1,25 @@
 import { describeDrain } from "../../src/cluster/checks/drained-nodes.ts";
 import { findWayOut } from "../../src/cluster/checks/ways-out.ts";
-import { peerOf, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
+import { peerOf, isLeftOut, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
+import type { Role } from "../../src/core/cluster/roles.ts";
 import { freeText, NodeName } from "../../src/core/command/option.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
 import type { Services } from "../../src/core/run/services.ts";
 import { LimitedDuration } from "../../src/core/util/duration.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
 import { endSentence } from "../../src/core/util/format.ts";
-import { switchRole } from "../failover/steps/switch-over.ts";
-import { describeLength, planOrder, startOrder } from "../firewall/steps/change-rules.ts";
+import { describeLength, startOrder } from "../firewall/steps/change-rules.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { joinSentences } from "../steps/join-text.ts";
-import { findNode, isPairRole, loadAppliedCluster } from "../steps/load-cluster.ts";
+import { findNode, loadAppliedCluster } from "../steps/load-cluster.ts";
 import { checkLeave, describeLeaveImpact, planLeave, plannedRoleChange } from "./steps/check-leave.ts";
-import { waitForLastRequests } from "./steps/drain.ts";
 import { withOutageMeasurement } from "./steps/measure-outage.ts";
-import { planServiceState, setServiceState } from "./steps/service-state.ts";
+import { plannedState } from "./steps/service-state.ts";
+import { takeOut } from "./steps/take-out.ts";
+
+const servicesNotes: Partial<Record<Role, string>> = {
+  nfs: "Pacemaker goes on running DRBD there, and starts it again if you stop it.",
+};
 
 /** Takes a node out of service, and keeps it out until its time has come or somebody rejoins it. */
 export const nodeDrain = playbook({
@@ -33,32 +37,32 @@ export const nodeDrain = playbook({
   async plan(context, input) {
     const { cluster, node } = await loadDrainable(context.services, input);
     const leave = await planLeave(context, cluster, node);
-    const state = await planServiceState(context, cluster, node, planOrder(input), input);
     const peer = peerOf(cluster, node);
     return {
       summary: joinSentences(
         `Takes ${node.name} of ${input.cluster} out of service ${describeLength(input)}.`,
         leave.finding,
-        state.note,
+        servicesNotes[node.role],
       ),
       risk: peer === undefined ? "reversible" : "outage",
       impact: joinSentences(
         peer === undefined ? "No outage expected, but less capacity." : describeLeaveImpact(node, leave),
         peer && `If ${peer.name} fails meanwhile, ${node.name} does not take over.`,
       ),
-      changes: [...(peer === undefined ? [] : plannedRoleChange(cluster, node, leave)), ...state.changes],
+      changes: [
+        ...(peer === undefined ? [] : plannedRoleChange(cluster, node, leave)),
+        plannedState(node, `drained ${describeLength(input)}`),
+      ],
     };
   },
 
   async run(run, input) {
     const { cluster, node } = await loadDrainable(run.services, input);
     const leave = await checkLeave(run, cluster, node);
-    const peer = peerOf(cluster, node);
     const work = async () => {
-      if (leave.active === true && peer && isPairRole(peer.role)) await switchRole(run, cluster, peer.role, peer);
       const drain = await startOrder(run, input);
-      const lacking = await setServiceState(run, cluster, node, drain);
-      const rest = node.role === "web" ? await waitForLastRequests(run, cluster, node) : "";
+      const { silent: lacking, busy } = await takeOut(run, cluster, node, leave, { order: drain });
+      const rest = busy !== null && `It gets no new requests, but is not idle yet: ${busy}`;
       const verdict = joinSentences(endSentence(describeDrain({ ...node, drain })), rest);
       const back = { ...findWayOut("unused", input.cluster, node.name), isOptional: true };
       if (lacking.length === 0) return { ok: true, verdict, next: [back] };
@@ -73,13 +77,23 @@ export const nodeDrain = playbook({
   },
 });
 
-/** @throws OpsError `last_node` for admin1 */
+/** @throws OpsError `last_node` for admin1, `outdated` for an end at which the node would lack a change */
 async function loadDrainable(
   services: Services,
-  input: { cluster: string; node: string },
+  input: { cluster: string; node: string; for?: string | undefined },
 ): Promise<{ cluster: Cluster; node: Node }> {
   const cluster = await loadAppliedCluster(services, input.cluster);
   const node = findNode(cluster, input.node);
+  if (input.for !== undefined && (node.drain?.isOutdated === true || isLeftOut(node))) {
+    const rejoin = findWayOut("unused", input.cluster, node.name);
+    throw new OpsError({
+      code: "outdated",
+      message: `${node.name} cannot return by itself, because a change did not reach it or was not finished.`,
+      state: "Nothing was changed.",
+      hint: `Leave the duration out. ${rejoin.command} brings it up to date and returns it.`,
+      next: [rejoin],
+    });
+  }
   if (node.role !== "admin") return { cluster, node };
   throw new OpsError({
     code: "last_node",

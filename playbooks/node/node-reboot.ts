@@ -1,4 +1,4 @@
-import { isInService } from "../../src/core/cluster/cluster.ts";
+import { isDrained } from "../../src/core/cluster/cluster.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { nameDrift } from "../../src/cluster/checks/alerts/drift.ts";
 import { findDrift } from "../steps/rollout/find-drift.ts";
@@ -6,14 +6,13 @@ import { valueIfKnown } from "../../src/core/cluster/fact.ts";
 import { z } from "zod";
 import { nodeStep, playbook } from "../../src/core/run/playbook.ts";
 import { bootId } from "../../src/cluster/ops/reboot.ts";
-import { loadNode } from "../steps/load-cluster.ts";
+import { loadNode, findSilence } from "../steps/load-cluster.ts";
 import { changeCluster } from "./steps/change-cluster.ts";
 import { NodeName } from "../../src/core/command/option.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { describeLeaveImpact, planLeave, plannedRoleChange } from "./steps/check-leave.ts";
 import { withNodeInMaintenance } from "./steps/with-node-in-maintenance.ts";
 import { planPowerRestart, restartByPower } from "../steps/machines/power-restart.ts";
-import { findSilence } from "./steps/return-to-service.ts";
 import { restartMachine } from "../steps/machines/restart-machine.ts";
 import { observeValue, readFact } from "../../src/cluster/checks/collect/query-node.ts";
 
@@ -59,7 +58,7 @@ export const nodeReboot = playbook({
       const restart = () => restartMachine(run, cluster, node);
       const after = await measure(node, () => withNodeInMaintenance(run, cluster, node, restart));
       return {
-        done: `${node.name} was restarted and ${isInService(node) ? "is back in service" : "stays drained"}`,
+        done: `${node.name} was restarted and ${isDrained(node) ? "stays drained" : "is back in service"}`,
         after,
         fresh: [],
       };

@@ -1,3 +1,4 @@
+import { findNodeProblems } from "./steps/admit-node.ts";
 import { endDrain, planDrainEnd } from "./steps/end-drain.ts";
 import { isInService, peerOf, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
@@ -12,12 +13,13 @@ import { activeRoleLabels } from "../../src/cluster/checks/movable-resources.ts"
 import { findWayOut } from "../../src/cluster/checks/ways-out.ts";
 import { pairStatus } from "../../src/cluster/ops/facts/pacemaker-status.ts";
 import { findObstacles } from "../../src/cluster/ops/pacemaker-obstacles.ts";
-import { findNodeProblems, findSilence, returnToService } from "./steps/return-to-service.ts";
+import { returnToService } from "./steps/return-to-service.ts";
 import { inspectAfter, inspectBefore } from "../inspect/steps/compare-inspections.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
-import { findProviderMachine, loadNode } from "../steps/load-cluster.ts";
+import { findProviderMachine, loadNode, findNode, findSilence, loadAppliedCluster } from "../steps/load-cluster.ts";
 import { isActive } from "../failover/steps/active-nodes.ts";
 import { findPendingFencing } from "../failover/steps/wait-for-fencing.ts";
+import { backInService, listPlannedAs } from "./steps/service-state.ts";
 
 /** What follows once the node runs; its data can only be compared then. */
 const nextSteps: Record<Node["role"], string> = {
@@ -44,6 +46,7 @@ export const nodeRejoin = playbook({
   async plan(context, input) {
     const { cluster, node } = await loadNode(context.services, input);
     const { status } = await findProviderMachine(context, cluster, node);
+    if (!isInService(node)) requireSetUp(input.cluster, node);
     const planReturn = async (isOff: boolean) => {
       const plan = await planDrainEnd(context, input.cluster, node.name, isOff);
       return { ...plan, summary: `${plan.summary} ${nextSteps[node.role]}` };
@@ -87,10 +90,9 @@ export const nodeRejoin = playbook({
 
   async run(run, input) {
     const before = await inspectBefore(run, (await loadNode(run.services, input)).cluster.blueprint);
-    const isDrained = run.coverage?.plan?.changes.some(({ operation }) => operation === "service state") === true;
-    if (isDrained) await endDrain(run, input.cluster, input.node);
-    const { cluster, node } = await loadNode(run.services, input);
-    const result = await returnToService(run, cluster, node);
+    const cluster = await loadAppliedCluster(run.services, input.cluster);
+    const isOut = listPlannedAs(run, cluster, backInService).length > 0;
+    const result = await (isOut ? endDrain : returnToService)(run, cluster, findNode(cluster, input.node));
     // Its comparison of the firewalls finds a load balancer that did not answer.
     return { ...(await inspectAfter(run, cluster, before)), ...result };
   },
@@ -102,6 +104,14 @@ const stateChange = ({ name }: Node, have: string): PlannedChange => ({
   key: name,
   changes: [{ field: "state", have, want: "running and in sync" }],
 });
+
+/** @throws OpsError `other_way` for a machine whose rebuild was not finished */
+function requireSetUp(cluster: string, { name, sshPort }: Node): void {
+  if (sshPort === 322) return;
+  const way = findWayOut("altered", cluster, name);
+  const message = "Its machine was erased, and is not set up yet.";
+  throw new OpsError({ code: "other_way", node: name, message, hint: `${way.label}: ${way.command}.`, next: [way] });
+}
 
 /** What keeps Pacemaker from using a node, by its own report. */
 async function readObstacles(context: PlanContext, cluster: Cluster, node: Node): Promise<readonly string[]> {

@@ -1,13 +1,19 @@
 import { leaveMachine, isLeavingMachine, planLeavingMachine } from "./steps/leave-machine.ts";
 import { tryCopy } from "../failover/steps/reseed.ts";
 import { z } from "zod";
-import { isInService, type Cluster, type Node, peerOf } from "../../src/core/cluster/cluster.ts";
+import { peerOf, isDrained, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
 import type { PlanDetails } from "../../src/core/run/plan.ts";
 import { playbook, type PlanContext } from "../../src/core/run/playbook.ts";
 import { loadAppliedCluster, findNode } from "../steps/load-cluster.ts";
 import { changeCluster } from "./steps/change-cluster.ts";
 import { NodeName } from "../../src/core/command/option.ts";
-import { describeRekey, planExchange, renewHostKey, rotateSecrets } from "./steps/exchange-secrets.ts";
+import {
+  describeRekey,
+  planExchange,
+  renewHostKey,
+  rotateSecrets,
+  loadClusterToRotate,
+} from "./steps/exchange-secrets.ts";
 import { verifyRotation } from "./steps/verify-rotation.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { aptTimeouts } from "./steps/pending-updates.ts";
@@ -50,7 +56,7 @@ export const nodeReplace = playbook({
   risk: "outage",
 
   async plan(context, { cluster: name, node, reason: why }) {
-    const cluster = await loadAppliedCluster(context.services, name);
+    const cluster = await (why === undefined ? loadAppliedCluster : loadClusterToRotate)(context.services, name);
     const wanted = withPeerSystem(cluster, findNode(cluster, node));
     const leaving = await planLeavingMachine(context, cluster, wanted);
     if (leaving !== undefined) return leaving;
@@ -59,7 +65,7 @@ export const nodeReplace = playbook({
   },
 
   async run(run, { cluster: name, node: wanted, reason: why }) {
-    const cluster = await loadAppliedCluster(run.services, name);
+    const cluster = await (why === undefined ? loadAppliedCluster : loadClusterToRotate)(run.services, name);
     const node = withPeerSystem(cluster, findNode(cluster, wanted));
     if (isLeavingMachine(run)) return leaveMachine(run, cluster, node);
     const replace = async () => {
@@ -71,7 +77,7 @@ export const nodeReplace = playbook({
       await prepareServers(run, cluster, measure);
       await measure(node, () => withNodeInMaintenance(run, cluster, node, replace, "/node replace"));
       if (why === "compromised") await rotateSecrets(run, cluster);
-      const done = `${node.name} was rebuilt and ${isInService(node) ? "is back in service" : "stays drained"}`;
+      const done = `${node.name} was rebuilt and ${isDrained(node) ? "stays drained" : "is back in service"}`;
       return { done, fresh: [node], data: { node: node.name } };
     });
     if (why === "compromised") await verifyRotation(run, cluster);
@@ -131,7 +137,7 @@ async function planReplace(
       leave.finding,
       loss.finding,
       firstUpdatesNote,
-      await describePendingEdits(context.services, cluster),
+      await describePendingEdits(context.services, cluster, cluster.blueprint),
     ),
     risk: loss.risk,
     ...(loss.risk !== "dataloss" && { impact: addOutage(preparation, impact).impact }),

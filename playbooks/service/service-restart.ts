@@ -4,7 +4,7 @@ import { requiredUnits } from "../../src/cluster/desired/debian.ts";
 import { replication } from "../../src/cluster/ops/replication.ts";
 import { restart, restartedSince, unitStartTime } from "../../src/cluster/ops/restart.ts";
 import { unit as unitOperation } from "../../src/cluster/ops/systemd.ts";
-import { roles, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
+import { roles, isInService, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
 import type { Stage } from "../../src/core/cluster/converge.ts";
 import type { ClusterSecrets } from "../../src/core/cluster/secrets.ts";
 import { NodeName } from "../../src/core/command/option.ts";
@@ -93,8 +93,8 @@ export const serviceRestart = playbook({
 async function load(services: Services, input: z.infer<typeof Input>) {
   const cluster = await loadAppliedCluster(services, input.cluster);
   const all = findService(cluster, await services.vault.secrets(input.cluster), input);
-  // A drained node is left to those who work on it, unless it is named.
-  const found = all.filter(({ node }) => node.drain === undefined || input.node !== undefined);
+  // A node that is out is left to those who work on it, unless it is named.
+  const found = all.filter(({ node }) => isInService(node) || input.node !== undefined);
   return { cluster, found, nodes: [...new Set(found.map(({ node }) => node))] };
 }
 

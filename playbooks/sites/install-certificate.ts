@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { nodesWith, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
+import { listInService, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
 import { asProcedure } from "../../src/core/cluster/converge.ts";
 import { joinWithAnd } from "../../src/core/util/format.ts";
 import { nodeStep, playbook, type Run } from "../../src/core/run/playbook.ts";
@@ -12,7 +12,7 @@ const deadlineMs = 60_000;
 
 /**
  * Installs the certificates of sites on the balancers. Nonet starts it by itself and needs no approval: whoever
- * configured certificates wanted this. A balancer that is off gets them when it is back.
+ * configured certificates wanted this. A balancer that is off or out of service gets them when it is back.
  */
 export const installCertificate = playbook({
   name: "install certificate",
@@ -22,8 +22,9 @@ export const installCertificate = playbook({
   isUrgent: true,
   async run(run, { cluster: name }) {
     const cluster = await loadAppliedCluster(run.services, name);
+    const balancers = listInService(cluster, "lb");
     const missed: string[] = [];
-    for (const lb of nodesWith(cluster, "lb")) {
+    for (const lb of balancers) {
       const isInstalled = await installOnBalancer(run, cluster, lb);
       if (!isInstalled) missed.push(lb.name);
     }
@@ -31,7 +32,7 @@ export const installCertificate = playbook({
     const verdict = "The load balancers serve the current certificates";
     if (missed.length === 0) return { ok: true, verdict };
 
-    const ok = missed.length === 1;
+    const ok = missed.length < balancers.length;
     return {
       ok,
       verdict: `${verdict}, but not ${joinWithAnd(missed)}, which gets them later`,

@@ -1,13 +1,14 @@
 import { z } from "zod";
-import { ClusterName, nodesWith, withoutSite, type Cluster } from "../../src/core/cluster/cluster.ts";
+import { convergeNode, observeValue } from "../../src/cluster/checks/collect/query-node.ts";
+import { ClusterName, nodesWith, withoutSite, isInService, type Cluster } from "../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
 import { siteDatabase, SiteName } from "../../src/core/settings/hosted-site.ts";
 import { desiredItem, type DesiredItem } from "../../src/core/cluster/operation.ts";
 import { nodeStep, playbook, type HelpfulResult, type PlanContext, type Run } from "../../src/core/run/playbook.ts";
 import { riskOfLoss } from "../../src/core/run/risk-of-loss.ts";
 import { droppedDatabase } from "../../src/cluster/ops/mariadb.ts";
+import { joinWithAnd } from "../../src/core/util/format.ts";
 import { removedSite } from "../../src/features/hosting/sites/ops/site-copy.ts";
-import { convergeStep } from "../steps/converge-step.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
 import { planSiteUpdate, updateSites } from "./steps/update-sites.ts";
 import { addOutage } from "../steps/rollout/assess-rollout.ts";
@@ -61,18 +62,39 @@ export const siteRemove = playbook({
   },
 });
 
+const Removal = z.object({ keptOn: z.string().optional() });
+
 async function deleteData(run: Run, cluster: Cluster, site: string, file: string): Promise<HelpfulResult> {
   const { name, network } = cluster.blueprint;
   const remove = (role: "web" | "db", item: DesiredItem) =>
     run.parallel(nodesWith(cluster, role), (node) =>
-      convergeStep(run, cluster, node, nodeStep(node, "remove", `Delete ${site}`), item),
+      run.step({ ...nodeStep(node, "remove", `Delete ${site}`), value: Removal }, async (context) => {
+        const deleteThere = () => convergeNode(context, cluster, node, item, 600_000);
+        const done = isInService(node)
+          ? ({ known: true, value: await deleteThere() } as const)
+          : await observeValue(context, deleteThere);
+        if (!done.known)
+          return { sentence: `Skipped, because it is out of service: ${done.why}`, value: { keptOn: node.name } };
+        return { sentence: "Deleted.", changed: done.value.changed.length, value: {} };
+      }),
     );
-  await remove("web", desiredItem(removedSite, { site, removed: true }));
+  const webs = await remove("web", desiredItem(removedSite, { site, removed: true }));
   const host = `${network.vlan}.%`;
-  await remove("db", desiredItem(droppedDatabase, { name: siteDatabase({ name: site }), host, dropped: true }));
+  const databases = await remove(
+    "db",
+    desiredItem(droppedDatabase, { name: siteDatabase({ name: site }), host, dropped: true }),
+  );
 
   const text = `Its copy ${file} stays until ${copyStaysUntil(run.services)}. To restore the site, add it again with /site add, then run /site import ${name} ${site} ${file}.`;
-  return { ok: true, verdict: `Removed ${site} from ${name}`, text, data: { site, copy: file } };
+  const kept = [...webs, ...databases].flatMap(({ keptOn }) => keptOn ?? []);
+  const manualStep = `rebuild ${joinWithAnd(kept)} with /node replace, to delete what is left of ${site} there`;
+  return {
+    ok: true,
+    verdict: `Removed ${site} from ${name}`,
+    text,
+    ...(kept.length > 0 && { manualStep }),
+    data: { site, copy: file },
+  };
 }
 
 /** Refuses a site from `nonet.yaml`, which would be back after the next start. @throws OpsError `site_described` */

@@ -1,3 +1,4 @@
+import { bootId } from "../../src/cluster/ops/reboot.ts";
 import { findBuiltCluster } from "../../src/core/run/built-cluster.ts";
 import type { SuggestedCommand } from "../../src/core/command/action.ts";
 import { pluralize } from "../../src/core/util/format.ts";
@@ -18,7 +19,7 @@ import { OpsError } from "../../src/core/util/errors.ts";
 import type { PlanContext } from "../../src/core/run/playbook.ts";
 import type { Services } from "../../src/core/run/services.ts";
 import type { CloudNode } from "../../src/core/cluster/cloud.ts";
-import { observeValue } from "../../src/cluster/checks/collect/query-node.ts";
+import { observeValue, queryNode } from "../../src/cluster/checks/collect/query-node.ts";
 import { findWayOut, troubleOf } from "../../src/cluster/checks/ways-out.ts";
 
 /** @throws OpsError `unknown_cluster` when `nonet.yaml` does not define it */
@@ -116,3 +117,28 @@ export const isPairRole = (role: Role): role is PairRole => (pairRoles as readon
 
 /** Whether a build leaves a node as it is. A new machine is set up, also where its node is drained. */
 export const isLeftAlone = (node: InventoryNode): boolean => isDrained(node) && node.sshPort === 322;
+
+/** The cluster with the states that its nodes have now, which a run changes as it goes. Call it within a step or a plan. */
+export async function loadCurrentStates(
+  { services }: Pick<PlanContext, "services">,
+  cluster: Cluster,
+): Promise<Cluster> {
+  const inventory = await services.clusters.inventory(cluster.blueprint.name);
+  const nodes = cluster.nodes.map((node) => ({ ...node, drain: inventory?.nodes[node.name]?.drain }));
+  return { ...cluster, nodes, temporaryRules: inventory?.temporaryRules };
+}
+
+/** The same for one node. */
+export const loadCurrentState = async (context: PlanContext, cluster: Cluster, { name }: Node): Promise<Node> =>
+  findNode(await loadCurrentStates(context, cluster), name);
+
+/** Why a node does not answer over SSH; `null` when it does. */
+export async function findSilence(context: PlanContext, cluster: Cluster, node: Node): Promise<string | null> {
+  return (await queryNode(context, cluster, node, [bootId])).failure;
+}
+
+/** Those of these nodes that answer over SSH. */
+export async function listAnswering(context: PlanContext, cluster: Cluster, nodes: readonly Node[]): Promise<Node[]> {
+  const silences = await Promise.all(nodes.map((node) => findSilence(context, cluster, node)));
+  return nodes.filter((_, at) => silences[at] === null);
+}

@@ -32,6 +32,10 @@ function parseStatusPage({ status, body }: HttpAnswer): { readonly server?: stri
 export const findMissing = (answers: readonly HttpAnswer[]): string[] =>
   answers.flatMap((answer) => parseStatusPage(answer).missing ?? []);
 
+/** The web servers that sent these replies. */
+export const listServers = (answers: readonly HttpAnswer[]): string[] =>
+  answers.flatMap((answer) => parseStatusPage(answer).server ?? []);
+
 function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -1,5 +1,5 @@
 import { observeValue, readFact } from "../../src/cluster/checks/collect/query-node.ts";
-import { nodesWith, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
+import { listInService, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
 import { runInParallel, nodeStep, type Run, type PlanContext } from "../../src/core/run/playbook.ts";
 import { httpGet } from "../../src/cluster/ops/facts/http.ts";
 import { findMissing } from "./status-page.ts";
@@ -9,7 +9,7 @@ import { waitForCheck, type Condition } from "./wait-until-true.ts";
 const timeoutMs = 60_000;
 
 /**
- * Waits until a web server serves the complete page to itself and to both load balancers, as one step.
+ * Waits until a new web server serves the complete page to itself and to the load balancers in service, as one step.
  * @throws OpsError `does_not_serve` after a minute
  */
 export async function waitUntilServing(run: Run, cluster: Cluster, node: Node): Promise<void> {
@@ -29,12 +29,12 @@ export async function waitUntilServing(run: Run, cluster: Cluster, node: Node): 
 
 async function checkPage(context: PlanContext, cluster: Cluster, node: Node): Promise<Condition> {
   const page = `http://${node.privateIp}/?json`;
-  const problems = await runInParallel([node, ...nodesWith(cluster, "lb")], async (from) => {
+  const problems = await runInParallel([node, ...listInService(cluster, "lb")], async (from) => {
     const replies = await observeValue(context, () => readFact(context, cluster, from, httpGet(page, 1, 5), 15_000));
     if (!replies.known) return [`${from.name}: ${replies.why}`];
     return findMissing(replies.value).map((missing) => (from === node ? missing : `Through ${from.name}: ${missing}`));
   });
   const [first] = problems.flat();
-  const sentence = first ?? `${node.name} serves the complete page to both load balancers.`;
+  const sentence = first ?? `${node.name} serves the complete page to the load balancers.`;
   return { ok: first === undefined, sentence };
 }

@@ -2,7 +2,7 @@ import { placeDirectives } from "../cluster/desired/nginx-placement.ts";
 import { findUploadMb, listOwnDirectives } from "../cluster/desired/own-directives.ts";
 import { logAgingStages } from "../features/hosting/traffic/desired/log-aging.ts";
 import { siteMailStages } from "../features/hosting/mail/desired/mail.ts";
-import type { Cluster, Node } from "../core/cluster/cluster.ts";
+import { listInService, type Cluster, type Node } from "../core/cluster/cluster.ts";
 import type { Stage } from "../core/cluster/converge.ts";
 import { desiredItem } from "../core/cluster/operation.ts";
 import { withKey, type ClusterSecrets } from "../core/cluster/secrets.ts";
@@ -125,10 +125,13 @@ export const contentStages = (cluster: Cluster, node: Node, secrets: ClusterSecr
 /** What visitors get of it, without jobs and other ways in. The first web server writes what all share. */
 export function servedContentStages(cluster: Cluster, node: Node): Stage[] {
   const { blueprint } = cluster;
+  // Sites are added while web1 is out of service, too.
+  const standsIn = node.index !== 1 && listInService(cluster, "web")[0]?.name === node.name;
   const shared = [sessionFolder, pagesFolder(blueprint), ...siteFolders(blueprint), ...statusContent(cluster)];
   return [
     mountStage,
     ...(node.index === 1 ? [{ name: "status row and file", items: shared }] : []),
+    ...(standsIn ? [{ name: "folders of sites", items: siteFolders(blueprint) }] : []),
     storageVisibilityStage(cluster, node),
     ...releaseStages(blueprint),
   ];

@@ -20,7 +20,15 @@ import type { ProbeQuery } from "../features/hosting/availability/ops/facts/site
 import { checkSites, measureSites, probeSites } from "./availability.ts";
 import { backupFacts } from "./backups.ts";
 import { clusterFacts, type SimulatedFact } from "./cluster-facts.ts";
-import { activeNodeOf, isRunning, statesOf, textOf, statesOfRole, type SimulatedCluster } from "./cluster-state.ts";
+import {
+  activeNodeOf,
+  isRunning,
+  statesOf,
+  textOf,
+  statesOfRole,
+  type SimulatedCluster,
+  readFromStorage,
+} from "./cluster-state.ts";
 import { listUpstreams, listUsedServers, requestPages } from "./requests.ts";
 import { copiesOf, readArchive, releaseAnswer, releasesOf, taskResult, versionsOf } from "./sites.ts";
 import { trafficAt } from "./traffic.ts";
@@ -45,8 +53,11 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
       return { known: true, value: answer(simulated, node, own) };
     }),
   ...newMachineAnswers,
-  "item states": ({ states }, node, query) =>
-    (query as readonly DesiredItem[]).map((item) => readState(states.get(node.name) ?? new Map(), item) ?? null),
+  "item states": (simulated, node, query) =>
+    (query as readonly DesiredItem[]).map(
+      (item) =>
+        readState(simulated.states.get(node.name) ?? new Map(), item) ?? readFromStorage(simulated, node, item) ?? null,
+    ),
   "unit states": (simulated, node, query) =>
     Object.fromEntries(
       (query as readonly string[]).map((unit) => [unit, isRunning(simulated, node.name, unit) ? "active" : "inactive"]),

@@ -1,3 +1,10 @@
+import { drainRules, findDrainRules } from "../cluster/ops/drain-rules.ts";
+import { drainBan, drainMaintenance } from "../cluster/ops/drain.ts";
+import { firewall, type Firewall } from "../cluster/ops/iptables.ts";
+import { file, File } from "../cluster/ops/file.ts";
+import { standby } from "../cluster/ops/standby.ts";
+import { findTeamKeys, teamKeys } from "../cluster/ops/team-keys.ts";
+import { reveal } from "../core/util/secret.ts";
 import { savedFiles, type SavedFiles } from "../cluster/ops/saved-files.ts";
 import { unit } from "../cluster/ops/systemd.ts";
 import type { DesiredItem } from "../core/cluster/operation.ts";
@@ -23,7 +30,14 @@ function historyOf(states: NodeState): History {
 
 /** The state of an item. A unit is outdated if a file that it watches has changed since it was started or reloaded. */
 export function readState(states: NodeState, { operation, key, want }: DesiredItem): object | undefined {
+  if (operation === drainRules) {
+    const rules = findDrainRules(readFirewall(states)?.v4 ?? "");
+    return readFirewall(states) === undefined ? want : { running: rules, saved: rules };
+  }
+  if (operation.name === "pacemaker obstacles" && states.has(stateName(standby.name, key))) return undefined;
   const have = states.get(stateName(operation.name, key));
+  if (have === undefined && (operation === drainBan || operation === drainMaintenance))
+    return { ...want, node: null, until: null };
   if (have === undefined || operation.predict === undefined) return have;
   const { altered, read } = historyOf(states);
   return operation.predict(have, want, altered.slice(read.get(key) ?? 0));
@@ -34,8 +48,22 @@ export function applyDifference(states: NodeState, { item: { operation, key, wan
   const history = historyOf(states);
   if (key.startsWith("/") && operation.altersContent?.(want, have) !== false) history.altered.push(key);
   if (operation === unit) history.read.set(key, history.altered.length);
+  if (operation === drainRules) replaceDrainRules(states, drainRules.state.parse(want).running);
+  if (operation.name === "pacemaker obstacles") states.delete(stateName(standby.name, key));
+  if (operation === file && key === "/root/.ssh/authorized_keys")
+    states.set(stateName(teamKeys.name, "rootKeys"), { keys: findTeamKeys(reveal(File.parse(want).content)) });
   if (operation === savedFiles) saveOrRestore(states, history, want as SavedFiles);
   states.set(stateName(operation.name, key), want);
+}
+
+const firewallName = stateName(firewall.name, "iptables");
+const readFirewall = (states: NodeState) => states.get(firewallName) as Firewall | undefined;
+
+function replaceDrainRules(states: NodeState, rules: readonly string[]): void {
+  const tables = readFirewall(states);
+  const lines = (tables?.v4 ?? "").split("\n").filter((line) => findDrainRules(line).length === 0);
+  const at = lines.findIndex((line) => /^(?:-A OUTPUT|COMMIT)/.test(line));
+  states.set(firewallName, { ...tables, v4: lines.toSpliced(at, 0, ...rules).join("\n") });
 }
 
 function saveOrRestore(states: NodeState, history: History, { paths, state }: SavedFiles): void {

@@ -1,7 +1,8 @@
+import { contentPath } from "../cluster/desired/content.ts";
 import { pairRoles, type Role } from "../core/cluster/blueprint.ts";
 import { nodesWith, type Cluster, type Node, type PairRole } from "../core/cluster/cluster.ts";
+import type { DesiredItem } from "../core/cluster/operation.ts";
 import { reveal, type MaybeSecret } from "../core/util/secret.ts";
-import { sitesStorage } from "../features/hosting/sites/ops/site-folders.ts";
 
 /** The states of a simulated node, by `stateName`. Applying a change sets the desired state. */
 export type NodeState = Map<string, object>;
@@ -50,12 +51,19 @@ export function textOf(simulated: SimulatedCluster, node: string, path: string):
 /** Operations whose state survives the loss of a node, because Pacemaker, the database or DRBD replicates it. */
 const shared = [
   ...["pacemaker configuration", "placement", "resource ban", "drain ban", "database row", "file system"],
-  ...["built release", "deleted release", "transactions", "history"],
+  ...["built release", "deleted release", "transactions", "history", "drain maintenance", "continued site"],
 ];
 
 const isShared = (name: string): boolean =>
-  shared.some((operation) => name.startsWith(`${operation}/`)) ||
-  (name.startsWith(stateName("file", sitesStorage)) && name.endsWith("/release"));
+  shared.some((operation) => name.startsWith(`${operation}/`)) || name.includes(`/${contentPath}/`);
+
+/** Whether web servers share an item, because it is on the storage. */
+export const isOnStorage = ({ role }: Node, { operation, key }: DesiredItem): boolean =>
+  role === "web" && (key.startsWith(`${contentPath}/`) || operation.name === "continued site");
+
+/** What the first web server has written to the storage, as another one sees it. */
+export const readFromStorage = ({ states }: SimulatedCluster, node: Node, item: DesiredItem): object | undefined =>
+  isOnStorage(node, item) ? states.get("web1")?.get(stateName(item.operation.name, item.key)) : undefined;
 
 /** The states that remain when a node is off or was rebuilt. */
 export const stateKeptByPeers = (states: NodeState): NodeState =>

@@ -4,7 +4,7 @@ import { OpsError } from "../core/util/errors.ts";
 import { requireFencingToken, rejectStaleToken } from "../core/run/fencing-token.ts";
 import type { FencingToken, Target } from "../core/cluster/target.ts";
 import { newMachineAnswers, simulatedAnswers } from "./answers.ts";
-import { grownStorage, type NodeState, type SimulatedCluster } from "./cluster-state.ts";
+import { grownStorage, isOnStorage, readFromStorage, type NodeState, type SimulatedCluster } from "./cluster-state.ts";
 import { applyDifference, readState } from "./changes.ts";
 import { fenceNode } from "./faults.ts";
 import { fencedPeer } from "../cluster/ops/fenced-peer.ts";
@@ -55,7 +55,13 @@ export function simulatedTarget(
       await trip(signal);
       const isShared = items.some(({ operation }) => operation.name === "storage size");
       const storage = isShared ? grownStorage(await getCluster()) : undefined;
-      return items.map((item) => (item.operation.name === "storage size" ? storage : readState(states, item)));
+      const all =
+        node.name !== "web1" && items.some((item) => isOnStorage(node, item)) ? await getCluster() : undefined;
+      return items.map((item) =>
+        item.operation.name === "storage size"
+          ? storage
+          : (readState(states, item) ?? (all && readFromStorage(all, node, item))),
+      );
     },
     async apply(differences, { signal, fencingToken: given }) {
       requireFencingToken(node.name, given);

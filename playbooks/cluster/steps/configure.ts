@@ -20,8 +20,8 @@ import { connectAndCompare } from "./connect-and-compare.ts";
 interface Totals {
   checked: number;
   changed: number;
-  /** Differences that stay: `mariadb.service on db1`. */
-  readonly left: string[];
+  /** Differences that stay. */
+  readonly left: { readonly key: string; readonly node: string }[];
   /** Nodes that still fence as an earlier version set them up. */
   readonly waiting: Node[];
 }
@@ -231,6 +231,6 @@ async function applyPhase(work: Work, node: Node, name: Phase["name"]): Promise<
 function count({ totals }: Work, node: Node, { checked, changed, postponed, left = [] }: ConvergeOutcome): void {
   totals.checked += checked;
   totals.changed += changed;
-  totals.left.push(...left.map((key) => `${key} on ${node.name}`));
+  totals.left.push(...left.map((key) => ({ key, node: node.name })));
   if (postponed !== undefined) totals.waiting.push(node);
 }

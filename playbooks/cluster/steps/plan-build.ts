@@ -1,10 +1,7 @@
 import { findLockouts } from "../../firewall/steps/needed-networks.ts";
 import { deepEqual } from "../../../src/core/cluster/operation.ts";
-import { describePendingEdits } from "../../steps/rollout/pending-edits.ts";
-import { requireInService } from "../../../src/cluster/checks/drained-nodes.ts";
 import { sha256 } from "../../../src/core/util/hash.ts";
 import {
-  type Cluster,
   nodesWith,
   nodeLabel,
   plannedNodes,
@@ -26,9 +23,15 @@ import { checkAvailability, describeUnknownPrices, monthlyTotal } from "../../st
 import { describeClosedSsh } from "./closed-ssh.ts";
 import { checkCreation } from "../../steps/machines/check-creation.ts";
 import { isLeftAlone, loadBlueprint } from "../../steps/load-cluster.ts";
+import { planNodesOut } from "./nodes-out.ts";
 import { planCluster, type PlannedCluster, missingMachines, nameNewAddresses } from "./plan-changes.ts";
-import { addOutage, type Rollout } from "../../steps/rollout/assess-rollout.ts";
-import { type StagesOf, planRollout, unknownNodeChange } from "../../steps/rollout/plan-rollout.ts";
+import { addOutage } from "../../steps/rollout/assess-rollout.ts";
+import {
+  planRollout,
+  unknownNodeChange,
+  type StagesOf,
+  type PlannedRollout,
+} from "../../steps/rollout/plan-rollout.ts";
 import type { CloudNode } from "../../../src/core/cluster/cloud.ts";
 import { fixedSettingError, refuseFixedSettings } from "../../../src/core/cluster/fixed-settings.ts";
 import {
@@ -83,7 +86,7 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
   const notes = [
     formatSummary(creates.length, onNodes),
     summary,
-    ...(await describeDrained(services, planned.cluster)),
+    rollout.note,
     ...exposures.map((what) => `Careful: “firewall.open” opens ${what}, which needs a second person.`),
     ...findLockouts(services, planned.cluster).map(({ message }) => message),
     describeTicket(creates),
@@ -143,7 +146,7 @@ async function planChanges(
   context: PlanContext,
   planned: PlannedCluster,
   existing: readonly CloudNode[],
-): Promise<Rollout> {
+): Promise<PlannedRollout> {
   const { cluster, known } = planned;
   const isOff = (node: Node) => existing.some(({ label, status }) => label === node.label && status === "offline");
   const isSetUp = (node: Node) => known.has(node.name) && node.sshPort === 322;
@@ -155,7 +158,8 @@ async function planChanges(
     // Reading secrets creates them, and a plan for a new cluster must not.
     nodes: there.filter((node) => isSetUp(node) && !isOff(node)),
     stagesOf: listOwnStages,
-    isTentative: known.size < cluster.nodes.length,
+    // The rules of load balancers change if a drain loses its end.
+    isTentative: known.size < cluster.nodes.length || nodesWith(cluster, "web").some(({ drain }) => drain?.until),
     unread: "converge",
   });
   // They serve nobody, so whatever the run does there interrupts nothing.
@@ -165,7 +169,12 @@ async function planChanges(
       ...unknownNodeChange(node, isOff(node) ? "off" : "exists, not configured yet"),
       disruption: "outage" as const,
     }));
-  return { ...rollout, changes: [...unread, ...nameNewAddresses(changes, planned)] };
+  const out = await planNodesOut(context, planned);
+  return {
+    ...rollout,
+    changes: [...out.changes, ...unread, ...nameNewAddresses(changes, planned)],
+    note: joinSentences(rollout.note, out.note),
+  };
 }
 
 /** What a pair shares waits while one of its nodes is drained. */
@@ -173,18 +182,6 @@ const listOwnStages: StagesOf = (cluster, node, secrets) =>
   desiredState(cluster, node, secrets)
     .filter(({ name }) => name !== "pair" || !nodesWith(cluster, node.role).some(isLeftAlone))
     .flatMap(({ stages }) => stages);
-
-/**
- * Notes about the drained nodes.
- * @throws OpsError `drained` where one would return by itself, and lack the edits of `nonet.yaml`
- */
-async function describeDrained(services: Services, cluster: Cluster): Promise<string[]> {
-  const drained = cluster.nodes.filter(isLeftAlone);
-  const returning = drained.filter(({ drain }) => drain?.until !== null);
-  if (returning.length > 0 && (await describePendingEdits(services, cluster)) !== "")
-    requireInService(cluster, returning, "An edit of nonet.yaml");
-  return drained.map((node) => `Leaves ${node.name} alone, because it is drained; /node rejoin compares it.`);
-}
 
 /** What `nonet.yaml` exposes that the last build did not. */
 async function listNewExposures({ clusters }: Services, { name, firewall }: Blueprint): Promise<string[]> {

@@ -120,6 +120,7 @@ async function planChanges(
     bases: [...new Set(counts)].filter((other) => other !== count).map((other) => withWebs(other).cluster),
     isTentative: set.fresh.length > 0,
     unread: "converge",
+    sparesNodesOut: true,
   });
   const unused = set.fresh
     .filter((name) => !set.missing.includes(name))

@@ -8,8 +8,9 @@ import {
   clusterTag,
   nodesWith,
   plannedNodes,
-  type Blueprint,
   Cluster,
+  isInService,
+  type Blueprint,
   type Node,
 } from "../../../src/core/cluster/cluster.ts";
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
@@ -18,12 +19,14 @@ import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
 import { webAccessStages, webScalingStages } from "../../../src/roles/web-scaling.ts";
 import { inspectAfter, inspectBefore } from "../../inspect/steps/compare-inspections.ts";
 import { withOutageMeasurementPerNode } from "../../node/steps/measure-outage.ts";
-import { rollOut } from "../../steps/rollout/roll-out.ts";
+import { loadCurrentStates } from "../../steps/load-cluster.ts";
+import { recordMisses } from "../../steps/rollout/missed-changes.ts";
+import { rollOut, hasPlannedChange } from "../../steps/rollout/roll-out.ts";
 import { verifyBalancer } from "../../steps/verify-balancer.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { mountContent, setUpNodes } from "./configure.ts";
 import { createMachine, updateInventory } from "../../steps/machines/create.ts";
-import { drain, type Undrained } from "../../node/steps/drain.ts";
+import { mayCloseConnections, waitForLastRequests, type Undrained } from "../../node/steps/drain.ts";
 import { formatVerified, verifyCluster } from "./verify.ts";
 import { waitUntilServing } from "../../steps/wait-until-serving.ts";
 import { clusterWithAllWebs, findWebScaling, WebScaling } from "./web-scaling.ts";
@@ -41,6 +44,7 @@ export async function scaleWebs(run: Run, cluster: string, count: number): Promi
   await create(run, set);
   const { wide, target } = await registerWebs(run, set);
   const named = (names: readonly string[]) => wide.nodes.filter((node) => names.includes(node.name));
+  await recordMisses(run, wide);
   await setUpWebs(run, wide, named(set.fresh));
   return withOutageMeasurementPerNode(run, target, async (measure) => {
     const steps = { stagesOf: webScalingStages, measure };
@@ -48,8 +52,8 @@ export async function scaleWebs(run: Run, cluster: string, count: number): Promi
     const webs = joinWithAnd(nodesWith(target, "web").map(({ name }) => name));
     const verify = (lb: Node) => verifyBalancer(run, target, lb);
     await rollOut(run, target, { ...steps, name: "use", title: `Use ${webs}`, roles: ["lb"], verify });
-    const undrained = await drain(run, wide, named(set.alive));
-    if (undrained.length > 0) return reportUndrained(set, undrained);
+    const undrained = await waitForLastRequests(run, wide, named(set.alive));
+    if (!(await mayCloseConnections(run, undrained))) return reportUndrained(set, undrained);
     // While they still reach the storage.
     await run.parallel(named(set.alive), async (web) => {
       await handOverMail(run, wide, web);
@@ -137,19 +141,35 @@ function unmountContent(run: Run, cluster: Cluster, web: Node): Promise<void> {
   });
 }
 
+/** The plan decides about nodes that are out of service. */
+const isReached = (run: Run, cluster: Cluster, node: Node): boolean =>
+  isInService(node) || hasPlannedChange(run, node, webAccessStages(cluster, node));
+
 /** One node after the other, so that a mistake in the rules hits only one node of a pair. */
 async function updateAccess(run: Run, cluster: Cluster, name: string, title: string): Promise<void> {
   const nodes = (["db", "nfs", "lb"] as const).flatMap((role) => nodesWith(cluster, role));
-  await runInSequence(nodes, (node) =>
-    convergeStep(run, cluster, node, nodeStep(node, name, title), webAccessStages(cluster, node)),
+  // The rules of load balancers depend on drains, whose ends the run may have removed.
+  const { temporaryRules } = await loadCurrentStates(run, cluster);
+  await runInSequence(
+    nodes.filter((node) => isReached(run, cluster, node)),
+    (node) =>
+      convergeStep(
+        run,
+        cluster,
+        node,
+        nodeStep(node, name, title),
+        webAccessStages({ ...cluster, temporaryRules }, node),
+      ),
   );
 }
 
 /** Updates host names, Nagios, firewall rules for web servers that are no longer used, and the limits of the databases. */
 async function updateOthers(run: Run, target: Cluster, { fresh, gone }: WebScaling): Promise<void> {
   const others = (["web", "admin"] as const).flatMap((role) => nodesWith(target, role));
-  await run.parallel(others, (node) =>
-    convergeStep(run, target, node, nodeStep(node, "names", "Update host names"), webAccessStages(target, node)),
+  await run.parallel(
+    others.filter((node) => isReached(run, target, node)),
+    (node) =>
+      convergeStep(run, target, node, nodeStep(node, "names", "Update host names"), webAccessStages(target, node)),
   );
   await rollOut(run, target, { name: "tell", title: "Update Nagios", stagesOf: webScalingStages, roles: ["admin"] });
   if (gone.length > 0 || fresh.length === 0) await updateAccess(run, target, "close", "Close unused access");

@@ -7,7 +7,7 @@ import { type Run, type PlanContext, runInParallel } from "../../../src/core/run
 import { isFine, summarizeFindings } from "../../../src/cluster/checks/finding.ts";
 import { findProblems } from "../../../src/cluster/checks/collect/observe-cluster.ts";
 import { formatChecked, type LastInspection } from "../../inspect/steps/compare-inspections.ts";
-import { adminOf } from "../../steps/load-cluster.ts";
+import { adminOf, loadCurrentStates } from "../../steps/load-cluster.ts";
 import { fetchPages } from "../../steps/status-page.ts";
 import { waitUntilTrue, Condition } from "../../steps/wait-until-true.ts";
 import { checkName, nagiosState } from "../../../src/cluster/ops/facts/nagios.ts";
@@ -61,7 +61,7 @@ export async function verifyCluster(run: Run, cluster: Cluster, fresh = cluster.
     const results = await run.parallel(group, async ({ name, title, verify, help }) => {
       const step = { name: `prove ${name}`, title: `Verify ${title}`, value: Condition };
       const condition = await run.step(step, async (context) => {
-        const value = await verify(context, cluster, fresh);
+        const value = await verify(context, await loadCurrentStates(context, cluster), fresh);
         return { sentence: value.sentence, value };
       });
       return { name, help, ...condition };

@@ -5,11 +5,11 @@ import {
   clusterTag,
   nodeLabel,
   nodePlan,
-  nodesWith,
   plannedNodes,
   roles,
   withWebCount,
   Blueprint,
+  listInService,
   type Cluster,
   type Inventory,
 } from "../../../src/core/cluster/cluster.ts";
@@ -56,7 +56,9 @@ export async function findWebScaling(context: PlanContext, name: string, count: 
   if (inventory === undefined || cluster === undefined) throw notBuiltError(name);
   const existing = await services.cloud.listNodes(clusterTag(name), context);
   const labels = new Set(existing.map(({ label }) => label));
-  const used = await runInParallel(nodesWith(cluster, "lb"), (lb) => readFact(context, cluster, lb, activeUpstreams));
+  const used = await runInParallel(listInService(cluster, "lb"), (lb) =>
+    readFact(context, cluster, lb, activeUpstreams),
+  );
   const wanted = plannedNodes(target).filter(({ role }) => role === "web");
   const missing = wanted.filter((web) => !labels.has(nodeLabel(name, web.name)));
   const fresh = wanted.filter(

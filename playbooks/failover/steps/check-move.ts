@@ -32,7 +32,7 @@ import {
 } from "../../../src/cluster/checks/move-preconditions.ts";
 import { Precondition } from "../../../src/cluster/checks/precondition.ts";
 import { findWayOut } from "../../../src/cluster/checks/ways-out.ts";
-import { findWayBack, firstOf } from "../../steps/load-cluster.ts";
+import { findWayBack, firstOf, loadCurrentState } from "../../steps/load-cluster.ts";
 import { waitUntilTrue } from "../../steps/wait-until-true.ts";
 import { activeNodeOf } from "./active-nodes.ts";
 import { syncState } from "../../../src/cluster/ops/facts/sync-state.ts";
@@ -56,7 +56,7 @@ async function checkAll(
   roleChecks: RoleChecks,
   timeoutMs: number,
 ): Promise<readonly Precondition[]> {
-  requireInService(cluster, [move.to], "A failover");
+  requireInService(cluster, [await loadCurrentState(context, cluster, move.to)], "A failover");
   const { clock } = context.services;
   let end: number | undefined;
   for (;;) {

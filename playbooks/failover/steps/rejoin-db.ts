@@ -110,7 +110,7 @@ async function synchronize(run: Run, pair: ReturningNode, how: string): Promise<
   if (!comparison.ok) return comparison;
   const cleanup = nodeStep(node, "clean", "Delete old data copies");
   await convergeStep(run, cluster, node, cleanup, desiredItem(oldData, { kept: false }));
-  return { ok: true, said: `${node.name} ${how} ${active.name}, and replication runs in both directions.` };
+  return { ok: true, said: `${node.name} ${how} ${active.name}, and replication runs in both directions` };
 }
 
 async function readStates(context: PlanContext, { cluster, node, from }: ReturningNode) {

@@ -14,6 +14,7 @@ import type { Result, Run, PlanContext } from "../../../src/core/run/playbook.ts
 import { ipFamilies } from "../../../src/cluster/ops/facts/firewall.ts";
 import { diffRules } from "../../../src/cluster/checks/firewall-diff.ts";
 import { isFine, summarizeFindings, Finding } from "../../../src/cluster/checks/finding.ts";
+import { loadCurrentStates } from "../../steps/load-cluster.ts";
 import { readFirewalls, checkFirewalls } from "../inspect-iptables.ts";
 import { replicationReport } from "../inspect-replication.ts";
 
@@ -71,7 +72,7 @@ export async function inspectAfter(
   before: InspectionSnapshot | null,
 ): Promise<LastInspection> {
   const { doubts, ...details } = await run.step(comparison, async (context) => {
-    const { snapshot, changes } = await takeSnapshot(context, cluster);
+    const { snapshot, changes } = await takeSnapshot(context, await loadCurrentStates(context, cluster));
     const hunks = before === null ? [] : cluster.nodes.flatMap((node) => compareRules(cluster, node, before, snapshot));
     const lines = [
       ...compareVerdicts("Firewall", before?.firewall, snapshot.firewall),

@@ -21,7 +21,7 @@ interface NodeChanges {
   readonly change: (turn: NodeTurn) => Promise<void>;
   /** Done while the node is still in service. */
   readonly prepare?: (turn: NodeTurn) => Promise<void>;
-  /** The command that returns a node to service after a failure, if it is not a restart. */
+  /** The command that returns a node to service after a failure, if it is not a rejoin. */
   readonly again?: string;
 }
 

@@ -5,13 +5,14 @@ import {
   nodesWith,
   pairRoles,
   peerOf,
+  listInService,
   type Cluster,
   type Node,
 } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { Fact } from "../../../src/core/cluster/fact.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
-import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
+import { runInParallel, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { queryByName, queryFact, slowQueryTimeouts } from "../../../src/cluster/checks/collect/query-node.ts";
 import { drbdState } from "../../../src/cluster/ops/facts/drbd.ts";
 import { activeUpstreams } from "../../../src/cluster/ops/facts/nginx-upstreams.ts";
@@ -23,15 +24,17 @@ import {
   checkPairLeave,
   checkWebLeave,
   LeaveAssessment,
+  type StandIn,
 } from "../../../src/cluster/checks/leave-preconditions.ts";
 import { planMove, moveToNode } from "../../failover/steps/check-move.ts";
-import { findWayBack, isPairRole } from "../../steps/load-cluster.ts";
+import { findWayBack, isPairRole, findNode, loadCurrentStates } from "../../steps/load-cluster.ts";
 import { plannedDrain, plannedFailover } from "../../steps/rollout/assess-rollout.ts";
 import { findMissing } from "../../steps/status-page.ts";
 import { roleMoves } from "../../failover/steps/switch-over.ts";
 import { syncState } from "../../../src/cluster/ops/facts/sync-state.ts";
 import { isDataRole } from "../../../src/cluster/checks/sync/record.ts";
 import { failoverImpact } from "../../failover/steps/failover-impact.ts";
+import { listAvoiding } from "./balancers.ts";
 
 /**
  * Checks for a plan that a node can be taken out of service; for an active node, also that its peer can take over.
@@ -70,14 +73,37 @@ export async function checkLeave(run: Run, cluster: Cluster, node: Node): Promis
   });
 }
 
+/** The check for a short pause of a web server, as a step: one stand-in is enough, and a refusal is a result. */
+export function checkPause(run: Run, cluster: Cluster, web: Node): Promise<LeaveAssessment> {
+  const step = { name: `leave ${web.name}`, title: `Find a stand-in for ${web.name}`, node: web.name };
+  return run.step({ ...step, value: LeaveAssessment }, async (context) => {
+    const current = await loadCurrentStates(context, cluster);
+    const working = (await listStandIns(context, current, web)).filter(({ missing }) => missing === null);
+    const value = { ...checkWebLeave(current, web, working), isOut: !isInService(findNode(current, web.name)) };
+    return { sentence: value.finding, value };
+  });
+}
+
+async function listStandIns(context: PlanContext, cluster: Cluster, node: Node): Promise<StandIn[]> {
+  const query = <T>(of: Node, fact: Fact<T>) => queryFact(context, cluster, of, fact, slowQueryTimeouts);
+  const balancers = await runInParallel(listInService(cluster, "lb"), (lb) => query(lb, activeUpstreams));
+  const others = listInService(cluster, "web").filter(({ name }) => name !== node.name);
+  return runInParallel(others, async (web) => {
+    const replies = await query(web, httpGet(`http://${web.privateIp}/?json`, 1, 5));
+    const [missing = null] = replies.known ? findMissing(replies.value) : [replies.why];
+    const isUsed = balancers.some((used) => !used.known || used.value.includes(web.privateIp ?? ""));
+    return { name: web.name, missing, isUsed, avoidedBy: await listAvoiding(context, cluster, web) };
+  });
+}
+
 async function assess(context: PlanContext, cluster: Cluster, node: Node): Promise<LeaveAssessment> {
-  const { refusal, ...leave } = await checkRole(context, cluster, node);
-  if (refusal === undefined) return leave;
+  const current = await loadCurrentStates(context, cluster);
+  const { refusal, ...leave } = await checkRole(context, current, node);
+  if (refusal === undefined) return { ...leave, isOut: !isInService(findNode(current, node.name)) };
   throw new OpsError({ ...refusal, node: node.name, message: leave.finding, state: `${node.name} was not changed.` });
 }
 
 async function checkRole(context: PlanContext, cluster: Cluster, node: Node): Promise<LeaveAssessment> {
-  const query = <T>(of: Node, fact: Fact<T>) => queryFact(context, cluster, of, fact, slowQueryTimeouts);
   if (node.role === "admin") {
     const pairs = pairRoles.flatMap((role) => nodesWith(cluster, role));
     const facts = { pair: pairStatus, quorum: quorumState };
@@ -87,19 +113,7 @@ async function checkRole(context: PlanContext, cluster: Cluster, node: Node): Pr
     ]);
     return checkAdminLeave(cluster, node, views, own.failure !== null);
   }
-  if (node.role === "web") {
-    const others = nodesWith(cluster, "web").filter((web) => web.name !== node.name && isInService(web));
-    const balancers = await Promise.all(nodesWith(cluster, "lb").map((lb) => query(lb, activeUpstreams)));
-    const pages = await Promise.all(
-      others.map(async (web) => {
-        const replies = await query(web, httpGet(`http://${web.privateIp}/?json`, 1, 5));
-        const [missing = null] = replies.known ? findMissing(replies.value) : [replies.why];
-        const isUsed = balancers.some((used) => !used.known || used.value.includes(web.privateIp ?? ""));
-        return { name: web.name, missing, isUsed };
-      }),
-    );
-    return checkWebLeave(cluster, node, pages);
-  }
+  if (node.role === "web") return checkWebLeave(cluster, node, await listStandIns(context, cluster, node));
   const peer = peerOf(cluster, node);
   if (peer === undefined) throw new TypeError(`${node.name} has no other node`);
   requireInService(cluster, [peer], `Taking ${node.name} out of service`);

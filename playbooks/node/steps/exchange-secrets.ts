@@ -1,18 +1,21 @@
-import { requireInService } from "../../../src/cluster/checks/drained-nodes.ts";
 import { z } from "zod";
+import { listDrained } from "../../../src/cluster/checks/drained-nodes.ts";
+import { rootKeysStage } from "../../../src/cluster/desired/base.ts";
+import { parseRootKey } from "../../../src/cluster/ops/facts/root-keys.ts";
 import { nodesWith, pairRoles, type Cluster, type Node, type Role } from "../../../src/core/cluster/cluster.ts";
 import { unit } from "../../../src/cluster/ops/systemd.ts";
 import { asProcedure, type Stage } from "../../../src/core/cluster/converge.ts";
 import { procedureItem, type DesiredItem } from "../../../src/core/cluster/operation.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
+import { loadAppliedCluster, loadBlueprint, loadCurrentStates } from "../../steps/load-cluster.ts";
 import type { Rollout } from "../../steps/rollout/assess-rollout.ts";
 import { changeInTurn } from "../../steps/rollout/change-in-turn.ts";
 import { planRollout } from "../../steps/rollout/plan-rollout.ts";
 import { listServingNodes } from "../../steps/rollout/roll-out.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import { nodeStep, runInSequence, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
-import { exchangePhases } from "../../../src/core/run/services.ts";
+import { exchangePhases, type Services } from "../../../src/core/run/services.ts";
 import type { Certificate } from "../../../src/core/cluster/certificate.ts";
 import type { ClusterSecrets } from "../../../src/core/cluster/secrets.ts";
 import { isFine, summarizeFindings } from "../../../src/cluster/checks/finding.ts";
@@ -22,6 +25,7 @@ import { fencingServiceStages } from "../../../src/cluster/desired/fencing-servi
 import { loginStages, phasesThatDiffer } from "../../../src/roles/exchange.ts";
 import { connectionStage, replicationStages } from "../../../src/cluster/desired/replicated-disk.ts";
 import { rotateBackupKeys } from "../../backups/steps/rotate-backup-keys.ts";
+import { bringUpToDate, keepState, plannedRestore } from "./end-drain.ts";
 import type { Measure } from "./measure-outage.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { hasSftp } from "../../../src/features/hosting/sites/desired/sftp.ts";
@@ -29,12 +33,25 @@ import { joinSentences } from "../../steps/join-text.ts";
 import { fetchPages } from "../../steps/status-page.ts";
 import { waitForCheck } from "../../steps/wait-until-true.ts";
 import { docsPath } from "../../../src/core/command/command-line.ts";
+import { withStepSuffix } from "./steps-of-node.ts";
 
 /** Rotates all that Nonet has generated for a cluster. The run ends with `verifyRotation`. */
 export async function rotateSecrets(run: Run, cluster: Cluster, measure?: Measure): Promise<void> {
+  // A node that missed the rotation would keep the old keys, and lock Nonet out.
+  const drained = listDrained(cluster);
+  for (const node of drained) await bringUpToDate(withStepSuffix(run, ` to rotate ${node.name}`), cluster, node);
   const exchange = () => exchangeSecrets(run, cluster);
   await (measure?.(undefined, exchange) ?? exchange());
   await rotateBackupKeys(run, cluster);
+  for (const node of drained) await keepState(run, cluster, node);
+}
+
+/** The cluster of the last build, without the keys that have left `rootKeys` since: a rotation must not write them again. */
+export async function loadClusterToRotate(services: Services, name: string): Promise<Cluster> {
+  const cluster = await loadAppliedCluster(services, name);
+  const wanted = ((await loadBlueprint({ services }, name)).rootKeys ?? []).map((line) => parseRootKey(line)?.key);
+  const kept = cluster.blueprint.rootKeys?.filter((line) => wanted.includes(parseRootKey(line)?.key));
+  return { ...cluster, blueprint: { ...cluster.blueprint, ...(kept && { rootKeys: kept }) } };
 }
 
 /**
@@ -53,6 +70,7 @@ async function exchangeSecrets(run: Run, cluster: Cluster): Promise<void> {
   });
   if (phase === "replaced") await finishExchange(run, cluster, "last ");
   await run.step({ name: "prepare secrets", title: "Generate new secrets" }, async () => {
+    await run.services.clusters.markApplied(cluster.blueprint);
     await exchange.prepare(name);
     return { sentence: "Stored the new secrets; no node uses them yet.", changed: 1 };
   });
@@ -89,7 +107,7 @@ async function finishExchange(run: Run, cluster: Cluster, which: string): Promis
     async (context) => {
       // PHP looks for changed files every two seconds (opcache.revalidate_freq).
       await clock.sleep(2000, context.signal);
-      const findings = await findProblems(context, cluster);
+      const findings = await findProblems(context, await loadCurrentStates(context, cluster));
       if (!isFine(findings)) return { ok: false, sentence: `${summarizeFindings(findings)}.` };
       return fetchPages(context, cluster);
     },
@@ -205,7 +223,6 @@ const secretsOf: Readonly<Record<Role, string>> = {
 
 /** The secrets of each node, and the services that read them again. */
 export async function planExchange(context: PlanContext, cluster: Cluster): Promise<Rollout> {
-  requireInService(cluster, cluster.nodes, "A rotation of all keys");
   const { vault } = context.services;
   const now = await vault.secrets(cluster.blueprint.name);
   const next = { ...now, ...(await vault.exchange.sample(cluster.blueprint.name)) };
@@ -217,15 +234,26 @@ export async function planExchange(context: PlanContext, cluster: Cluster): Prom
     const field = `SSH keys${secretsOf[role]}${backups}`;
     return { node, operation: "exchange", key: "secrets", changes: [{ field, have: "old", want: "new" }] };
   });
+  const keys = await planRollout(context, {
+    cluster,
+    nodes: cluster.nodes,
+    stagesOf: () => [rootKeysStage(cluster)],
+    unread: "skip",
+  });
+  const restores = listDrained(cluster).map((node) => plannedRestore(node, "drained"));
   // The files of the sample are not those of the run.
   const services = rollout.changes.filter(({ operation }) => [unit.name, "drain", "placement"].includes(operation));
-  return { ...rollout, changes: [...secrets, ...services] };
+  return { ...rollout, changes: [...keys.changes, ...secrets, ...services, ...restores] };
 }
 
 /** Who can get in after an exchange of secrets, and what it leaves as it is. */
 export const describeRekey = (cluster: Cluster): string =>
   joinSentences(
     `Only Nonet's new key${(cluster.blueprint.rootKeys ?? []).length === 0 ? "" : " and those in “rootKeys”"} can log in as root afterwards.`,
+    ...listDrained(cluster).map(
+      ({ name }) =>
+        `${name} stays drained, but is started, and gets the configuration of the last build and the new secrets.`,
+    ),
     hasSftp(cluster) && "SFTP clients will warn of a new host key, which /site status shows.",
     `Not rotated: tokens for Linode and chats, ${cluster.blueprint.mail ? "the mail relay's password, " : ""}settings of sites, and people's one-time codes (see ${docsPath("security.md")}).`,
   );

@@ -6,11 +6,19 @@ import { runInParallel, type HelpfulResult, nodeStep, type Run } from "../../../
 import { nameSome, joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
 import { packageLists, aptUpgrade, upgradeDeadlineMs as deadlineMs } from "../../../src/cluster/ops/apt.ts";
 import { withoutOldKernels } from "../../../src/cluster/ops/old-kernels.ts";
+import { joinSentences } from "../../steps/join-text.ts";
 import { loadCluster } from "../../steps/load-cluster.ts";
 import { changeCluster } from "./change-cluster.ts";
 import { changeNodes } from "./change-nodes.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
-import { findPendingUpdates, hasPendingUpdates, PendingUpdates, selectApproved } from "./pending-updates.ts";
+import {
+  findPendingUpdates,
+  hasPendingUpdates,
+  PendingUpdates,
+  selectApproved,
+  listUpgradable,
+  describeSkipped,
+} from "./pending-updates.ts";
 import { restarts } from "../../../src/cluster/ops/facts/restarts.ts";
 import { deadSources, type Update } from "../../../src/cluster/ops/facts/updates.ts";
 import { restartedSince, unitStartTime } from "../../../src/cluster/ops/restart.ts";
@@ -24,10 +32,10 @@ import { restartMachine } from "../../steps/machines/restart-machine.ts";
  */
 export async function installPendingUpdates(run: Run, name: string, isUnattended = false): Promise<HelpfulResult> {
   const cluster = await loadCluster(run.services, name);
-  return changeCluster(run, cluster, async (measure) => {
+  const result = await changeCluster(run, cluster, async (measure) => {
     const approved = await listUpdates(run, cluster, "find", "List the approved updates");
     const lists = desiredItem(packageLists, { by: run.id });
-    await run.parallel(cluster.nodes, (node) =>
+    await run.parallel(listUpgradable(cluster), (node) =>
       convergeStep(run, cluster, node, nodeStep(node, "lists", "Update package lists"), lists),
     );
     const pending = await listUpdates(run, cluster, "find newer", "List the newest updates");
@@ -45,7 +53,7 @@ export async function installPendingUpdates(run: Run, name: string, isUnattended
       return { refused: "Nothing was installed: there are newer updates, and they were not approved.", again };
     }
     const packagesOf = (node: Node) => due.find((one) => one.node === node.name)?.packages ?? [];
-    const nodes = cluster.nodes.filter(({ name }) => due.some(({ node }) => node === name));
+    const nodes = listUpgradable(cluster).filter(({ name }) => due.some(({ node }) => node === name));
     const changed = await changeNodes(run, cluster, nodes, {
       measure,
       change: ({ node }) => installUpdates(run, cluster, node, packagesOf(node)),
@@ -56,11 +64,12 @@ export async function installPendingUpdates(run: Run, name: string, isUnattended
       next: left.length === 0 ? [] : [again],
     };
   });
+  return { ...result, verdict: joinSentences(result.verdict, describeSkipped(cluster)) };
 }
 
 const listUpdates = (run: Run, cluster: Cluster, name: string, title: string): Promise<readonly PendingUpdates[]> =>
   run.step({ name, title, value: z.array(PendingUpdates) }, async (context) => {
-    const found = await findPendingUpdates(context, cluster, cluster.nodes);
+    const found = await findPendingUpdates(context, cluster, listUpgradable(cluster));
     const value = found.filter(hasPendingUpdates);
     const sentence = `${pluralize(countUpdates(value), "update")} on ${pluralize(value.length, "node")}.`;
     return { sentence: value.length === 0 ? "No pending updates." : sentence, value };
@@ -69,7 +78,7 @@ const listUpdates = (run: Run, cluster: Cluster, name: string, title: string): P
 /** The end of a sentence that names the sources whose updates are unknown; empty without any. */
 function describeDeadSources(run: Run, cluster: Cluster): Promise<string> {
   return run.step({ name: "sources", title: "Check the package sources", value: z.string() }, async (context) => {
-    const dead = await runInParallel(cluster.nodes, async (node) =>
+    const dead = await runInParallel(listUpgradable(cluster), async (node) =>
       (await readFact(context, cluster, node, deadSources)).map((source) => `${source} on ${node.name}`),
     );
     const names = nameSome(dead.flat());

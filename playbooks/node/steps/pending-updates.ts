@@ -1,5 +1,6 @@
 import { z } from "zod";
-import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
+import { listDrained } from "../../../src/cluster/checks/drained-nodes.ts";
+import { isDrained, nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { Observed } from "../../../src/core/cluster/fact.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
@@ -8,6 +9,7 @@ import { queryNode, type QueryTimeouts } from "../../../src/cluster/checks/colle
 import { restarts } from "../../../src/cluster/ops/facts/restarts.ts";
 import { heldPackages, updates, Update } from "../../../src/cluster/ops/facts/updates.ts";
 import { findDueRestarts, DueRestarts } from "../../../src/cluster/checks/alerts/updates.ts";
+import { joinWithAnd } from "../../../src/core/util/format.ts";
 
 /** Updates and restarts that a node needs. */
 export const PendingUpdates = z.object({
@@ -79,4 +81,21 @@ function requireKnown<T>(node: Node, observed: Observed<T>): T {
     state: "Nothing was installed.",
     hint: "Repair this node first; an upgrade needs all nodes.",
   });
+}
+
+/** The nodes that an upgrade takes: neither a drained one, nor one that serves alone because of a drain. */
+export const listUpgradable = (cluster: Cluster): Node[] =>
+  cluster.nodes.filter((node) => {
+    const others = nodesWith(cluster, node.role).filter((other) => other !== node);
+    return !isDrained(node) && (others.length === 0 || !others.every(isDrained));
+  });
+
+/** Names the other nodes; empty without any. */
+export function describeSkipped(cluster: Cluster): string {
+  const taken = listUpgradable(cluster);
+  const skipped = cluster.nodes.flatMap((node) => (taken.includes(node) ? [] : node.name));
+  const drained = listDrained(cluster).map(({ name }) => name);
+  return skipped.length === 0
+    ? ""
+    : `Skips ${joinWithAnd(skipped)} until the drain of ${joinWithAnd(drained)} has ended.`;
 }

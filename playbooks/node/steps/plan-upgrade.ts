@@ -1,4 +1,12 @@
-import { nodesWith, pairRoles, peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import {
+  nodesWith,
+  pairRoles,
+  peerOf,
+  isDrained,
+  isLeftOut,
+  type Cluster,
+  type Node,
+} from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { PlannedChange, PlanDetails } from "../../../src/core/run/plan.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
@@ -11,7 +19,14 @@ import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { findNode, loadCluster } from "../../steps/load-cluster.ts";
 import { activeNodes } from "../../failover/steps/active-nodes.ts";
-import { findPendingUpdates, hasPendingUpdates, selectApproved, type PendingUpdates } from "./pending-updates.ts";
+import {
+  findPendingUpdates,
+  hasPendingUpdates,
+  selectApproved,
+  listUpgradable,
+  describeSkipped,
+  type PendingUpdates,
+} from "./pending-updates.ts";
 import { planLeave } from "./check-leave.ts";
 
 /**
@@ -22,9 +37,9 @@ export async function planUpgrade(context: PlanContext, name: string): Promise<P
   const cluster = await loadCluster(context.services, name);
   const [observation, found] = await Promise.all([
     observePatiently(context, cluster),
-    findPendingUpdates(context, cluster, cluster.nodes),
+    findPendingUpdates(context, cluster, listUpgradable(cluster)),
   ]);
-  const pending = sortForUpgrade(observation, cluster.nodes).flatMap((node) =>
+  const pending = sortForUpgrade(observation, listUpgradable(cluster)).flatMap((node) =>
     found.filter((one) => one.node === node.name && hasPendingUpdates(one)),
   );
   // The lists change every day. A run for later keeps its plan, and installs what is left of it.
@@ -34,7 +49,7 @@ export async function planUpgrade(context: PlanContext, name: string): Promise<P
   const changes = due.flatMap(toPlannedChanges);
   const isSecurity = ({ operation }: PlannedChange) => operation === "security update";
   return {
-    summary: formatSummary(cluster, found, due),
+    summary: joinSentences(formatSummary(cluster, found, due), describeSkipped(cluster)),
     impact: "One node at a time is out of service; an active one fails over first.",
     changes: approved ?? [...changes.filter(isSecurity), ...changes.filter((one) => !isSecurity(one))],
   };
@@ -47,7 +62,9 @@ export function sortForUpgrade(observation: ClusterObservation, nodes: readonly 
   const active = activeNodes(observation);
   return (["web", "admin", "lb", "nfs", "db"] as const).flatMap((role) => {
     const ofRole = nodes.filter((node) => node.role === role);
-    return ofRole.toSorted((a, b) => Number(active.has(a.name)) - Number(active.has(b.name)));
+    return ofRole.toSorted(
+      (a, b) => Number(active.has(a.name)) - Number(active.has(b.name)) || Number(isLeftOut(b)) - Number(isLeftOut(a)),
+    );
   });
 }
 
@@ -66,9 +83,10 @@ export async function requireHealthyPair(
   const isInStandby = (name: string) =>
     observation.observations.some(({ pair }) => valueIfKnown(pair)?.aside.includes(name) === true);
   // This node is upgraded once its peer is back, and is checked again then.
-  if (peer !== undefined && isInStandby(peer.name)) return;
+  if (peer !== undefined && !isDrained(peer) && isInStandby(peer.name)) return;
+  if (nodesWith(cluster, node.role).some((other) => other.name !== node.name && isLeftOut(other))) return;
   await planLeave(context, cluster, node);
-  if (peer === undefined || isInStandby(node.name)) return;
+  if (peer === undefined || isInStandby(node.name) || isLeftOut(node)) return;
   const findings = nodeConsistency(observation, node).flatMap((row) => row.findings);
   if (isFine(findings)) return;
   throw new OpsError({

@@ -4,40 +4,48 @@ import { syncState } from "../../../src/cluster/ops/facts/sync-state.ts";
 import { z } from "zod";
 import { activeRoleLabels } from "../../../src/cluster/checks/movable-resources.ts";
 import { SuggestedCommand } from "../../../src/core/command/action.ts";
-import { isInService, type Cluster, type Node, peerOf } from "../../../src/core/cluster/cluster.ts";
+import { peerOf, isDrained, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { toFailure, OpsError } from "../../../src/core/util/errors.ts";
 import { endSentence } from "../../../src/core/util/format.ts";
-import { nodeStep, type PlanContext, type HelpfulResult, type Run } from "../../../src/core/run/playbook.ts";
-import { diskSpaceRows, findHelp } from "../../../src/cluster/checks/alerts/consistency.ts";
-import { observeCluster } from "../../../src/cluster/checks/collect/observe-cluster.ts";
-import { queryByName, convergeNode, queryNode, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { nodeConsistency } from "../../../src/cluster/checks/consistency/rows.ts";
-import { isFine, summarizeFindings, type Finding } from "../../../src/cluster/checks/finding.ts";
+import { nodeStep, type HelpfulResult, type Run } from "../../../src/core/run/playbook.ts";
+import { queryByName, convergeNode, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
 import { currentHolder } from "../../../src/cluster/checks/readiness.ts";
 import { findWayOut } from "../../../src/cluster/checks/ways-out.ts";
-import { fileSystems } from "../../../src/cluster/ops/facts/file-systems.ts";
 import { formatFailure, pairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
 import { findObstacles, usableNode } from "../../../src/cluster/ops/pacemaker-obstacles.ts";
-import { bootId } from "../../../src/cluster/ops/reboot.ts";
 import type { RejoinOutcome } from "../../failover/steps/compare-tables.ts";
-import { findProviderMachine, findWayBack, isPairRole } from "../../steps/load-cluster.ts";
+import { findProviderMachine, findSilence, findWayBack, isPairRole } from "../../steps/load-cluster.ts";
 import { rejoinDatabase } from "../../failover/steps/rejoin-db.ts";
 import { rejoinStorage } from "../../failover/steps/rejoin-nfs.ts";
 import { joinPair, waitForPairService } from "../../failover/steps/wait-for-pair.ts";
 import { waitForNode } from "../../steps/machines/wait-for-ssh.ts";
-import { waitUntilServing } from "../../steps/wait-until-serving.ts";
-import { Condition, waitUntilTrue } from "../../steps/wait-until-true.ts";
+import { waitUntilTrue } from "../../steps/wait-until-true.ts";
 import { waitForFencing } from "../../failover/steps/wait-for-fencing.ts";
+import { admitNode } from "./admit-node.ts";
 
-/** Boots a node that was off, has Pacemaker use it, synchronizes its data with that of its peer, and verifies its pair. */
-export async function returnToService(run: Run, cluster: Cluster, node: Node): Promise<HelpfulResult> {
+/**
+ * Boots a node that was off, has Pacemaker use it, synchronizes its data with that of its peer, and only then admits it.
+ * @param endsDrain whether a person's drain ends, too
+ */
+export async function returnToService(
+  run: Run,
+  cluster: Cluster,
+  node: Node,
+  endsDrain = false,
+): Promise<HelpfulResult> {
   await bootNode(run, cluster, node);
+  if (isDrained(node) && !endsDrain) {
+    const next = [{ ...findWayOut("unused", cluster.blueprint.name, node.name), isOptional: true }];
+    return { ok: true, verdict: `${node.name} runs, and stays drained.`, next };
+  }
   const { ok, said, next, ...followUp } = await rejoin(run, cluster, node);
   const again = findWayOut("unused", cluster.blueprint.name, node.name);
   if (!ok) return { ...followUp, ok, verdict: endSentence(said), next: next ?? [{ ...again, label: "Retry" }] };
-  const health = await verifyNode(run, cluster, node);
+  const health = await admitNode(run, cluster, node, { isRejoin: true });
   if (health.ok) return { ...followUp, ok, verdict: endSentence(`${node.name} is back in service: ${said}`) };
-  const verdict = endSentence(`${said}, but problems remain: ${health.sentence}`);
+  const verdict = endSentence(
+    `${node.role === "web" ? `${node.name} runs` : said}, but problems remain: ${health.sentence}`,
+  );
   const others = health.next.filter(({ command }) => command !== again.command);
   return { ...followUp, ok: false, verdict, next: others.length > 0 ? others : [{ ...again, label: "Retry" }] };
 }
@@ -61,12 +69,7 @@ export async function bootNode(run: Run, cluster: Cluster, node: Node): Promise<
 async function rejoin(run: Run, cluster: Cluster, node: Node): Promise<RejoinOutcome & Pick<HelpfulResult, "next">> {
   const { role } = node;
   const peer = peerOf(cluster, node);
-  // After a power cycle: only `/node rejoin` ends a drain.
-  if (!isInService(node)) return { ok: false, said: `${node.name} runs, and stays drained` };
-  if (role === "web") {
-    await waitUntilServing(run, cluster, node);
-    return { ok: true, said: "it serves the page" };
-  }
+  if (role === "web") return { ok: true, said: "it serves the page" };
   if (peer === undefined || !isPairRole(role)) return { ok: true, said: "it is online" };
   const silent = await findSilentPeer(run, cluster, peer);
   if (silent !== null) {
@@ -113,11 +116,6 @@ function findSilentPeer(run: Run, cluster: Cluster, peer: Node): Promise<Suggest
   });
 }
 
-/** Why a node does not answer over SSH; `null` when it does. */
-export async function findSilence(context: PlanContext, cluster: Cluster, node: Node): Promise<string | null> {
-  return (await queryNode(context, cluster, node, [bootId])).failure;
-}
-
 /** What fails again on a node, and the commands that lead on from there. */
 const RepeatedFailure = z.object({ said: z.string(), next: z.array(SuggestedCommand) });
 
@@ -159,36 +157,5 @@ function removeObstacles(
         value: { said, next: [logs, findWayOut(isOnlyCopy ? "lost" : "unwritable", name, node.name)] },
       };
     }
-  });
-}
-
-/** What is wrong with a node and its pair, and the commands that end it. */
-export async function findNodeProblems(
-  context: PlanContext,
-  cluster: Cluster,
-  node: Node,
-): Promise<{ readonly findings: readonly Finding[]; readonly next: readonly SuggestedCommand[] }> {
-  const observation = await observeCluster(context, cluster, { disks: fileSystems });
-  const rows = [
-    ...nodeConsistency(observation, node).filter(({ key }) =>
-      isPairRole(node.role) ? !key.startsWith("node ") || key === `node ${node.name}` : key === `node ${node.name}`,
-    ),
-    ...diskSpaceRows(observation).filter(({ key }) => key === `disk ${node.name}`),
-  ];
-  return { findings: rows.flatMap(({ findings }) => findings), next: findHelp(observation, rows) };
-}
-
-const Health = Condition.extend({ next: z.array(SuggestedCommand) });
-
-function verifyNode(run: Run, cluster: Cluster, node: Node): Promise<z.infer<typeof Health>> {
-  return run.step({ name: "prove", title: `Verify ${node.name} and its pair`, value: Health }, async (context) => {
-    let next: readonly SuggestedCommand[] = [];
-    const condition = await waitUntilTrue(run.services, context, async () => {
-      const found = await findNodeProblems(context, cluster, node);
-      const ok = isFine(found.findings);
-      ({ next } = found);
-      return { ok, sentence: ok ? "all checks passed" : summarizeFindings(found.findings) };
-    });
-    return { sentence: `${condition.sentence}.`, value: { ...condition, next: [...next] } };
   });
 }

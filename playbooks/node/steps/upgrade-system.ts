@@ -4,6 +4,7 @@ import {
   nodesWith,
   operatingSystems,
   peerOf,
+  isDrained,
   type Cluster,
   type Node,
   type OperatingSystem,
@@ -85,6 +86,7 @@ export async function planSystem(context: PlanContext, name: string, os: Operati
   return {
     summary: joinSentences(
       describe(cluster, order, moves, os),
+      ...due.filter(isDrained).map((node) => `Careful: this also erases the drained ${node.name}.`),
       firstUpdatesNote,
       await describePendingEdits(context.services, cluster),
     ),

@@ -1,4 +1,4 @@
-import { Node, nodesWith, type Cluster } from "../../../src/core/cluster/cluster.ts";
+import { Node, listInService, type Cluster } from "../../../src/core/cluster/cluster.ts";
 import { isUnreachable, OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { notObserved, type Fact, type Observed } from "../../../src/core/cluster/fact.ts";
 import type { Run, PlanContext } from "../../../src/core/run/playbook.ts";
@@ -15,7 +15,7 @@ export async function askWebServer<T>(
   fact: Fact<T>,
 ): Promise<{ readonly web: Node; readonly value: T }> {
   const reasons: string[] = [];
-  for (const web of nodesWith(cluster, "web")) {
+  for (const web of listInService(cluster, "web")) {
     const found = await observeValue(context, () => readFact(context, cluster, web, fact));
     if (found.known) return { web, value: found.value };
     reasons.push(`${web.name}: ${found.why}`);

@@ -1,4 +1,4 @@
-import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { listInService, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";
 import { nodeStep, type Run } from "../../../src/core/run/playbook.ts";
@@ -59,7 +59,7 @@ export async function checkVersion(
   const wording = wordings[origin];
   const [domain = ""] = site.domains;
   const request = { domain, path: site.check, at: { preview: key } };
-  await run.parallel(nodesWith(cluster, "web"), (web) =>
+  await run.parallel(listInService(cluster, "web"), (web) =>
     run.step(nodeStep(web, "try", `Test the ${wording.subject}`), async (context) => {
       const reply = await unlessUnreachable(context, () => requestPage(context, cluster, web, request));
       if (!reply.known) return { sentence: reply.why };

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { convergeNode, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
 import type { SuggestedCommand } from "../../../src/core/command/action.ts";
-import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { nodesWith, listInService, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";
@@ -75,8 +75,8 @@ interface ChosenRelease {
 }
 
 /**
- * Unpacks a release on all web servers and requests its check page there, without visitors. An unreachable web server
- * gets the release when it is back. Returns the names of the others.
+ * Unpacks a release on all web servers and requests its check page there, without visitors. One that is unreachable or out of
+ * service fetches the release by itself. Returns the names of the others.
  * @throws OpsError `release_fails` when the page fails
  */
 export async function prepareRelease(run: Run, cluster: Cluster, { site, release }: ChosenRelease): Promise<string[]> {
@@ -84,7 +84,7 @@ export async function prepareRelease(run: Run, cluster: Cluster, { site, release
   const request = { domain, path: site.check, at: { release, site: site.name } };
   const unpacked = desiredItem(unpackedRelease, { site: site.name, release });
 
-  const prepared = await run.parallel(nodesWith(cluster, "web"), (web) =>
+  const prepared = await run.parallel(listInService(cluster, "web"), (web) =>
     run.step({ ...nodeStep(web, "prepare", "Test the release"), value: z.array(z.string()) }, async (context) => {
       // Any other failure stops the deployment: that web server would go on serving the old release.
       const reply = await unlessUnreachable(context, async () => {
@@ -166,7 +166,7 @@ export async function serveRelease(run: Run, cluster: Cluster, wanted: ReleaseSw
   const answer = await visitSite(run, cluster, site);
   const data = { site: site.name, release };
   if (answer === null || isWell(answer)) {
-    const unreachable = nodesWith(cluster, "web")
+    const unreachable = listInService(cluster, "web")
       .map(({ name }) => name)
       .filter((name) => !ready.includes(name));
     const pending = unreachable.length === 0 ? "" : `; ${joinWithAnd(unreachable)} will follow when reachable again`;

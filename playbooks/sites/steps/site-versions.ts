@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { convergeNode, observeValue, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { nodesWith, listInService, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { hourMs } from "../../../src/core/util/time-units.ts";
 import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";
@@ -108,7 +108,7 @@ export async function changeStorage(
 async function followStorage(run: Run, cluster: Cluster, { name, source }: HostedSite, change: ChangeStep) {
   if (source === undefined) return;
   const item = desiredItem(followedRelease, { site: name, follows: true });
-  await run.parallel(nodesWith(cluster, "web"), (web) =>
+  await run.parallel(listInService(cluster, "web"), (web) =>
     changeNode(run, cluster, web, change, item, "It catches up when it is back."),
   );
 }
@@ -189,7 +189,7 @@ async function verifyActiveVersion(run: Run, cluster: Cluster, site: HostedSite,
 /** Warms up the opcode cache for a version. A failure is not an error: it only slows down the first requests. */
 async function compileVersion(run: Run, cluster: Cluster, site: HostedSite, version: SiteVersion): Promise<void> {
   const compiled = compiledCode(site.domains[0] ?? "", version);
-  await run.parallel(nodesWith(cluster, "web"), (web) =>
+  await run.parallel(listInService(cluster, "web"), (web) =>
     run.step(nodeStep(web, "compile", "Warm up the PHP cache"), async (context) => {
       const files = await observeValue(context, () => readFact(context, cluster, web, compiled, 90_000));
       if (!files.known) return { sentence: `Skipped, so the first requests will be slower: ${files.why}` };

@@ -14,6 +14,7 @@ import { contentStages, webStages } from "../../../src/roles/web.ts";
 import { withOutageMeasurementPerNode } from "../../node/steps/measure-outage.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { loadAppliedCluster } from "../../steps/load-cluster.ts";
+import { recordMisses } from "../../steps/rollout/missed-changes.ts";
 import { revertedCode } from "../../steps/rollout/revert-change.ts";
 import { planRollout, type PlannedRollout } from "../../steps/rollout/plan-rollout.ts";
 import { rollOut } from "../../steps/rollout/roll-out.ts";
@@ -43,7 +44,7 @@ export async function planSiteUpdate(
   const before = await loadAppliedCluster(context.services, name);
   const cluster = { ...before, blueprint: edit(before.blueprint) };
   const bases = [before, { ...before, blueprint: withoutSite(before.blueprint, site) }];
-  return planRollout(context, { cluster, nodes: cluster.nodes, stagesOf: siteStagesOn, bases });
+  return planRollout(context, { cluster, nodes: cluster.nodes, stagesOf: siteStagesOn, bases, sparesNodesOut: true });
 }
 
 interface SiteUpdate {
@@ -56,6 +57,7 @@ interface SiteUpdate {
 /** Applies that plan, once the edit is saved. The result has the outage, if anything was restarted. */
 export async function updateSites(run: Run, name: string, { finish, undo }: SiteUpdate): Promise<HelpfulResult> {
   const cluster = await loadAppliedCluster(run.services, name);
+  await recordMisses(run, cluster);
   return withOutageMeasurementPerNode(run, cluster, async (measure) => {
     try {
       await rollOut(run, cluster, { name: "sites", title: "Set up the sites", stagesOf: siteStagesOn, measure });

@@ -1,7 +1,7 @@
 import { firewallStage } from "../../../src/cluster/desired/base.ts";
 import { fencingServiceStages } from "../../../src/cluster/desired/fencing-service.ts";
 import { balancerConfPath } from "../../../src/cluster/ops/facts/nginx-upstreams.ts";
-import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { nodesWith, listInService, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
 import { balancerStages } from "../../../src/roles/lb.ts";
 import { webStages } from "../../../src/roles/web.ts";
@@ -30,7 +30,7 @@ export async function planPreparation(
   const { changes } = await plan(balancers, (_cluster, _node, secrets) => balancerStages(cluster, secrets));
   const asked = [
     ...(rebuilt.some(({ role }) => isPairRole(role)) ? nodesWith(cluster, "admin") : []),
-    ...(changes.some(({ key }) => key === balancerConfPath) ? nodesWith(cluster, "web") : []),
+    ...(changes.some(({ key }) => key === balancerConfPath) ? listInService(cluster, "web") : []),
   ];
   return plan(asked, askedStages);
 }

@@ -9,6 +9,7 @@ import {
   roles,
   withMachineType,
   withStorageMb,
+  listInService,
   type Blueprint,
   type Cluster,
   type Role,
@@ -83,7 +84,7 @@ export async function planResize(context: PlanContext, wanted: RoleResize): Prom
   const before = monthlyTotal(current.blueprint, oldPrices, cloud.extraIpv4MonthlyUsd);
   const limits = await planRollout(context, {
     cluster: target,
-    nodes: role === "web" ? target.nodes : [],
+    nodes: role === "web" ? listInService(target) : [],
     stagesOf: limitStages,
     // The new size is saved already where a run is repeated.
     bases: [

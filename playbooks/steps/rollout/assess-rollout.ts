@@ -12,6 +12,8 @@ export interface Rollout {
   readonly changes: readonly PlannedChange[];
   readonly risk: "reversible" | "outage";
   readonly impact: string;
+  /** The sentences of the impact that say what happens. */
+  readonly effects: readonly string[];
 }
 
 /** What the changes of one role need, and what people notice of them. */
@@ -20,8 +22,6 @@ interface RoleImpact {
   readonly sentence: string;
   readonly isNoticed: boolean;
 }
-
-const noOutage = "No outage expected.";
 
 /** That the load balancers stop using a web server for a while, as part of a plan. */
 export const plannedDrain = (node: string): PlannedChange => ({
@@ -48,20 +48,20 @@ export function assessRollout(changes: readonly PlannedChange[], serving: Readon
     return costly.length === 0 ? [] : assessRole(role, nodes, costly);
   });
   const isNoticed = impacts.some((impact) => impact.isNoticed);
+  const ordered = impacts.toSorted((a, b) => Number(b.isNoticed) - Number(a.isNoticed));
+  const effects = [...new Set(ordered.map(({ sentence }) => sentence))];
   return {
     changes: [...impacts.flatMap(({ steps }) => steps), ...changes],
     risk: isNoticed ? "outage" : "reversible",
-    impact: joinSentences(
-      !isNoticed && noOutage,
-      ...new Set(impacts.toSorted((a, b) => Number(b.isNoticed) - Number(a.isNoticed)).map(({ sentence }) => sentence)),
-    ),
+    impact: joinSentences(!isNoticed && "No outage expected.", ...effects),
+    effects,
   };
 }
 
 /** Risk and impact of a rollout in a plan that also interrupts something else. */
-export const addOutage = ({ impact }: Rollout, sentence: string): Pick<Rollout, "risk" | "impact"> => ({
+export const addOutage = ({ effects }: Rollout, sentence: string): Pick<Rollout, "risk" | "impact"> => ({
   risk: "outage",
-  impact: joinSentences(sentence, impact.replace(noOutage, "").trim()),
+  impact: joinSentences(sentence, ...effects),
 });
 
 function assessRole(role: Role, { names, active }: ServingNodes, costly: readonly PlannedChange[]): RoleImpact[] {

@@ -7,13 +7,12 @@ import { type Stage } from "../../../src/core/cluster/converge.ts";
 import { nodeStep, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
-import { withWebDrained } from "../../node/steps/drain.ts";
 import type { Measure } from "../../node/steps/measure-outage.ts";
 import { withStepSuffix } from "../../node/steps/steps-of-node.ts";
-import { withNodeInMaintenance } from "../../node/steps/with-node-in-maintenance.ts";
+import { withNodeInMaintenance, withWebPaused } from "../../node/steps/with-node-in-maintenance.ts";
 import { convergeStep, type ConvergeOutcome, type PostponedStage, type StepLabel } from "../converge-step.ts";
 import { joinSentences } from "../join-text.ts";
-import { waitUntilHealthy } from "./node-health.ts";
+import { waitUntilHealthy } from "../../node/steps/node-health.ts";
 import { guardStages, prepareTurn, Turn } from "./prepare-turn.ts";
 import { findServingNodes } from "./serving-nodes.ts";
 
@@ -85,8 +84,8 @@ export async function changeInTurn(
     });
   const own = withStepSuffix(run, ` for ${name} ${node.name}`);
   const disturb = async (): Promise<void> => {
-    if (turn.disruption === "outage") await withNodeInMaintenance(own, cluster, node, work, "/node rejoin");
-    else await (node.role === "web" ? withWebDrained(own, cluster, node, work) : work());
+    if (turn.disruption === "outage") await withNodeInMaintenance(own, cluster, node, work);
+    else await (node.role === "web" ? withWebPaused(own, cluster, node, work, turn) : work());
   };
   if (turn.disruption === null) await work();
   else await (measure?.(node, disturb, own) ?? disturb());
@@ -100,7 +99,7 @@ export async function changeInTurn(
 }
 
 /** The replicated disk is down in standby, and is Pacemaker's to bring up again. */
-const withoutDisk = (stage: Stage): Stage => ({
+export const withoutDisk = (stage: Stage): Stage => ({
   ...stage,
   items: stage.items.filter(({ operation }) => operation !== drbdResource),
 });

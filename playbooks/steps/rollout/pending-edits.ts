@@ -5,10 +5,20 @@ import { joinWithAnd } from "../../../src/core/util/format.ts";
 import { desiredState } from "../../../src/roles/desired-state.ts";
 import { loadAppliedBlueprint, loadBlueprint } from "../load-cluster.ts";
 
-/** Names the edits of `nonet.yaml` that would change nodes, and wait for a build; empty without any. */
-export async function describePendingEdits(services: Services, cluster: Cluster): Promise<string> {
+/**
+ * Names the edits of `nonet.yaml` that would change nodes, and wait for a build; empty without any.
+ * @param afterwards the applied blueprint after a command that takes some of them up
+ */
+export async function describePendingEdits(
+  services: Services,
+  cluster: Cluster,
+  afterwards?: Blueprint,
+): Promise<string> {
   const { name } = cluster.blueprint;
-  const [applied, newest] = [await loadAppliedBlueprint(services, name), await loadBlueprint({ services }, name)];
+  const [applied, newest] = [
+    afterwards ?? (await loadAppliedBlueprint(services, name)),
+    await loadBlueprint({ services }, name),
+  ];
   const keys = Object.keys({ ...applied, ...newest }) as (keyof Blueprint)[];
   const edited = keys.filter((key) => !deepEqual(applied[key], newest[key]));
   if (edited.length === 0) return "";

@@ -1,7 +1,7 @@
 import { connectNode } from "../../../src/cluster/checks/collect/query-node.ts";
 import { explainFirewallChanges } from "../../../src/cluster/checks/firewall-diff.ts";
 import { firewall } from "../../../src/cluster/ops/iptables.ts";
-import { roles, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { roles, isDrained, isInService, peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { compareStates, disruptionOf, predictChanges, type Stage } from "../../../src/core/cluster/converge.ts";
 import { deepEqual, type DesiredItem } from "../../../src/core/cluster/operation.ts";
 import type { ClusterSecrets } from "../../../src/core/cluster/secrets.ts";
@@ -10,10 +10,12 @@ import { digestItem } from "../../../src/core/run/plan-coverage.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { isUnreachable, OpsError, toFailure } from "../../../src/core/util/errors.ts";
-import { nameSome, pluralize } from "../../../src/core/util/format.ts";
+import { nameSome, pluralize, joinWithAnd } from "../../../src/core/util/format.ts";
 import { assessRollout, type Rollout } from "./assess-rollout.ts";
 import { joinSentences } from "../join-text.ts";
+import { describeMiss, plannedMisses } from "./missed-changes.ts";
 import { describePendingEdits } from "./pending-edits.ts";
+import { waitsForPeer } from "./prepare-turn.ts";
 import { findServingNodes } from "./serving-nodes.ts";
 
 /** The part of each node's configuration that a command looks after. */
@@ -34,6 +36,8 @@ export interface RolloutRequest {
   readonly isTentative?: boolean;
   /** What the run does with a node that cannot be read; without it, the plan fails. */
   readonly unread?: "converge" | "skip";
+  /** Goes on without a node that is out of service, if it is off or the change would undo work on it. The run calls `recordMisses`. */
+  readonly sparesNodesOut?: boolean;
 }
 
 /** A node of which the plan knows nothing. The run may bring all of it to its wanted state, as long as that interrupts nothing. */
@@ -66,7 +70,8 @@ const nameItem = ({ operation, key }: DesiredItem): string => `${operation.name}
 /** The one planner of all commands that converge nodes. It reads each node in one round trip. */
 export async function planRollout(context: PlanContext, request: RolloutRequest): Promise<PlannedRollout> {
   const { cluster, nodes, bases } = request;
-  const read = await Promise.all(nodes.map((node) => readStates(context, request, node)));
+  const all = await Promise.all(nodes.map((node) => readUnlessSpared(context, request, node)));
+  const read = all.filter((one) => one !== null);
   const known = read.flatMap((one) => ("items" in one ? [one] : []));
   const mixed = known.filter((states) => listEntangled(states).length > 0).map(({ node }) => node);
   // The other changes in such a file may need the rest of its node, as after an update of Nonet, and balancers need their web servers.
@@ -74,21 +79,28 @@ export async function planRollout(context: PlanContext, request: RolloutRequest)
     bases === undefined || mixed.includes(node) || (node.role === "web" && mixed.some(({ role }) => role === "lb"));
   const found = known.map((states) => {
     const { node, items, haves } = states;
-    const applied = predictChanges(items, haves, ({ item }) => isWhole(node) || isOwn(states, item));
-    const left = compareStates(items, haves).filter(({ item }) => applied.every((one) => one.item !== item));
-    return { node, applied, left };
+    const wanted = predictChanges(items, haves, ({ item }) => isWhole(node) || isOwn(states, item));
+    const waiting = wanted.filter((difference) => waitsForPeer(cluster, node, difference));
+    const applied = wanted.filter((difference) => !waiting.includes(difference));
+    const left = compareStates(items, haves).filter(({ item }) => wanted.every((one) => one.item !== item));
+    return { node, applied, waiting, left };
   });
   const changes = [
     ...found.flatMap(({ node, applied }) => applied.map((one) => toPlannedChange(cluster, node, one, request))),
     ...read.flatMap((one) => ("items" in one ? [] : one)),
   ];
   const entangled = known.flatMap(listEntangled);
+  const spared = changes.length === 0 ? [] : nodes.filter((_, at) => all[at] === null);
+  const drained = found.flatMap(({ node, applied }) => (isDrained(node) && applied.length > 0 ? node.name : []));
   const note = joinSentences(
+    ...spared.map(describeMiss),
+    drained.length > 0 && `Also changes the drained ${joinWithAnd(drained)}.`,
+    ...found.map(({ node, waiting }) => describeWaiting(cluster, node, waiting)),
     entangled.length > 0 && describeEntangled(entangled),
     describeLeft(cluster, found),
     bases !== undefined && (await describePendingEdits(context.services, cluster)),
   );
-  return { ...(await completeRollout(context, cluster, changes)), note, entangled };
+  return { ...(await completeRollout(context, cluster, [...plannedMisses(spared), ...changes])), note, entangled };
 }
 
 /** Adds the drains and failovers that these changes need on the nodes that serve now. */
@@ -102,6 +114,27 @@ async function completeRollout(
   const disrupted = roles.filter((role) => cluster.nodes.some((node) => node.role === role && isDisrupted(node)));
   const serving = disrupted.map(async (role) => [role, await findServingNodes(context, cluster, role)] as const);
   return assessRollout(changes, new Map(await Promise.all(serving)));
+}
+
+/** `null` for a node that the command goes on without. */
+async function readUnlessSpared(
+  context: PlanContext,
+  request: RolloutRequest,
+  node: Node,
+): Promise<NodeStates | PlannedChange[] | null> {
+  if (request.sparesNodesOut !== true || isInService(node)) return readStates(context, request, node);
+  const states = await readStates(context, { ...request, unread: "skip" }, node);
+  if (!("items" in states)) return null;
+  if (listEntangled(states).length > 0) return null;
+  const hasOtherDifferences = compareStates(states.items, states.haves).some(({ item }) => !isOwn(states, item));
+  // A database may still replicate, and needs the schemas for that.
+  return hasOtherDifferences && node.role !== "db" ? null : states;
+}
+
+function describeWaiting(cluster: Cluster, node: Node, waiting: readonly Difference[]): string {
+  if (waiting.length === 0) return "";
+  const units = joinWithAnd(waiting.map(({ item }) => item.key));
+  return `The restart of ${units} on ${node.name} waits until ${peerOf(cluster, node)?.name} is rejoined; build again then.`;
 }
 
 async function readStates(

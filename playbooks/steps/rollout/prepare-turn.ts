@@ -18,6 +18,7 @@ import {
   nodesWith,
   pairRoles,
   peerOf,
+  isDrained,
   type Cluster,
   type Node,
 } from "../../../src/core/cluster/cluster.ts";
@@ -26,7 +27,7 @@ import { Disruption, findWorstDisruption } from "../../../src/core/cluster/disru
 import { procedureItem, type DesiredItem } from "../../../src/core/cluster/operation.ts";
 import type { Difference } from "../../../src/core/cluster/target.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
-import { findHealthProblems } from "./node-health.ts";
+import { findHealthProblems } from "../../node/steps/node-health.ts";
 
 /** What is known of a node before its turn. */
 export const Turn = z.object({
@@ -72,7 +73,10 @@ export async function prepareTurn(
   const isCovered = (difference: Difference) => target.covers?.(difference) ?? true;
   const covered = predictChanges(items, haves, isCovered).filter(isCovered);
   const costly = covered.filter((difference) => disruptionOf(difference) !== undefined);
-  const owed = costly.length === 0 || (await mayBeDisturbed(context, cluster, node)) ? [] : costly;
+  const owed =
+    costly.length === 0 || (await mayBeDisturbed(context, cluster, node))
+      ? costly.filter((difference) => waitsForPeer(cluster, node, difference))
+      : costly;
   const due = covered.filter((difference) => !owed.includes(difference));
   // Files on the shared storage are not the node's own.
   const paths = listKeys(
@@ -97,16 +101,23 @@ export async function prepareTurn(
   };
 }
 
+/** Whether it is a restart that needs a failover to a peer which is out of service. Plans and runs both ask this. */
+export const waitsForPeer = (cluster: Cluster, node: Node, difference: Difference): boolean =>
+  difference.item.operation === unit &&
+  disruptionOf(difference) === "outage" &&
+  !isInService(peerOf(cluster, node) ?? {});
+
 /** A node of a pair needs its peer for that, and admin1 needs both nodes of every pair, which lack its vote meanwhile. */
 async function mayBeDisturbed(context: PlanContext, cluster: Cluster, node: Node): Promise<boolean> {
   if (node.role === "web") return true;
   const peer = peerOf(cluster, node);
-  if (peer !== undefined && !isInService(peer)) return false;
   const needed = peer === undefined ? pairRoles.flatMap((role) => nodesWith(cluster, role)) : [peer];
   const answers = needed.map(async (other) => {
     const status = await queryFact(context, cluster, other, pairStatus, slowQueryTimeouts);
     return (
-      status.known && Object.values(status.value.online).every(Boolean) && !status.value.aside.includes(other.name)
+      status.known &&
+      Object.values(status.value.online).every(Boolean) &&
+      (isDrained(other) || !status.value.aside.includes(other.name))
     );
   });
   return (await Promise.all(answers)).every(Boolean);

@@ -23,6 +23,8 @@ export const LeaveAssessment = z.object({
   active: z.boolean().exactOptional(),
   /** It is online in its pair, so Pacemaker must stop its resources. */
   member: z.boolean().exactOptional(),
+  /** It is out of service already. */
+  isOut: z.boolean().exactOptional(),
   /** Web servers that no load balancer uses and that do not serve: an interrupted `/cluster scale` leaves them. */
   unfinished: z.array(z.string()).readonly().exactOptional(),
 });
@@ -88,22 +90,36 @@ export function checkPairLeave(cluster: Cluster, node: Node, peer: Node, snapsho
   return { finding: `${peer.name} is active and stays active.`, active: false, member };
 }
 
-/**
- * Checks that the other web servers serve the page.
- * @param pages what their pages lack, `null` when complete, and whether a load balancer may use them
- */
-export function checkWebLeave(
-  { blueprint }: Cluster,
-  node: Node,
-  pages: readonly { readonly name: string; readonly missing: string | null; readonly isUsed: boolean }[],
-): LeaveAssessment {
-  const serving = pages.flatMap(({ name, missing }) => (missing === null ? [name] : []));
+/** Another web server in service. */
+export interface StandIn {
+  readonly name: string;
+  /** What its page lacks; `null` when complete. */
+  readonly missing: string | null;
+  /** Whether any load balancer may list it. */
+  readonly isUsed: boolean;
+  /** The load balancers that answer, and do not use it. */
+  readonly avoidedBy: readonly string[];
+}
+
+/** Checks that the other web servers serve the page, and that every load balancer uses one of them. */
+export function checkWebLeave({ blueprint }: Cluster, node: Node, pages: readonly StandIn[]): LeaveAssessment {
+  const working = pages.filter(({ missing }) => missing === null);
+  const serving = working.flatMap(({ name, avoidedBy }) => (avoidedBy.length === 0 ? [name] : []));
+  const [unused] = working;
+  if (serving.length === 0 && unused !== undefined) {
+    const finding = `${unused.name} cannot stand in, because it gets no requests from ${joinWithAnd(unused.avoidedBy)}.`;
+    return blockingFinding(
+      "others_ill",
+      finding,
+      `Return it first: ${wayOutCommand({ blueprint }, "unused", unused.name)}.`,
+    );
+  }
   const [first] = pages.flatMap(({ name, missing, isUsed }) =>
     missing === null || !isUsed ? [] : [`${name}: ${missing}`],
   );
   if (first === undefined && serving.length > 0) {
     const finding = `${joinWithAnd(serving)} serve${serving.length === 1 ? "s" : ""} the site meanwhile.`;
-    const unfinished = pages.flatMap(({ name }) => (serving.includes(name) ? [] : [name]));
+    const unfinished = pages.flatMap(({ name, isUsed }) => (isUsed ? [] : [name]));
     if (unfinished.length === 0) return { finding };
     return { finding: `${finding} ${joinWithAnd(unfinished)} never served and will not be used.`, unfinished };
   }

@@ -54,7 +54,7 @@ export function baseStages(cluster: Cluster, node: Node): Stage[] {
     {
       name: "way in",
       items: [
-        desiredItem(teamKeys, { keys: cluster.blueprint.rootKeys ?? [] }),
+        ...rootKeysStage(cluster).items,
         desiredItem(sshd, { ports: [sshPort], settings: `${sshSettings}${systems[node.os].sshSettings}` }),
       ],
     },
@@ -209,3 +209,9 @@ export function cloudConfig(hostname: string, hostKey: KeyPair, botKey: string):
     ssh_keys: { ed25519_private: hostKey.privateKey.reveal(), ed25519_public: hostKey.publicKey },
   })}\n`;
 }
+
+/** The keys of the people who may log in as root. */
+export const rootKeysStage = ({ blueprint }: Cluster): Stage => ({
+  name: "keys of people",
+  items: [desiredItem(teamKeys, { keys: blueprint.rootKeys ?? [] })],
+});

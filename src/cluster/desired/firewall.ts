@@ -1,6 +1,8 @@
+import { desiredItem, type DesiredItem } from "../../core/cluster/operation.ts";
 import { type Opening } from "../../core/settings/firewall.ts";
-import type { Cluster, Node } from "../../core/cluster/cluster.ts";
+import { type Cluster, type Node, listInService } from "../../core/cluster/cluster.ts";
 import { plannedEnd } from "../../core/cluster/temporary-rules.ts";
+import { drainComment, drainRules } from "../ops/drain-rules.ts";
 import type { FirewallTables } from "../ops/facts/firewall.ts";
 import { parseCidr, type Cidr } from "./cidr.ts";
 import { flowMatrix, flowSources, type Flow } from "./flows.ts";
@@ -112,12 +114,21 @@ function listCuts(family: Cidr["family"], { temporaryRules = [] }: Cluster, { ro
 }
 
 /** nginx takes the next web server at once when a connection is refused. Requests that are under way finish. */
+const refuseWeb = ({ name, privateIp }: Node, until: number | null): string =>
+  `-A OUTPUT -d ${privateIp}/32 -p tcp -m tcp --tcp-flags FIN,SYN,RST,ACK SYN${endAt(until)}${comment(drainComment + name)} -j REJECT --reject-with tcp-reset`;
+
 const listDrains = ({ nodes, temporaryRules = [] }: Cluster): string[] =>
   temporaryRules.flatMap((one) => {
     const web = nodes.find(({ name }) => one.kind === "drain" && name === one.node);
-    if (web === undefined) return [];
-    return `-A OUTPUT -d ${web.privateIp}/32 -p tcp -m tcp --tcp-flags FIN,SYN,RST,ACK SYN${endAt(one.until)}${comment(`/node drain ${web.name}`)} -j REJECT --reject-with tcp-reset`;
+    return web === undefined ? [] : refuseWeb(web, one.until);
   });
+
+/** A load balancer's rules for all web servers that are out: the declared ones, and that of the current run. */
+export function drainRulesItem(cluster: Cluster): DesiredItem {
+  const inRun = listInService(cluster, "web").filter(({ drain }) => drain !== undefined);
+  const rules = [...listDrains(cluster), ...inRun.map((web) => refuseWeb(web, null))];
+  return desiredItem(drainRules, { running: rules, saved: rules });
+}
 
 // 3 destination unreachable (with "fragmentation needed"), 11 time exceeded.
 const icmp4 = [3, 11].map(

@@ -2,13 +2,15 @@ import { z } from "zod";
 import { desiredItem, diffFields, operation, type DesiredItem } from "../../core/cluster/operation.ts";
 import { joinScripts, runScript, sh, type Script } from "../../core/cluster/shell.ts";
 import { pairStatus, type PairStatus } from "./facts/pacemaker-status.ts";
+import { drainConstraint } from "./pacemaker.ts";
 
 /** What keeps Pacemaker from using a node that is online. */
 const obstacles = ["standby", "maintenance mode", "constraints", "failed actions", "no promotion score"] as const;
 type Obstacle = (typeof obstacles)[number];
 
+/** The ban of a drain is no obstacle: it ends with the drain, after the data was compared. */
 const listBans = ({ bans = [] }: PairStatus, node: string): string[] =>
-  bans.flatMap((ban) => (ban.node === node ? [ban.id] : []));
+  bans.flatMap((ban) => (ban.node === node && !ban.id.startsWith(drainConstraint) ? [ban.id] : []));
 
 /** As a node of the pair reports them. */
 export function findObstacles(status: PairStatus, node: string): Obstacle[] {

@@ -50,6 +50,8 @@ export const handlerConstraintPrefix = "drbd-fence-by-handler-";
 export const moveConstraintPrefix = "cli-prefer-";
 /** The constraint that keeps the active role off a drained node. */
 export const drainConstraint = "nonet-drain";
+/** The attributes that keep Pacemaker from managing the services of a drained node. */
+export const drainAttributes = "nonet-unmanaged";
 
 /** Constraints that come and go are no deviation; DRBD's and that of a drain also stay when the configuration is replaced. */
 const permanentConstraints = (root: Element, now: number): Element => ({
@@ -86,6 +88,7 @@ const omitChanging = (all: Record<string, string>) =>
 function describeOthers(root: Element): string {
   const attributes = (find(root, "nodes")?.children ?? []).flatMap((node) =>
     node.children
+      .filter(({ attributes: { id } }) => id !== drainAttributes)
       .flatMap(({ children }) => children.map((pair) => pair.attributes))
       .filter(({ name = "" }) => !changingAttributes.includes(name))
       .map(({ name, value }) => `${node.attributes["uname"]}: ${name} = ${value}`),

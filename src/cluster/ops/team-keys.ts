@@ -10,6 +10,10 @@ const tag = " (nonet.yaml)";
 /** The line of a key of `rootKeys` in `authorized_keys`. */
 export const tagKey = (key: string): string => key + tag;
 
+/** The keys of `rootKeys` in the text of `authorized_keys`. */
+export const findTeamKeys = (text: string): string[] =>
+  text.split("\n").flatMap((line) => (line.endsWith(tag) ? line.slice(0, -tag.length) : []));
+
 /** `alice (…4f9Qx2Lm)`. */
 function nameKey(line: string): string {
   const { key = line, comment = "" } = parseRootKey(line) ?? {};
@@ -25,7 +29,7 @@ export const teamKeys = operation({
   // Starts no program, because every check of a node reads it.
   read: () => sh`while IFS= read -r line; do printf '%s\n' "$line"; done <${path} || true`,
   parse(output, wants) {
-    const keys = output.split("\n").flatMap((line) => (line.endsWith(tag) ? line.slice(0, -tag.length) : []));
+    const keys = findTeamKeys(output);
     return wants.map(() => ({ keys }));
   },
   diff(found, { keys: want }) {

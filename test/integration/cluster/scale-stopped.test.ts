@@ -17,7 +17,7 @@ it("lets another server restart beside one that never served, which the old numb
   const reboot = await harness.type("/node reboot demo web1");
   expect(JSON.stringify(reboot.asked[0])).toContain("web2 serves the site meanwhile. web3 never served");
   expect(reboot.result).toMatchObject({ ok: true });
-  expect(titles(reboot)).toContain("Use web1 on lb1");
+  expect(titles(reboot)).toContain("Verify that web1 is back");
   expect((await harness.type("/cluster scale demo web 2")).result).toMatchObject({ ok: true, data: { removed: 1 } });
   expect(harness.script().failed).toEqual([]);
 });

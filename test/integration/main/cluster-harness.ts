@@ -217,6 +217,8 @@ export async function openHarness(extensions: string | null = null, usual = (blu
       };
     },
     powerOff: async (name: string) => nodes?.cloud?.shutdown(await idOf(name), context),
+    /** Who has taken a node out of service; `undefined` if nobody has. */
+    readDrain: async (name: string) => (await clusters().inventory("demo"))?.nodes[name]?.drain,
     /** Protects a machine from being deleted; returns how to end that. */
     async lock(name: string) {
       const asked = { entity_type: "linode", entity_id: await idOf(name), lock_type: "cannot_delete" };

@@ -36,15 +36,7 @@ it("removes a web server from the load balancers during the restart, without fai
   const end = await harness.type("/node reboot demo web1");
   expect(end.result).toMatchObject({ ok: true });
   expect(harness.script().failed).toEqual([]);
-  const wanted = [
-    "Stop using web1 on lb1",
-    "Stop using web1 on lb2",
-    "Drain connections on web1",
-    "Restart web1",
-    "Wait for the page on web1",
-    "Use web1 on lb1",
-    "Use web1 on lb2",
-  ];
+  const wanted = ["Take web1 out of service", "Drain connections on web1", "Restart web1", "Verify that web1 is back"];
   expect(titles(end).filter((title) => wanted.includes(title))).toEqual(wanted);
   expect((await harness.type("/cluster plan demo")).result.verdict).toContain("No changes");
 });
@@ -128,7 +120,7 @@ it("does not restart a node with connected clients if disconnecting them is reje
   Object.assign(harness.script(), { connectedWeb: "web1", skipWaits: true });
   const end = await harness.type("/node reboot demo web1", ["yes", "no"]);
   expect(end.asked[1]?.question?.text).toContain("Take down web1 now? Open connections will be closed.");
-  expect(end.result.verdict).toContain("web1 was not changed, and the load balancers use it again.");
+  expect(end.result.data).toMatchObject({ code: "not_drained" });
   expect(harness.script().changes).not.toContain("web1 machine");
   expect((await harness.type("/cluster plan demo")).result.verdict).toContain("No changes");
 });

@@ -74,7 +74,7 @@ it(
     const end = await harness.type("/node replace demo web1");
     expect(end.result).toMatchObject({ ok: true });
     expect(harness.script().failed).toEqual([]);
-    const wanted = ["Stop using web1 on lb1", "Rebuild web1", "Content on web1", "Use web1 on lb1"];
+    const wanted = ["Take web1 out of service", "Rebuild web1", "Content on web1", "Verify that web1 is back"];
     expect(inOrder(end, wanted)).toEqual(wanted);
     expect(end.result.outage?.probes.map(({ name }) => name)).toEqual(["page", "write", "read", "file"]);
     const left = (await harness.type("/cluster plan demo")).result.table?.rows ?? [];

@@ -14,12 +14,12 @@ import {
   type SavedSite,
 } from "../../../harness/update/site.ts";
 import type { Fault } from "../../../harness/update/faults.ts";
-import { balancerConfPath } from "../../../src/cluster/ops/facts/nginx-upstreams.ts";
 import { nodesWith, peerOf } from "../../../src/core/cluster/cluster.ts";
 import type { Difference } from "../../../src/core/cluster/target.ts";
 import type { Plan } from "../../../src/core/run/plan.ts";
 import { reveal, type MaybeSecret } from "../../../src/core/util/secret.ts";
-import { activeNodeOf, stateName, statesOf, textOf, type SimulatedCluster } from "../../../src/sim/cluster-state.ts";
+import { activeNodeOf, stateName, statesOf, type SimulatedCluster } from "../../../src/sim/cluster-state.ts";
+import { listUsedServers } from "../../../src/sim/requests.ts";
 import { builtCluster } from "./edits.ts";
 
 /** A change of a node, as the node saw it. */
@@ -50,9 +50,7 @@ function isNeeded(simulated: SimulatedCluster, name: string): boolean {
   if (node === undefined || node.role === "admin") return false;
   if (node.role === "web") {
     const isUsed = (address: string | null) =>
-      nodesWith(cluster, "lb").some((lb) =>
-        new RegExp(`server ${address}:\\d+(?!.* down;)`).test(textOf(simulated, lb.name, balancerConfPath)),
-      );
+      nodesWith(cluster, "lb").some((lb) => listUsedServers(simulated, lb).includes(address ?? ""));
     return isUsed(node.privateIp) || !nodesWith(cluster, "web").some(({ privateIp }) => isUsed(privateIp));
   }
   const isPeerAside = statesOf(simulated, peerOf(cluster, node)?.name ?? "", "standby").some(({ standby }) => standby);

@@ -8,7 +8,7 @@ test("a drained web server stays out through builds and restarts, and status say
   const { result, asked } = await stage.type("/node drain demo web2 2h new disk");
   expect(result.verdict).toMatch(/^web2 is drained by \S+ until \d{4}-\d\d-\d\d \d\d:\d\d UTC: new disk\./);
   expect(asked[0]?.question?.changes.join("\n")).toContain("web2 is drained for 2 h");
-  expect(stage.script().changes).toEqual(["lb1 firewall", "lb2 firewall"]);
+  expect(stage.script().changes.toSorted()).toEqual(["lb1 drain rules", "lb2 drain rules"]);
 
   await stage.close();
   await stage.reopen();
@@ -51,16 +51,15 @@ test.each(["lb", "db", "nfs"])(
   },
 );
 
-test("a node that returns by itself must not miss an edit of nonet.yaml; one that is rejoined gets it then", async () => {
+test("a node that misses an edit of nonet.yaml no longer returns by itself, and gets it when it is rejoined", async () => {
   await stage.type("/node drain demo web2 2h new disk");
   await stage.close();
   await stage.reopen((blueprint) => ({ ...blueprint, nginx: { web: { fastcgi_read_timeout: 120 } } }));
-  expect((await stage.type("/cluster build demo")).result.verdict).toContain("An edit of nonet.yaml needs web2");
-
-  await stage.type("/node drain demo web2 it takes longer");
   stage.resetScript();
   expect((await stage.type("/cluster build demo")).result.ok).toBe(true);
   expect(stage.script().changes.filter((change) => change.startsWith("web2"))).toEqual([]);
+  expect((await status()).text).toContain("until further notice");
+  expect(await stage.refuse("/node drain demo web2 5m nearly done")).toContain("/node rejoin demo web2");
   await stage.type("/node rejoin demo web2");
   expect(stage.script().changes).toContain("web2 /etc/nginx/nginx.conf");
 });

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { freshDir } from "../../../harness/engine.ts";
 import type { DatabaseState } from "../../../src/cluster/ops/facts/database.ts";
+import { firewallState, type FirewallState } from "../../../src/cluster/ops/facts/firewall.ts";
 import { hourMs } from "../../../src/core/util/time-units.ts";
 import { openWatched } from "../monitor/monitored-bot.ts";
 
@@ -13,6 +14,12 @@ async function openDrained(node: string) {
   if (inventory === undefined || machine === undefined) throw new Error(`there is no ${node}`);
   const drain = { by: "alice", reason: "snapshot", since: clock.now(), until: clock.now() + hourMs };
   await state.clusters.saveInventory({ ...inventory, nodes: { ...inventory.nodes, [node]: { ...machine, drain } } });
+  for (const lb of ["lb1", "lb2"])
+    watched.nodes.tell<FirewallState>(lb, firewallState({ v4: "", v6: "" }).name, (rules) => ({
+      ...rules,
+      running: rules.declared,
+      saved: rules.declared,
+    }));
   return { ...watched, listOpen: () => watched.rounds.at(-1)?.open.map(({ key }) => key) };
 }
 

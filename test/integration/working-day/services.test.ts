@@ -9,7 +9,7 @@ test("a service restarts on the named node only, which is drained meanwhile", as
   expect(
     stage.script().changes.filter((change) => change.endsWith("nginx.service") && change.startsWith("web")),
   ).toEqual(["web1 nginx.service"]);
-  expect(card.checklist.map(({ title }) => title)).toContain("Stop using web1 on lb1");
+  expect(card.checklist.map(({ title }) => title)).toContain("Take web1 out of service");
   expect(stage.script().failed).toEqual([]);
 });
 

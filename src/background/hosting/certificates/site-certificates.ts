@@ -5,7 +5,7 @@ import { orderCertificate } from "./acme/order.ts";
 import { findRenewal } from "./acme/renewal.ts";
 import { loadAppliedBlueprint } from "../../../../playbooks/steps/load-cluster.ts";
 import { installCertificate } from "../../../../playbooks/sites/install-certificate.ts";
-import { nodesWith, type Cluster } from "../../../core/cluster/cluster.ts";
+import { listInService, type Cluster } from "../../../core/cluster/cluster.ts";
 import { findDifferences } from "../../../core/cluster/converge.ts";
 import type { Services } from "../../../core/run/services.ts";
 import { balancerUnit, certificateItems } from "../../../features/hosting/certificates/desired/site-certificate.ts";
@@ -28,7 +28,7 @@ export function createCertificateJob(
     const blueprint = await loadAppliedBlueprint(services, name);
     const items = [...certificateItems({ ...cluster, blueprint }, await vault.secrets(name)), balancerUnit()];
     const differences = await Promise.all(
-      nodesWith(cluster, "lb").map((lb) =>
+      listInService(cluster, "lb").map((lb) =>
         // A balancer that does not answer is checked again later.
         findDifferences(services.connect(name, lb), items, { signal, deadlineMs }).catch(() => []),
       ),

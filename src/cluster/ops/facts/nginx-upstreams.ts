@@ -31,8 +31,8 @@ export const activeUpstreams: Fact<readonly string[]> = {
   },
 };
 
-/** The same configuration, in which the web server with this address is used, or marked as `down`. */
-export const markServer = (conf: string, address: string, isUsed: boolean): string =>
-  conf.replaceAll(/^(\s*server (\S+):\d+.*?)(?: down)?;$/gm, (line, start: string, found: string) =>
-    found === address ? `${start}${isUsed ? "" : " down"};` : line,
+/** The same configuration, in which the web server with this address is not marked as `down`. */
+export const unmarkServer = (conf: string, address: string): string =>
+  conf.replaceAll(/^(\s*server (\S+):\d+.*?) down;$/gm, (line, start: string, found: string) =>
+    found === address ? `${start};` : line,
   );

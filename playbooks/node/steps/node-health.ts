@@ -1,5 +1,5 @@
 import { livenessPath } from "../../../src/cluster/desired/nginx.ts";
-import { type Condition, waitUntilTrue } from "../wait-until-true.ts";
+import { type Condition, waitUntilTrue } from "../../steps/wait-until-true.ts";
 import { queryNode, type QueryTimeouts } from "../../../src/cluster/checks/collect/query-node.ts";
 import { requiredUnits } from "../../../src/cluster/desired/debian.ts";
 import { bgpSessionCount } from "../../../src/cluster/ops/facts/bgp-sessions.ts";
@@ -8,12 +8,12 @@ import { drbdState } from "../../../src/cluster/ops/facts/drbd.ts";
 import { httpGet } from "../../../src/cluster/ops/facts/http.ts";
 import { quorumState } from "../../../src/cluster/ops/facts/quorum.ts";
 import { unitStates } from "../../../src/cluster/ops/facts/units.ts";
-import { peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { peerOf, listInService, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import type { Fact } from "../../../src/core/cluster/fact.ts";
-import type { PlanContext } from "../../../src/core/run/playbook.ts";
+import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.ts";
 import { siteAnswer } from "../../../src/features/hosting/sites/ops/facts/site-answer.ts";
 import { describeAnswer } from "../../sites/steps/visit-site.ts";
-import { findMissing } from "../status-page.ts";
+import { findMissing } from "../../steps/status-page.ts";
 
 /** One thing that a node does when it works. */
 interface HealthCheck {
@@ -55,9 +55,11 @@ const checkReplication = (node: Node): HealthCheck =>
     state?.source?.receives === "Yes" && state.source.applies === "Yes" ? null : `${node.name} does not replicate.`,
   );
 
+export const namePagesUnit = (site: string): string => `site-${site}-pages.service`;
+
 /** A site counts as broken by a server error only: many answer 401 or 404 on their first page. */
 function listSiteChecks({ blueprint }: Cluster, node: Node, running: readonly string[]): HealthCheck[] {
-  const hosted = blueprint.sites.filter(({ name }) => running.includes(`site-${name}-pages.service`));
+  const hosted = blueprint.sites.filter(({ name }) => running.includes(namePagesUnit(name)));
   return [...hosted, { ...blueprint.site, check: "/" }].flatMap(({ domains: [domain], check: path }) => {
     if (domain === undefined) return [];
     const request = { domain, path, at: { address: node.privateIp ?? "", isWebServer: true } };
@@ -121,6 +123,23 @@ export async function findHealthProblems(
   return Object.fromEntries(problems.flat());
 }
 
+/** The checks of sites that fail on every other web server in service, too, and so say nothing about this one. */
+export async function listBrokenSites(
+  context: PlanContext,
+  cluster: Cluster,
+  web: Node,
+  running: readonly string[],
+): Promise<string[]> {
+  const names = listSiteChecks(cluster, web, running).map(({ name }) => name);
+  if (names.length === 0) return [];
+  const others = listInService(cluster, "web").filter(({ name }) => name !== web.name);
+  const problems = await runInParallel(others, (other) => findHealthProblems(context, cluster, other, running));
+  return names.filter((name) => problems.every((found) => name in found));
+}
+
+/** What a node is expected to do: the units of sites that run, and the checks that may fail. */
+export type HealthBaseline = Readonly<Record<"running" | "failing", readonly string[]>>;
+
 /** Milliseconds until it has to work again. Linode's route servers take up to 20 s to open a session. */
 const healthMs = { web: 15_000, lb: 40_000, db: 60_000, nfs: 60_000, admin: 30_000 };
 
@@ -129,7 +148,8 @@ export function waitUntilHealthy(
   context: PlanContext,
   cluster: Cluster,
   node: Node,
-  turn: Readonly<Record<"running" | "failing", readonly string[]>>,
+  turn: HealthBaseline,
+  timeoutMs = healthMs[node.role],
 ): Promise<Condition> {
   const look = async (): Promise<Condition> => {
     const problems = Object.entries(await findHealthProblems(context, cluster, node, turn.running));
@@ -138,5 +158,5 @@ export function waitUntilHealthy(
     const old = problems.map(([, problem]) => problem).join(" ");
     return { ok: true, sentence: old === "" ? "Its services work." : `No new problems. As before: ${old}` };
   };
-  return waitUntilTrue(context.services, context, look, healthMs[node.role]);
+  return waitUntilTrue(context.services, context, look, timeoutMs);
 }

@@ -1,0 +1,28 @@
+import { isDrained, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import type { PlannedChange } from "../../../src/core/run/plan.ts";
+import type { Run } from "../../../src/core/run/playbook.ts";
+import { listPlannedAs, plannedState, setServiceState } from "../../node/steps/service-state.ts";
+import { loadCurrentState } from "../load-cluster.ts";
+
+const untilRejoined = "drained until it is rejoined";
+
+/** That these nodes miss a change, as part of a plan. A drain then loses its end, because only a rejoin brings the change. */
+export const plannedMisses = (nodes: readonly Node[]): PlannedChange[] =>
+  nodes
+    .filter((node) => isDrained(node) && node.drain?.isOutdated !== true)
+    .map((node) => plannedState(node, untilRejoined));
+
+export const describeMiss = ({ name, drain }: Node): string =>
+  `${name} is out of service and gets this at /node rejoin${drain?.until ? ", so it no longer returns by itself" : ""}.`;
+
+/** Does what `plannedMisses` says; before the first change. */
+export async function recordMisses(run: Run, cluster: Cluster): Promise<void> {
+  for (const node of listPlannedAs(run, cluster, untilRejoined)) {
+    await run.step({ name: `hold ${node.name}`, title: `Keep ${node.name} out`, node: node.name }, async (context) => {
+      const { drain } = await loadCurrentState(context, cluster, node);
+      if (drain === undefined) return { sentence: "Its drain has just ended." };
+      await setServiceState(context, cluster, node, { ...drain, until: null, isOutdated: true });
+      return { sentence: `${node.name} is ${untilRejoined}.`, changed: 1 };
+    });
+  }
+}

@@ -1,0 +1,18 @@
+import { expect, test } from "vitest";
+import { aCluster } from "../../../harness/fixtures/cluster.ts";
+import { installCertificate } from "../../../playbooks/sites/install-certificate.ts";
+import type { Run, StepName } from "../../../src/core/run/playbook.ts";
+
+test("new certificates leave a drained load balancer alone", async () => {
+  const { blueprint, nodes, floating } = aCluster();
+  const drain = { by: "alice", reason: "new disk", since: 0, until: null };
+  const machines = nodes.map((node) => [node.name, node.name === "lb2" ? { ...node, drain } : node] as const);
+  const inventory = { nodes: Object.fromEntries(machines), publicAddress: floating.lb };
+  const reached: (string | undefined)[] = [];
+  const run = {
+    services: { clusters: { applied: () => blueprint, inventory: () => inventory } },
+    step: ({ node }: StepName) => reached.push(node) > 0,
+  };
+  expect(await installCertificate.run(run as unknown as Run, { cluster: blueprint.name })).toMatchObject({ ok: true });
+  expect(reached).toEqual(["lb1"]);
+});
