@@ -1,4 +1,7 @@
 import { type Harness } from "../harness/lab/cluster.ts";
+import { readSettings } from "../packages/lab/src/settings.ts";
+import { readLab } from "../packages/lab/src/lab.ts";
+import { countCards } from "./nemesis/count-cards.ts";
 import { measurePlannedMove } from "../harness/lab/planned-move.ts";
 import { findNeedlessOutages } from "../harness/lab/faults/availability.ts";
 import { randomInt } from "node:crypto";
@@ -15,7 +18,8 @@ import { report } from "../harness/lab/open-lab.ts";
 /**
  * `npm run trial -- nemesis [--rounds 30] [--seed N] [--from ROUND] [--hold SECONDS] [--list] [--keep-going]`: breaks one
  * cluster again and again under writers, and mends it with the commands that its cards offer. A line of JSON for each round
- * says whether an acknowledged write is missing, or a pair did not serve although it could. These replace the drawn rounds, and may be repeated:
+ * says whether an acknowledged write is missing, or a pair did not serve although it could. In the small lab it also lists the
+ * cards of monitoring; `--single` plays only the first fault of each round. These replace the drawn rounds, and may be repeated:
  * `--during "/cluster build demo"`, `--case 1`, `--faults standby-db:pause,active-db:power@15-40`.
  */
 const { values } = parseArgs({
@@ -24,6 +28,7 @@ const { values } = parseArgs({
     seed: { type: "string", default: String(randomInt(1_000_000)) },
     from: { type: "string", default: "1" },
     hold: { type: "string", default: "25" },
+    single: { type: "boolean", default: false },
     list: { type: "boolean", default: false },
     "keep-going": { type: "boolean", default: false },
     during: { type: "string", multiple: true, default: [] },
@@ -34,6 +39,8 @@ const { values } = parseArgs({
 const Whole = z.coerce.number().int().min(0);
 const Numbers = z.object({ rounds: Whole, seed: Whole, from: Whole.min(1), hold: Whole });
 const { rounds, seed, from, hold } = Numbers.parse(values);
+
+const monitors = (await readLab(readSettings(process.env).stateDir))?.isSmall === true;
 
 interface Planned {
   readonly round: number | string;
@@ -57,7 +64,11 @@ function planRounds(): Planned[] {
   if (named.length > 0) return named;
   report(`seed ${seed}`);
   const numbers = Array.from({ length: rounds - from + 1 }, (_, index) => from + index);
-  return numbers.map((round) => ({ round, seed, faults: drawRound(seed, round) }));
+  return numbers.map((round) => ({
+    round,
+    seed,
+    faults: drawRound(seed, round).slice(0, values.single ? 1 : undefined),
+  }));
 }
 
 const describeRound = ({ round, faults }: Planned): string => `round ${round}: ${faults.map(formatFault).join(",")}`;
@@ -96,20 +107,33 @@ async function playFaults(stage: Stage, faults: readonly Fault[]) {
   return { ...result, outages, ok: result.ok && outages.length === 0 };
 }
 
-async function playRounds(stage: Stage, plan: readonly Planned[]): Promise<void> {
+/** A single fault may make one card and one all-clear. */
+async function addCards(played: { readonly ok: boolean }, faults: readonly Fault[], demoDir: string, since: number) {
+  const counted = await countCards(demoDir, since);
+  const isNoisy = faults.length === 1 && (counted.cards.length > 1 || counted.all_clears > 1);
+  return { ...played, ...counted, ok: played.ok && counted.calm && !isNoisy };
+}
+
+async function playRounds(stage: Stage, plan: readonly Planned[], demoDir: string): Promise<void> {
   for (const planned of plan) {
     const { round, faults, command } = planned;
     const isSkipped = stage.harness.lab.isSmall && faults.some(({ target }) => target.includes("nfs"));
     report(`${describeRound(planned)}${isSkipped ? " is skipped: the small lab has no real storage" : ""}`);
     if (isSkipped) continue;
     // A machine that has restarted has lost its share of the processor, and Nagios checks again.
-    await shareProcessor(stage.harness);
+    if (!monitors) await shareProcessor(stage.harness);
+    const begun = Date.now();
     const playing = command === undefined ? playFaults(stage, faults) : playCommand(stage, command);
-    const result = await playing.catch((error: unknown) => ({ ok: false, error: String(error) }));
+    const result = await playing
+      .then(async (played) => (monitors ? addCards(played, faults, demoDir, begun) : played))
+      .catch((error: unknown) => ({ ok: false, error: String(error) }));
     console.log(JSON.stringify({ trial: "nemesis", seed: planned.seed, round, ...result, at: new Date() }));
     if (result.ok) continue;
     process.exitCode = 1;
-    if (planned.seed !== undefined) report(`Failed. Again: npm run trial -- nemesis --seed ${seed} --from ${round}`);
+    if (planned.seed !== undefined)
+      report(
+        `Failed. Again: npm run trial -- nemesis --seed ${seed} --from ${round}${values.single ? " --single" : ""}`,
+      );
     if (!values["keep-going"] || "error" in result) return;
   }
 }
@@ -119,5 +143,9 @@ if (values.list) {
   console.log(plan.map(describeRound).join("\n"));
 } else {
   // A card may offer the very command that is to run under writers.
-  await runOnStage((stage) => playRounds(stage, plan), { recovers: values.during.length === 0, prepare: measureMove });
+  await runOnStage((stage, demoDir) => playRounds(stage, plan, demoDir), {
+    monitors,
+    recovers: values.during.length === 0,
+    prepare: measureMove,
+  });
 }

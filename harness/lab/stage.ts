@@ -13,27 +13,29 @@ export const shareProcessor = ({ stateDir, names }: Harness) =>
 interface StageOptions {
   /** Whether the cluster is made healthy first. */
   readonly recovers?: boolean;
+  /** Whether the bot and Nagios monitor the cluster, for which only the small lab has the time. */
+  readonly monitors?: boolean;
   /** Runs before the writers start. */
   readonly prepare?: (harness: Harness) => Promise<void>;
 }
 
-/** Runs a trial on the lab's cluster, under writers and without Nagios's checks. The cluster is built only if there is none. */
+/** Runs a trial on the lab's cluster, under writers. The cluster is built only if there is none. */
 export async function runOnStage(
-  play: (stage: Stage) => Promise<void>,
-  { recovers = true, prepare }: StageOptions = {},
+  play: (stage: Stage, demoDir: string) => Promise<void>,
+  { recovers = true, monitors = false, prepare }: StageOptions = {},
 ): Promise<void> {
   // Pairs must manage without the bot, whose monitoring would take a third of an emulated node's time.
-  const settings = { watch: { interval: 10, off: [ClusterName.parse("demo")] } };
-  const { harness, close, finish } = await openLabInUse({ keepsCluster: true, settings, recovers });
+  const settings = { watch: { interval: 10, off: monitors ? [] : [ClusterName.parse("demo")] } };
+  const { harness, demoDir, close, finish } = await openLabInUse({ keepsCluster: true, settings, recovers });
   const interruption = new AbortController();
   const { signal } = interruption;
   for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => interruption.abort());
-  const endPreference = await shareProcessor(harness);
+  const endPreference = monitors ? undefined : await shareProcessor(harness);
   try {
     await prepare?.(harness);
     const writers = await startWriters(harness);
     try {
-      await play({ harness, writers, signal });
+      await play({ harness, writers, signal }, demoDir);
     } finally {
       await writers.stop();
     }
@@ -41,7 +43,7 @@ export async function runOnStage(
     report(String(error));
     process.exitCode = 1;
   } finally {
-    await endPreference();
+    await endPreference?.();
     await (signal.aborted ? close() : finish());
   }
 }

@@ -1,4 +1,5 @@
 import { sha256 } from "../core/util/hash.ts";
+import { addPastAlert } from "../store/availability.ts";
 import type { Json } from "../core/util/json.ts";
 import { commandLineOf } from "../core/cards/run-queue-position.ts";
 import type { ChangingRun, MonitorStore } from "../core/monitoring/monitoring.ts";
@@ -28,7 +29,7 @@ export function openMonitorStore(store: Store, journal: Journal, self: () => str
       );
       return row && (JSON.parse(String(row["memory"] ?? "null")) as Json);
     },
-    keep: (cluster, { state: memory, round, states: words, raised, rewritten = [], resolved }) =>
+    keep: (cluster, { state: memory, round, states: words, raised, updated = [], past = [], resolved }) =>
       journal.transaction(async (transaction) => {
         const held = await transaction.get(
           "update watches set memory = ?, round = ? where cluster = ? and holder = ? returning cluster",
@@ -36,9 +37,11 @@ export function openMonitorStore(store: Store, journal: Journal, self: () => str
         );
         if (held === undefined) return false;
         await writeStateSamples(transaction, cluster, words, round.at);
-        for (const notice of raised) await transaction.raiseNotice(notice);
-        for (const notice of rewritten) await transaction.rewriteNotice(notice);
+        // In this order, because a card may take the key that another one gives up.
         for (const { key, ...resolution } of resolved) await transaction.resolveNotice(key, resolution);
+        for (const update of updated) await transaction.updateNotice(update);
+        for (const notice of raised) await transaction.raiseNotice(notice);
+        for (const alert of past) await addPastAlert(transaction, cluster, alert);
         return true;
       }),
     changes: (cluster) => listChanges(store, cluster),

@@ -1,4 +1,7 @@
 import { weighRound } from "./weigh-round.ts";
+import { reportIncidents } from "./report-incidents.ts";
+import { checkHandOvers } from "../cluster/checks/alerts/hand-overs.ts";
+import { type AlertKind } from "../core/monitoring/alert-kinds.ts";
 import { yieldToEventLoop } from "../core/util/event-loop.ts";
 import type { Cluster } from "../core/cluster/cluster.ts";
 import type { Json } from "../core/util/json.ts";
@@ -19,13 +22,12 @@ import type { ClusterObservation } from "../cluster/checks/consistency/observati
 import { mergeResults } from "../cluster/checks/alerts/alert.ts";
 import {
   type CheckContext,
-  findOutdated,
   updateAlerts,
   activeAlerts,
   type AlertStates,
   type AlertTransition,
 } from "../cluster/checks/alerts/alert-state.ts";
-import { checkRoleMoves, type PlannedMove } from "../cluster/checks/alerts/role-locations.ts";
+import { checkRoleMoves } from "../cluster/checks/alerts/role-locations.ts";
 import { metricSamples, sampleMonitoringBreak, stateSamples } from "../cluster/checks/alerts/metrics.ts";
 import { checkConsistency } from "../cluster/checks/alerts/consistency.ts";
 import { queryNodes, queryOtherSources, type NodeAnswer } from "./query-nodes.ts";
@@ -35,7 +37,7 @@ import { nodesToSkip } from "./node-timeouts.ts";
 import { checkFailedReadings } from "./failed-readings.ts";
 import type { MonitorState, CheckRoundContext, ResponseTimes } from "./monitor-state.ts";
 import { summarizeFeatures } from "./monitored-feature.ts";
-import { alertResolution, moveNotice, alertNotice } from "./alert-notices.ts";
+import { moveNotice } from "./alert-notices.ts";
 
 export interface CheckRoundResult {
   readonly kept: CheckRoundRecord;
@@ -123,24 +125,27 @@ export async function runCheckRound(
     status,
     visitors.result,
     moves.result,
+    checkHandOvers(observation),
     periodic.result,
     checkFailedReadings(name, periodic.schedules),
   );
   const times = roundTripTimes(replies);
   const circumstances = await alertContext(context, now, explainedBy);
-  const { result, ...lost } = await weighRound(context, found, {
-    ...circumstances,
+  const { result, isOver, ...lost } = await weighRound(context, found, {
+    now,
     observation,
     before,
     asked: [...times.keys()],
     explainedBy,
   });
-  const { memory: updated, transitions } = updateAlerts(before.alerts, result, circumstances);
-  const { memory, outdated } = findOutdated(updated, now);
+  const { memory, transitions } = updateAlerts(before.alerts, result, { ...circumstances, isOver });
+  const round = { ...circumstances, observation, found: result.alerts, memory, transitions };
+  const { incidents, ...notices } = reportIncidents(before.incidents, round);
   const snapshot = isComplete ? createSnapshot(observation, now) : before.snapshot;
   const isUnsure = isNew || isUncertain(memory, silent);
   const state: MonitorState = {
-    ...{ alerts: memory, homes: moves.homes, schedules: periodic.schedules, silent, isUnsure, snapshot, ...lost },
+    ...{ alerts: memory, homes: moves.homes, incidents, silent, isUnsure, snapshot, ...lost },
+    schedules: hastenDiskCheck(periodic.schedules, transitions),
     explained: explainedBy !== null,
     siteHealth: visitors.health,
     pace: updateResponseTimes(replies, before),
@@ -153,8 +158,8 @@ export async function runCheckRound(
       ...summarizeState(context, state),
     },
     states: [...stateSamples(observation), ...sampleMonitoringBreak(Object.values(before.asked), now)],
-    ...toNotices(name, moves.planned, transitions, now),
-    rewritten: outdated.map((one) => alertNotice(name, one)),
+    ...notices,
+    raised: [...moves.planned.map((move) => moveNotice(name, move, now)), ...notices.raised],
   };
   return { kept, samples: [...metricSamples(observation, times), ...periodic.samples], isUnsure };
 }
@@ -188,18 +193,13 @@ function createSnapshot(observation: ClusterObservation, now: number): ClusterSn
   return { at: now, ok: isFine(findings), verdict: drawing.verdict, drawing };
 }
 
-/** Notices of planned failovers and of new alerts, and resolutions of those that ended. */
-function toNotices(
-  cluster: string,
-  moves: readonly PlannedMove[],
-  transitions: readonly AlertTransition[],
-  now: number,
-): Pick<CheckRoundRecord, "raised" | "resolved"> {
-  const alerts = transitions.flatMap((one) => (one.kind === "raise" ? [alertNotice(cluster, one)] : []));
-  return {
-    raised: [...moves.map((move) => moveNotice(cluster, move, now)), ...alerts],
-    resolved: transitions.flatMap((one) => (one.kind === "resolve" ? [alertResolution(cluster, one)] : [])),
-  };
+const signsOfFullDisk = new Set<AlertKind>(["node gone", "handed over", "moved", "database server", "node service"]);
+
+/** A full disk is behind many failures, so it is looked for as soon as one begins, or its node is back. */
+function hastenDiskCheck(schedules: CheckStates, transitions: readonly AlertTransition[]): CheckStates {
+  const { disks } = schedules;
+  if (disks === undefined || !transitions.some(({ alert }) => signsOfFullDisk.has(alert.kind))) return schedules;
+  return { ...schedules, disks: { ...disks, at: 0 } };
 }
 
 const roundTripTimes = (replies: readonly NodeAnswer[]): ReadonlyMap<string, number> =>

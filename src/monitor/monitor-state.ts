@@ -1,5 +1,7 @@
 import type { NodeLosses } from "../cluster/checks/alerts/lost-nodes.ts";
 import type { SiteHealth } from "../core/monitoring/site-health.ts";
+import { beginIncident, type IncidentState } from "./incident-state.ts";
+import { parseAlertKey } from "../core/monitoring/alert-kinds.ts";
 import type { Services } from "../core/run/services.ts";
 import type { Semaphore } from "../core/util/semaphore.ts";
 import type { ChangingRun, Mute, ClusterSnapshot } from "../core/monitoring/monitoring.ts";
@@ -14,6 +16,7 @@ export type ResponseTimes = Readonly<Record<string, number>>;
 /** What the next check round needs to know; plain JSON, stored. */
 export interface MonitorState {
   readonly alerts: AlertStates;
+  readonly incidents: readonly IncidentState[];
   readonly homes: RoleLocations;
   readonly schedules: CheckStates;
   /** Names of nodes that did not answer. */
@@ -33,6 +36,7 @@ export interface MonitorState {
 
 export const initialMonitorState: MonitorState = {
   alerts: {},
+  incidents: [],
   homes: {},
   schedules: {},
   silent: [],
@@ -45,6 +49,25 @@ export const initialMonitorState: MonitorState = {
   siteHealth: [],
   snapshot: null,
 };
+
+/** Completes what earlier versions stored: their alerts have only a key, and each that was reported has a card of its own. */
+export function restoreMonitorState(stored: Partial<MonitorState> | null): MonitorState {
+  const state = { ...initialMonitorState, ...stored };
+  if (stored?.incidents !== undefined) return state;
+  const typed = Object.values(state.alerts).map((one) => ({
+    ...one,
+    alert: { ...parseAlertKey(one.alert.key), ...one.alert },
+  }));
+  const incidents = typed.flatMap(({ alert, since, changedAt, told }) =>
+    told === null
+      ? []
+      : {
+          ...beginIncident(alert, since, changedAt),
+          shown: { urgency: told.severity, wait: null, hash: "", at: changedAt },
+        },
+  );
+  return { ...state, alerts: Object.fromEntries(typed.map((one) => [one.alert.key, one])), incidents };
+}
 
 export interface CheckRoundContext {
   readonly services: Services;

@@ -8,7 +8,7 @@ import { activeRun, type Mutes, type CheckRound, type MonitorStore } from "../co
 import { listPeriodicChecks } from "./periodic-checks.ts";
 import { HeartbeatMonitor } from "./heartbeats.ts";
 import { createProviderCache, type ProviderCache } from "./provider-cache.ts";
-import { initialMonitorState, type MonitorState, type CheckRoundContext } from "./monitor-state.ts";
+import { restoreMonitorState, type MonitorState, type CheckRoundContext } from "./monitor-state.ts";
 import { runCheckRound } from "./check-round.ts";
 import type { MonitoredFeature } from "./monitored-feature.ts";
 
@@ -163,8 +163,8 @@ export class Monitor {
       changes: () => monitorStore.changes(name),
       mutes: () => mutes.list(name),
     };
-    // Only check rounds write it; migrations convert what earlier versions stored.
-    const before: MonitorState = { ...initialMonitorState, ...(memory as unknown as MonitorState | null) };
+    // Only check rounds write it.
+    const before = restoreMonitorState(memory as Partial<MonitorState> | null);
     const { kept, samples, isUnsure } = await runCheckRound(context, cluster, before);
     signal.throwIfAborted();
     this.#heartbeats.follow(cluster, kept.round.silent);

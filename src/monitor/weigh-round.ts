@@ -1,8 +1,9 @@
-import { groupIncidents } from "../cluster/checks/alerts/incidents.ts";
+import { findLateReports, listRecentCauses } from "../cluster/checks/alerts/late-reports.ts";
+import { isFromNagios, unservedKinds } from "../cluster/checks/alerts/consequences.ts";
 import { roles } from "../core/cluster/cluster.ts";
-import { followsFromDrain, listExcused } from "../cluster/checks/drained-nodes.ts";
+import { isExcusedBy, listExcused } from "../cluster/checks/drained-nodes.ts";
 import { isRoleServed } from "../cluster/checks/serving.ts";
-import { isEcho, trackLosses, weighAlerts } from "../cluster/checks/alerts/lost-nodes.ts";
+import { trackLosses, weighAlerts } from "../cluster/checks/alerts/lost-nodes.ts";
 import { activeAlerts } from "../cluster/checks/alerts/alert-state.ts";
 import type { CheckResult, Alert } from "../cluster/checks/alerts/alert.ts";
 import type { UnattendedRecovery } from "./monitored-feature.ts";
@@ -20,39 +21,39 @@ interface Round {
   /** The run that changes the cluster. */
   readonly explainedBy: string | null;
   readonly now: number;
-  readonly muted: (key: string) => boolean;
 }
 
 /** Decides which of the alerts of a check round wake somebody. Returns them with what the next round needs to know. */
 export async function weighRound(
   { services, features }: CheckRoundContext,
   found: CheckResult,
-  { observation, before, asked, explainedBy, now, muted }: Round,
+  { observation, before, asked, explainedBy, now }: Round,
 ) {
   const { cluster } = observation;
   const recovering = features.find((feature) => feature.readRecovery !== undefined);
   const recovery = (await recovering?.readRecovery?.(services, cluster, now, explainedBy)) ?? noRecovery;
   const open = activeAlerts(before.alerts).map(({ alert }) => alert);
-  const circumstances = { now, isNight: recovery.isActive, muted, open: open.map(({ key }) => key) };
+  const circumstances = { now, isNight: recovery.isActive, open };
   const losses = trackLosses(observation, before.losses, circumstances, asked);
   const drained = listExcused(observation);
-  const echoes = found.alerts.map(({ key }) => key).filter((key) => isEcho(key, cluster, losses, now));
-  const unexcused = found.alerts.filter(({ key }) => !followsFromDrain(cluster, drained, key) && !echoes.includes(key));
+  const echoes = findLateReports(found.alerts, listRecentCauses(cluster, before.alerts, losses, now), now);
+  const unexcused = found.alerts.filter((alert) => !isExcusedBy(drained, alert) && !echoes.includes(alert.key));
   const weighed = weighAlerts(unexcused, observation, losses, circumstances);
-  const couldBoot = ({ key, severity }: Alert): boolean =>
+  const couldBoot = ({ kind, node: name, severity }: Alert): boolean =>
     recovery.hint !== null &&
     severity === "critical" &&
     now - before.hintedAt >= weekMs &&
     cluster.nodes.some(
       (node) =>
-        key === `node ${node.name} gone` &&
+        kind === "node gone" &&
+        name === node.name &&
         providerMachine(observation, node) === "offline" &&
         isRoleServed(observation, node.role),
     );
   const isServed = roles.every((role) => isRoleServed(observation, role) === true);
   const alerts = weighed.map((alert): Alert => {
     // A run that nobody watches explains no outage.
-    const isOutage = alert.severity === "critical" && !alert.key.startsWith("nagios ");
+    const isOutage = alert.severity === "critical" && !isFromNagios(alert);
     if (recovery.hasUnwatchedRun && isOutage && (!recovery.takesNodesOut || !isServed))
       return { ...alert, always: true };
     return couldBoot(alert) ? { ...alert, text: `${alert.text} ${recovery.hint}` } : alert;
@@ -63,8 +64,12 @@ export async function weighRound(
     ...(isRoleServed(observation, "web") === undefined ? ["outage web"] : []),
   ];
   return {
-    result: { alerts: groupIncidents(alerts, observation), unknown },
+    result: { alerts, unknown },
+    isOver: (alert: Alert) => isExcusedBy(drained, alert) || isServedAgain(observation, alert),
     losses,
     hintedAt: weighed.some(couldBoot) ? now : before.hintedAt,
   };
 }
+
+const isServedAgain = (observation: ClusterObservation, { kind, role }: Alert): boolean =>
+  role !== undefined && unservedKinds.includes(kind) && isRoleServed(observation, role) === true;

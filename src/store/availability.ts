@@ -11,7 +11,7 @@ import type {
 import { alertNoticeKey } from "../core/monitoring/monitoring.ts";
 import type { Result } from "../core/run/playbook.ts";
 import type { Json } from "../core/util/json.ts";
-import type { Row, Store } from "./sql/store.ts";
+import { type Row, type Store, type Sql } from "./sql/store.ts";
 
 /** Rows written by one statement: 8 values each, of at most 32,766 that SQLite accepts. */
 const batchSize = 500;
@@ -157,3 +157,19 @@ const toAlert = (cluster: string, row: Row): PastAlert => ({
   raisedAt: Number(row["first_at"]),
   resolvedAt: row["resolved_at"] === null ? null : Number(row["resolved_at"]),
 });
+
+/** Keeps an alert that had no notice of its own as one that nobody is shown, if it can explain an outage. */
+export async function addPastAlert(
+  sql: Sql,
+  cluster: string,
+  { key, title, raisedAt, resolvedAt }: PastAlert,
+): Promise<void> {
+  const noticeKey = alertNoticeKey(cluster, key);
+  await sql.run(
+    `insert into notices (id, key, topic, severity, cluster, title, text, first_at, last_at, said_at, resolved_at, open)
+       select ?, key, topic, 'info', ?, ?, '', at, at, at, cast(? as bigint), 0
+       from (select cast(? as text) as key, 'watch' as topic, cast(? as bigint) as at) as alert where ${explainsOutages}
+     on conflict (id) do nothing`,
+    [`${noticeKey} ${raisedAt}`, cluster, title, resolvedAt, noticeKey, raisedAt],
+  );
+}

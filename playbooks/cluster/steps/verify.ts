@@ -1,4 +1,5 @@
-import { followsFromDrain, listDrained } from "../../../src/cluster/checks/drained-nodes.ts";
+import { isExcusedBy, listDrained } from "../../../src/cluster/checks/drained-nodes.ts";
+import { identifyNagiosCheck } from "../../../src/cluster/checks/alerts/nagios.ts";
 import type { SuggestedCommand } from "../../../src/core/command/action.ts";
 import type { Fact } from "../../../src/core/cluster/fact.ts";
 import { pluralize } from "../../../src/core/util/format.ts";
@@ -94,7 +95,7 @@ async function checkNagiosState(context: PlanContext, cluster: Cluster): Promise
   const pending = checks.filter(({ checked }) => !checked);
   if (pending.length > 0) return { ok: false, sentence: `Nagios has ${pluralize(pending.length, "check")} pending.` };
   const failing = checks.filter(
-    (check) => check.state !== "ok" && !followsFromDrain(cluster, listDrained(cluster), `nagios ${checkName(check)}`),
+    (check) => check.state !== "ok" && !isExcusedBy(listDrained(cluster), identifyNagiosCheck(check)),
   );
   const [first] = failing;
   if (first === undefined) return { ok: true, sentence: `All ${checks.length} hosts and services are OK.` };

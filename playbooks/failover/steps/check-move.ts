@@ -8,6 +8,7 @@ import {
   type Cluster,
   type PairRole,
   type Node,
+  isInService,
 } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
@@ -164,10 +165,12 @@ export async function findMove(
   if (target !== undefined && others.length === 0) return moveToNode(cluster, role, target.name);
   const silent = observed.find(({ failure }) => failure !== null);
   const { name } = cluster.blueprint;
+  const drained = observed.find(({ node, failure }) => failure === null && !isInService(node))?.node;
   const way =
-    silent === undefined
-      ? findWayOut("unused", name, firstOf(cluster, role).name)
+    silent === undefined || drained !== undefined
+      ? findWayOut("unused", name, (drained ?? firstOf(cluster, role)).name)
       : await findWayBack(context, cluster, silent.node);
+  const why = drained === undefined ? "" : `${drained.name} is drained, and does not take over. `;
   throw new OpsError({
     code: "no_holder",
     message:
@@ -175,7 +178,7 @@ export async function findMove(
         ? `No node of the ${role} pair is active, or they disagree which one is.`
         : `It is unknown which node of the ${role} pair is active: ${silent.node.name} does not answer.`,
     state: "Nothing was changed.",
-    hint: `${way.label}: ${way.command}. To see where its resources run: /inspect pacemaker ${name}.`,
+    hint: `${why}${way.label}: ${way.command}. To see where its resources run: /inspect pacemaker ${name}.`,
   });
 }
 

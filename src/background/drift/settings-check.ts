@@ -43,9 +43,7 @@ function checkRole(
   const isComparable = new Set(own.map(({ node }) => node.os)).size === 1;
   const differing = isComparable ? compareSettings(cluster, role, own, isManaged) : [];
   const invalid = own.flatMap((reading) => checkValidity(cluster, reading));
-  // The file that a program refuses is mostly the one that differs.
-  const [cause] = invalid;
-  return [...invalid, ...differing.map((alert) => (cause ? { ...alert, follows: cause.key } : alert))];
+  return [...invalid, ...differing];
 }
 
 /** Compares what no build has written among the nodes of each role, and asks each program whether it would start. */

@@ -71,7 +71,7 @@ function checkWriters(observations: readonly DatabaseObservation[], active: stri
 }
 
 /** What a database has received and still has to apply; it takes over only after that. */
-function describeBacklog({ node, state: { source, applied } }: { node: Node; state: DatabaseState }): string[] {
+export function describeBacklog({ node, state: { source, applied } }: { node: Node; state: DatabaseState }): string[] {
   const left =
     source?.applies === "Yes"
       ? Number(countTransactions(difference(positions(source.received), positions(applied))))

@@ -1,9 +1,10 @@
 import { shortId } from "../../core/cards/run-summary.ts";
-import { isDrained, isInService, peerOf, type Cluster, type Node } from "../../core/cluster/cluster.ts";
+import { parseAlertKey, type AlertSubject } from "../../core/monitoring/alert-kinds.ts";
+import { causeOfDrain, isConsequence } from "./alerts/consequences.ts";
+import { isDrained, isInService, type Cluster, type Node } from "../../core/cluster/cluster.ts";
 import { describeOrder } from "../../core/cluster/temporary-rules.ts";
 import { OpsError } from "../../core/util/errors.ts";
 import { endSentence } from "../../core/util/format.ts";
-import { followsFromLoss } from "./alerts/lost-nodes.ts";
 import type { ClusterObservation } from "./consistency/observation.ts";
 import type { Finding } from "./finding.ts";
 import { isRoleServed } from "./serving.ts";
@@ -15,26 +16,12 @@ export const listDrained = ({ nodes }: Pick<Cluster, "nodes">): Node[] => nodes.
 export const listExcused = (observation: ClusterObservation): Node[] =>
   listDrained(observation.cluster).filter(({ role }) => isRoleServed(observation, role) !== false);
 
-/** Patterns of the keys of alerts that work on a node causes. A full disk, an open firewall and two active nodes are not among them. */
-const listSideEffects = ({ name, role }: Node, peer = name): string[] => [
-  `(node|units|use|variables unsafe) ${name}( .*)?`,
-  `pair ${role} ((banned|aside|corosync|votes|quorum|unscored) ${name}|unseen ${name} \\S+)`,
-  `fencing no device (${name}|${peer})`,
-  `sync ${role} guard ${name}`,
-  ...(role === "db" ? [`database (server|lag|filtered|settings) ${name}`, "variables differ"] : []),
-];
-
 /** Whether an alert says no more than that people work on one of these drained nodes. */
-export const followsFromDrain = (cluster: Cluster, drained: readonly Node[], key: string): boolean =>
-  drained.some(
-    (node) =>
-      (followsFromLoss(cluster, node, key) && !key.startsWith("moved ")) ||
-      new RegExp(`^(?:${listSideEffects(node, peerOf(cluster, node)?.name).join("|")})$`).test(key),
-  );
+export const isExcusedBy = (drained: readonly Node[], alert: AlertSubject): boolean =>
+  drained.some((node) => isConsequence(alert, causeOfDrain(node), "follows"));
 
 /** Leaves out the findings about these drained nodes. @param rowKeys those of the rows that the findings belong to */
 export function excuseFindings(
-  cluster: Cluster,
   drained: readonly Node[],
   findings: readonly Finding[],
   ...rowKeys: string[]
@@ -42,7 +29,7 @@ export function excuseFindings(
   const isExcused = (name: string) => drained.some((node) => node.name === name);
   return findings.filter(({ level, about, nodes }) => {
     if (level === "unknown") return nodes?.every(isExcused) !== true;
-    return about === undefined || !rowKeys.some((row) => followsFromDrain(cluster, drained, `${row} ${about}`));
+    return about === undefined || !rowKeys.some((row) => isExcusedBy(drained, parseAlertKey(`${row} ${about}`)));
   });
 }
 

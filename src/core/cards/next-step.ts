@@ -1,7 +1,7 @@
 import { listNextSteps } from "../command/action.ts";
 import { joinWithOr } from "../util/format.ts";
 import { announcementKey, findManualCommand } from "../run/unattended-runs.ts";
-import { isTaken, type Notice } from "../monitoring/notice.ts";
+import { isTaken, type Notice, findClosingReason } from "../monitoring/notice.ts";
 import { isScheduled, type RunView } from "../run/run-events.ts";
 import { summarizePlan, type PlanSummary } from "./plan-summary.ts";
 import { describeNextSteps, shortId } from "./run-summary.ts";
@@ -56,6 +56,7 @@ export function nextStepOfNotice(notice: Notice): string | null {
   if (topic === "digest") return null;
   if (notice.key === announcementKey(notice.cluster ?? "") && resolvedAt === null)
     return `${nothing} Acknowledging does not stop it.`;
+  if (findClosingReason(notice) !== undefined) return "What is still wrong is reported again when the drain ends.";
   const help = next.find(({ command }) => !command.startsWith("/notices "));
   // A run that only reads needs no acknowledgement, but who started it wants to know more.
   if (topic === "failed" && severity === "info" && help !== undefined && actor !== null)

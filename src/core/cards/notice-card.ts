@@ -1,7 +1,7 @@
 import { formatActionId, type CardAction } from "../command/action.ts";
 import { type Card, type CardState, emptyCard } from "./card.ts";
 import { nextStepOfNotice } from "./next-step.ts";
-import { isTaken, type Notice } from "../monitoring/notice.ts";
+import { isTaken, type Notice, findClosingReason } from "../monitoring/notice.ts";
 import { formatUtcTime } from "../util/format.ts";
 
 /** Whether a notice needs an acknowledgement. */
@@ -9,12 +9,14 @@ const isUnacknowledged = ({ open, severity }: Notice): boolean => open && severi
 
 /** Creates the card of a notice. */
 export function noticeCard(notice: Notice): Card {
+  const reason = findClosingReason(notice);
+  const [ending, outcome] = reason === undefined ? ["Resolved", "Resolved."] : ["Closed", `Closed because ${reason}.`];
   return {
     ...emptyCard,
-    title: notice.resolvedAt !== null && notice.topic === "watch" ? `Resolved: ${notice.title}` : notice.title,
+    title: notice.resolvedAt !== null && notice.topic === "watch" ? `${ending}: ${notice.title}` : notice.title,
     state: stateOf(notice),
     // What was wrong is a fact once it is over.
-    verdict: notice.resolvedAt === null ? notice.text : (new Map(notice.facts).get("outcome") ?? "Resolved."),
+    verdict: notice.resolvedAt === null ? notice.text : (new Map(notice.facts).get("outcome") ?? outcome),
     nextStep: nextStepOfNotice(notice),
     facts: factsOf(notice),
     table: notice.table,
@@ -55,7 +57,10 @@ function factsOf(notice: Notice): Card["facts"] {
   // This says from when to when.
   const hasLasted = notice.facts.some(([name]) => name === "lasted");
   const facts = notice.facts.flatMap(([name, value]): [string, string][] =>
-    name === "diff" || (hasLasted && name === "since") || (resolvedAt !== null && name === "outcome")
+    name === "diff" ||
+    name === "closed because" ||
+    (hasLasted && name === "since") ||
+    (resolvedAt !== null && name === "outcome")
       ? []
       : [[name, value]],
   );

@@ -26,6 +26,7 @@ const kinds = {
   "node machine": { key: "node {node} machine", scope: "role" },
   "node service": { key: "node {node} service {detail}", scope: "role" },
   "node out": { key: "node {node} out", scope: "role" },
+  "handed over": { key: "hand-over {role} {node}", scope: "role" },
   moved: { key: "moved {role}", scope: "role" },
   outage: { key: "outage {role}", scope: "role" },
 
@@ -179,3 +180,6 @@ export function parseAlertKey(key: string): AlertSubject {
 }
 
 export const findScope = ({ kind }: Pick<AlertSubject, "kind">): AlertScope => kinds[kind].scope;
+
+export const listKinds = (scope: AlertScope): AlertKind[] =>
+  keyPatterns.filter((one) => findScope(one) === scope).map(({ kind }) => kind);

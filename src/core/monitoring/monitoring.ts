@@ -1,7 +1,15 @@
 import type { BackupKind } from "../cluster/backup-access.ts";
+import { type PastAlert } from "./availability.ts";
 import type { TopologyDrawing } from "../cards/drawing.ts";
 import type { Json } from "../util/json.ts";
-import { severities, type Notice, type NoticeResolution, type NoticeInput, type Severity } from "./notice.ts";
+import {
+  severities,
+  type Notice,
+  type NoticeResolution,
+  type NoticeInput,
+  type NoticeUpdate,
+  type Severity,
+} from "./notice.ts";
 import type { SiteHealth } from "./site-health.ts";
 import type { StateSample } from "./metric-history.ts";
 
@@ -74,8 +82,6 @@ export interface NodeLoss {
   readonly backAt: number | null;
   /** Since when no node is known to do the work of its role. */
   readonly unservedSince?: number | null;
-  /** When its alert last said that the site is down. */
-  readonly outageAt?: number;
 }
 
 /** How busy the web servers are. Times are milliseconds since 1970. */
@@ -180,8 +186,9 @@ export interface CheckRoundRecord {
   readonly round: CheckRound;
   readonly states: readonly StateSample[];
   readonly raised: readonly NoticeInput[];
-  /** Open notices with new words. That is no repetition, and calls nobody. */
-  readonly rewritten?: readonly NoticeInput[];
+  readonly updated?: readonly NoticeUpdate[];
+  /** Alerts that have ended on a card which they shared. Reports need their own times. */
+  readonly past?: readonly PastAlert[];
   readonly resolved: readonly ({ readonly key: string } & NoticeResolution)[];
 }
 

@@ -41,10 +41,23 @@ export interface NoticeInput {
   readonly audience?: Topic;
   /** Channels get it at once, although it calls nobody. */
   readonly ignoresQuietHours?: boolean;
+  /** What has happened since the last reply in its thread. */
+  readonly timeline?: string;
+}
+
+/** What has become of a notice. That is no repetition. */
+export interface NoticeUpdate {
+  /** Its key so far. */
+  readonly key: string;
+  readonly notice: NoticeInput;
+  /** It has become worse: it is routed anew, and calls people again if it is critical. */
+  readonly escalates: boolean;
 }
 
 /** How a problem was resolved. */
-export interface NoticeResolution {
+export interface NoticeResolution extends Pick<NoticeInput, "timeline"> {
+  /** Replaces the words and facts of a card that has told one stage after the other. */
+  readonly summary?: Pick<NoticeInput, "key" | "title" | "text">;
   /** The card says the one named `outcome` in place of “Resolved.” */
   readonly facts: readonly (readonly [name: string, value: string])[];
   /** Text to add to the notice. */
@@ -52,7 +65,7 @@ export interface NoticeResolution {
 }
 
 /** A notification with its state. Times are milliseconds since 1970. */
-export interface Notice extends Omit<Required<NoticeInput>, "topic" | "audience" | "ignoresQuietHours"> {
+export interface Notice extends Omit<Required<NoticeInput>, "topic" | "audience" | "ignoresQuietHours" | "timeline"> {
   readonly id: string;
   /** A `digest` lists the notices that quiet hours delayed. */
   readonly topic: Topic | "digest";
@@ -142,3 +155,6 @@ export const noticeToJson = ({ id, key, topic, severity, cluster, title, count, 
   ...{ id, key, topic, severity, cluster, title, count },
   next: next.map(({ command }) => command),
 });
+
+/** Why a notice has ended although its problem may not have: `alice drained db2`. */
+export const findClosingReason = ({ facts }: Notice): string | undefined => new Map(facts).get("closed because");

@@ -1,10 +1,11 @@
 import type { AuditEntry } from "../../core/run/audit.ts";
+import { updateNotice } from "../notices/update-notice.ts";
 import type { RunEventBody } from "../../core/run/run-events.ts";
 import type { ChannelRef } from "../../core/run/notifier.ts";
-import type { NoticeResolution, NoticeInput } from "../../core/monitoring/notice.ts";
+import { type NoticeResolution, type NoticeInput, type NoticeUpdate } from "../../core/monitoring/notice.ts";
 import { toAuditEntry } from "./audit-entries.ts";
 import { appendToChain } from "./audit-chain.ts";
-import { raiseNotice, resolveNotice, rewriteNotice, type RoutesFor } from "../notices/raise-notice.ts";
+import { raiseNotice, resolveNotice, type RoutesFor } from "../notices/raise-notice.ts";
 import { raiseNoticesFor } from "../notices/run-notices.ts";
 import { textOrNull, type Row, type Transaction } from "../../store/sql/store.ts";
 import { enqueueMessages, subscribeChannel, type JournalEntry } from "../outbox/writes.ts";
@@ -32,7 +33,7 @@ export interface JournalTransaction extends Transaction {
   /** Notifies the channels that the configuration names. */
   raiseNotice(notice: NoticeInput): Promise<void>;
   /** Changes the words of the unresolved notices with its key. */
-  rewriteNotice(notice: NoticeInput): Promise<void>;
+  updateNotice(update: NoticeUpdate): Promise<void>;
   /** Resolves the notices of this key; their cards show `resolution`. */
   resolveNotice(key: string, resolution?: NoticeResolution): Promise<void>;
 }
@@ -79,7 +80,7 @@ export function beginJournalTransaction(sql: Transaction, options: JournalTransa
     audit: (entry) => void audit(entry),
     showCard: (runId, channelRef) => subscribeChannel(sql, runId, channelRef, at),
     raiseNotice: (notice) => raiseNotice(sql, scrubDeep(notice, scrub), context),
-    rewriteNotice: (notice) => rewriteNotice(sql, scrubDeep(notice, scrub), at),
+    updateNotice: (update) => updateNotice(sql, scrubDeep(update, scrub), context),
     resolveNotice: (key, resolution) => resolveNotice(sql, key, at, resolution && scrubDeep(resolution, scrub)),
   };
   const close = async (): Promise<readonly JournalEntry[]> => {

@@ -7,18 +7,24 @@ import { noticeFromRow } from "./notice-row.ts";
 import type { Row, Sql, Store } from "../../store/sql/store.ts";
 
 /**
- * Stores whom a critical notice calls in these channels, and when. Each call is made once; those for later are released when
+ * Stores whom a critical notice calls in these channels, and when. Each call is made once for a `name`; those for later are released when
  * their time comes.
  */
-export async function storeCalls(sql: Sql, notice: Notice, routes: readonly Route[], at: number): Promise<void> {
+export async function storeCalls(
+  sql: Sql,
+  notice: Notice,
+  routes: readonly Route[],
+  at: number,
+  name = "call",
+): Promise<void> {
   const { title, firstAt } = notice;
   for (const { channelRef, calls } of routes) {
     for (const { afterMs, people: mentions } of calls) {
       const call =
         afterMs === 0
-          ? { name: "call", text: `Critical: ${title}. It needs attention now.` }
+          ? { name, text: `Critical: ${title}. It needs attention now.` }
           : {
-              name: `call:${afterMs}`,
+              name: `${name}:${afterMs}`,
               text: `Critical, and nobody has acknowledged it: ${title}, since ${formatUtcTime(firstAt)}.`,
               notBefore: at + afterMs,
             };
@@ -37,6 +43,10 @@ export const dropCalls = (sql: Sql, noticeId: string): Promise<void> =>
        and (id like ? or (kind = 'notice' and place like '%:@%' and message_id is null and posting is null))`,
     [noticeId, `line:${noticeId}:call%`],
   );
+
+/** Drops the calls whose time has not come: what was critical is over. */
+export const dropLaterCalls = (sql: Sql, noticeId: string): Promise<void> =>
+  sql.run("delete from outbox where notice_id = ? and next_at > 0 and id like ?", [noticeId, `line:${noticeId}:call%`]);
 
 /** Has the calls delivered whose time has come. Those of a muted alert wait for the end of the mute. */
 export async function releaseCalls(store: Store, now: number): Promise<void> {

@@ -73,3 +73,16 @@ export async function storeReply(
     ],
   );
 }
+
+/** Continues the timeline below each card of a notice. */
+export async function storeTimeline(
+  sql: Sql,
+  notice: Notice,
+  text: string | undefined,
+  at: number,
+  tone: Reply["tone"] = "news",
+): Promise<void> {
+  if (text === undefined) return;
+  for (const channelRef of await listChannels(sql, notice.id))
+    await storeReply(sql, notice, channelRef, { name: `timeline-${notice.seq}`, text, tone }, at);
+}

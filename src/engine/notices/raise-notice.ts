@@ -2,7 +2,15 @@ import { randomUUID } from "node:crypto";
 import type { RoutingKey, NoticeResolution, Notice, NoticeInput, Route } from "../../core/monitoring/notice.ts";
 import { formatUtcTime } from "../../core/util/format.ts";
 import { dropCalls, storeCalls } from "./calls.ts";
-import { dropUnseenCards, isUnresolved, listChannels, showNotice, storeReply, updateCards } from "./notice-cards.ts";
+import {
+  dropUnseenCards,
+  isUnresolved,
+  listChannels,
+  showNotice,
+  storeReply,
+  updateCards,
+  storeTimeline,
+} from "./notice-cards.ts";
 import { noticeFromRow } from "./notice-row.ts";
 import type { Row, Sql } from "../../store/sql/store.ts";
 
@@ -29,6 +37,19 @@ export async function raiseNotice(sql: Sql, input: NoticeInput, { at, routesFor 
   await closeOldNotice(sql, input.key, at);
   const row = await storeNotice(sql, input, at);
   const notice = noticeFromRow(row);
+  const immediate = await routeNotice(sql, notice, input, { at, routesFor });
+  await reportRepetitions(sql, row, immediate, at);
+  if (notice.severity === "critical") await storeCalls(sql, notice, immediate, at);
+  await storeTimeline(sql, notice, input.timeline, at);
+}
+
+/** Shows a notice in the channels that are named for it, or holds it for them. Returns those that get it now. */
+export async function routeNotice(
+  sql: Sql,
+  notice: Notice,
+  input: NoticeInput,
+  { at, routesFor }: NoticeContext,
+): Promise<Route[]> {
   const shown = await listChannels(sql, notice.id);
   const configured = routesFor({ ...notice, topic: input.audience ?? notice.topic }, at);
   const routes = await withoutRunChannels(sql, notice, configured);
@@ -42,9 +63,7 @@ export async function raiseNotice(sql: Sql, input: NoticeInput, { at, routesFor 
     }
   }
   if (shown.size > 0) await updateCards(sql, notice, at);
-  const immediate = routes.filter(({ quiet }) => quiet === null);
-  await reportRepetitions(sql, row, immediate, at);
-  if (notice.severity === "critical") await storeCalls(sql, notice, immediate, at);
+  return routes.filter(({ quiet }) => quiet === null);
 }
 
 /** Closes a notice that is too old for further repetitions to count on its card. */
@@ -100,22 +119,12 @@ async function reportRepetitions(sql: Sql, row: Row, routes: readonly Route[], a
     await storeReply(sql, notice, channelRef, { name: String(notice.seq), text }, at);
 }
 
-/** Gives the unresolved notices of a key the words that are true now. */
-export async function rewriteNotice(sql: Sql, notice: NoticeInput, at: number): Promise<void> {
-  const { key, title, text, facts = [], next = [] } = notice;
-  const rows = await sql.all(
-    `update notices set title = ?, text = ?, facts = ?, offers = ?, seq = seq + 1 where key = ? and ${isUnresolved} returning *`,
-    [title, text, JSON.stringify(facts), JSON.stringify(next), key],
-  );
-  for (const row of rows) await updateCards(sql, noticeFromRow(row), at);
-}
-
 /** Resolves the notices of this key: their cards show it, with further `facts`, and `line` is sent below them. */
 export async function resolveNotice(
   sql: Sql,
   key: string,
   at: number,
-  { facts, line }: NoticeResolution = { facts: [], line: null },
+  { facts, line, summary, timeline }: NoticeResolution = { facts: [], line: null },
 ): Promise<void> {
   const rows = await sql.all(
     `update notices set resolved_at = ?, open = 0, seq = seq + 1
@@ -125,11 +134,12 @@ export async function resolveNotice(
   for (const notice of rows.map(noticeFromRow)) {
     await dropCalls(sql, notice.id);
     await dropUnseenCards(sql, notice.id);
-    if (facts.length > 0) {
-      const allFacts = JSON.stringify([...notice.facts, ...facts]);
-      await sql.run("update notices set facts = ? where id = ?", [allFacts, notice.id]);
-    }
+    const final = summary ?? notice;
+    const allFacts = JSON.stringify(summary === undefined ? [...notice.facts, ...facts] : facts);
+    const values = [final.key, final.title, final.text, allFacts, notice.id];
+    await sql.run("update notices set key = ?, title = ?, text = ?, facts = ? where id = ?", values);
     await updateCards(sql, notice, at, true);
+    await storeTimeline(sql, notice, timeline, at);
     if (line === null) continue;
     for (const channelRef of await listChannels(sql, notice.id)) {
       // The card may have scrolled away.

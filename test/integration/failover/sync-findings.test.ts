@@ -1,6 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { checkConsistency } from "../../../src/cluster/checks/alerts/consistency.ts";
-import { followsFromLoss, trackLosses, weighAlerts } from "../../../src/cluster/checks/alerts/lost-nodes.ts";
+import { parseAlertKey } from "../../../src/core/monitoring/alert-kinds.ts";
+import { causeOfLoss, isConsequence } from "../../../src/cluster/checks/alerts/consequences.ts";
+import { trackLosses, weighAlerts } from "../../../src/cluster/checks/alerts/lost-nodes.ts";
 import { aloneSince, createReport } from "../../../harness/fixtures/sync-state.ts";
 import { buildSyncStage } from "./sync-harness.ts";
 
@@ -9,7 +11,7 @@ const harness = await buildSyncStage();
 /** The alerts about sync records, as people get them at night. */
 async function listAlerts() {
   const observation = await harness.observe();
-  const night = { now: 0, isNight: true, open: [], muted: () => false };
+  const night = { now: 0, isNight: true, open: [] };
   const losses = trackLosses(observation, {}, night, []);
   return weighAlerts(checkConsistency(observation).alerts, observation, losses, night)
     .filter(({ key }) => key.startsWith("sync "))
@@ -38,7 +40,9 @@ describe.each([
     const observation = await harness.observe();
     const { cluster } = observation;
     expect(checkConsistency(observation).unknown).not.toContain(`sync ${role}`);
-    const causes = cluster.nodes.filter((node) => followsFromLoss(cluster, node, `sync ${role} copy ${second}`));
+    const causes = cluster.nodes.filter((node) =>
+      isConsequence(parseAlertKey(`sync ${role} copy ${second}`), causeOfLoss(node), "follows"),
+    );
     expect(causes.map(({ name }) => name)).toEqual([second]);
   });
 

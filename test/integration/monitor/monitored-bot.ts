@@ -1,5 +1,6 @@
 import { onTestFinished } from "vitest";
 import { openAuthorizer } from "../../../src/auth/authorize.ts";
+import { type RoutesFor } from "../../../src/engine/notices/raise-notice.ts";
 import { AccessConfig } from "../../../src/auth/access-config.ts";
 import { createBotApi } from "../../../src/app/bot-api.ts";
 import { release } from "../../../harness/fixtures/release.ts";
@@ -35,6 +36,7 @@ export async function openWatched(
     readonly nodes?: WatchedNodes;
     readonly clock?: Awaited<ReturnType<typeof openTestEngine>>["clock"];
     readonly notifier?: FakeNotifier;
+    readonly routesFor?: RoutesFor;
     readonly off?: string[];
     /** Settings of the blueprint. */
     readonly blueprint?: Record<string, unknown>;
@@ -61,7 +63,7 @@ export async function openWatched(
     ...{
       location: place,
       notifiers: [notifier],
-      routesFor: routeTopics({ watch: ["slack:C1"] }),
+      routesFor: options.routesFor ?? routeTopics({ watch: ["slack:C1"] }),
       overrides: nodes.reached,
     },
     ...(clock && { clock }),

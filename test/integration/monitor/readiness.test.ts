@@ -152,6 +152,7 @@ test("an open card says what is true now, without counting as a repetition", asy
   await look(3);
   const card = await findCard("Find out why db1 failed");
   expect(card?.facts.map(([name]) => name)).not.toContain("occurred");
+  await look(18);
   expect(await findCard("Resolved: demo: db1 is offline at Linode")).toMatchObject({ state: "done" });
 });
 

@@ -77,6 +77,7 @@ export const ownFacts: Readonly<Record<string, (asked: Asked) => unknown>> = {
   "nagios checks": tellNagios,
   load: tellLoad,
   "site traffic": tellTraffic,
+  "used settings": () => ({}),
   terminals: () => [],
   clock: ({ world: { clock } }) => {
     const at = clock.now();

@@ -30,7 +30,7 @@ export const describePeople = (roleOfBob = "operator", roleOfAlice = "admin") =>
 export class Stage {
   readonly world: World;
   readonly chat = Object.assign(new FakeNotifier(), { kind: "slack" });
-  /** Each time that one was raised. */
+  /** Each time that one was raised, or became worse. */
   readonly notices: Notice[] = [];
   /** Notices at the moment when they became critical. */
   readonly rings: Notice[] = [];
@@ -69,7 +69,12 @@ export class Stage {
       ...{ stateDir: this.#stateDir, world: this.world, chat: this.chat, access: () => this.access },
       onNotice: (notice) => {
         // Quiet hours ask again for the routes of what they hold back.
-        if (this.notices.some(({ id, count }) => id === notice.id && count === notice.count)) return;
+        if (
+          this.notices.some(
+            ({ id, count, severity }) => id === notice.id && count === notice.count && severity === notice.severity,
+          )
+        )
+          return;
         this.notices.push(notice);
         if (notice.severity === "critical" && !this.rings.some(({ id }) => id === notice.id)) this.rings.push(notice);
       },

@@ -86,12 +86,15 @@ it("leaves what a beat found as it is between its looks, and while the node is s
   expect((await look()).resolved).toEqual([]);
   nodes.dead.add("web1");
   await look();
-  expect((await look((6 * minute) / 1000)).raised).toEqual(["watch:demo node web1 gone"]);
+  expect((await look((6 * minute) / 1000)).round.open.map(({ key }) => key)).toEqual([
+    "firewall web1",
+    "node web1 gone",
+  ]);
   nodes.heal();
   // Silent last time, it is asked for nothing more than the truth, though the beat is due.
   expect((await look((6 * minute) / 1000)).resolved).toEqual([]);
   const after = await lookAtAll((6 * minute) / 1000);
-  expect(after.resolved).toEqual(["watch:demo firewall web1", "watch:demo node web1 gone"]);
+  expect(after.resolved).toEqual([expect.stringContaining("web1")]);
   expect(after.round?.open).toEqual([]);
 });
 

@@ -1,4 +1,4 @@
-import { sha256 } from "../../../core/util/hash.ts";
+import { listCauses } from "./consequences.ts";
 import { isAtLeast, type Severity } from "../../../core/monitoring/notice.ts";
 import { matchesKeyPrefix } from "../../../core/monitoring/monitoring.ts";
 import type { Alert, CheckResult } from "./alert.ts";
@@ -16,7 +16,7 @@ export interface AlertState {
   readonly alert: Alert;
   /** Confirmed, and not gone since. */
   readonly open: boolean;
-  /** When it began; while it flaps, when it began for the first time. */
+  /** When it last began. */
   readonly since: number;
   /** Consecutive rounds that contradict `open`. */
   readonly against: number;
@@ -29,14 +29,12 @@ export interface AlertState {
   readonly flaps: boolean;
   /** How it was last reported; `null` before it is reported, and after its end is. */
   readonly told: { readonly severity: Severity; readonly flaps: boolean; readonly cause?: string } | null;
-  /** What its notice says, and since when. */
-  readonly shown?: { readonly words: string; readonly at: number };
 }
 
 /** Alert states of a cluster, by key. */
 export type AlertStates = Readonly<Record<string, AlertState>>;
 
-/** A notice to send. */
+/** What people are to be told. */
 export type AlertTransition =
   | { readonly kind: "raise"; readonly alert: Alert; readonly since: number }
   | { readonly kind: "resolve"; readonly alert: Alert; readonly since: number; readonly until: number };
@@ -49,6 +47,8 @@ export interface CheckContext {
   readonly explained: boolean;
   /** Whether an alert is muted. */
   readonly muted: (key: string) => boolean;
+  /** Whether an alert ends although its own check is incomplete. */
+  readonly isOver?: (alert: Alert) => boolean;
 }
 
 /**
@@ -64,50 +64,24 @@ export function updateAlerts(
   const current = new Map(alerts.map((alert) => [alert.key, alert]));
   const transitions: AlertTransition[] = [];
   const next: Record<string, AlertState> = {};
-  const follows = (key: string) => current.get(key)?.follows;
-  const keys = [...new Set([...Object.keys(states), ...current.keys()])];
-  const countCauses = (key = ""): number => (follows(key) === undefined ? 0 : 1 + countCauses(follows(key)));
-  // Causes come before their consequences.
-  for (const key of keys.toSorted((a, b) => countCauses(a) - countCauses(b))) {
+  const mutedCauses = [...alerts, ...activeAlerts(states).map(({ alert }) => alert)].filter(({ key }) =>
+    context.muted(key),
+  );
+  for (const key of new Set([...Object.keys(states), ...current.keys()])) {
     const before = states[key];
     const alert = current.get(key);
-    if (before !== undefined && alert === undefined && unknown.some((prefix) => matchesKeyPrefix(prefix, key))) {
+    const isUnknown = alert === undefined && unknown.some((prefix) => matchesKeyPrefix(prefix, key));
+    if (before !== undefined && isUnknown && context.isOver?.(before.alert) !== true) {
       next[key] = before;
       continue;
     }
     const now = updateState(before, alert, context);
-    const cause = next[follows(key) ?? ""];
-    const isCovered =
-      now?.open === true && cause?.open === true && (cause.told !== null || context.muted(cause.alert.key));
+    const isCovered = now?.open === true && listCauses(now.alert, mutedCauses, "follows").length > 0;
     const [after, transition] = now === undefined || isCovered ? [now] : report(now, alert !== undefined, context);
     if (transition !== undefined) transitions.push(transition);
     if (after !== undefined && !isExpired(after, context.now)) next[key] = after;
   }
   return { memory: next, transitions };
-}
-
-/** Milliseconds between two rewrites of a notice: a figure in its title may change in every round. */
-const rewriteMs = minuteMs;
-
-const listWords = ({ title, text, diff, next, facts = [] }: Alert): string =>
-  JSON.stringify([title, text, diff, next?.command, facts.map(([name]) => name)]);
-
-/** Finds the open alerts whose notices no longer say what is true, and notes that they are rewritten. */
-export function findOutdated(
-  states: AlertStates,
-  now: number,
-): { readonly memory: AlertStates; readonly outdated: readonly AlertState[] } {
-  const outdated: AlertState[] = [];
-  const memory = Object.entries(states).map(([key, state]): [string, AlertState] => {
-    const { shown, ...rest } = state;
-    if (state.told === null) return [key, rest];
-    const words = sha256(listWords(state.alert)).slice(0, 12);
-    if (shown === undefined) return [key, { ...rest, shown: { words, at: now - rewriteMs } }];
-    if (shown.words === words || now - shown.at < rewriteMs) return [key, state];
-    outdated.push(state.flaps ? { ...state, alert: describeFlapping(state) } : state);
-    return [key, { ...rest, shown: { words, at: now } }];
-  });
-  return { memory: Object.fromEntries(memory), outdated };
 }
 
 export const activeAlerts = (states: AlertStates): AlertState[] => Object.values(states).filter(({ open }) => open);
@@ -120,7 +94,7 @@ function updateState(
   if (alert !== undefined) {
     const known = before ?? { ...fresh, alert, since: now, changedAt: now };
     if (known.open) return endFlapping({ ...known, alert, against: 0 }, now);
-    const isNew = known.against === 0 && !known.held && !known.flaps;
+    const isNew = known.against === 0 && !known.held;
     const confirmations = alert.confirmations ?? 1;
     // Rounds during a run that explains the alert do not confirm it.
     const held = explained && alert.always === undefined;
@@ -147,15 +121,12 @@ function openAlert(known: AlertState, now: number): AlertState {
     changedAt: now,
     onsets,
     flaps,
-    since: flaps ? (onsets[0] ?? now) : known.since,
   };
 }
 
 /** Ends flapping after `stableMs` without a change. */
 const endFlapping = (known: AlertState, now: number): AlertState =>
-  known.flaps && now - known.changedAt >= stableMs
-    ? { ...known, flaps: false, onsets: [], since: known.open ? known.changedAt : known.since }
-    : known;
+  known.flaps && now - known.changedAt >= stableMs ? { ...known, flaps: false, onsets: [] } : known;
 
 function report(
   now: AlertState,
@@ -177,12 +148,13 @@ function report(
   const severity = told !== null && isAtLeast(told.severity, alert.severity) ? told.severity : alert.severity;
   return [
     { ...now, told: { severity, flaps, ...(alert.cause !== undefined && { cause: alert.cause }) } },
-    { kind: "raise", alert: flaps ? describeFlapping(now) : alert, since },
+    { kind: "raise", alert: describeState(now), since: flaps ? (now.onsets[0] ?? since) : since },
   ];
 }
 
-/** The alert, reworded to say that it flaps. */
-function describeFlapping({ alert, onsets, changedAt }: AlertState): Alert {
+/** The alert, which says so if it flaps. */
+export function describeState({ alert, flaps, onsets, changedAt }: AlertState): Alert {
+  if (!flaps) return alert;
   const [first = changedAt] = onsets;
   const minutes = Math.max(1, Math.round((changedAt - first) / minuteMs));
   return {

@@ -22,8 +22,6 @@ export interface Alert extends AlertSubject {
   readonly more?: readonly SuggestedCommand[];
   /** When this changes, the notice is written anew: what it offered may no longer help. */
   readonly cause?: string;
-  /** The key of the alert that it follows from. While people know of that one, this one is not reported by itself. */
-  readonly follows?: string;
   /** Consecutive rounds that must find it before it is reported, and miss it before it is resolved; 1 by default. */
   readonly confirmations?: number;
   /** Report it also while a run changes the cluster, because no run explains it. */

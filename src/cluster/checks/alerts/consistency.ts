@@ -1,29 +1,22 @@
-import { followsFromDrain, listExcused } from "../drained-nodes.ts";
+import { isExcusedBy, listExcused } from "../drained-nodes.ts";
+import { queryWitnesses } from "./witnesses.ts";
+import { causeOfLoss, isConsequence, listCauses } from "./consequences.ts";
 import { parseAlertKey, type AlertSubject } from "../../../core/monitoring/alert-kinds.ts";
-import { matchesKeyPrefix } from "../../../core/monitoring/monitoring.ts";
-import { peerOf } from "../../../core/cluster/cluster.ts";
 import { severities } from "../../../core/monitoring/notice.ts";
 import type { SuggestedCommand } from "../../../core/command/action.ts";
 import { createFinding, degraded, type Finding } from "../finding.ts";
 import { clusterConsistency } from "../consistency/rows.ts";
-import {
-  emptyCell,
-  createRow,
-  type NodeObservation,
-  type ClusterObservation,
-  type ConsistencyRow,
-} from "../consistency/observation.ts";
+import { emptyCell, createRow, type ClusterObservation, type ConsistencyRow } from "../consistency/observation.ts";
 import type { Alert, CheckResult, DetailedCheckResult } from "./alert.ts";
 import { checkClusterDisks } from "./disks.ts";
 import { findNextCommand } from "./next-command.ts";
 import { findRule } from "./rules.ts";
 import { checkUnreachable } from "./unreachable.ts";
-import { dataRoles } from "../sync/record.ts";
 
 /** All problems that /cluster status shows, as alerts, without those that only follow from an unreachable node. */
 export function checkConsistency(observation: ClusterObservation): CheckResult {
   const unreachable = checkUnreachable(observation);
-  const unreachableNodes = observation.observations.filter(({ failure }) => failure !== null);
+  const losses = observation.observations.flatMap(({ node, failure }) => (failure === null ? [] : causeOfLoss(node)));
   const alerts = [...unreachable.alerts];
   const unknown = [...unreachable.unknown];
   for (const row of clusterConsistency(observation)) {
@@ -31,14 +24,13 @@ export function checkConsistency(observation: ClusterObservation): CheckResult {
     for (const finding of row.findings) {
       const key = alertKeyOf(row, finding);
       if (key === undefined || finding.level === "unknown" || finding.level === "note") continue;
-      if (unreachableNodes.some((down) => followsFrom(observation, down, key))) continue;
-      alerts.push(toAlert(observation, row, finding, parseAlertKey(key)));
+      const subject = parseAlertKey(key);
+      if (losses.some((loss) => isConsequence(subject, loss, "repeats"))) continue;
+      alerts.push(toAlert(observation, row, finding, subject));
     }
   }
-  const explained = alerts.slice(unreachable.alerts.length).flatMap(({ kind }) => findRule(kind).explains ?? []);
   const drained = listExcused(observation);
-  const isExplained = ({ key }: Alert) =>
-    explained.some((prefix) => matchesKeyPrefix(prefix, key)) || followsFromDrain(observation.cluster, drained, key);
+  const isExplained = (alert: Alert) => listCauses(alert, alerts, "repeats").length > 0 || isExcusedBy(drained, alert);
   return { alerts: alerts.filter((alert) => !isExplained(alert)), unknown };
 }
 
@@ -46,18 +38,11 @@ export function checkConsistency(observation: ClusterObservation): CheckResult {
 export const alertKeyOf = ({ key }: Pick<ConsistencyRow, "key">, { about }: Finding): string | undefined =>
   about === undefined ? undefined : `${key} ${about}`;
 
-/** Whether an alert about the peer follows from this node being unreachable. */
-function followsFrom({ cluster }: ClusterObservation, { node }: NodeObservation, key: string): boolean {
-  const peer = peerOf(cluster, node)?.name;
-  return [
-    `node ${node.name} machine`,
-    `pair ${node.role} votes ${peer}`,
-    `pair ${node.role} unseen ${peer} ${node.name}`,
-    `database replication ${peer}`,
-    `storage disk ${peer}`,
-    `sync ${node.role} fenced ${node.name}`,
-    ...(node.role === "admin" ? dataRoles.map((role) => `sync ${role} record`) : []),
-  ].includes(key);
+/** To give up writes is a way out only while the node that has them is known to be down. */
+function adviseOnLoss(observation: ClusterObservation, { kind, node }: AlertSubject): string {
+  const absent = observation.observations.find((one) => one.node.name === node && one.failure !== null);
+  if (kind !== "sync waits" || absent === undefined || !queryWitnesses(observation, absent).isOff) return "";
+  return ` Bring ${node} back. If it is dead, /node confirm-dead accepts the loss.`;
 }
 
 function toAlert(
@@ -69,7 +54,16 @@ function toAlert(
   const { severity, confirmations = 2, text, always } = findRule(subject.kind);
   const next = findNextCommand(observation, subject);
   const facts = [...(reason === undefined ? [] : [["error", reason] as const]), ...evidence(row)];
-  return { ...subject, severity, title: message, text, facts, next, confirmations, ...(always && { always }) };
+  return {
+    ...subject,
+    severity,
+    title: message,
+    text: `${text}${adviseOnLoss(observation, subject)}`,
+    facts,
+    next,
+    confirmations,
+    ...(always && { always }),
+  };
 }
 
 /** `active database: db1 (Pacemaker), db1 and db2 (nodes)`. */
@@ -90,13 +84,13 @@ export const checkObservedDisks = ({ cluster, observations }: ClusterObservation
 
 /** Rows about disks, only for those that are full or broken. */
 export const diskSpaceRows = (observation: ClusterObservation): ConsistencyRow[] =>
-  checkObservedDisks(observation).alerts.map(({ key, severity, title, facts = [] }) => {
-    const [, node = "", ...path] = key.split(" ");
+  checkObservedDisks(observation).alerts.map(({ key, node, severity, title, facts = [] }) => {
+    const rowKey = `disk ${node}`;
     return createRow({
-      key: `disk ${node}`,
+      key: rowKey,
       what: `disk of ${node}`,
       node: facts.map(([name, value]) => `${name} ${value}`).join(", ") || emptyCell,
-      findings: [createFinding(severity === "critical" ? "degraded" : "note", title, path.join(" "))],
+      findings: [createFinding(severity === "critical" ? "degraded" : "note", title, key.slice(rowKey.length + 1))],
     });
   });
 
@@ -125,7 +119,7 @@ export function findHelp(observation: ClusterObservation, rows: readonly Consist
   const gone = new Set(rows.map(({ key }) => `${key} gone`));
   const alerts = [...checkConsistency(observation).alerts, ...checkObservedDisks(observation).alerts];
   const commands = alerts
-    .filter(({ key }) => keys.has(key) || gone.has(key) || key === "reach")
+    .filter(({ key, kind }) => keys.has(key) || gone.has(key) || kind === "reach")
     .toSorted((a, b) => severities.indexOf(b.severity) - severities.indexOf(a.severity))
     .flatMap(({ next }) => next ?? [])
     .filter(({ command }) => !command.startsWith("/cluster status "));

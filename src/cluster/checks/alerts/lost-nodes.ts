@@ -1,12 +1,11 @@
 import { formatDuration } from "../../../core/util/format.ts";
-import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
+import { causeOfLoss, isAboutPages, isConsequence } from "./consequences.ts";
+import { identifyAlert, type AlertSubject } from "../../../core/monitoring/alert-kinds.ts";
 import type { Alert } from "./alert.ts";
-import { isConfirmedDown } from "./unreachable.ts";
+import { isConfirmedDown, queryWitnesses } from "./witnesses.ts";
 import { isRoleServed } from "../serving.ts";
 import { type ClusterObservation, observationsOfRole } from "../consistency/observation.ts";
-import type { Role } from "../../../core/cluster/blueprint.ts";
-import type { Cluster, Node } from "../../../core/cluster/cluster.ts";
-import { peerOf } from "../../../core/cluster/cluster.ts";
+import { type Node, isDrained, peerOf } from "../../../core/cluster/cluster.ts";
 import { healingMs, type NodeLoss } from "../../../core/monitoring/monitoring.ts";
 
 const minuteMs = 60_000;
@@ -19,60 +18,13 @@ const settlingMs = 5 * minuteMs;
 
 export type NodeLosses = Readonly<Record<string, NodeLoss>>;
 
-/** Patterns of the keys of alerts that a node causes merely by being off. */
-function listConsequences(cluster: Cluster, node: Node): string[] {
-  const { name, role } = node;
-  const peer = peerOf(cluster, node)?.name;
-  const own = [`node ${name} (gone|machine)`, `nagios ${name}( .*)?`];
-  if (role === "admin")
-    return [
-      ...own,
-      "pair \\w+ votes .*",
-      "nagios \\w+ (Quorum device|Pair)",
-      "monitoring",
-      "sync \\w+ record",
-      "fencing no device .*",
-      "actions .*fence.*",
-    ];
-  if (peer === undefined) return own;
-  return [
-    ...[...own, `moved ${role}`, `pair ${role} (votes ${peer}|unseen ${peer} ${name})`, `actions \\S+ \\S+ ${name}`],
-    `(database replication|storage disk) (${peer}|${name})`,
-    `sync ${role} (copy|fenced) ${name}`,
-    `nagios ${peer} (Pair|Database and replication|Replicated disk|Quorum device)`,
-  ];
-}
-
-/** Whether an alert says no more than that a node is off. */
-export const followsFromLoss = (cluster: Cluster, node: Node, key: string): boolean =>
-  new RegExp(`^(?:${listConsequences(cluster, node).join("|")})$`).test(key);
-
-/** Two active nodes, data that have gone apart, a refused takeover and a fencing that has failed cannot wait. */
-const neverHeals = /^\S+( \S+)? (two|stray|stranger|answers|apart|waits)\b|^fencing failed|^reach$/;
-const subjects: Partial<Record<Role, string>> = { db: "database", nfs: "storage" };
-
-/** Whether an alert may come and go while a node is taken over from, boots and catches up. */
-function passesWithLoss(cluster: Cluster, node: Node, key: string): boolean {
-  const [first = "", ...words] = key.split(" ");
-  const names = [node.name, node.role, peerOf(cluster, node)?.name];
-  const isNamed =
-    ["address", "pair", "fencing", "actions", "node", "nagios"].includes(first) &&
-    names.includes(words.find((word) => /^(?:lb|web|db|nfs|admin)\d*$/.test(word)) ?? "");
-  return !neverHeals.test(key) && (followsFromLoss(cluster, node, key) || first === subjects[node.role] || isNamed);
-}
-
-/** Nagios asks for pages, which fail while another node takes over, and says so for a minute longer. */
-const failedPages = /^nagios (?:web|lb)\d+ (?:Site|Status page|Content)/;
-
 interface Circumstances {
   /** Milliseconds since 1970. */
   readonly now: number;
   /** Whether people have allowed Nonet to look after the cluster now. */
   readonly isNight: boolean;
-  /** Keys of the alerts that were open before. */
-  readonly open: readonly string[];
-  /** Whether the alert with this key is muted. */
-  readonly muted: (key: string) => boolean;
+  /** The alerts that were open before. */
+  readonly open: readonly AlertSubject[];
 }
 
 /** Notes which nodes have gone or come back, and forgets those that have been well for a while. */
@@ -82,7 +34,7 @@ export function trackLosses(
   circumstances: Circumstances,
   asked: readonly string[],
 ): NodeLosses {
-  const [{ cluster, observations }, { now, open }] = [observation, circumstances];
+  const [{ observations }, { now, open }] = [observation, circumstances];
   // Where no node answers, it is the bot that is cut off, or everything that is down.
   if (observations.every(({ failure }) => failure !== null)) return before;
   const losses = observations.flatMap((one): [string, NodeLoss][] => {
@@ -92,14 +44,11 @@ export function trackLosses(
     const unservedSince = isInDoubt ? (known?.unservedSince ?? now) : null;
     if (failure !== null) {
       const offSince = known?.backAt === null ? known.offSince : now;
-      const loss = { ...known, since: known?.since ?? now, offSince, backAt: null, unservedSince };
-      const isOutage =
-        isInDoubt && isConfirmedDown(observation, one) && !canWait(observation, node, loss, circumstances);
-      return [[node.name, isOutage ? { ...loss, outageAt: now } : loss]];
+      return [[node.name, { since: known?.since ?? now, offSince, backAt: null, unservedSince }]];
     }
     if (known === undefined) return [];
     const backAt = known.backAt ?? (asked.includes(node.name) ? now : null);
-    const lingers = open.some((key) => !key.startsWith("moved ") && passesWithLoss(cluster, node, key));
+    const lingers = open.some((alert) => alert.kind !== "moved" && isConsequence(alert, causeOfLoss(node), "passes"));
     const isOver = backAt !== null && now - backAt >= settlingMs && !lingers;
     return isOver ? [] : [[node.name, { ...known, backAt, unservedSince }]];
   });
@@ -116,7 +65,8 @@ function canWait(
   const isInTime = isNight || now < Math.max(since + healingMs, (backAt ?? 0) + settlingMs);
   if (unservedSince == null) return isInTime;
   const all = observationsOfRole(observation, node.role);
-  if (all.every((one) => one.failure !== null && isConfirmedDown(observation, one))) return false;
+  if (all.every((one) => isDrained(one.node) || (one.failure !== null && isConfirmedDown(observation, one))))
+    return false;
   // Web servers take nothing over.
   return isInTime && now < Math.max(unservedSince + doubtMs, node.role === "web" ? 0 : offSince + takeoverMs);
 }
@@ -138,15 +88,10 @@ function weighOwnAlert(
       text: `${alert.text} Nobody is called unless the site is down, or ${node.name} is still away ${until}.`,
     };
   }
-  const isSeen = alert.facts?.some(([, value]) => value === "sees it") === true;
+  const isSeen = queryWitnesses(observation, { node }).isSeen === true;
   // A peer that sees it serves with it, although Nonet cannot tell.
   if (isSeen) return alert;
-  if (isServed !== true)
-    return {
-      ...alert,
-      severity: "critical",
-      text: "No other node can replace it.",
-    };
+  if (isServed !== true) return { ...alert, severity: "critical" };
   return { ...alert, severity: "critical", text: `${alert.text} Nobody has brought it back.` };
 }
 
@@ -160,23 +105,12 @@ function checkWebServers(observation: ClusterObservation): Alert[] {
       ...identifyAlert("outage", { role: "web" }),
       severity: "critical",
       title: "no web server works",
-      text: "The site is down.",
+      text: "The load balancers have nowhere to send visitors.",
       next,
       confirmations: 2,
     },
   ];
 }
-
-/** Whether Nagios only repeats, up to two minutes late, that a node is lost or was taken over from. */
-export const isEcho = (key: string, cluster: Cluster, losses: NodeLosses, now: number): boolean =>
-  key.startsWith("nagios ") &&
-  cluster.nodes.some((node) => {
-    const loss = losses[node.name];
-    if (loss === undefined) return false;
-    const isTakingOver = peerOf(cluster, node) !== undefined && now - loss.offSince < takeoverMs + minuteMs;
-    if (isTakingOver && failedPages.test(key)) return true;
-    return now - (loss.backAt ?? now) < 2 * minuteMs && followsFromLoss(cluster, node, key);
-  });
 
 /** Gives alerts the severity that wakes people only for what does not heal by itself. */
 export function weighAlerts(
@@ -191,20 +125,19 @@ export function weighAlerts(
     return loss === undefined ? [] : [{ node, loss, waits: canWait(observation, node, loss, circumstances) }];
   });
   const waiting = lost.filter(({ waits }) => waits);
-  // People have been called for the node, and every balancer and web server would call them again for its pages.
-  const isOutageTold = lost.some(
-    ({ node, loss }) =>
-      circumstances.now - (loss.outageAt ?? -Infinity) < takeoverMs + minuteMs &&
-      !circumstances.muted(`node ${node.name} gone`),
+  const isTakingOver = waiting.some(
+    ({ node, loss }) => peerOf(cluster, node) !== undefined && circumstances.now - loss.offSince < takeoverMs,
   );
   const weighed = alerts.map((alert): Alert => {
-    const own = lost.find(({ node }) => alert.key === `node ${node.name} gone`);
+    const own = lost.find(({ node }) => alert.kind === "node gone" && alert.node === node.name);
     if (own !== undefined) return weighOwnAlert(alert, observation, own.node, own.waits, circumstances);
     const passes =
-      waiting.some(({ node }) => passesWithLoss(cluster, node, alert.key)) ||
-      (isOutageTold && failedPages.test(alert.key));
+      waiting.some(({ node }) => isConsequence(alert, causeOfLoss(node), "passes")) ||
+      (isTakingOver && isAboutPages(alert));
     // One call is enough for one node.
-    const repeats = lost.some(({ node, loss }) => loss.backAt === null && followsFromLoss(cluster, node, alert.key));
+    const repeats = lost.some(
+      ({ node, loss }) => loss.backAt === null && isConsequence(alert, causeOfLoss(node), "follows"),
+    );
     return alert.severity === "critical" && (passes || repeats) ? { ...alert, severity: "warning" } : alert;
   });
   return [...weighed, ...checkWebServers(observation)];

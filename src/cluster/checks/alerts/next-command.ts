@@ -1,4 +1,5 @@
 import type { SuggestedCommand } from "../../../core/command/action.ts";
+import { findBacklog, findDrainedStandIn } from "./waits.ts";
 import { type AlertKind, type AlertSubject } from "../../../core/monitoring/alert-kinds.ts";
 import { type Role } from "../../../core/cluster/cluster.ts";
 import { valueIfKnown } from "../../../core/cluster/fact.ts";
@@ -23,6 +24,8 @@ export function findNextCommand(observation: ClusterObservation, subject: AlertS
   const { kind, role } = subject;
   const { trouble, of } = findRule(kind);
   if (trouble === undefined || role === undefined) return inspectCommand(observation, subject);
+  const forOutage = trouble === "unused" ? findWayOutOfOutage(observation, subject, role) : undefined;
+  if (forOutage !== undefined) return forOutage;
   const named = cluster.nodes.find(({ name }) => name === subject.node);
   const pair = cluster.nodes.filter((node) => node.role === role);
   const active = pair.find(({ name }) => name === findActive(observation, role, trouble));
@@ -38,6 +41,18 @@ export function findNextCommand(observation: ClusterObservation, subject: AlertS
     cluster.blueprint.name,
     node?.name ?? "",
   );
+}
+
+/** A drained node ends an outage soonest, and a database that applies its backlog is best left alone. */
+function findWayOutOfOutage(
+  observation: ClusterObservation,
+  subject: AlertSubject,
+  role: Role,
+): SuggestedCommand | undefined {
+  const standIn = findDrainedStandIn(observation, role);
+  if (standIn !== undefined) return findWayOut("unused", observation.cluster.blueprint.name, standIn.name);
+  const areAllThere = observationsOfRole(observation, role).every(({ failure }) => failure === null);
+  return areAllThere && findBacklog(observation, role) !== undefined ? inspectCommand(observation, subject) : undefined;
 }
 
 /** A pair gets in sync only with both nodes, so one that does not answer comes first. */

@@ -1,7 +1,7 @@
 import type { DatabaseState } from "../../ops/facts/database.ts";
 import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import { activeRoleLabels } from "../movable-resources.ts";
-import { pairRoles, peerOf, type PairRole, type Node } from "../../../core/cluster/cluster.ts";
+import { pairRoles, peerOf, type PairRole, type Node, isDrained } from "../../../core/cluster/cluster.ts";
 import { valueIfKnown } from "../../../core/cluster/fact.ts";
 import type { ChangingRun } from "../../../core/monitoring/monitoring.ts";
 import { formatDuration, formatUtcTime } from "../../../core/util/format.ts";
@@ -51,7 +51,7 @@ export function roleHolder(observation: ClusterObservation, role: PairRole): str
 
 /**
  * Finds unplanned failovers. One is planned if a run that can move this role was under way, also when it is only seen after that run, unless
- * the old node failed. Once the old node answers again, the new place counts as the normal one after a minute, or a run that can move the role.
+ * the old node failed. Once the old node answers again or is drained, the new place counts as the normal one after a minute, or a run that can move the role.
  */
 export function checkRoleMoves(
   observation: ClusterObservation,
@@ -89,7 +89,9 @@ export function checkRoleMoves(
     }
     const at = home.moved?.to === holder ? home.moved.at : now;
     // A command alone proves nothing: it may have been rejected, or have failed.
-    const isBack = observation.observations.some(({ node, failure }) => node.name === from && failure === null);
+    const isBack = observation.observations.some(
+      ({ node, failure }) => node.name === from && (failure === null || isDrained(node)),
+    );
     const isSettled = isBack && (now - at >= settledMs || runs.some(({ beganAt }) => beganAt > at));
     next[role] = isSettled ? settled : { ...home, moved: { to: holder, at } };
     if (!isSettled) alerts.push(failoverAlert(observation, role, { from, to: holder, at, last }));

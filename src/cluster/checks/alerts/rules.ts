@@ -17,8 +17,6 @@ interface AlertRule {
    */
   readonly confirmations?: number;
   readonly always?: true;
-  /** First words of the keys of alerts that only follow from this one. */
-  readonly explains?: readonly string[];
 }
 
 /** Rules that several kinds share. */
@@ -94,7 +92,6 @@ const alertRules: Readonly<Partial<Record<AlertKind, AlertRule>>> = {
     text: "It takes over from nobody until it has a new copy of the data. Remove the filter from its configuration files, if it is there, and rejoin it.",
     trouble: "unused",
     of: "standby",
-    explains: ["sync db copy"],
   },
   "database filter": {
     severity: "warning",
@@ -125,7 +122,6 @@ const alertRules: Readonly<Partial<Record<AlertKind, AlertRule>>> = {
     text: "Both disks may hold changes that the other one lacks. Rejoining the standby asks which to keep.",
     trouble: "unused",
     of: "standby",
-    explains: ["storage disk", "sync nfs copy", "pair nfs unscored"],
   },
   "storage disk": {
     severity: "warning",
@@ -139,7 +135,7 @@ const alertRules: Readonly<Partial<Record<AlertKind, AlertRule>>> = {
   },
   "sync waits": {
     severity: "critical",
-    text: "No node is active, because a takeover could lose acknowledged writes. Bring the other node back. If it is dead, or its database does not start, /node confirm-dead accepts the loss.",
+    text: "No node is active, because a takeover could lose acknowledged writes.",
     trouble: "unused",
   },
   "sync copy": {

@@ -1,7 +1,11 @@
-import { peerOf } from "../../../core/cluster/cluster.ts";
+import { isInService, type Node } from "../../../core/cluster/cluster.ts";
+import { findDrainedStandIn } from "./waits.ts";
+import { isRoleServed } from "../serving.ts";
+import { describeDrain } from "../drained-nodes.ts";
+import { endSentence } from "../../../core/util/format.ts";
+import { queryWitnesses } from "./witnesses.ts";
 import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
-import { valueIfKnown } from "../../../core/cluster/fact.ts";
-import { providerMachine, type NodeObservation, type ClusterObservation } from "../consistency/observation.ts";
+import { type NodeObservation, type ClusterObservation, observationsOfRole } from "../consistency/observation.ts";
 import { findWayOut, troubleOf } from "../ways-out.ts";
 import type { Alert, CheckResult } from "./alert.ts";
 
@@ -34,23 +38,23 @@ function allUnreachableAlert({ cluster, observations, provider }: ClusterObserva
   };
 }
 
-/** What Linode and the peer report about an unreachable node. */
-function queryWitnesses({ cluster, provider, observations }: ClusterObservation, { node }: NodeObservation) {
-  const peer = peerOf(cluster, node);
-  const view = observations.find((observation) => observation.node.name === peer?.name);
-  const isMember = valueIfKnown(view?.pair)?.online[node.name];
-  // Pacemaker counts it as online for some seconds after its last message.
-  const isHeard = valueIfKnown(view?.heard)?.includes(node.index);
-  const isSeen = isMember === false || isHeard === false ? false : (isMember ?? isHeard);
-  const machine = providerMachine({ provider }, node);
-  const isOff = provider.known && machine !== "running";
-  return { peer, isSeen, machine, isOff, isIsolated: !isOff && isSeen === false };
-}
-
-/** Whether Linode or the peer confirms that the node is down or isolated. */
-export function isConfirmedDown(observation: ClusterObservation, unreachable: NodeObservation): boolean {
-  const { isOff, isIsolated } = queryWitnesses(observation, unreachable);
-  return isOff || isIsolated;
+/** Who does the work of a node that does not answer. */
+function describeStandIn(observation: ClusterObservation, node: Node): string {
+  if (node.role === "admin") return `Without ${node.name}, no pair can take over if one of its nodes fails.`;
+  const others = observationsOfRole(observation, node.role).filter((one) => one.node.name !== node.name);
+  const able = others.find((one) => one.failure === null && isInService(one.node))?.node;
+  if (able === undefined) {
+    const out = others.find((one) => !isInService(one.node))?.node;
+    return out === undefined
+      ? "No other node can replace it."
+      : `${endSentence(describeDrain(out))} It does not take over.`;
+  }
+  if (node.role === "web") return `The load balancers leave ${node.name} out.`;
+  const isServed = isRoleServed(observation, node.role);
+  if (isServed === undefined) return `It is unknown whether ${able.name} is active.`;
+  return isServed
+    ? `${able.name} runs the pair alone. Another failure would cause an outage.`
+    : `${able.name} has not taken over yet.`;
 }
 
 function unreachableAlert(observation: ClusterObservation, unreachable: NodeObservation): Alert {
@@ -61,14 +65,12 @@ function unreachableAlert(observation: ClusterObservation, unreachable: NodeObse
     : isIsolated
       ? `${node.name} is isolated: neither Nonet nor ${peer?.name} can reach it`
       : `${node.name} is unreachable`;
-  const text =
-    peer === undefined
-      ? node.role === "web"
-        ? `The load balancers leave ${node.name} out.`
-        : `Without ${node.name}, no pair can take over if one of its nodes fails.`
-      : isSeen === true
-        ? `${peer.name} still sees it, so the pair works, but Nonet cannot check or change it.`
-        : `${peer.name} runs the pair alone. Another failure would cause an outage.`;
+  const isInPair = isSeen === true && !isOff;
+  const text = isInPair
+    ? `${peer?.name} still sees it, so the pair works, but Nonet cannot check or change it.`
+    : describeStandIn(observation, node);
+  const { name } = observation.cluster.blueprint;
+  const standIn = isInPair ? undefined : findDrainedStandIn(observation, node.role);
   return {
     ...identifyAlert("node gone", { node: node.name }),
     severity: peer !== undefined && isSeen !== true ? "critical" : "warning",
@@ -81,7 +83,7 @@ function unreachableAlert(observation: ClusterObservation, unreachable: NodeObse
         ? []
         : [[peer.name, isSeen === undefined ? "unknown" : isSeen ? "sees it" : "does not see it"] as const]),
     ],
-    next: findWayOut(troubleOf(machine), observation.cluster.blueprint.name, node.name),
+    next: standIn ? findWayOut("unused", name, standIn.name) : findWayOut(troubleOf(machine), name, node.name),
     // When the peer still sees the node, it is probably only slow.
     confirmations: isOff || isIsolated ? 1 : isSeen === true ? 4 : 2,
   };

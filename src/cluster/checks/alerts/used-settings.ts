@@ -157,8 +157,6 @@ export function checkValidity(cluster: string, { node, settings: { invalid = {} 
     text: "It refuses its files. Correct them, or rebuild the node, which loses its own files.",
     facts: Object.entries(invalid),
     next: findWayOut("altered", cluster, node.name),
-    // A build mends what Nonet has written.
-    follows: "drift",
   };
   return [alert];
 }

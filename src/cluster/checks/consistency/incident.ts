@@ -1,5 +1,5 @@
 import { findWorstState, statusPageName } from "../../../core/monitoring/site-health.ts";
-import { severities } from "../../../core/monitoring/notice.ts";
+import { sortByCause } from "../alerts/incidents.ts";
 import { checkConsistency, checkObservedDisks } from "../alerts/consistency.ts";
 import { isRoleServed } from "../serving.ts";
 import { describeFailingSites } from "./visitors.ts";
@@ -34,8 +34,5 @@ export function findCause(
   observation: ClusterObservation,
 ): { readonly title: string; readonly text: string } | undefined {
   const alerts = [...checkConsistency(observation).alerts, ...checkObservedDisks(observation).alerts];
-  // Among equals the first, which is a node that does not answer.
-  return alerts
-    .filter(({ severity }) => severity !== "info")
-    .toSorted((a, b) => severities.indexOf(b.severity) - severities.indexOf(a.severity))[0];
+  return sortByCause(alerts.filter(({ severity }) => severity !== "info"))[0];
 }

@@ -40,7 +40,7 @@ export const nodeConsistency = (observation: ClusterObservation, node: Node): Co
 function withoutDrained(observation: ClusterObservation, rows: ConsistencyRow[]): ConsistencyRow[] {
   const drained = listExcused(observation);
   if (drained.length === 0) return rows;
-  return rows.map((row) => ({ ...row, findings: excuseFindings(observation.cluster, drained, row.findings, row.key) }));
+  return rows.map((row) => ({ ...row, findings: excuseFindings(drained, row.findings, row.key) }));
 }
 
 function listRowsOfRole(observation: ClusterObservation, { role }: Node): ConsistencyRow[] {

@@ -29,6 +29,8 @@ const GuardReport = z.object({
   error: z.string().nullable(),
   /** `false` when the node may lack writes, whatever the record says. */
   complete: z.boolean(),
+  /** The node that gave up the active role because its disk took no writes, until it could take over again. */
+  handedOver: z.string().nullable().exactOptional(),
 });
 export type GuardReport = Readonly<z.infer<typeof GuardReport>>;
 

@@ -19,7 +19,7 @@ import urllib.error
 import urllib.request
 from typing import Any
 
-from sync.record import READING_REQUESTS, Refused
+from sync.record import HAND_OVER_HEADER, READING_REQUESTS, Refused
 from sync.service import Member, Service
 from sync.store import Store
 
@@ -123,7 +123,9 @@ def answer_guard(node: dict[str, Any], request: str, version: str) -> tuple[int,
         return 409, {}, explain(str(refusal))
     except OSError as error:
         return 500, {}, explain(f"the sync record cannot be stored: {error}")
-    return 200, {}, json.dumps(dataclasses.asdict(record)).encode()
+    handed_over = records.find_hand_over(to_member(node))
+    headers = {} if handed_over is None else {HAND_OVER_HEADER: handed_over}
+    return 200, headers, json.dumps(dataclasses.asdict(record)).encode()
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -185,7 +187,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             reason = content.decode(errors="replace") if status in (403, 405, 409) else ""
             print(f"{name_of(self.client_address)}: {self.command} {self.path}: {status} {reason}", flush=True)
         self.send_response(status)
-        for name in ("Content-Type", "Retry-After", "X-OAuth-Scopes"):
+        for name in ("Content-Type", "Retry-After", "X-OAuth-Scopes", HAND_OVER_HEADER):
             if name in headers:
                 self.send_header(name, headers[name])
         self.send_header("Content-Length", str(len(content)))

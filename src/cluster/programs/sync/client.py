@@ -7,7 +7,7 @@ import ssl
 from dataclasses import dataclass
 from typing import cast
 
-from .record import READING_REQUESTS, Record, Refused
+from .record import HAND_OVER_HEADER, READING_REQUESTS, Record, Refused
 
 # The name in the certificate of admin1. Web servers have certificates of the same authority.
 SERVICE_NAME = "Qnetd Server"
@@ -27,12 +27,14 @@ def load_context(certificate: str, authority: str, _changed_at: int) -> ssl.SSLC
     return context
 
 
-@dataclass(frozen=True)
+@dataclass
 class Client:
     host: str
     port: int
     certificate: str
     authority: str
+    # By the last answer.
+    handed_over: str | None = None
 
     def ask(self, request: str, version: str = "") -> Record:
         """Returns the record after the request. Raises Refused or Unavailable."""
@@ -60,6 +62,8 @@ class Client:
                 raise ssl.SSLError(f"its certificate is not that of {SERVICE_NAME}")
             connection.request(method, path)
             response = connection.getresponse()
+            if response.status == 200:
+                self.handed_over = response.getheader(HAND_OVER_HEADER)
             return response.status, response.read()
         finally:
             connection.close()

@@ -229,5 +229,6 @@ class Guard:
         """For the status of the cluster."""
         record = None if self.record is None else dataclasses.asdict(self.record)
         draft = self.folder / "state.json.new"
-        draft.write_text(json.dumps({"record": record, "error": self.error, "complete": self.is_complete}) + "\n", encoding="ascii")
+        state = {"record": record, "error": self.error, "complete": self.is_complete, "handedOver": self.admin.handed_over}
+        draft.write_text(json.dumps(state) + "\n", encoding="ascii")
         draft.replace(self.folder / "state.json")

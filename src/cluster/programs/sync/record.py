@@ -6,6 +6,8 @@ from typing import Literal, NotRequired, TypedDict
 
 # Those that leave the record as it is. Nodes send them every few seconds.
 READING_REQUESTS = ("read", "ready")
+# Names the node that has handed over. It is not in the record, because guards refuse one with a field that they do not know.
+HAND_OVER_HEADER = "Nonet-Handed-Over"
 
 
 class Refused(Exception):

@@ -14,6 +14,8 @@ REPEAT_AFTER = 300
 POLL_SECONDS = 2
 # Seconds for which a standby counts as ready. It says so every three seconds.
 READY_SECONDS = 5
+# Seconds for which the nodes of a pair are told of a hand-over, at most.
+HAND_OVER_SECONDS = 600
 
 # Takes method and path, and returns status and content.
 AskApi = Callable[[str, str], tuple[int, bytes]]
@@ -47,6 +49,12 @@ class Service:
         self.accepted: dict[int, tuple[str, float]] = {}
         # Until when each standby counts as able to take over.
         self.ready_until: dict[str, float] = {}
+        # Until when each node is known to have handed over. Its own disk cannot keep that through the reset.
+        self.handed_over_until: dict[str, float] = {}
+
+    def find_hand_over(self, member: Member) -> str | None:
+        """The node of a pair that has handed over, and has not recovered. Only for alerts."""
+        return next((name for name in (member.name, member.peer) if time.monotonic() < self.handed_over_until.get(name, 0)), None)
 
     def edit(self, member: Member) -> contextlib.AbstractContextManager[Record]:
         return self.store.edit(member.pair, sorted([member.name, member.peer]))
@@ -60,9 +68,11 @@ class Service:
                     pass
                 case "ready":
                     self.ready_until[member.name] = time.monotonic() + READY_SECONDS
+                    self.handed_over_until.pop(member.name, None)
                 case "hand-over":
                     if record.ahead or record.order is not None or time.monotonic() > self.ready_until.get(member.peer, 0):
                         raise Refused(f"{member.peer} could not do better than {member.name}")
+                    self.handed_over_until[member.name] = time.monotonic() + HAND_OVER_SECONDS
                 case "claim":
                     record.claim(member.name, member.peer)
                 case "reclaim":

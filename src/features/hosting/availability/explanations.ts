@@ -1,4 +1,5 @@
 import type { PastAlert, PastRun, Period } from "../../../core/monitoring/availability.ts";
+import { parseAlertKey } from "../../../core/monitoring/alert-kinds.ts";
 import { joinWithAnd } from "../../../core/util/format.ts";
 import { minuteMs } from "../../../core/util/time-units.ts";
 import type { Failover } from "./failovers.ts";
@@ -59,7 +60,7 @@ function findRun(outage: Interruption, seenAt: number, { runs }: ClusterEvents):
 function findAlerts(outage: Interruption, { alerts }: ClusterEvents): PastAlert[] {
   const { from } = listMoments(outage.from, outage);
   const to = Math.min(outage.from + confirmationMs, outage.to + confirmationMs / 2);
-  return alerts.filter(({ key, raisedAt }) => isWithin(raisedAt, { from, to }) && !/^\w+ admin\d+\b/.test(key));
+  return alerts.filter(({ key, raisedAt }) => isWithin(raisedAt, { from, to }) && parseAlertKey(key).role !== "admin");
 }
 
 /** What Nonet did or reported when an outage began; `null` if nothing. */
@@ -94,7 +95,7 @@ export function findEnding(outage: Interruption, events: ClusterEvents): string 
 
   const around = { from: outage.to - confirmationMs, to: outage.to + confirmationMs };
   const resolved = findAlerts(outage, events).filter(({ resolvedAt }) => isWithin(resolvedAt, around));
-  const nodes = new Set(resolved.map(({ key }) => key.split(" ")[1] ?? "the cluster"));
+  const nodes = new Set(resolved.map(({ key }) => parseAlertKey(key).node ?? "the cluster"));
   return nodes.size === 0 ? null : `recovery of ${joinWithAnd([...nodes])}`;
 }
 

@@ -1,5 +1,7 @@
 import { listSiteRows } from "../../../cluster/checks/consistency/visitors.ts";
 import { observeWithSites } from "../../hosting/availability/checks/survey-sites.ts";
+import { parseAlertKey } from "../../../core/monitoring/alert-kinds.ts";
+import { causeOfLoss, isConsequence } from "../../../cluster/checks/alerts/consequences.ts";
 import { reachableCorosyncPeers } from "../../../cluster/ops/facts/corosync-peers.ts";
 import { arpReplies } from "../../../cluster/ops/facts/arp.ts";
 import { valueIfKnown } from "../../../core/cluster/fact.ts";
@@ -7,7 +9,6 @@ import { openTerminals } from "../../../cluster/ops/facts/load.ts";
 import { observeValue, queryFact, queryByName, connectNode } from "../../../cluster/checks/collect/query-node.ts";
 import { isRoleServed } from "../../../cluster/checks/serving.ts";
 import { roles } from "../../../core/cluster/blueprint.ts";
-import { followsFromLoss } from "../../../cluster/checks/alerts/lost-nodes.ts";
 import { checkConsistency } from "../../../cluster/checks/alerts/consistency.ts";
 import { findConcerns } from "../../hosting/traffic/checks/load.ts";
 import { joinWithAnd } from "../../../core/util/format.ts";
@@ -130,7 +131,9 @@ async function findOtherProblem(
   const { cluster } = observation;
   const round = await context.services.monitor.round(cluster.blueprint.name);
   const alerts = findConcerns([...checkConsistency(observation).alerts, ...(round?.open ?? [])]);
-  const unexplained = alerts.find(({ key }) => lost === undefined || !followsFromLoss(cluster, lost, key));
+  const unexplained = alerts.find(
+    ({ key }) => lost === undefined || !isConsequence(parseAlertKey(key), causeOfLoss(lost), "follows"),
+  );
   if (unexplained !== undefined) return `something else is wrong: ${unexplained.title}`;
 
   const unserved = roles.find((role) => isRoleServed(observation, role) !== true);

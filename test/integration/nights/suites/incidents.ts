@@ -62,9 +62,7 @@ describe.each(rounds)("nodes that are off at $time", ({ time, one, other }) => {
     stage.world.cutPower(`db${one}`);
     stage.world.tell(`db${other}`, "database state", () => null);
     await stage.pass(2, 10);
-    expect(stage.rings).toContainEqual(
-      expect.objectContaining({ text: "The site is down. No other node can replace it." }),
-    );
+    expect(stage.rings).toContainEqual(expect.objectContaining({ key: `watch:demo node db${one} gone` }));
     expect(stage.chat.messages.flatMap(({ mentions }) => mentions)).toContain("alice");
     await expectNoStart(stage, `db${one} was away`);
   });
@@ -74,7 +72,7 @@ describe.each(rounds)("nodes that are off at $time", ({ time, one, other }) => {
     for (const node of ["db1", "db2"]) await order(stage, `/notices mute demo 1h "node ${node} gone" Mine.`);
     for (const node of ["db1", "db2"]) stage.world.cutPower(node);
     await stage.pass(4, 10);
-    expect(stage.listRings()).toContainEqual(expect.stringContaining("Site through the balancer"));
+    expect(stage.rings).toHaveLength(1);
   });
 
   test("Reddit 2016: what a person has switched off stays off, also after a restart of the bot", async () => {

@@ -1,4 +1,5 @@
 import type { Alert } from "../../../../cluster/checks/alerts/alert.ts";
+import { parseAlertKey, type AlertKind } from "../../../../core/monitoring/alert-kinds.ts";
 import { nodesWith } from "../../../../core/cluster/cluster.ts";
 import type { LoadSummary } from "../../../../core/monitoring/monitoring.ts";
 import { minuteMs } from "../../../../core/util/time-units.ts";
@@ -112,12 +113,26 @@ function isServedWell({ minutes }: Traffic): boolean {
   return errors * 20 <= requests && isFast;
 }
 
-/** Keys of alerts about what will be due some day, or has nothing to do with the health of nodes, or comes with overload. */
-const unrelated = /^(?:updates|restart|backup|token|certificate|site-certificate|mail|share|moved|load|unchecked)\b/;
+/** Alerts about what will be due some day, or has nothing to do with the health of nodes, or comes with overload. */
+const unrelated = new Set<AlertKind>([
+  "updates",
+  "restart",
+  "backup",
+  "token",
+  "certificate",
+  "shared certificate",
+  "site certificate",
+  "mail",
+  "share",
+  "moved",
+  "load",
+  "unchecked",
+]);
 
 /** The alerts that keep Nonet from acting unattended. */
 export function findConcerns<A extends Pick<Alert, "key" | "severity">>(alerts: readonly A[]): A[] {
-  return alerts
-    .filter(({ key, severity }) => severity !== "info" || key.startsWith("maintenance "))
-    .filter(({ key }) => !unrelated.test(key));
+  return alerts.filter(({ key, severity }) => {
+    const { kind } = parseAlertKey(key);
+    return kind === "maintenance" || kind === "maintenance pair" || (severity !== "info" && !unrelated.has(kind));
+  });
 }

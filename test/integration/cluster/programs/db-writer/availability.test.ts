@@ -63,6 +63,7 @@ describe.runIf(here)("two databases, of which one is healthy", { timeout: 120_00
     expect(guards.readCalls(1)).not.toContain("reset");
     freePeer();
     await eventually(() => expect(guards.readCalls(1)).toContain("reset"));
+    await eventually(() => expect(guards.readState(2)).toMatchObject({ handedOver: "db1" }));
     free();
   });
 

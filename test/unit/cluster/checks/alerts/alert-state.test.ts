@@ -3,7 +3,6 @@ import { describe, expect, it } from "vitest";
 import { isAtLeast, type Severity } from "../../../../../src/core/monitoring/notice.ts";
 import type { Alert } from "../../../../../src/cluster/checks/alerts/alert.ts";
 import {
-  findOutdated,
   updateAlerts,
   stableMs,
   flapMs,
@@ -117,7 +116,7 @@ describe("a concern", () => {
       alert: { title: "db2 lags behind (flapping: 3 times in 1 min)" },
       since: start + 5000,
     });
-    expect(transitions[5]).toMatchObject({ since: start + 5000, until: start + 200_000 });
+    expect(transitions[5]).toMatchObject({ since: start + 195_000, until: start + 200_000 });
     expect(looks.at(-1)?.memory).toEqual({});
   });
   it("that flapped and stays says so in its own words", () => {
@@ -191,17 +190,4 @@ describe("whatever is seen", () => {
       }),
     );
   });
-});
-
-it("the card of a flapping alert says what is true now", () => {
-  const snapshots = ["there", "gone", "there", "gone", "there"] as const;
-  const { memory, at } = play(snapshots.map((snapshot) => ({ snapshot }))).at(-1)!;
-  const shown = findOutdated(memory, at);
-  expect(shown.outdated).toEqual([]);
-  const result = { alerts: [lag({ title: "db2 does not replicate" })], unknown: [] };
-  const next = updateAlerts(shown.memory, result, { now: at + 5000, explained: false, muted: () => false });
-  expect(next.transitions).toEqual([]);
-  expect(findOutdated(next.memory, at + 5000).outdated.map(({ alert }) => alert.title)).toEqual([
-    "db2 does not replicate (flapping: 3 times in 1 min)",
-  ]);
 });

@@ -1,0 +1,201 @@
+import type { Node, Role } from "../../../core/cluster/cluster.ts";
+import { listKinds, type AlertKind, type AlertSubject } from "../../../core/monitoring/alert-kinds.ts";
+
+/** How closely an alert is tied to its cause, the closest first. Each tie has the effects of those after it. */
+const ties = [
+  /** It says the same in other words, and is left out. */
+  "repeats",
+  /** It lasts as long as the cause does: it is muted with it, and is no reason against an unattended recovery. */
+  "follows",
+  /** It comes and goes while the role recovers, and calls nobody until the time for that is over. */
+  "passes",
+  /** It is listed under the cause, on its card. */
+  "results",
+] as const;
+type Tie = (typeof ties)[number];
+
+/** An alert, or the drain of a node. */
+export interface Cause extends Pick<AlertSubject, "role" | "node"> {
+  readonly kind: AlertKind | "drained";
+}
+
+export const causeOfLoss = ({ name, role }: Pick<Node, "name" | "role">): Cause => ({
+  kind: "node gone",
+  node: name,
+  role,
+});
+export const causeOfDrain = ({ name, role }: Node): Cause => ({ kind: "drained", node: name, role });
+
+/** Where an effect shows, seen from its cause. Web servers are no pair. */
+const places = {
+  node: (cause, effect) => effect.node === cause.node,
+  peer: (cause, effect) => effect.role === cause.role && effect.node !== cause.node,
+  pair: (cause, effect) => effect.role === cause.role && (cause.role !== "web" || effect.node === cause.node),
+  role: (cause, effect) => effect.role === cause.role,
+  anywhere: () => true,
+} satisfies Record<string, (cause: Cause, effect: AlertSubject) => boolean>;
+
+type Effect = readonly [tie: Tie, place: keyof typeof places, kinds: readonly AlertKind[], detail?: RegExp];
+
+interface Consequences {
+  readonly of: readonly Cause["kind"][];
+  readonly role?: Role;
+  readonly effects: readonly Effect[];
+}
+
+/** Two nodes do what only one may do, or have done so. */
+export const splitKinds: readonly AlertKind[] = [
+  "database two",
+  "database stray",
+  "storage two",
+  "storage apart",
+  "address two",
+  "address answers",
+  "address stranger",
+];
+export const diskKinds: readonly AlertKind[] = ["disk read-only", "disk space", "disk inodes"];
+/** No node does the work of the role. */
+export const unservedKinds: readonly AlertKind[] = [
+  "outage",
+  "database none",
+  "storage none",
+  "address none",
+  "address silent",
+  "sync waits",
+  "pair quorum",
+  "fencing pending",
+];
+
+const listRoleKinds = (...except: readonly AlertKind[]) =>
+  listKinds("role").filter((kind) => !splitKinds.includes(kind) && !except.includes(kind));
+const takeoverKinds = listRoleKinds("node gone", "handed over", "sync waits", "fencing failed", "outage");
+const nagiosKinds: readonly AlertKind[] = ["nagios host", "nagios service"];
+const nagiosPairChecks = /^(Pair|Quorum device|Database and replication|Replicated disk)$/;
+const nagiosPageChecks = /^(Site|Status page|Content)/;
+
+/** What follows from what. */
+const table: readonly Consequences[] = [
+  {
+    of: ["node gone", "drained"],
+    effects: [
+      ["repeats", "node", ["node gone", "node machine", "pair unseen", "sync fenced"]],
+      ["repeats", "peer", ["pair votes", "database replication", "storage disk"]],
+      [
+        "follows",
+        "node",
+        [...nagiosKinds, "action failed", "database replication", "storage disk", "sync copy", "pages"],
+      ],
+      ["follows", "peer", ["nagios service"], nagiosPairChecks],
+    ],
+  },
+  {
+    of: ["node gone"],
+    effects: [
+      ["follows", "role", ["moved"]],
+      ["passes", "pair", [...takeoverKinds, ...nagiosKinds]],
+      ["results", "role", ["sync waits", "fencing failed", "outage"]],
+      ["results", "node", ["units", "clock skew"]],
+    ],
+  },
+  {
+    of: ["node gone"],
+    role: "admin",
+    effects: [
+      ["repeats", "anywhere", ["sync record"]],
+      ["follows", "anywhere", ["pair votes", "fencing no device", "nagios down"]],
+      ["follows", "anywhere", ["nagios service"], /^(Pair|Quorum device)$/],
+      ["follows", "anywhere", ["action failed", "resource broken"], /fence/],
+      ["results", "anywhere", ["sync undecided"]],
+    ],
+  },
+  {
+    of: ["node service"],
+    role: "admin",
+    effects: [["results", "anywhere", ["sync record", "pair votes", "fencing no device"]]],
+  },
+  {
+    // A full disk, an open firewall and two active nodes are not what work on a node causes.
+    of: ["drained"],
+    effects: [
+      ["follows", "node", ["node service", "node out", "units", "variables unsafe", "sync guard", "handed over"]],
+      ["follows", "node", ["pair banned", "pair aside", "pair corosync", "pair votes", "pair quorum", "pair unscored"]],
+      [
+        "follows",
+        "node",
+        ["database server", "database lag", "database delayed", "database filtered", "database settings"],
+      ],
+      ["follows", "role", ["pair unseen", "fencing no device", "variables differ"]],
+      // These checks leave a drained node out.
+      ["results", "node", ["drift", "settings invalid"]],
+      ["results", "role", ["settings differ"]],
+    ],
+  },
+  {
+    of: diskKinds,
+    effects: [
+      ["results", "node", ["handed over", "database server", "node service", "units", "nagios service", "pages"]],
+    ],
+  },
+  {
+    of: ["handed over"],
+    effects: [
+      ["results", "role", listRoleKinds("node gone", "handed over")],
+      ["results", "node", ["node gone"]],
+    ],
+  },
+  {
+    of: ["database server", "node service", "pair corosync"],
+    effects: [
+      [
+        "results",
+        "role",
+        listRoleKinds("node gone", "node out", "handed over", "database server", "node service", "pair corosync"),
+      ],
+      ["results", "node", ["units", "nagios service", "pages"]],
+    ],
+  },
+  {
+    of: ["sync waits", "pair quorum"],
+    effects: [["results", "role", ["database none", "storage none", "address none", "address silent"]]],
+  },
+  { of: ["database none", "storage none"], effects: [["results", "role", ["address none", "address silent"]]] },
+  {
+    of: ["database replication", "database lag", "database delayed", "storage disk"],
+    effects: [["results", "role", ["sync copy"]]],
+  },
+  { of: ["database filtered"], effects: [["repeats", "role", ["sync copy"]]] },
+  { of: ["storage apart"], effects: [["repeats", "role", ["storage disk", "sync copy", "pair unscored"]]] },
+  { of: ["node out"], effects: [["repeats", "node", ["pair aside"]]] },
+  { of: listKinds("role"), effects: [["results", "role", ["nagios service"], nagiosPairChecks]] },
+  { of: ["site down", "pages"], effects: [["results", "anywhere", ["nagios service"], nagiosPageChecks]] },
+  // A build mends what Nonet has written, and the file that a program refuses is mostly the one that differs.
+  { of: ["drift"], effects: [["follows", "anywhere", ["settings invalid"]]] },
+  { of: ["settings invalid"], effects: [["follows", "role", ["settings differ"]]] },
+];
+
+/** Whether an alert is tied to a cause at least this closely. */
+export function isConsequence(alert: AlertSubject, cause: Cause, least: Tie = "results"): boolean {
+  const matches = ([tie, place, kinds, detail]: Effect) =>
+    kinds.includes(alert.kind) &&
+    ties.indexOf(tie) <= ties.indexOf(least) &&
+    places[place](cause, alert) &&
+    detail?.test(alert.detail ?? "") !== false;
+  return table.some(
+    ({ of, role = cause.role, effects }) => of.includes(cause.kind) && role === cause.role && effects.some(matches),
+  );
+}
+
+/** Those among other alerts that an alert is tied to at least this closely. */
+export const listCauses = <T extends AlertSubject>(alert: AlertSubject, others: readonly T[], least?: Tie): T[] =>
+  others.filter((other) => other.kind !== alert.kind && isConsequence(alert, other, least));
+
+const visitorKinds = listKinds("visitors");
+
+/** Whether it is about pages that fail. Any role can be why, so only the time ties it to a cause. */
+export const isAboutPages = ({ kind, detail = "" }: AlertSubject): boolean =>
+  visitorKinds.includes(kind) || (kind === "nagios service" && nagiosPageChecks.test(detail));
+
+export const isFromNagios = ({ kind }: AlertSubject): boolean => nagiosKinds.includes(kind);
+
+/** Milliseconds for which pages may fail after a fault: a takeover, and a minute until Nagios has asked again. */
+export const aftermathMs = 150_000;

@@ -1,0 +1,139 @@
+import type { Alert } from "../cluster/checks/alerts/alert.ts";
+import {
+  describeState,
+  type AlertState,
+  type AlertStates,
+  type AlertTransition,
+} from "../cluster/checks/alerts/alert-state.ts";
+import { splitKinds } from "../cluster/checks/alerts/consequences.ts";
+import { findIncident, findTroubledRole, sortByCause, findRootCause } from "../cluster/checks/alerts/incidents.ts";
+import type { ClusterObservation } from "../cluster/checks/consistency/observation.ts";
+import { isRoleServed } from "../cluster/checks/serving.ts";
+import { roles } from "../core/cluster/cluster.ts";
+import { findScope } from "../core/monitoring/alert-kinds.ts";
+import { alertNoticeKey, type CheckRoundRecord } from "../core/monitoring/monitoring.ts";
+import { severities, type NoticeInput, type NoticeUpdate } from "../core/monitoring/notice.ts";
+import { sha256 } from "../core/util/hash.ts";
+import { minuteMs } from "../core/util/time-units.ts";
+import { alertNotice, formatTimeline, incidentResolution } from "./alert-notices.ts";
+import { describeIncident, type IncidentCard } from "./incident-card.ts";
+import { applyTransitions, type IncidentState, type Urgency } from "./incident-state.ts";
+
+/** A role that recovers passes through moments in which nothing is wrong. */
+const settlingMs = 30_000;
+/** Between two rewrites of a card whose alerts are the same: a figure in its title may change in every round. */
+const rewriteMs = minuteMs;
+const urgencies: readonly Urgency[] = [...severities, "emergency"];
+
+interface Round {
+  readonly observation: ClusterObservation;
+  /** What the round has found, confirmed or not. */
+  readonly found: readonly Alert[];
+  readonly memory: AlertStates;
+  readonly transitions: readonly AlertTransition[];
+  readonly now: number;
+  readonly muted: (key: string) => boolean;
+}
+
+interface Report {
+  /** Absent once it is over. */
+  readonly incident?: IncidentState;
+  readonly raised?: NoticeInput;
+  readonly updated?: NoticeUpdate;
+  readonly resolved?: CheckRoundRecord["resolved"][number];
+}
+
+/** Gives each incident one notice, keeps it true, and resolves it once. */
+export function reportIncidents(before: readonly IncidentState[], round: Round) {
+  const { observation, found, memory, transitions, now, muted } = round;
+  const { cluster } = observation;
+  const unserved = roles.filter((role) => isRoleServed(observation, role) !== true);
+  const incidents = applyTransitions(before, transitions, { cluster, now, unserved, muted });
+  const unconfirmed = found.filter((alert) => findScope(alert) === "role" && memory[alert.key]?.open !== true);
+  const unsettled = new Set(unconfirmed.map((alert) => findIncident(alert, incidents, now, unserved)));
+  const reports = incidents.map((incident): Report => {
+    const isSettling =
+      findTroubledRole(incident) !== undefined && incident.history.length > 1 && now - incident.changedAt < settlingMs;
+    if (incident.members.length > 0 || isSettling || unsettled.has(incident)) return reportOpen(incident, round);
+    return { resolved: incidentResolution(cluster.blueprint.name, incident) };
+  });
+  const joined = new Set(incidents.flatMap(({ history }) => (history.length > 1 ? history.map(({ key }) => key) : [])));
+  return {
+    incidents: reports.flatMap(({ incident }) => incident ?? []),
+    raised: reports.flatMap(({ raised }) => raised ?? []),
+    updated: reports.flatMap(({ updated }) => updated ?? []),
+    resolved: reports.flatMap(({ resolved }) => resolved ?? []),
+    past: transitions
+      .filter((one) => one.kind === "resolve")
+      .filter(({ alert }) => joined.has(alert.key))
+      .map(({ alert: { key, title }, since, until }) => ({ key, title, raisedAt: since, resolvedAt: until })),
+  };
+}
+
+function reportOpen(incident: IncidentState, { observation, memory, now, muted }: Round): Report {
+  const { name } = observation.cluster.blueprint;
+  const { shown, since, news, history } = incident;
+  const states = incident.members.flatMap((key) => memory[key] ?? []);
+  const card = describeCard(observation, incident, states);
+  // A mute holds back the calls of a notice by its key, so the key stays until its alert ends.
+  const keepsKey =
+    states.length === 0 || (incident.members.includes(incident.key) && (muted(incident.key) || muted(card.key)));
+  const key = keepsKey ? incident.key : card.key;
+  const urgency = findUrgency(observation, incident, states);
+  const severity = urgency === "emergency" ? "critical" : urgency;
+  const escalates =
+    shown !== null &&
+    severity !== "info" &&
+    (urgencies.indexOf(urgency) > urgencies.indexOf(shown.urgency) || news === severity);
+  // The card of a single alert is its whole story.
+  const lines = history.length > 1 ? incident.timeline : [];
+  const hash = hashCard(card);
+  const isOutdated = shown === null || shown.wait !== card.wait || (shown.hash !== hash && now - shown.at >= rewriteMs);
+  if (!isOutdated && !escalates && lines.length === 0 && incident.changedAt < now) return { incident };
+
+  const notice = { ...alertNotice(name, { ...card, key, severity }, since), ...formatTimeline(lines) };
+  const next = {
+    ...incident,
+    key,
+    news: null,
+    timeline: incident.timeline.slice(lines.length),
+    shown: { urgency, wait: card.wait, hash, at: shown === null ? now - rewriteMs : now },
+  };
+  if (shown === null) return { incident: next, raised: notice };
+  return {
+    incident: next,
+    updated: { key: alertNoticeKey(name, incident.key), notice, escalates: escalates && !muted(key) },
+  };
+}
+
+function describeCard(
+  observation: ClusterObservation,
+  incident: IncidentState,
+  states: readonly AlertState[],
+): IncidentCard {
+  // One that flaps stays a member while it is absent.
+  const present = states.some(({ open }) => open) ? states.filter(({ open }) => open) : states;
+  const [lead, ...others] = sortByCause(present.map(describeState));
+  if (lead !== undefined) return describeIncident(observation, incident, lead, others);
+  const cause = findRootCause(incident);
+  const text = "Its alerts have ended. The card is closed once the next checks find nothing either.";
+  return { ...cause, title: `${cause.title} (ending)`, text, next: null, more: [], wait: null };
+}
+
+function findUrgency(observation: ClusterObservation, incident: IncidentState, states: readonly AlertState[]): Urgency {
+  const critical = states.filter(({ told }) => told?.severity === "critical").map(({ alert }) => alert);
+  if (critical.length === 0) return incident.history.every(({ severity }) => severity === "info") ? "info" : "warning";
+  const role = findTroubledRole(incident);
+  const isEmergency =
+    incident.shown?.urgency === "emergency" ||
+    critical.some(({ kind }) => kind === "site down" || splitKinds.includes(kind)) ||
+    // Only with a new alert: a planned failover interrupts the role, too.
+    (role !== undefined && isRoleServed(observation, role) === false && incident.changedAt > (incident.shown?.at ?? 0));
+  return isEmergency ? "emergency" : "critical";
+}
+
+const hashCard = ({ title, text, diff, next, facts = [], wait }: IncidentCard): string =>
+  sha256(JSON.stringify([title, text, diff, next?.command, wait === null ? facts.map(([name]) => name) : facts])).slice(
+    0,
+    12,
+  );

@@ -1,0 +1,35 @@
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { waitUntil } from "../../harness/lab/open-lab.ts";
+import type { MonitorState } from "../../src/monitor/monitor-state.ts";
+
+function readStore(demoDir: string, statement: string, ...values: number[]) {
+  const store = new DatabaseSync(join(demoDir, "nonet.db"), { readOnly: true });
+  try {
+    return store.prepare(statement).all(...values);
+  } finally {
+    store.close();
+  }
+}
+
+/** Whether nothing that has changed since then is still open. A card that only waits for the end of flapping does not count. */
+function isCalm(demoDir: string, since: number): boolean {
+  const [row] = readStore(demoDir, "select memory from watches");
+  const { incidents, alerts } = JSON.parse(String(row?.["memory"])) as MonitorState;
+  return incidents
+    .filter(({ changedAt, shown }) => changedAt >= since && shown?.urgency !== "info")
+    .every(({ members }) => members.length > 0 && members.every((key) => alerts[key]?.open !== true));
+}
+
+/** Waits for the all-clear, and lists the warnings and critical cards that monitoring has posted since then. */
+export async function countCards(demoDir: string, since: number) {
+  const calm = (await waitUntil(360, async () => isCalm(demoDir, since))) !== null;
+  const posted =
+    "select title, resolved_at from notices where topic = 'watch' and severity <> 'info' and first_at >= ?";
+  const rows = readStore(demoDir, posted, since);
+  return {
+    cards: rows.map((row) => String(row["title"])),
+    all_clears: rows.filter((row) => row["resolved_at"] !== null).length,
+    calm,
+  };
+}
