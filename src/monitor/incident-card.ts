@@ -28,7 +28,9 @@ export function describeIncident(
   const cause = findRootCause(incident);
   const isCauseOver = role !== undefined && alerts.every(({ key }) => key !== cause.key);
   const alike = role === undefined ? others.filter((other) => isSameFinding(other, lead)) : [];
-  const rest = others.filter((other) => !alike.includes(other) && listCauses(other, alerts, "repeats").length === 0);
+  const isSaid = (other: Alert) =>
+    listCauses(other, alerts, "repeats").length > 0 || (wait?.code === "backlog" && other.kind === "database none");
+  const rest = others.filter((other) => !alike.includes(other) && !isSaid(other));
   const results = rest.filter((other) => isAboutPages(other) || listCauses(other, incident.history).length > 0);
   const facts = {
     earlier: isCauseOver ? cause.title : "",

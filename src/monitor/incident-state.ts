@@ -1,4 +1,5 @@
 import type { Alert } from "../cluster/checks/alerts/alert.ts";
+import { formatUtcTime } from "../core/util/format.ts";
 import type { AlertTransition } from "../cluster/checks/alerts/alert-state.ts";
 import { aftermathMs, causeOfDrain, isConsequence, listCauses } from "../cluster/checks/alerts/consequences.ts";
 import { findIncident, sortByCause, type Incident, type ReportedAlert } from "../cluster/checks/alerts/incidents.ts";
@@ -39,7 +40,7 @@ export interface IncidentContext {
   readonly muted: (key: string) => boolean;
 }
 
-const formatLine = (at: number, text: string): string => `${new Date(at).toISOString().slice(11, 19)} UTC: ${text}`;
+const formatLine = (at: number, text: string): string => `${formatUtcTime(at)}: ${text}`;
 
 const toReported = ({ facts: _facts, diff: _diff, ...alert }: Alert): ReportedAlert => alert;
 
@@ -81,11 +82,11 @@ function placeAlert(
   );
   const own = candidates.find(({ key, members }) => key === alert.key || members.includes(alert.key));
   const home = own ?? findIncident(alert, candidates, now, unserved);
-  const placed = incidents.map((one) => (one === home ? addAlert(one, alert, since, now) : removeMember(one, alert)));
+  const placed = incidents.map((one) => (one === home ? addAlert(one, alert, now) : removeMember(one, alert)));
   return home === undefined ? [...placed, beginIncident(alert, since, now)] : placed;
 }
 
-function addAlert(incident: IncidentState, alert: Alert, since: number, now: number): IncidentState {
+function addAlert(incident: IncidentState, alert: Alert, now: number): IncidentState {
   const { members, history, timeline, changedAt, news } = incident;
   const isMember = members.includes(alert.key);
   const isLate = now - changedAt >= (alert.severity === "critical" ? aftermathMs : healingMs);
@@ -97,10 +98,7 @@ function addAlert(incident: IncidentState, alert: Alert, since: number, now: num
     changedAt: now,
     timeline: isKnown
       ? timeline
-      : [
-          ...timeline,
-          isMember ? formatLine(now, `now ${alert.severity}: ${alert.title}`) : formatLine(since, alert.title),
-        ],
+      : [...timeline, formatLine(now, isMember ? `now ${alert.severity}: ${alert.title}` : alert.title)],
     news: isLate && !isKnown && listCauses(alert, history, "follows").length === 0 ? alert.severity : news,
   };
 }

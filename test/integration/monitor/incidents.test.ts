@@ -1,6 +1,9 @@
 // @module-tag ci
 import { expect, test } from "vitest";
 import { onBothStores } from "../../../harness/stores.ts";
+import { type PairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
+import { alice } from "./monitored-bot.ts";
+import { never } from "../../../harness/engine.ts";
 import type { ClockState } from "../../../src/cluster/ops/facts/clock.ts";
 import { quorumState, type QuorumState } from "../../../src/cluster/ops/facts/quorum.ts";
 import { noticeCard } from "../../../src/core/cards/notice-card.ts";
@@ -179,4 +182,18 @@ test("a card from before an update goes on, and is resolved", async () => {
   nodes.heal();
   await look(10);
   expect((await listCards()).map(stageOf)).toEqual(["over"]);
+});
+
+test("a failover to a drained node, whose peer is off, names its way back", async () => {
+  const { nodes, api, engine, drain } = await openIncidentStage();
+  await drain("db2");
+  cutPower(nodes, "db1");
+  nodes.tell<PairStatus>("db2", "pacemaker status", (pair) => ({ ...pair, running: {} }));
+  const submitted = await api.submit("/failover db demo", alice);
+  if (submitted.kind !== "run") throw new Error("it started nothing");
+  await engine.finished(submitted.runId, never);
+  expect((await engine.view(submitted.runId))?.failure).toMatchObject({
+    code: "no_holder",
+    hint: expect.stringContaining("/node rejoin demo db2"),
+  });
 });

@@ -107,7 +107,11 @@ export function sortByCause<T extends ReportedAlert>(alerts: readonly T[]): T[] 
     return { alert, isCause, weight, place };
   });
   return ranked
-    .toSorted((a, b) => Number(b.isCause) - Number(a.isCause) || b.weight - a.weight || a.place - b.place)
+    .toSorted(
+      (a, b) =>
+        Number(b.isCause) - Number(a.isCause) ||
+        (a.isCause ? b.weight - a.weight || a.place - b.place : a.place - b.place || b.weight - a.weight),
+    )
     .map(({ alert }) => alert);
 }
 

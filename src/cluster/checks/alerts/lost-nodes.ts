@@ -85,7 +85,7 @@ function weighOwnAlert(
     return {
       ...alert,
       severity: "warning",
-      text: `${alert.text} Nobody is called unless the site is down, or ${node.name} is still away ${until}.`,
+      text: `${alert.text} People are called if an outage lasts, or if ${node.name} is still away ${until}.`,
     };
   }
   const isSeen = queryWitnesses(observation, { node }).isSeen === true;
