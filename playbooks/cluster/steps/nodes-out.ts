@@ -5,9 +5,7 @@ import { deepEqual } from "../../../src/core/cluster/operation.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import { nodeStep, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { desiredState } from "../../../src/roles/desired-state.ts";
-import { returnToService } from "../../node/steps/return-to-service.ts";
-import { backInService, listPlannedAs, plannedState } from "../../node/steps/service-state.ts";
-import { withStepSuffix } from "../../node/steps/steps-of-node.ts";
+import { backInService, plannedState } from "../../node/steps/service-state.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { isLeftAlone, loadAppliedBlueprint } from "../../steps/load-cluster.ts";
@@ -58,7 +56,7 @@ async function missesEdits(
   return !deepEqual(listWants(applied), listWants(cluster.blueprint));
 }
 
-/** The part of that plan which comes before all other changes. Returns the number of changes. */
+/** The part of that plan for drained nodes, before all other changes. Returns the number of changes. */
 export async function updateDrained(run: Run, cluster: Cluster): Promise<number> {
   await recordMisses(run, cluster);
   const stages = [rootKeysStage(cluster)];
@@ -69,11 +67,4 @@ export async function updateDrained(run: Run, cluster: Cluster): Promise<number>
     convergeStep(run, cluster, node, nodeStep(node, "root keys", "Update the SSH keys"), stages),
   );
   return done.length;
-}
-
-/** The part that comes after them. A node that does not pass stays out, which the verification reports. */
-export async function returnLeftOut(run: Run, cluster: Cluster): Promise<number> {
-  const nodes = listPlannedAs(run, cluster, backInService);
-  for (const node of nodes) await returnToService(withStepSuffix(run, ` to return ${node.name}`), cluster, node);
-  return nodes.length;
 }

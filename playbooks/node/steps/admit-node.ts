@@ -96,7 +96,12 @@ export async function findNodeProblems(
 ): Promise<{ readonly findings: readonly Finding[]; readonly next: readonly SuggestedCommand[] }> {
   const avoiding = node.role === "web" && isInService(node) ? await listAvoiding(context, cluster, node) : [];
   const unused = avoiding.map((lb) => degraded(`${lb} does not use ${node.name}`));
-  if (node.role === "web" && !isRejoin) return { findings: unused, next: [] };
+  // A rejoin ends marks and rules; only a build adds a web server that a load balancer does not know.
+  const ways =
+    unused.length === 0
+      ? []
+      : (["unused", "different"] as const).map((trouble) => findWayOut(trouble, cluster.blueprint.name, node.name));
+  if (node.role === "web" && !isRejoin) return { findings: unused, next: ways };
 
   const observation = await observeCluster(context, cluster, isRejoin ? { disks: fileSystems } : {});
   const hasPairRows = isPairRole(node.role) || !isRejoin;
@@ -106,7 +111,8 @@ export async function findNodeProblems(
     ),
     ...diskSpaceRows(observation).filter(({ key }) => key === `disk ${node.name}`),
   ];
-  return { findings: [...rows.flatMap(({ findings }) => findings), ...unused], next: findHelp(observation, rows) };
+  const help = findHelp(observation, rows);
+  return { findings: [...rows.flatMap(({ findings }) => findings), ...unused], next: help.length > 0 ? help : ways };
 }
 
 /** What ends by itself, but has to before the next node may leave; `null` when nothing is left. */

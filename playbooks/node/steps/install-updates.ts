@@ -24,6 +24,7 @@ import { deadSources, type Update } from "../../../src/cluster/ops/facts/updates
 import { restartedSince, unitStartTime } from "../../../src/cluster/ops/restart.ts";
 import { findDueRestarts } from "../../../src/cluster/checks/alerts/updates.ts";
 import { restartMachine } from "../../steps/machines/restart-machine.ts";
+import { returnLeftOut } from "./return-to-service.ts";
 
 /**
  * Installs the pending updates, one node at a time: each is out of service meanwhile, and verified before the next.
@@ -54,6 +55,7 @@ export async function installPendingUpdates(run: Run, name: string, isUnattended
     }
     const packagesOf = (node: Node) => due.find((one) => one.node === node.name)?.packages ?? [];
     const nodes = listUpgradable(cluster).filter(({ name }) => due.some(({ node }) => node === name));
+    await returnLeftOut(run, cluster);
     const changed = await changeNodes(run, cluster, nodes, {
       measure,
       change: ({ node }) => installUpdates(run, cluster, node, packagesOf(node)),

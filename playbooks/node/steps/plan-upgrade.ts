@@ -28,6 +28,7 @@ import {
   type PendingUpdates,
 } from "./pending-updates.ts";
 import { planLeave } from "./check-leave.ts";
+import { backInService, plannedState } from "./service-state.ts";
 
 /**
  * The plan of an upgrade, by the current package lists of the nodes.
@@ -46,7 +47,11 @@ export async function planUpgrade(context: PlanContext, name: string): Promise<P
   const approved = context.scheduledPlan?.changes;
   const due = approved === undefined ? pending : selectApproved(pending, approved).due;
   for (const { node } of due) await requireHealthyPair(context, observation, findNode(cluster, node));
-  const changes = due.flatMap(toPlannedChanges);
+  // An upgrade that stopped at a node goes on once that one is back.
+  const returning = cluster.nodes.filter(
+    (one) => isLeftOut(one) && due.length > 0 && due.every(({ node }) => node !== one.name),
+  );
+  const changes = [...returning.map((node) => plannedState(node, backInService)), ...due.flatMap(toPlannedChanges)];
   const isSecurity = ({ operation }: PlannedChange) => operation === "security update";
   return {
     summary: joinSentences(formatSummary(cluster, found, due), describeSkipped(cluster)),

@@ -22,6 +22,8 @@ import { waitForNode } from "../../steps/machines/wait-for-ssh.ts";
 import { waitUntilTrue } from "../../steps/wait-until-true.ts";
 import { waitForFencing } from "../../failover/steps/wait-for-fencing.ts";
 import { admitNode } from "./admit-node.ts";
+import { backInService, listPlannedAs } from "./service-state.ts";
+import { withStepSuffix } from "./steps-of-node.ts";
 
 /**
  * Boots a node that was off, has Pacemaker use it, synchronizes its data with that of its peer, and only then admits it.
@@ -158,4 +160,11 @@ function removeObstacles(
       };
     }
   });
+}
+
+/** Returns the nodes that an earlier run left out, as far as the plan says so, and counts them. One that does not pass stays out. */
+export async function returnLeftOut(run: Run, cluster: Cluster): Promise<number> {
+  const nodes = listPlannedAs(run, cluster, backInService);
+  for (const node of nodes) await returnToService(withStepSuffix(run, ` to return ${node.name}`), cluster, node);
+  return nodes.length;
 }

@@ -106,7 +106,7 @@ it("stops at the first node that fails its checks, says what is done, and can be
   const end = await harness.type("/cluster upgrade demo");
   expect(end.result.ok).toBe(false);
   expect(end.result.verdict).toContain("nginx is failed");
-  expect(end.result.verdict).toContain("its peer is active alone");
+  expect(await harness.readDrain("lb1")).toMatchObject({ isLeftOut: true });
   expect(end.result.verdict).toContain("Completed: web1. Not changed: lb2.");
   expect(nodesOf("packages")).toEqual(["web1", "lb1"]);
   harness.resetScript();
@@ -127,7 +127,7 @@ it("resumes with a node that was left in standby after apt failed", async () => 
   const end = await harness.type("/cluster upgrade demo");
   const [first = ""] = nodesOf("packages");
   expect(nodesOf("packages")).toEqual([first]);
-  expect(end.result.verdict).toContain(`Once the cause is fixed, run /node reboot demo ${first}.`);
+  expect(end.result.next).toMatchObject([{ command: `/node rejoin demo ${first}` }]);
   expect((await harness.type("/cluster status demo")).result.verdict).toContain(
     `${first} is in standby or maintenance`,
   );

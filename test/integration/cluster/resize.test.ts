@@ -136,11 +136,11 @@ it("stops at a node that fails, says how to go on, and goes on from there", { ti
   const stopped = await harness.type("/cluster scale demo lb g6-standard-4");
   const [failed, other] = (await plan("lb1")) === "g6-standard-4" ? ["lb1", "lb2"] : ["lb2", "lb1"];
   expect(stopped.result.ok).toBe(false);
-  expect(JSON.stringify(stopped.card)).toContain(`run /node reboot demo ${failed}`);
+  expect(JSON.stringify(stopped.card)).toContain(`run /node rejoin demo ${failed}`);
   harness.resetScript();
   expect(await plan(other)).toBe("g6-standard-2");
-  expect(await refusal("/cluster scale demo lb g6-standard-4")).toContain(`${failed} is in standby`);
-  expect((await harness.type(`/node reboot demo ${failed}`)).result).toMatchObject({ ok: true });
+  expect(await refusal("/cluster scale demo lb g6-standard-4")).toContain(`/node rejoin demo ${failed}`);
+  expect((await harness.type(`/node rejoin demo ${failed}`)).result).toMatchObject({ ok: true });
   const end = await harness.type("/cluster scale demo lb g6-standard-4");
   expect(end.result).toMatchObject({ ok: true, data: { nodes: [other] } });
   expect((await harness.type("/cluster status demo")).result.verdict).toBe("consistent");
