@@ -31,6 +31,8 @@ export function rememberClusters(stored: ClusterStore): ClusterStore {
   return {
     ...stored,
     blueprint: remember("blueprint", (name) => stored.blueprint(name)),
+    applied: remember("applied", (name) => stored.applied(name)),
+    markApplied: forget((...given: Parameters<ClusterStore["markApplied"]>) => stored.markApplied(...given)),
     inventory: remember("inventory", (name) => stored.inventory(name)),
     configure: forget((...given: Parameters<ClusterStore["configure"]>) => stored.configure(...given)),
     saveInventory: forget((...given: Parameters<ClusterStore["saveInventory"]>) => stored.saveInventory(...given)),
