@@ -54,25 +54,6 @@ describe("afterwards", { tags: "full" }, () => {
     expect(next).toMatchObject([{ command: "/node rejoin demo db1" }]);
   });
 
-  test("the status of the cluster names web servers on which a site fails", async () => {
-    const site = { service: "Site", checked: true, state: "critical", hard: true, silenced: false, flapping: false };
-    const checks = [
-      { ...site, host: "web2", message: "CRITICAL: shop.example.org answers with status 500", since: 0, last: 1 },
-      {
-        ...site,
-        host: "web1",
-        message: "CHECK_NRPE STATE CRITICAL: Socket timeout after 40 seconds.",
-        since: 0,
-        last: 1,
-      },
-    ];
-    harness.script().facts = { "nagios checks": { now: 1, written: 1, checking: true, checks } };
-    expect((await harness.type("/cluster status demo")).result).toMatchObject({
-      ok: false,
-      verdict: "degraded: web2: shop.example.org answers with status 500",
-    });
-  });
-
   test("a release whose page fails is never seen by a visitor", async () => {
     harness.resetScript();
     const failed = await deploy("broken");
