@@ -42,11 +42,12 @@ describe("a full site", () => {
   test("takes its offer of a server back when a flood begins, and makes it again when that is over", async () => {
     const stage = await openStage(withMax(3), "12:00");
     await fill(stage, { pressure: 140 });
+    const notices = stage.list("load");
     for (const client of ["203.0.113.200", null]) {
       stage.world.load.client = client;
       await stage.pass(3, 10);
+      notices.push(...(await stage.bot.engine.notices.open()).filter(({ key }) => key === "watch:demo load"));
     }
-    const notices = stage.list("load");
     expect(notices.map(listOffers)).toEqual([
       [slowPages, server],
       ["Slow it down", slowPages],
