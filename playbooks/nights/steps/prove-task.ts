@@ -119,7 +119,7 @@ async function proveShrink(context: PlanContext, cluster: Cluster, node: string)
 
 /** Proves that the cluster is healthy, and that scaling to `count` web servers creates or deletes only `node`. */
 async function proveScaling(context: PlanContext, cluster: Cluster, node: string, count: number) {
-  const health = await proveHealthy(context, cluster);
+  const health = await proveHealthy(context, cluster, count > cluster.blueprint.nodes.web.count);
   if (!health.isProven) return health;
 
   const plan = await observeValue(context, () => planScaling(context, cluster.blueprint.name, count));

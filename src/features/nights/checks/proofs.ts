@@ -55,7 +55,7 @@ export async function proveOff(context: PlanContext, cluster: Cluster, node: Nod
   if (answers) return inDoubt("it answers");
 
   const doubt =
-    (await findDoubt(context, observation, node)) ??
+    (await findDoubt(context, observation, { lost: node, addsNode: true })) ??
     (await findIntendedShutdown(context, observation, node)) ??
     (await findSignOfLife(context, observation, node));
   if (doubt !== null) return inDoubt(doubt);
@@ -69,8 +69,8 @@ export async function proveOff(context: PlanContext, cluster: Cluster, node: Nod
 }
 
 /** Proves that nothing is wrong, and that the network is not slow, which would make servers seem idle or full. */
-export async function proveHealthy(context: PlanContext, cluster: Cluster): Promise<TaskEvidence> {
-  const doubt = await findDoubt(context, await observeWithSites(context, cluster));
+export async function proveHealthy(context: PlanContext, cluster: Cluster, addsNode = false): Promise<TaskEvidence> {
+  const doubt = await findDoubt(context, await observeWithSites(context, cluster), { addsNode });
   if (doubt !== null) return inDoubt(doubt);
 
   for (const node of cluster.nodes) {
@@ -88,13 +88,24 @@ async function answersQuickly(context: PlanContext, cluster: Cluster, node: Node
   return ping.known && clock.now() - startedAt <= slowPingMs;
 }
 
+interface TaskScope {
+  readonly lost?: Node;
+  /** Errors of some visitors do not stop such a task: too few nodes may be their cause, and a bug in one page is no reason to lack one. */
+  readonly addsNode: boolean;
+}
+
 /** Reason to doubt that all nodes but the lost one are healthy and that nobody works on them; `null` without one. */
-async function findDoubt(context: PlanContext, observation: ClusterObservation, lost?: Node): Promise<string | null> {
+async function findDoubt(
+  context: PlanContext,
+  observation: ClusterObservation,
+  scope: TaskScope,
+): Promise<string | null> {
   const { cluster } = observation;
+  const { lost } = scope;
   const others = observation.observations.map(({ node }) => node).filter((node) => node !== lost);
   return (
     findBlindSpot(observation, lost) ??
-    (await findOtherProblem(context, observation, lost)) ??
+    (await findOtherProblem(context, observation, scope)) ??
     (await findMaintenance(context, cluster)) ??
     (await findLogin(context, cluster, others))
   );
@@ -126,19 +137,22 @@ function findBlindSpot(observation: ClusterObservation, lost?: Node): string | n
 async function findOtherProblem(
   context: PlanContext,
   observation: ClusterObservation,
-  lost?: Node,
+  { lost, addsNode }: TaskScope,
 ): Promise<string | null> {
   const { cluster } = observation;
   const round = await context.services.monitor.round(cluster.blueprint.name);
   const alerts = findConcerns([...checkConsistency(observation).alerts, ...(round?.open ?? [])]);
-  const unexplained = alerts.find(
-    ({ key }) => lost === undefined || !isConsequence(parseAlertKey(key), causeOfLoss(lost), "follows"),
-  );
+  const unexplained = alerts.find(({ key }) => {
+    const alert = parseAlertKey(key);
+    if (addsNode && (alert.kind === "site errors" || alert.kind === "pages")) return false;
+    return lost === undefined || !isConsequence(alert, causeOfLoss(lost), "follows");
+  });
   if (unexplained !== undefined) return `something else is wrong: ${unexplained.title}`;
 
   const unserved = roles.find((role) => isRoleServed(observation, role) !== true);
   if (unserved !== undefined) return `no ${unserved} node serves`;
-  return listSiteRows(observation)[0]?.findings[0]?.message ?? null;
+  const sites = (observation.sites ?? []).filter(({ state }) => !addsNode || state !== "errors");
+  return listSiteRows({ sites })[0]?.findings[0]?.message ?? null;
 }
 
 async function findMaintenance(context: PlanContext, cluster: Cluster): Promise<string | null> {

@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { OpsError } from "../../../../src/core/util/errors.ts";
-import { awaitAnnouncement, openStage } from "../harness.ts";
+import { awaitAnnouncement, awaitOwnRun, openStage } from "../harness.ts";
 import type { Stage } from "../stage.ts";
 
 const answerForWeb1 = (replies: object) => ({ ...replies, "10.10.0.41": ["02:00:00:00:00:01"] });
@@ -45,4 +45,16 @@ test.each<[node: string, why: string, act: (stage: Stage) => unknown]>([
   await stage.step(startsAt - stage.now());
   expect([stage.ownRuns, stage.world.orders]).toEqual([[], []]);
   expect(await stage.explain()).toContain(why);
+});
+
+test("a page that fails for its visitors does not keep a node off", async () => {
+  const stage = await openStage();
+  const tally = { goodSince: 0, slices: [1, 2, 3].map(() => ({ errors: 50, requests: 100 })) };
+  const page = { ...tally, path: "/pay.php", status: 500 };
+  stage.world.tell("lb1", "visitor errors", () => [{ key: "shop", all: tally, page }]);
+  await stage.pass(1, 10);
+  expect(stage.list("site shop errors")).toHaveLength(1);
+  await awaitAnnouncement(stage, "db2");
+  await awaitOwnRun(stage);
+  expect(stage.world.find("db2").status).toBe("running");
 });
