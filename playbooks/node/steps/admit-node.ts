@@ -56,8 +56,11 @@ export function admitNode(
       const expected = baseline ?? (await compareWithOthers(context, cluster, node));
       const { ok, sentence } = await waitUntilHealthy(context, cluster, node, expected, settleMs);
       const logs = { command: `/inspect logs ${cluster.blueprint.name} ${node.name}`, label: "Show the log" };
-      const repair = findWayOut(isDrained(node) ? "altered" : "different", cluster.blueprint.name, node.name);
-      if (!ok) return { sentence, value: { ok, sentence, next: [repair, logs] } };
+      // The cause may be on other nodes, such as a storage that does not let it in.
+      const repairs = (["different", "altered"] as const).map((trouble) =>
+        findWayOut(trouble, cluster.blueprint.name, node.name),
+      );
+      if (!ok) return { sentence, value: { ok, sentence, next: [...repairs, logs] } };
     }
     const before = await loadCurrentState(context, cluster, node);
     const stays = isDrained(before) && !isRejoin;
