@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { describe, expect, test } from "vitest";
 import { mailPrograms } from "../../../../../src/features/hosting/mail/ops/mail.ts";
 import { present } from "../../../../../harness/rendered-files.ts";

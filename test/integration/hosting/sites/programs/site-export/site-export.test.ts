@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { execFileSync, spawnSync } from "node:child_process";
 import { copyFileSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

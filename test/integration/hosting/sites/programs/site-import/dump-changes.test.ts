@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { present } from "../../../../../../harness/rendered-files.ts";
 import { importDump, planDump } from "./load-dump.ts";

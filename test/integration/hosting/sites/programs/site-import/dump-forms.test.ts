@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { present } from "../../../../../../harness/rendered-files.ts";
 import { describeDump, loadDump, planDump } from "./load-dump.ts";

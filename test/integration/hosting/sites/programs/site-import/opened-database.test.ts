@@ -1,4 +1,4 @@
-// @module-tag ci
+// @module-tag full
 import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
