@@ -57,18 +57,18 @@ function describeWell(name: string, { drawing, drained, alerts: [worst, ...other
     drained.length === 0
       ? `all ${drawing.nodes.length} nodes are up`
       : `${joinWithAnd(drained)} ${drained.length === 1 ? "is" : "are"} drained`;
+  const rejoins = drained.map((node) => ({ ...findWayOut("unused", name, node), isOptional: true }));
   if (worst === undefined) {
-    const next = drained.map((node) => ({ ...findWayOut("unused", name, node), isOptional: true }));
     return {
       verdict: drained.length === 0 ? `${name} is healthy: ${up}.` : `${name} serves, but ${up}.`,
       lines: [],
-      next,
+      next: rejoins,
     };
   }
   return {
     verdict: `${name} serves and ${up}, but an alert is open: ${worst}.`,
     lines: others.map((title) => `also open: ${title}`),
-    next: [{ command: `/watch status ${name}`, label: "Show the alerts" }],
+    next: [{ command: `/watch status ${name}`, label: "Show the alerts" }, ...rejoins],
   };
 }
 

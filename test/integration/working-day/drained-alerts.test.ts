@@ -51,3 +51,13 @@ test("the loss of its peer is an alert", async () => {
   await look(30);
   expect(listOpen()).toContain("node db1 gone");
 });
+
+test("status offers the rejoin also while another alert is open", async () => {
+  const { nodes, look, listOpen, result } = await openDrained("db2");
+  nodes.append("web1", "/etc/nginx/nginx.conf", "worker_priority 1;");
+  await look(30);
+  expect(listOpen()).toEqual(["drift"]);
+  expect((await result("/cluster status demo"))?.next?.map(({ command }) => command)).toContain(
+    "/node rejoin demo db2",
+  );
+});

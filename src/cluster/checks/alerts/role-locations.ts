@@ -102,9 +102,10 @@ export function checkRoleMoves(
 /** Clocks of nodes differ from the bot's, and a slow node was seen some seconds before its answer came. */
 const clockToleranceMs = 60_000;
 
-/** Whether a node was fenced since it was last seen active, or its machine is off. */
+/** Whether a node was fenced since it was last seen active, or its machine is off. People may switch a drained one off at once. */
 function isLost(observation: ClusterObservation, role: PairRole, name: string, last: number): boolean {
   const node = observation.cluster.nodes.find((one) => one.name === name);
+  if (node !== undefined && isDrained(node)) return false;
   return (node !== undefined && isOff(observation, node)) || findFencing(observation, role, name, last) !== undefined;
 }
 

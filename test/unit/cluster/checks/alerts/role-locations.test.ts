@@ -47,6 +47,17 @@ describe("after a failover that nobody planned", () => {
     });
   });
 
+  it.each([
+    [{ by: "alice", reason: "new disk", since: at - 9000, until: null }, []],
+    [undefined, ["moved db"]],
+  ])("blames a drain only if it succeeded, however soon its node is off", async (drain, keys) => {
+    const seen = await seenAt(failover());
+    const nodes = cluster.nodes.map((node) => (node.name === "db1" ? { ...node, drain } : node));
+    const changes = [{ command: "/node drain demo db1", beganAt: at - 20_000, endedAt: at - 8000 }];
+    const { result } = checkRoleMoves({ ...seen, cluster: { ...cluster, nodes } }, before, { now: at, changes });
+    expect(result.alerts.map(({ key }) => key)).toEqual(keys);
+  });
+
   it("is offered to bring the machine back that is off", async () => {
     const gone = checkConsistency(await seenAt(failover())).alerts.find(({ key }) => key === "node db1 gone");
     expect(gone?.next?.command).toBe("/node rejoin demo db1");
