@@ -30,29 +30,29 @@ function historyOf(states: NodeState): History {
 
 /** The state of an item. A unit is outdated if a file that it watches has changed since it was started or reloaded. */
 export function readState(states: NodeState, { operation, key, want }: DesiredItem): object | undefined {
-  if (operation === drainRules) {
+  if (operation.name === drainRules.name) {
     const rules = findDrainRules(readFirewall(states)?.v4 ?? "");
     return readFirewall(states) === undefined ? want : { running: rules, saved: rules };
   }
   if (operation.name === "pacemaker obstacles" && states.has(stateName(standby.name, key))) return undefined;
   const have = states.get(stateName(operation.name, key));
-  if (have === undefined && (operation === drainBan || operation === drainMaintenance))
+  if (have === undefined && (operation.name === drainBan.name || operation.name === drainMaintenance.name))
     return { ...want, node: null, until: null };
   if (have === undefined || operation.predict === undefined) return have;
   const { altered, read } = historyOf(states);
   return operation.predict(have, want, altered.slice(read.get(key) ?? 0));
 }
 
-/** Makes an item as it is wanted. */
+/** Makes an item as it is wanted. Operations are told by their names, because the bots of releases bring their own. */
 export function applyDifference(states: NodeState, { item: { operation, key, want }, have }: Difference): void {
   const history = historyOf(states);
   if (key.startsWith("/") && operation.altersContent?.(want, have) !== false) history.altered.push(key);
-  if (operation === unit) history.read.set(key, history.altered.length);
-  if (operation === drainRules) replaceDrainRules(states, drainRules.state.parse(want).running);
+  if (operation.name === unit.name) history.read.set(key, history.altered.length);
+  if (operation.name === drainRules.name) replaceDrainRules(states, drainRules.state.parse(want).running);
   if (operation.name === "pacemaker obstacles") states.delete(stateName(standby.name, key));
-  if (operation === file && key === "/root/.ssh/authorized_keys")
+  if (operation.name === file.name && key === "/root/.ssh/authorized_keys")
     states.set(stateName(teamKeys.name, "rootKeys"), { keys: findTeamKeys(reveal(File.parse(want).content)) });
-  if (operation === savedFiles) saveOrRestore(states, history, want as SavedFiles);
+  if (operation.name === savedFiles.name) saveOrRestore(states, history, want as SavedFiles);
   states.set(stateName(operation.name, key), want);
 }
 
