@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { findSimulatedCluster } from "../../packages/demo/src/simulated-access.ts";
 import { startStorage } from "../../packages/lab/src/storage.ts";
@@ -48,7 +48,7 @@ function visitSites(simulated: SimulatedCluster): VisitOutcome {
  * @param release the commit whose bot runs, instead of today's
  */
 export async function openSimulatedTestbed(release?: string) {
-  const folder = mkdtempSync(join(inMemory, "nonet-sequences-"));
+  const folder = await mkdtemp(join(inMemory, "nonet-sequences-"));
   if (release !== undefined) checkOut(release, join(folder, release));
   const version = await loadVersion(release && join(folder, release));
   const built = createSite(folder);
@@ -112,5 +112,5 @@ export async function openSimulatedTestbed(release?: string) {
     }
   }
 
-  return { play, close: () => rmSync(folder, { recursive: true }) };
+  return { play, close: () => rm(folder, { recursive: true }) };
 }

@@ -9,6 +9,7 @@ import { Table } from "../../../src/core/cards/table.ts";
 import { findWorstLevel, isFine, summarizeFindings, type Finding } from "../../../src/cluster/checks/finding.ts";
 import { topologyDrawing } from "../../../src/cluster/checks/consistency/drawing.ts";
 import { clusterConsistency } from "../../../src/cluster/checks/consistency/rows.ts";
+import { parseAlertKey } from "../../../src/core/monitoring/alert-kinds.ts";
 import { listSiteRows, listUpstreamRows } from "../../../src/cluster/checks/consistency/visitors.ts";
 import { activeUpstreams } from "../../../src/cluster/ops/facts/nginx-upstreams.ts";
 import { describeBackups } from "../../../src/features/backups/checks/observe-backups.ts";
@@ -98,7 +99,10 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
     next: isFine(all) ? [] : chooseHelp(observation),
     sites: observation.sites,
     ...(cause && { incident: `${site}. ${name} is ${level}${since}: ${cause.title}. ${cause.text}` }),
-    alerts: listOpenProblems(round).map(({ title }) => title),
+    // What was just seen of the sites counts, not what monitoring has yet to take back.
+    alerts: listOpenProblems(round)
+      .filter(({ key }) => parseAlertKey(key).kind !== "site down")
+      .map(({ title }) => title),
     drained: listDrained(cluster).map((node) => node.name),
     backups: backups.known ? backups.value : [],
     failovers: { proofs, sentence: describeFailoverProofs(proofs, now) },

@@ -17,7 +17,7 @@ import { pluralize, endSentence } from "../../../src/core/util/format.ts";
 import { desiredState } from "../../../src/roles/desired-state.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { joinSentences } from "../../steps/join-text.ts";
-import { findNode, loadAppliedCluster, isPairRole, loadCurrentState } from "../../steps/load-cluster.ts";
+import { findNode, findSilence, loadAppliedCluster, isPairRole, loadCurrentState } from "../../steps/load-cluster.ts";
 import { withoutDisk } from "../../steps/rollout/change-in-turn.ts";
 import { planRollout, unknownNodeChange, type StagesOf } from "../../steps/rollout/plan-rollout.ts";
 import { hasPlannedChange } from "../../steps/rollout/roll-out.ts";
@@ -71,6 +71,8 @@ export const plannedRestore = (node: Node, have: string): PlannedChange => ({
 async function isNeededNow(context: PlanContext, cluster: Cluster, node: Node): Promise<boolean> {
   const peer = peerOf(cluster, node);
   if (peer === undefined) return false;
+  // Visitors may be waiting, so a silent peer does not get the time of a busy one.
+  if ((await findSilence(context, cluster, peer)) !== null) return true;
   const status = await queryFact(context, cluster, peer, pairStatus, slowQueryTimeouts);
   return !status.known || currentHolder(status.value) !== peer.name;
 }

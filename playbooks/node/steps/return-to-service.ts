@@ -73,7 +73,7 @@ async function rejoin(run: Run, cluster: Cluster, node: Node): Promise<RejoinOut
   const peer = peerOf(cluster, node);
   if (role === "web") return { ok: true, said: "it serves the page" };
   if (peer === undefined || !isPairRole(role)) return { ok: true, said: "it is online" };
-  const silent = await findSilentPeer(run, cluster, peer);
+  const silent = await findSilentPeer(run, cluster, node, peer);
   if (silent !== null) {
     // A balancer has no data to compare, and may be the only one that can serve.
     if (role === "lb") await removeObstacles(run, cluster, node, peer);
@@ -108,12 +108,15 @@ function findActiveNode(run: Run, cluster: Cluster, node: Node): Promise<string>
 }
 
 /** What helps a peer that does not answer, without which the pair cannot become complete; `null` when it answers. */
-function findSilentPeer(run: Run, cluster: Cluster, peer: Node): Promise<SuggestedCommand[] | null> {
+function findSilentPeer(run: Run, cluster: Cluster, node: Node, peer: Node): Promise<SuggestedCommand[] | null> {
   const title = `Check that ${peer.name} answers`;
   return run.step({ name: "peer", title, value: z.array(SuggestedCommand).nullable() }, async (context) => {
     if ((await findSilence(context, cluster, peer)) === null) return { sentence: `${peer.name} answers.`, value: null };
     const back = await findWayBack(context, cluster, peer);
-    const value = [back, findWayOut("lost", cluster.blueprint.name, peer.name)];
+    const { pair, sync } = await queryByName(context, cluster, node, { pair: pairStatus, sync: syncState });
+    const hasTakenOver =
+      isAhead(findLastRecord([sync]), node.name) || (pair.known && currentHolder(pair.value) === node.name);
+    const value = hasTakenOver ? [back] : [back, findWayOut("lost", cluster.blueprint.name, peer.name)];
     return { sentence: `${peer.name} does not answer.`, value };
   });
 }

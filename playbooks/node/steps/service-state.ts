@@ -124,6 +124,8 @@ function listPairItems(cluster: Cluster, role: PairRole): DesiredItem[] {
 /** Through the peer where that works, because the node itself may be off. */
 async function configurePair(context: PlanContext, cluster: Cluster, node: Node, items: readonly DesiredItem[]) {
   const peer = peerOf(cluster, node) ?? node;
-  const member = (await queryFact(context, cluster, peer, pairStatus, slowQueryTimeouts)).known ? peer : node;
+  const isAnswering = (await findSilence(context, cluster, peer)) === null;
+  const member =
+    isAnswering && (await queryFact(context, cluster, peer, pairStatus, slowQueryTimeouts)).known ? peer : node;
   await convergeNode(context, cluster, member, [{ name: "drain", items }], 120_000);
 }

@@ -84,7 +84,9 @@ test("one of the cluster's own ports needs a second person, and stays open to th
   const { runId } = await stage.type("/firewall open demo 322 admin 3.0.0.0/8 90d contractor");
   expect(await stage.readRisk(runId)).toBe("outage");
   const { result } = await stage.type("/firewall close demo 322 admin");
-  expect(result.data).toMatchObject({ overlaps: expect.arrayContaining([expect.objectContaining({ origin: "cluster" })]) });
+  expect(result.data).toMatchObject({
+    overlaps: expect.arrayContaining([expect.objectContaining({ origin: "cluster" })]),
+  });
 });
 
 test("a change names the rules that keep it from having its effect", async () => {

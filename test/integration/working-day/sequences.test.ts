@@ -40,3 +40,11 @@ test.skipIf(!hasCommit("9ab4e434"))("9ab4e434 fails on these seeds", { tags: "fu
   for (const seed of seeds) violations.push(...(await released.play(drawSequence(seed), () => undefined)));
   expect(violations.map(({ code }) => code)).toContain("hidden_node");
 });
+
+test("a drained database that takes over from a dead one is not told to give that one up", async () => {
+  const lines: string[] = [];
+  const steps = ["/node drain demo db2 new disk", "off db1"].map(parseStep);
+  expect(await testbed.play(steps, (line) => lines.push(line))).toEqual([]);
+  expect(lines).toContain("press /node rejoin demo db2");
+  expect(lines.filter((line) => line.includes("/node confirm-dead"))).toEqual([]);
+});

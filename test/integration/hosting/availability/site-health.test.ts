@@ -52,6 +52,7 @@ test("a site whose pages hang is down for status, alerts and nights, although al
     open: [{ key: "site shop down", severity: "critical", told: true }],
   });
   nodes.heal();
+  expect(await status()).toMatchObject({ ok: true, next: [] });
   await look();
   expect(listOpen()).toEqual([]);
 });
