@@ -37,7 +37,7 @@ export interface FleetOptions {
 export interface Fleet {
   /** The target of a node; the same one as long as its address and pinned key stay the same. Connects when first used. */
   target(node: FleetNode): SshTarget;
-  /** Ends all connections; calls under way are cancelled. */
+  /** Ends all connections; calls under way are cancelled, and so are later ones. */
   close(): void;
 }
 
@@ -52,6 +52,7 @@ export function createFleet(options: FleetOptions): Fleet {
     folder = defaultLockFolder,
   } = options;
   const members = new Map<string, { identity: string; target: SshTarget; close: () => void }>();
+  let isClosed = false;
   return {
     target(node) {
       const identity = [node.host, ...(loginKeys === undefined ? [node.hostKey.trim()] : [])].join(" ");
@@ -63,11 +64,13 @@ export function createFleet(options: FleetOptions): Fleet {
         loginKeys: loginKeys && (() => loginKeys(node.name)),
       };
       const connection = new PersistentConnection(endpoint, node.otherPorts ?? [], onRoundTrip, timing);
+      if (isClosed) connection.close();
       const target = sshTarget(connection, secrets, folder);
       members.set(node.name, { identity, target, close: () => connection.close() });
       return target;
     },
     close() {
+      isClosed = true;
       for (const { close } of members.values()) close();
       members.clear();
     },

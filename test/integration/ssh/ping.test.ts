@@ -36,6 +36,14 @@ describe.skipIf(noSshd !== undefined)(`signs of life${noSshd === undefined ? "" 
     expect(said).toBe("late");
   });
 
+  test("a closed fleet opens no connection, which would keep its process alive", async () => {
+    const { key, user, hostKey, port } = sshd;
+    const fleet = createFleet({ key, user });
+    fleet.close();
+    const target = fleet.target({ name: "web1", host: "127.0.0.1", port, hostKey });
+    expect(await failure(target.ping({ signal }))).toMatchObject({ code: "cancelled" });
+  });
+
   test("one that is cut off is given up long before the deadline", async () => {
     const { cable, target } = await reached();
     cable.cut();
