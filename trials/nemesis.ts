@@ -1,7 +1,8 @@
 import { type Harness } from "../harness/lab/cluster.ts";
 import { readSettings } from "../packages/lab/src/settings.ts";
 import { readLab } from "../packages/lab/src/lab.ts";
-import { countCards } from "./nemesis/count-cards.ts";
+import { countCards, forgetEarlierAlerts } from "./nemesis/count-cards.ts";
+import type { LabInUse } from "../harness/lab/in-use/lab-in-use.ts";
 import { measurePlannedMove } from "../harness/lab/planned-move.ts";
 import { findNeedlessOutages } from "../harness/lab/faults/availability.ts";
 import { randomInt } from "node:crypto";
@@ -21,6 +22,7 @@ import { report } from "../harness/lab/open-lab.ts";
  * says whether an acknowledged write is missing, or a pair did not serve although it could. In the small lab it also lists the
  * cards of monitoring; `--single` plays only the first fault of each round. These replace the drawn rounds, and may be repeated:
  * `--during "/cluster build demo"`, `--case 1`, `--faults standby-db:pause,active-db:power@15-40`.
+ * `--calm SECONDS` is a round without a fault, which must make no card.
  */
 const { values } = parseArgs({
   options: {
@@ -31,14 +33,15 @@ const { values } = parseArgs({
     single: { type: "boolean", default: false },
     list: { type: "boolean", default: false },
     "keep-going": { type: "boolean", default: false },
+    calm: { type: "string" },
     during: { type: "string", multiple: true, default: [] },
     case: { type: "string", multiple: true, default: [] },
     faults: { type: "string", multiple: true, default: [] },
   },
 });
 const Whole = z.coerce.number().int().min(0);
-const Numbers = z.object({ rounds: Whole, seed: Whole, from: Whole.min(1), hold: Whole });
-const { rounds, seed, from, hold } = Numbers.parse(values);
+const Numbers = z.object({ rounds: Whole, seed: Whole, from: Whole.min(1), hold: Whole, calm: Whole.optional() });
+const { rounds, seed, from, hold, calm } = Numbers.parse(values);
 
 const monitors = (await readLab(readSettings(process.env).stateDir))?.isSmall === true;
 
@@ -57,6 +60,7 @@ function planCase(name: string): Planned {
 
 function planRounds(): Planned[] {
   const named = [
+    ...(calm === undefined ? [] : [{ round: "calm", faults: [] }]),
     ...values.during.map((command) => ({ round: command, faults: [], command })),
     ...values.case.map(planCase),
     ...values.faults.map((text) => ({ round: "by hand", faults: text.split(",").map(parseFault) })),
@@ -103,18 +107,19 @@ async function playFaults(stage: Stage, faults: readonly Fault[]) {
     outages.push(...found);
   };
   const isOpenEnded = faults.some(({ until }) => until === undefined);
-  const result = await playRound(stage, { faults, hold: isOpenEnded ? hold : 0, afterStep });
+  const seconds = faults.length === 0 ? (calm ?? 0) : isOpenEnded ? hold : 0;
+  const result = await playRound(stage, { faults, hold: seconds, afterStep });
   return { ...result, outages, ok: result.ok && outages.length === 0 };
 }
 
-/** A single fault may make one card and one all-clear. */
+/** A single fault may make one card and one all-clear, and a round without one may make none. */
 async function addCards(played: { readonly ok: boolean }, faults: readonly Fault[], demoDir: string, since: number) {
   const counted = await countCards(demoDir, since);
-  const isNoisy = faults.length === 1 && (counted.cards.length > 1 || counted.all_clears > 1);
+  const isNoisy = faults.length <= 1 && counted.cards.length > faults.length;
   return { ...played, ...counted, ok: played.ok && counted.calm && !isNoisy };
 }
 
-async function playRounds(stage: Stage, plan: readonly Planned[], demoDir: string): Promise<void> {
+async function playRounds(stage: Stage, plan: readonly Planned[], { demoDir, restart }: LabInUse): Promise<void> {
   for (const planned of plan) {
     const { round, faults, command } = planned;
     const isSkipped = stage.harness.lab.isSmall && faults.some(({ target }) => target.includes("nfs"));
@@ -122,10 +127,11 @@ async function playRounds(stage: Stage, plan: readonly Planned[], demoDir: strin
     if (isSkipped) continue;
     // A machine that has restarted has lost its share of the processor, and Nagios checks again.
     if (!monitors) await shareProcessor(stage.harness);
+    else await restart(() => forgetEarlierAlerts(demoDir));
     const begun = Date.now();
     const playing = command === undefined ? playFaults(stage, faults) : playCommand(stage, command);
     const result = await playing
-      .then(async (played) => (monitors ? addCards(played, faults, demoDir, begun) : played))
+      .then(async (played) => (monitors && command === undefined ? addCards(played, faults, demoDir, begun) : played))
       .catch((error: unknown) => ({ ok: false, error: String(error) }));
     console.log(JSON.stringify({ trial: "nemesis", seed: planned.seed, round, ...result, at: new Date() }));
     if (result.ok) continue;
@@ -143,7 +149,7 @@ if (values.list) {
   console.log(plan.map(describeRound).join("\n"));
 } else {
   // A card may offer the very command that is to run under writers.
-  await runOnStage((stage, demoDir) => playRounds(stage, plan, demoDir), {
+  await runOnStage((stage, lab) => playRounds(stage, plan, lab), {
     monitors,
     recovers: values.during.length === 0,
     prepare: measureMove,

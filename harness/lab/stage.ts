@@ -1,7 +1,7 @@
 import type { Harness } from "./cluster.ts";
 import { prefer } from "./prefer.ts";
 import { ClusterName } from "../../src/core/cluster/blueprint.ts";
-import { openLabInUse } from "./in-use/lab-in-use.ts";
+import { openLabInUse, type LabInUse } from "./in-use/lab-in-use.ts";
 import { report } from "./open-lab.ts";
 import type { Stage } from "./faults/round.ts";
 import { startWriters } from "./writers.ts";
@@ -21,12 +21,13 @@ interface StageOptions {
 
 /** Runs a trial on the lab's cluster, under writers. The cluster is built only if there is none. */
 export async function runOnStage(
-  play: (stage: Stage, demoDir: string) => Promise<void>,
+  play: (stage: Stage, lab: LabInUse) => Promise<void>,
   { recovers = true, monitors = false, prepare }: StageOptions = {},
 ): Promise<void> {
   // Pairs must manage without the bot, whose monitoring would take a third of an emulated node's time.
   const settings = { watch: { interval: 10, off: monitors ? [] : [ClusterName.parse("demo")] } };
-  const { harness, demoDir, close, finish } = await openLabInUse({ keepsCluster: true, settings, recovers });
+  const lab = await openLabInUse({ keepsCluster: true, settings, recovers });
+  const { harness, close, finish } = lab;
   const interruption = new AbortController();
   const { signal } = interruption;
   for (const name of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(name, () => interruption.abort());
@@ -35,7 +36,7 @@ export async function runOnStage(
     await prepare?.(harness);
     const writers = await startWriters(harness);
     try {
-      await play({ harness, writers, signal }, demoDir);
+      await play({ harness, writers, signal }, lab);
     } finally {
       await writers.stop();
     }

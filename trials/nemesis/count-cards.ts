@@ -33,3 +33,13 @@ export async function countCards(demoDir: string, since: number) {
     calm,
   };
 }
+
+/** Keeps the alerts of earlier rounds from counting as flapping, whose card would hide the next fault. The bot must not run. */
+export async function forgetEarlierAlerts(demoDir: string): Promise<void> {
+  using store = new DatabaseSync(join(demoDir, "nonet.db"));
+  const row = store.prepare("select memory from watches").get();
+  const state = JSON.parse(String(row?.["memory"] ?? null)) as MonitorState | null;
+  if (state === null) return;
+  const alerts = Object.entries(state.alerts).map(([key, alert]) => [key, { ...alert, onsets: [], flaps: false }]);
+  store.prepare("update watches set memory = ?").run(JSON.stringify({ ...state, alerts: Object.fromEntries(alerts) }));
+}
