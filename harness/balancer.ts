@@ -4,7 +4,6 @@ import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { expect, vi } from "vitest";
 import type { Cluster } from "../src/core/cluster/cluster.ts";
 import type { ClusterSecrets } from "../src/core/cluster/secrets.ts";
 import { trafficFolder } from "../src/cluster/desired/forwarding.ts";
@@ -12,7 +11,9 @@ import { trafficLogs } from "../src/features/hosting/traffic/ops/facts/site-logs
 import { flagsFolder } from "../src/features/hosting/traffic/ops/flag-files.ts";
 import { secrets as sample } from "./fixtures/cluster.ts";
 import { renderedFiles, throwawayPem } from "./rendered-files.ts";
+import { loadLuaModules } from "./debian-13-nginx.ts";
 import { freePort } from "./sshd.ts";
+import { waitFor } from "./wait-for.ts";
 
 const run = promisify(execFile);
 
@@ -23,6 +24,7 @@ export const cloudflareAddress = "127.0.6.1";
 export interface Balancer {
   readonly http: number;
   readonly https: number;
+  readonly health: number;
   /** Where it has its files and logs; `gates` and `traffic-logs` lie in it. */
   readonly folder: string;
   /** Brings it the files that it gets with other secrets, and has it read them. Resolves when no old worker is left. */
@@ -38,6 +40,8 @@ function listChanges(
 ): (readonly [string | RegExp, string])[] {
   return [
     ...webs.flatMap((port, at) => [443, 444].map((own) => [`10.10.0.${41 + at}:${own}`, `127.0.0.1:${port}`] as const)),
+    // A web server without a port here would be checked outside of this machine.
+    ...(webs.length > 0 ? [[/ +server 10\.10\.0\..*\n/g, ""] as const] : []),
     [/listen 80\b/g, `listen 127.0.0.1:${http}`],
     [/listen 443\b/g, `listen 127.0.0.1:${https}`],
     ["127.0.0.1:8080", `127.0.0.1:${health}`],
@@ -48,7 +52,8 @@ function listChanges(
     ["proxy_connect_timeout 4s", "proxy_connect_timeout 30s"],
     // Not every user may raise it.
     [/worker_rlimit_nofile .*\n/g, ""],
-    [/include .*modules-enabled.*\n/g, ""],
+    [/include .*modules-enabled.*\n/g, loadLuaModules()],
+    ["worker_connections 32768", "worker_connections 16384"],
     [/\/run\/(?=nginx)/g, `${folder}/`],
     ["/var/lib/nginx/pages", join(folder, "pages")],
     [flagsFolder, join(folder, "gates")],
@@ -95,14 +100,14 @@ export async function startBalancer(
   const nginx = spawn(enter, [...words, "nginx", "-c", join(folder, "nginx.conf")], { stdio: "inherit" });
   const workers = () => readFileSync(`/proc/${nginx.pid}/task/${nginx.pid}/children`, "utf8").trim().split(" ");
   const isUp = [...words, "curl", "--silent", "--fail", `http://127.0.0.1:${health}/healthz`];
-  await vi.waitFor(() => run(enter, isUp), { timeout: 30_000 });
+  await waitFor("the balancer answers", () => run(enter, isUp).then(Boolean, () => false));
   return {
-    ...{ http, https, folder },
+    ...{ http, https, health, folder },
     async install(of, known) {
       write(of, known);
       const [old] = workers();
       nginx.kill("SIGHUP");
-      await vi.waitFor(() => expect(workers()).not.toContain(old), { timeout: 30_000 });
+      await waitFor("the old worker ends", () => workers().every((pid) => pid !== old));
     },
     async close() {
       if (nginx.exitCode === null && nginx.kill()) await once(nginx, "exit");

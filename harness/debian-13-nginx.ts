@@ -5,7 +5,7 @@ import { aptProxy, aptSources } from "../packages/lab/src/images.ts";
 import { systems } from "../packages/lab/src/recipe.ts";
 import { run } from "../packages/lab/src/shell.ts";
 
-const folder = "/var/cache/nonet-tests/debian-13-nginx";
+const folder = "/var/cache/nonet-tests/debian-13-nginx-lua";
 
 /** Put this folder first in `PATH`, and `nginx` is that of Debian 13. */
 export const debian13NginxPath = join(folder, "launcher");
@@ -15,8 +15,17 @@ const launcher = `#!/bin/sh
 set -- ${folder}/usr/lib/*-linux-gnu/ld-linux-*.so.? "$@"
 loader=$1
 shift
+export LUA_PATH="${folder}/usr/share/lua/5.1/?.lua;;"
 exec "$loader" --library-path "\${loader%/*}" ${folder}/usr/sbin/nginx "$@"
 `;
+
+/** Directives that load Lua into the nginx that is first in `PATH`. Modules fit only their own version. */
+export function loadLuaModules(): string {
+  const root = process.env["PATH"]?.includes(debian13NginxPath) ? folder : "";
+  return ["ndk_http", "ngx_http_lua"]
+    .map((name) => `load_module ${root}/usr/lib/nginx/modules/${name}_module.so;\n`)
+    .join("");
+}
 
 /** Whether {@link unpackDebian13Nginx} has run on this machine. */
 export function hasDebian13Nginx(): boolean {
@@ -34,7 +43,7 @@ export async function unpackDebian13Nginx(): Promise<void> {
     const { suite } = systems["linode/debian13"];
     const proxy = await aptProxy();
     const proxyOptions = proxy === "" ? [] : [`--aptopt=Acquire::http::Proxy "${proxy}"`];
-    const options = ["--variant=extract", "--include=nginx", ...proxyOptions];
+    const options = ["--variant=extract", "--include=nginx,libnginx-mod-http-lua", ...proxyOptions];
     await run("mmdebstrap", [...options, suite, draft, ...(await aptSources(suite))], { env: { TMPDIR: "/tmp" } });
     await mkdir(join(draft, "launcher"));
     await writeFile(join(draft, "launcher", "nginx"), launcher, { mode: 0o755 });

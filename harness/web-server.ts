@@ -10,8 +10,10 @@ import type { Cluster } from "../src/core/cluster/cluster.ts";
 import { siteUser, type HostedSite } from "../src/core/settings/hosted-site.ts";
 import { contentPath } from "../src/cluster/desired/content.ts";
 import { releaseCheckEndpoint } from "../src/features/hosting/sites/ops/site-release.ts";
+import { luaFolder } from "../src/features/hosting/traffic/desired/nginx-lua.ts";
 import { aCluster } from "./fixtures/cluster.ts";
 import { readPool, renderedFiles, throwawayPem } from "./rendered-files.ts";
+import { loadLuaModules } from "./debian-13-nginx.ts";
 import { freePort } from "./sshd.ts";
 
 /** Where the programs of sites lie, which web servers have below `/usr/lib/nonet`. */
@@ -42,8 +44,9 @@ export async function startWeb(cluster: Cluster, phpPort: number | null, root?: 
     ["include fastcgi_params", "include /etc/nginx/fastcgi_params"],
     // Not every user may raise it.
     [/worker_rlimit_nofile .*\n/g, ""],
-    // Modules fit only the installed version of nginx.
-    [/include .*modules-enabled.*\n/g, ""],
+    [luaFolder, join(import.meta.dirname, "../src/features/hosting/traffic/programs/lua/web")],
+    [/include .*modules-enabled.*\n/g, loadLuaModules()],
+    ["worker_connections 32768", "worker_connections 16384"],
     ["/run/nginx.pid", join(folder, "nginx.pid")],
     ["/run/nginx-storage/nginx.pid", join(folder, "storage.pid")],
     ["/run/nginx-storage", folder],

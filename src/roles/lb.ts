@@ -15,7 +15,8 @@ import { corosyncStages } from "../cluster/desired/corosync.ts";
 import { pairCib } from "../cluster/desired/fencing.ts";
 import { floatingAddress, vip } from "../cluster/desired/floating.ts";
 import { authority, forwardingFile, trafficFolder } from "../cluster/desired/forwarding.ts";
-import { lastResortPort } from "../cluster/desired/flows.ts";
+import { ejectionsLocation, renderUpstream } from "../features/hosting/traffic/desired/balancing.ts";
+import { luaFolder, luaItems, luaModuleStage } from "../features/hosting/traffic/desired/nginx-lua.ts";
 import { listen, nginxHead, tlsSettings, defaultCertificateFile } from "../cluster/desired/nginx.ts";
 import { pauseStateItem } from "../features/hosting/availability/desired/availability.ts";
 import { sftpProxy } from "../features/hosting/sites/desired/sftp.ts";
@@ -32,10 +33,6 @@ export const healthUrl = "http://127.0.0.1:8080/healthz";
  * and numbers for the node itself on 8080.
  */
 function balancerConf(cluster: Cluster): string {
-  const webs = nodesWith(cluster, "web");
-  const servers = webs.map((node) => `    server ${node.privateIp}:443 max_fails=2 fail_timeout=5s;\n`);
-  // Where all of them were slow for a moment or have a full disk, nginx would otherwise refuse everybody for five seconds.
-  const backups = webs.map((node) => `    server ${node.privateIp}:${lastResortPort} backup max_fails=0;\n`);
   return `${nginxHead}  # Room for the longest domains.
   map_hash_bucket_size 512;
   variables_hash_bucket_size 128;
@@ -48,16 +45,8 @@ ${cluster.nodes.map(({ ipv4 }) => `    ${ipv4.address}/32 1;\n`).join("")}  }
     "" "";
   }
   include ${trafficFolder}/http.conf;
-${includeTrusted.http}  upstream web {
-    zone web 64k;
-${[...servers, ...backups].join("")}    keepalive 32;
-    # Who gets an old connection to a web server that has lost its power waits a minute for nothing.
-    keepalive_timeout 5s;
-    # And one whose disk is full is soon rid of the connections that it had before.
-    keepalive_time 10s;
-  }
-  # All web servers may refuse a connection before one of them gets it at its other port.
-  proxy_next_upstream_tries ${webs.length + 1};
+${includeTrusted.http}${renderUpstream(nodesWith(cluster, "web"))}  # What a slow visitor has not taken yet. A larger download keeps its connection to the web server.
+  proxy_max_temp_file_size 100m;
   ssl_certificate ${defaultCertificateFile};
   ssl_certificate_key ${defaultCertificateFile};
 ${tlsSettings}  server {
@@ -72,7 +61,7 @@ ${listen("80 default_server", "    ")}${listen("443 ssl http2 default_server", "
     location = /nginx_status {
       stub_status;
     }
-  }
+${ejectionsLocation}  }
 }
 ${sftpProxy(cluster)}`;
 }
@@ -83,6 +72,7 @@ export function balancerStages(cluster: Cluster, secrets: ClusterSecrets): Stage
   const certificates = certificateItems(cluster, secrets);
   const items = [
     fileItem(authority, listAuthorities(secrets)),
+    ...luaItems.lb,
     ...trafficItems(cluster),
     ...certificates,
     fileItem(conf, balancerConf(cluster)),
@@ -90,12 +80,13 @@ export function balancerStages(cluster: Cluster, secrets: ClusterSecrets): Stage
     pauseStateItem,
   ];
   return [
+    luaModuleStage,
     {
       name: "balancer configuration",
       items: placeDirectives(listOwnDirectives(cluster, "lb"), items, certificates),
       validate: [["nginx", "-t", "-q"]],
     },
-    { name: "balancer", items: [balancerUnit(conf, authority, trafficFolder)] },
+    { name: "balancer", items: [balancerUnit(conf, authority, trafficFolder, luaFolder)] },
     ...flagStages,
   ];
 }

@@ -24,7 +24,7 @@ import {
   skipAccessCheck,
   passToPhp,
 } from "../features/hosting/sites/desired/page-locations.ts";
-import { singleSiteSocket, siteSocket } from "../features/hosting/sites/desired/php-fpm.ts";
+import { locateFpmConfig, singleSiteSocket, siteSocket } from "../features/hosting/sites/desired/php-fpm.ts";
 import {
   expiredPreviewDirectives,
   versionDatabase,
@@ -33,6 +33,9 @@ import {
   versionRoot,
 } from "../features/hosting/sites/desired/site-versions.ts";
 import { cacheHints, varyHint } from "../features/hosting/traffic/desired/cache-hints.ts";
+import { enterQueue, leaveQueue, queueHttp, queueMain } from "../features/hosting/traffic/desired/php-queue.ts";
+import { renderHeaderBuffers } from "../cluster/desired/own-directives.ts";
+import { phpFiles } from "../cluster/desired/php.ts";
 import { statusPage } from "../cluster/desired/status-page.ts";
 
 /** Balancers always come by TLS; these say how the visitor came to them, for PHP. */
@@ -67,6 +70,8 @@ interface Server {
   readonly root: string;
   /** Of the PHP that computes its pages; `null` where there is none. */
   readonly socket: string | null;
+  /** The file that says how many workers that PHP has; `null` where requests pass the queue. */
+  readonly pool: string | null;
   /** Of the PHP that sends visitors to pages which moved, as the site's own files .htaccess say. */
   readonly rules?: string;
   /** Where people bring its pages: the file that is there meanwhile. */
@@ -82,8 +87,10 @@ interface Server {
 const forBalancers = `    listen 80;\n    listen 443 ssl;\n    listen ${lastResortPort} ssl;\n`;
 
 /** A site on a web server: files, and PHP where there is no such file. */
-function siteServer({ domains, head, root, socket, rules, ...more }: Server): string {
+function siteServer({ domains, head, root, socket, pool, rules, ...more }: Server): string {
   const { stored = [], uploads = [], mark = null, versioned } = more;
+  const ofVersion = versioned === undefined ? "" : followProgramRules + versionDatabase;
+  const phpDirectives = ofVersion + (pool === null ? "" : enterQueue(pool));
   return `  server {
 ${head}    server_name ${domains.join(" ")};
     root ${root}${mark === null ? "" : "$pages"};
@@ -92,11 +99,11 @@ ${head}    server_name ${domains.join(" ")};
     disable_symlinks if_not_owner from=$document_root;
     # Balancers come by TLS, visitors may not.
     absolute_redirect off;
-${varyHint}${mark === null ? "" : skipAccessCheck + findPages(root)}${versioned === undefined ? "" : expiredPreviewDirectives}    # Without its files there is nothing to serve; the balancer asks the next server then.
+${varyHint}${mark === null ? "" : skipAccessCheck + findPages(root)}${leaveQueue}${versioned === undefined ? "" : expiredPreviewDirectives}    # Without its files there is nothing to serve; the balancer asks the next server then.
     if (!-d $document_root) {
       return 502;
     }
-${versioned ?? ""}${rules === undefined ? "" : followRules(rules, mark)}${stored.map((path) => `    location ^~ ${path} {\n      ${toStorage}\n    }\n`).join("")}${describePages(socket, uploads, versioned === undefined ? "" : followProgramRules + versionDatabase)}  }
+${versioned ?? ""}${rules === undefined ? "" : followRules(rules, mark)}${stored.map((path) => `    location ^~ ${path} {\n      ${toStorage}\n    }\n`).join("")}${describePages(socket, uploads, phpDirectives)}  }
 `;
 }
 
@@ -121,6 +128,7 @@ function describeHosted(site: HostedSite): Omit<Server, "head"> {
   return {
     ...{ domains, versioned: versionLocations(site), root: `${versionRoot(site)}/${documentRoot}` },
     ...{ socket: app === "static" ? null : rules, rules, uploads: addressShared(site) },
+    pool: locateFpmConfig({ name: `site-${site.name}-$php_service` }),
     mark: isStored(site) ? uploadMark(site) : null,
   };
 }
@@ -133,7 +141,7 @@ function releasedServers(site: HostedSite): string {
   const root = `${siteDisk(site)}/releases/$checked_release/${documentRoot}`;
   return (
     siteServer({ ...served, head: forBalancers, stored }) +
-    siteServer({ ...served, head: `    listen ${releaseCheckEndpoint.address};\n`, root })
+    siteServer({ ...served, head: `    listen ${releaseCheckEndpoint.address};\n`, root, pool: null })
   );
 }
 
@@ -145,24 +153,31 @@ const releaseMap = `  map $http_${releaseCheckEndpoint.header.toLowerCase().repl
 `;
 
 /** The single site, where it has a domain. */
-const describeOwn = ({ blueprint: { site } }: Cluster): Omit<Server, "head">[] =>
-  site.domains.length === 0
-    ? []
-    : [{ domains: site.domains, root: `${contentPath}/${site.documentRoot}`, socket: singleSiteSocket }];
+function describeOwn({ blueprint: { site } }: Cluster, node: Node): Omit<Server, "head">[] {
+  const { domains, documentRoot } = site;
+  const php = { socket: singleSiteSocket, pool: phpFiles(node).workers };
+  return domains.length === 0 ? [] : [{ domains, root: `${contentPath}/${documentRoot}`, ...php }];
+}
+
+/** Directives for the `http` block of both nginx. */
+const renderCommon = ({ blueprint }: Cluster): string =>
+  `${renderHeaderBuffers(blueprint.nginx)}${queueHttp}${fileTypes}${compression}${cacheHints}  ${longNames}`;
 
 /**
  * `storage.conf`: while the storage moves, a worker of nginx stops at the first file there, and all its visitors wait. So a second
  * nginx has everything that lies there, where other sites have their code on the web server's own disk; `null` where none has.
  */
-export function storageConf(cluster: Cluster): string | null {
+export function storageConf(cluster: Cluster, node: Node): string | null {
   const { sites } = cluster.blueprint;
   if (sites.every(isStored)) return null;
-  const head = `    listen unix:${storageFolder}/http.sock;\n`;
-  const servers = [...describeOwn(cluster), ...sites.map(describeHosted)];
-  return `${secondWebHead(storageFolder, 8)}${fileTypes}${compression}${cacheHints}  ${longNames}  set_real_ip_from unix:;
+  // nginx takes options only at the first `listen` of a socket.
+  const listenAt = (index: number) =>
+    `    listen unix:${storageFolder}/http.sock${index === 0 ? " backlog=4096" : ""};\n`;
+  const servers = [...describeOwn(cluster, node), ...sites.map(describeHosted)];
+  return `${secondWebHead(storageFolder, 8)}${renderCommon(cluster)}  set_real_ip_from unix:;
   real_ip_header X-Real-IP;
-${visitorMaps}${folderMaps}${versionMaps}${servers.map((server) => siteServer({ ...server, head })).join("")}}
-`;
+${visitorMaps}${folderMaps}${versionMaps}${servers.map((server, index) => siteServer({ ...server, head: listenAt(index) })).join("")}}
+${queueMain}`;
 }
 
 /** Only balancers say where a visitor comes from: code of a site may ask a web server, too. */
@@ -175,21 +190,22 @@ const trustBalancers = (cluster: Cluster): string =>
 export function webConf(cluster: Cluster, node: Node): string {
   const { sites } = cluster.blueprint;
   const socket = systems[node.os].phpSocket;
-  const onStorage = [...describeOwn(cluster), ...sites.filter(isStored).map(describeHosted)];
+  const onStorage = [...describeOwn(cluster, node), ...sites.filter(isStored).map(describeHosted)];
   const passOn = ({ domains }: Pick<Server, "domains">) =>
     `  server {\n${forBalancers}    server_name ${domains.join(" ")};\n    location / {\n      ${toStorage}\n    }\n  }\n`;
   const isSeparate = !sites.every(isStored);
   const stored = onStorage.map((server) =>
     isSeparate ? passOn(server) : siteServer({ ...server, head: forBalancers }),
   );
-  return `${webHead}${fileTypes}${compression}${cacheHints}  ${longNames}${trustBalancers(cluster)}  real_ip_header X-Real-IP;
+  return `${webHead}${renderCommon(cluster)}${trustBalancers(cluster)}  real_ip_header X-Real-IP;
   ssl_certificate ${webCertificateFile};
   ssl_certificate_key ${webCertificateFile};
   ssl_session_cache shared:tls:1m;
+  keepalive_requests 10000;
 ${visitorMaps}${folderMaps}${sites.length === 0 ? "" : releaseMap + versionMaps}  server {
     listen 80 default_server;
-    listen 443 ssl default_server;
-    listen ${lastResortPort} ssl default_server;
+    listen 443 ssl default_server backlog=4096;
+    listen ${lastResortPort} ssl default_server backlog=4096;
     location = ${livenessPath} {
       access_log off;
       return 200 "ok\\n";
@@ -202,5 +218,5 @@ ${stored.join("")}${sites
     .filter((site) => !isStored(site))
     .map(releasedServers)
     .join("")}}
-`;
+${queueMain}`;
 }

@@ -78,6 +78,7 @@ const rolesWith = (php: string): readonly string[] => [
   "iptables-persistent",
   "iputils-arping",
   "libmonitoring-plugin-perl",
+  "libnginx-mod-http-lua",
   "libnginx-mod-stream",
   "libnss3-tools",
   "mariadb-backup",

@@ -18,6 +18,9 @@ const phpExtensions = ["bcmath", "curl", "gd", "intl", "mbstring", "mysql", "soa
 /** What web servers and the admin node send mail with. */
 export const mailPackages = ["ca-certificates", "nullmailer", "procps", "python3"] as const;
 
+/** nginx on balancers and web servers runs programs of Nonet. */
+export const luaPackage = "libnginx-mod-http-lua";
+
 const packagesWith = (php: string): Record<"all" | Role, readonly string[]> => ({
   all: [
     "chrony",
@@ -32,9 +35,9 @@ const packagesWith = (php: string): Record<"all" | Role, readonly string[]> => (
     "python3-minimal",
     "sudo",
   ],
-  lb: [...pair, "frr", "libnginx-mod-stream", "nginx"],
+  lb: [...pair, "frr", luaPackage, "libnginx-mod-stream", "nginx"],
   web: [
-    ...["composer", "cron", "git", "git-lfs", "mariadb-client", "nfs-common", "nginx"],
+    ...["composer", "cron", "git", "git-lfs", luaPackage, "mariadb-client", "nfs-common", "nginx"],
     ...mailPackages,
     // People bring their sites packed by any of them.
     ...["bzip2", "unzip", "xz-utils", "zstd"],

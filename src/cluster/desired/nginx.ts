@@ -1,6 +1,9 @@
 /** Largest upload in MB: for balancers, web servers and PHP, unless `nonet.yaml` has `client_max_body_size`. */
 export const uploadMb = 64;
 
+/** Requests of one site that a balancer keeps open for each processor, WebSockets included. They need half of a Nanode's memory. */
+export const requestsPerSite = 5000;
+
 /**
  * The beginning of every `nginx.conf`. While the storage moves, requests wait: a balancer holds two connections for each,
  * and a file for each connection.
@@ -20,7 +23,11 @@ export const secondWebHead = (folder: string, workers: number): string =>
 function temporaryFiles(): string {
   const kinds = ["client_body", "proxy", "fastcgi"];
   const places = kinds.map((kind) => `  ${kind}_temp_path /var/lib/nginx/web-${kind};\n`).join("");
-  return `${places}  proxy_max_temp_file_size 0;\n  fastcgi_max_temp_file_size 0;\n`;
+  return `${places}  proxy_max_temp_file_size 0;
+  fastcgi_max_temp_file_size 0;
+  # A balancer whose temporary file is full reads on only once the visitor has taken all of it.
+  send_timeout 6h;
+`;
 }
 
 function headOf(
@@ -32,11 +39,11 @@ function headOf(
 ): string {
   return `user ${user};
 worker_processes ${workers};
-worker_rlimit_nofile 32768;
+worker_rlimit_nofile 65536;
 pid ${pid};
 include /etc/nginx/modules-enabled/*.conf;
 events {
-  worker_connections 8192;
+  worker_connections ${workers === "auto" ? 32_768 : 8192};
 }
 http {
   server_tokens off;

@@ -23,8 +23,21 @@ const requestLimits = [
 /** nginx's default for how long it waits for a response. */
 const defaultSeconds = 60;
 
-/** Room for the headers of a response: what the page cache sets, and nginx's default. */
-const headerBytes = { lb: 32 * 1024, web: 4 * 1024 };
+/** Room for the headers of a response. */
+const headerBytes = 32 * 1024;
+
+/** nginx demands that these sizes fit one another and `buffer_size`. */
+const hasOwnBuffers = (directives: Directives | undefined, module: string): boolean =>
+  ["buffers", "busy_buffers_size", "temp_file_write_size", "max_temp_file_size"].some(
+    (name) => directives?.[`${module}_${name}`] !== undefined,
+  );
+
+/** That room on a web server, unless `nonet.yaml` sizes the buffers. nginx's own 4 kB are too few for shops. */
+export const renderHeaderBuffers = ({ web }: NginxSettings = {}): string =>
+  ["proxy", "fastcgi"]
+    .filter((module) => !hasOwnBuffers(web, module))
+    .map((module) => `  ${module}_buffer_size ${headerBytes / 1024}k;\n  ${module}_buffers 8 16k;\n`)
+    .join("");
 
 /** A request passes a balancer and up to two nginx on a web server. A limit that people raise for one must rise for all. */
 function deriveLimits(settings: NginxSettings, role: NginxRole): Directives {
@@ -40,10 +53,7 @@ function deriveLimits(settings: NginxSettings, role: NginxRole): Directives {
 
   const bytes = parseSize(settings.web?.["fastcgi_buffer_size"] ?? given["proxy_buffer_size"]) ?? 0;
   for (const module of role === "web" ? ["proxy", "fastcgi"] : ["proxy"]) {
-    // nginx demands that these sizes fit one another.
-    const sizes = ["buffers", "busy_buffers_size", "temp_file_write_size", "max_temp_file_size"];
-    if (bytes <= headerBytes[role] || sizes.some((name) => settings[role]?.[`${module}_${name}`] !== undefined))
-      continue;
+    if (bytes <= headerBytes || hasOwnBuffers(settings[role], module)) continue;
     const size = settings[role]?.[`${module}_buffer_size`] ?? bytes;
     derived[`${module}_buffer_size`] = size;
     derived[`${module}_buffers`] = `8 ${String(size)}`;

@@ -8,7 +8,7 @@ export const readNodeProgram = (file: string): string =>
 /** Names of the programs in a folder there, without what editors and Python leave beside them. */
 export const listNodePrograms = (folder: string): readonly string[] =>
   readdirSync(new URL(`../../${folder}`, import.meta.url))
-    .filter((name) => /^\w[\w-]*\.(?:php|py|sh|sql|html)$/.test(name))
+    .filter((name) => /^\w[\w-]*\.(?:lua|php|py|sh|sql|html)$/.test(name))
     .toSorted();
 
 /** Shell functions from there, for scripts that call them; without the comments between them, which nodes do not need. */

@@ -18,6 +18,9 @@ const refusedEverywhere: ProtectedNames = {
   "the page cache depends on it": listNames(`
     proxy_ignore_headers *_no_cache proxy_store* fastcgi_store* recursive_error_pages add_header_inherit`),
   "Nonet sizes it for the longest domains": listNames("server_names_hash_bucket_size map_hash_bucket_size"),
+  "the queue before PHP and the choice of web servers depend on it": listNames(
+    "lua_* *_by_lua* fastcgi_ignore_client_abort",
+  ),
   "Nonet reads and shortens the logs": listNames("log_format"),
 };
 

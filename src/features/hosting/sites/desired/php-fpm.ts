@@ -153,7 +153,7 @@ const createPreviewService = (site: HostedSite, databaseAddress: string): PhpSer
   serviceLines: `IPAddressDeny=any\nIPAddressAllow=${databaseAddress}\n`,
 });
 
-const locateFpmConfig = ({ name }: Pick<PhpService, "name">): string => `${configFolder}/${name}.conf`;
+export const locateFpmConfig = ({ name }: Pick<PhpService, "name">): string => `${configFolder}/${name}.conf`;
 
 /** `process_control_timeout` lets running requests finish before PHP-FPM restarts. */
 const renderFpmConfig = ({ pool, socket }: PhpService): string => `[global]

@@ -34,6 +34,10 @@ export const versionMaps = `  map $cookie_${previewCookie} $preview {
     default ${previewSockets};
     "" "";
   }
+  map $preview $php_service {
+    default preview;
+    "" pages;
+  }
   # The folder of a version, or of a release that goes with it, says which database belongs to it.
   map $real_root $version_database {
     default "";

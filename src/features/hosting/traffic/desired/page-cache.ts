@@ -1,4 +1,5 @@
 import { toWebServers } from "../../../../cluster/desired/forwarding.ts";
+import { watchAnswers } from "./balancing.ts";
 import { addProbes, removeExpiresProbe, responseRules } from "./cacheable-responses.ts";
 import { applyLimits, limitCacheMisses, sendLimitKeys } from "./rate-limits.ts";
 import { cloudflareHeader } from "./visitor-address.ts";
@@ -185,6 +186,7 @@ server {
   set_real_ip_from unix:;
   location / {
     ${toWebServers("$http_x_forwarded_proto", "$remote_addr")}
+    ${watchAnswers}
     proxy_set_header X-Nonet-Cache $vary_probe_request;
     proxy_hide_header X-Nonet-Cache;
     proxy_hide_header X-Nonet-Refused;
@@ -226,6 +228,7 @@ location @untracked {
 location @uncached {
   ${applyLimits}
   ${toWebServers("$scheme", "$visitor_address")}
+  ${watchAnswers}
   ${cloudflareHeader}
 }
 `;

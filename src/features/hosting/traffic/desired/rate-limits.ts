@@ -1,3 +1,4 @@
+import { requestsPerSite } from "../../../../cluster/desired/nginx.ts";
 import { jetpackNetworks } from "./published-networks.ts";
 
 const genericCrawler = String.raw`[\w-]{0,30}(?:bot|spider|crawler)`;
@@ -56,9 +57,14 @@ map "$limit_req_status $status $upstream_http_x_nonet_refused" $refused {
   default "";
   "~^REJECTED | 429 REJECTED$" REJECTED;
 }
-map $limit_req_status $retry_after {
+limit_conn_zone "$site $pid" zone=sites:1m;
+map $limit_conn_status $is_over_share {
   default "";
-  REJECTED ${retryAfterSeconds};
+  REJECTED 1;
+}
+map $limit_req_status$is_over_share $retry_after {
+  default "";
+  "~^REJECTED|1$" ${retryAfterSeconds};
 }
 `;
 
@@ -70,6 +76,9 @@ export const applyLimits = `limit_req zone=logins burst=60 nodelay;
   limit_req zone=throttled burst=5 nodelay;
   limit_req_status 429;
   limit_req_log_level info;
+  limit_conn sites ${requestsPerSite};
+  limit_conn_log_level info;
+  add_header X-Nonet-Busy $is_over_share always;
   add_header Retry-After $retry_after always;`;
 
 /** Directives that send the keys of a request's limits through the cache. Without `isCounted` it has none. */

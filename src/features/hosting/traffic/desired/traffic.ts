@@ -8,6 +8,7 @@ import { directoryItem } from "../../../../cluster/ops/paths.ts";
 import type { DesiredItem } from "../../../../core/cluster/operation.ts";
 import { trafficLogs } from "../ops/facts/site-logs.ts";
 import { flagsFolder, flagNames } from "../ops/flag-files.ts";
+import { watchAnswers } from "./balancing.ts";
 import { cacheHttp, cacheServer, cacheLocation, cacheSockets } from "./page-cache.ts";
 import { applyLimits, limitsHttp } from "./rate-limits.ts";
 import { cloudflareHeader, visitorAddressMaps } from "./visitor-address.ts";
@@ -39,10 +40,12 @@ map $cookie_nonet_pass $pass {
   default none;
   "~^[0-9a-f]{32}$" $cookie_nonet_pass;
 }
-map "$refused $status $paused" $gate {
+map "$refused $status $paused|$sent_http_x_nonet_busy" $gate {
   default -;
+  " 200 |" -;
+  " 503 |1" busy;
   "~^REJECTED" refused;
-  "~ 503 1$" paused;
+  " 503 1|" paused;
 }
 # One line for each refused request would fill a small disk in a night, so there is one for 256.
 map "$own $refused $request_id" $is_logged {
@@ -111,10 +114,11 @@ if ($own) {
   set $paused "";
   set $throttled_client "";
 }
-error_page 503 /.nonet/paused;
+error_page 419 =503 /.nonet/paused;
 if ($paused) {
-  return 503;
+  return 419;
 }
+${watchAnswers.replaceAll("\n  ", "\n")}
 ${cacheLocation}`;
 
 const expiryUnit = "nonet-gates";

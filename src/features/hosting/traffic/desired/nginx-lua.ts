@@ -1,0 +1,26 @@
+import { luaPackage } from "../../../../cluster/desired/debian.ts";
+import { apt } from "../../../../cluster/ops/apt.ts";
+import { fileItem } from "../../../../cluster/ops/file.ts";
+import { directoryItem } from "../../../../cluster/ops/paths.ts";
+import type { Stage } from "../../../../core/cluster/converge.ts";
+import { listNodePrograms, readNodeProgram } from "../../../../core/cluster/node-program.ts";
+import { desiredItem, type DesiredItem } from "../../../../core/cluster/operation.ts";
+import type { NginxRole } from "../../../../core/settings/own-settings.ts";
+
+/** nginx reads these programs when it starts or reloads. */
+export const luaFolder = "/etc/nginx/lua";
+
+/** First directive about Lua in an `http` block. */
+export const luaPath = `  lua_package_path "${luaFolder}/?.lua;;";\n`;
+
+/** Other commands than a build write nginx's configuration, too, and a node may not have the module yet. */
+export const luaModuleStage: Stage = { name: "Lua for nginx", items: [desiredItem(apt, { packages: [luaPackage] })] };
+
+function listPrograms(role: NginxRole): DesiredItem[] {
+  const source = `features/hosting/traffic/programs/lua/${role}`;
+  const install = (name: string) => fileItem(`${luaFolder}/${name}`, readNodeProgram(`${source}/${name}`));
+  return [directoryItem(luaFolder), ...listNodePrograms(source).map(install)];
+}
+
+/** The programs that run inside the nginx of a role. */
+export const luaItems = { lb: listPrograms("lb"), web: listPrograms("web") };

@@ -1,0 +1,93 @@
+-- Written by Nonet. A web server that is out for one site, and its way back: a half-open circuit breaker. Trials are
+-- visitors' own requests, because no made-up request shows every fault or is harmless on every site.
+local symptoms = require("symptoms")
+
+---@class Ejection
+---@field symptom Symptom
+---@field share number of the server's requests that had the symptom
+---@field example Count
+---@field since number
+---@field failed_at number
+---@field failed_trials integer
+---@field requests_to_skip number
+---@field open_trials integer
+---@field credit number evidence that it has recovered, as in a sequential probability ratio test
+---@field is_needed boolean whether the web servers in service are no better now
+local Ejection = {}
+Ejection.__index = Ejection
+
+-- So failed trials stay below 1 % of a site's requests.
+local REQUESTS_PER_FAILURE = 200
+local SHORTEST_PAUSE, LONGEST_PAUSE = 2, 60
+local FULL_CREDIT = 6
+
+---@param symptom Symptom
+---@param share number
+---@param example Count
+---@return Ejection
+function Ejection.new(symptom, share, example)
+  return setmetatable({
+    symptom = symptom,
+    share = math.min(1, math.max(0.02, share)),
+    example = example,
+    since = ngx.now(),
+    failed_at = ngx.now(),
+    failed_trials = 0,
+    requests_to_skip = 0,
+    open_trials = 0,
+    credit = 0,
+    is_needed = false,
+  }, Ejection)
+end
+
+---@param failures number requests that have suffered
+function Ejection:pause(failures)
+  self.credit, self.failed_at, self.failed_trials = 0, ngx.now(), self.failed_trials + 1
+  self.requests_to_skip = math.max(0, self.requests_to_skip) + REQUESTS_PER_FAILURE * failures
+end
+
+--- Called for each request of the site.
+---@param server_count integer with this one
+---@return boolean whether the request is a trial
+function Ejection:begin_trial(server_count)
+  local paused = ngx.now() - self.failed_at
+  self.requests_to_skip = paused > LONGEST_PAUSE and 0 or self.requests_to_skip - 1
+  local is_due = self.is_needed or (paused > SHORTEST_PAUSE and self.requests_to_skip <= 0)
+  if not is_due or self.open_trials > self.credit or math.random(server_count) > 1 then return false end
+  self.open_trials = self.open_trials + 1
+  return true
+end
+
+---@param symptom Symptom that a trial has
+---@param share_of_peers number
+---@return boolean whether it speaks against the web server
+function Ejection:weigh(symptom, share_of_peers)
+  local is_relevant = symptom == symptoms.errors or symptom == symptoms.busy
+    or (symptom == self.symptom and not self.is_needed)
+  if not is_relevant or share_of_peers >= self.share / 2 then return false end
+  self.credit = self.credit - math.log(self.share / math.max(share_of_peers, 1e-6))
+  if self.credit < 0 then self:pause(1) end
+  return true
+end
+
+--- The rarer the symptom was, the less one good answer proves.
+---@param has_passed boolean
+function Ejection:end_trial(has_passed)
+  self.open_trials = self.open_trials - 1
+  if has_passed then self.credit = self.credit + (self.is_needed and 2 or math.min(0.5, self.share)) end
+end
+
+--- A quiet site has too few requests to prove anything.
+---@return boolean
+function Ejection:is_over()
+  return self.credit >= FULL_CREDIT or (ngx.now() - self.failed_at > 2 * LONGEST_PAUSE and self.open_trials == 0)
+end
+
+---@return string `errors 1798720000 100 3 500 0 /cart`
+function Ejection:format()
+  local path = self.example.path:sub(1, 100):gsub("[^!-~]", "_")
+  return string.format("%s %d %d %d %d %g %s", self.symptom.name, self.since, self.share * 100, self.failed_trials,
+    self.example.status, self.symptom.seconds or 0, path)
+end
+
+return Ejection

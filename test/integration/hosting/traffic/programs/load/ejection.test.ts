@@ -1,0 +1,75 @@
+// @module-tag ci
+import { beforeAll, describe, expect, test } from "vitest";
+import { countStatuses, sendLoadDuring, sendLoadFor } from "../../../../../../harness/serving/load.ts";
+import { waitFor } from "../../../../../../harness/wait-for.ts";
+import { canServe, closeAfterAll, startBusySites, type BusySites } from "./busy-sites.ts";
+
+/** What PHP does on web2. Without `code` it is stopped. */
+const faults = [
+  { site: "failing", symptom: "errors", code: "http_response_code(500);", path: "/" },
+  { site: "stopped", symptom: "slow", path: "/" },
+  // In these two, the healthy web server has a symptom that the other one lacks.
+  { site: "terse", symptom: "slow", path: "/?words=1" },
+  { site: "lost", symptom: "missing", code: "http_response_code(404); exit;", path: "/?ms=600" },
+  { site: "blank", symptom: "short", code: "exit;", path: "/" },
+  { site: "moved", symptom: "redirects", code: "header('Location: /install.php');", path: "/" },
+  { site: "slow", symptom: "slow", code: "usleep(700000);", path: "/" },
+];
+
+describe.runIf(canServe).each([12, 13])("a web server that serves a site badly, on Debian %i", (debian) => {
+  let sites: BusySites;
+  beforeAll(async () => {
+    sites = await startBusySites(debian, [...faults.map(({ site }) => site), "blog", "broken", "orders"], 10);
+  });
+  closeAfterAll(() => sites);
+  const listServers = async (site: string) => {
+    const answers = await Promise.all(Array.from({ length: 6 }, () => sites.ask(site)));
+    return new Set(answers.map(({ headers }) => headers["x-served-by"]));
+  };
+
+  for (const { site, symptom, code, path } of faults) {
+    const tags = site === "failing" ? [] : ["full"];
+    test.concurrent(`${site}: it is out for that site alone, and comes back`, { tags }, async () => {
+      const ask = (number: number) => sites.ask(site, number % 2 === 0 ? path : "/style.css", { patienceMs: 5000 });
+      const visitUntil = (ejections: number) => {
+        const isSo = async () => (await sites.listEjectionsOf(site)).length === ejections;
+        return sendLoadDuring(() => waitFor(`${site} has ${ejections} ejections`, isSo, 90), 25, ask);
+      };
+      if (code === undefined) sites.web2.signal(site, "SIGSTOP");
+      else sites.web2.putFile(site, "fault.php", code);
+      await visitUntil(1);
+      expect(await sites.listEjectionsOf(site)).toEqual([`${site} web2 ${symptom}`]);
+
+      const pages = (await sendLoadFor(8, 25, ask)).filter((_, number) => number % 2 === 0);
+      expect(pages.filter(({ headers }) => headers["x-served-by"] !== "web1").length).toBeLessThanOrEqual(2);
+      expect(await listServers("blog")).toEqual(new Set(["web1", "web2"]));
+
+      sites.web2.signal(site, "SIGCONT");
+      sites.web2.putFile(site, "fault.php", "");
+      await visitUntil(0);
+      expect(await listServers(site)).toEqual(new Set(["web1", "web2"]));
+    });
+  }
+
+  test.concurrent("none is out for a page that fails everywhere, in whatever rhythm it is asked for", async () => {
+    sites.putFile("broken", "cart.php", "<?php http_response_code(500);");
+    const answers = await sendLoadFor(6, 30, (number) => sites.ask("broken", number % 2 === 0 ? "/" : "/cart.php"));
+    expect(countStatuses(answers)).toEqual({ 200: 90, 500: 90 });
+    expect(sites.readErrorLogs()).not.toMatch(/ for broken: errors/);
+  });
+
+  test.concurrent("no POST runs twice, and the last web server stays although it fails", async () => {
+    const crash = "posix_kill(getmypid(), 9);";
+    let orders = 0;
+    const order = () => sites.ask("orders", `/?order=${(orders += 1)}`, { method: "POST", body: "a=1" });
+    sites.web2.putFile("orders", "fault.php", crash);
+    const isOut = async () => (await sites.listEjectionsOf("orders")).length > 0;
+    await sendLoadDuring(() => waitFor("web2 is out", isOut), 10, order);
+    sites.web1.putFile("orders", "fault.php", "http_response_code(500);");
+    await sendLoadFor(5, 10, order);
+    expect((await sites.listEjectionsOf("orders")).length).toBeLessThan(2);
+    const runs = sites.listRuns("orders");
+    expect(runs).toHaveLength(new Set(runs).size);
+    expect(runs).toHaveLength(orders);
+  });
+});
