@@ -22,9 +22,8 @@ exec "$loader" --library-path "\${loader%/*}" ${folder}/usr/sbin/nginx "$@"
 /** Directives that load Lua into the nginx that is first in `PATH`. Modules fit only their own version. */
 export function loadLuaModules(): string {
   const root = process.env["PATH"]?.includes(debian13NginxPath) ? folder : "";
-  return ["ndk_http", "ngx_http_lua"]
-    .map((name) => `load_module ${root}/usr/lib/nginx/modules/${name}_module.so;\n`)
-    .join("");
+  const load = (name: string) => `load_module ${root}/usr/lib/nginx/modules/${name}_module.so;\n`;
+  return `env LUA_PATH;\n${load("ndk_http")}${load("ngx_http_lua")}`;
 }
 
 /** Whether {@link unpackDebian13Nginx} has run on this machine. */
@@ -45,6 +44,9 @@ export async function unpackDebian13Nginx(): Promise<void> {
     const proxyOptions = proxy === "" ? [] : [`--aptopt=Acquire::http::Proxy "${proxy}"`];
     const options = ["--variant=extract", "--include=nginx,libnginx-mod-http-lua", ...proxyOptions];
     await run("mmdebstrap", [...options, suite, draft, ...(await aptSources(suite))], { env: { TMPDIR: "/tmp" } });
+    // The module would look in this machine's folder first, which has the Lua libraries of another version.
+    const module = join(draft, "usr/lib/nginx/modules/ngx_http_lua_module.so");
+    await run("sed", ["-i", "s#/usr/share/lua/5.1#/usr/share/lua/off#g", module]);
     await mkdir(join(draft, "launcher"));
     await writeFile(join(draft, "launcher", "nginx"), launcher, { mode: 0o755 });
     await chmod(draft, 0o755);

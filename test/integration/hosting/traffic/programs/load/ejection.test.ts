@@ -28,8 +28,8 @@ describe.runIf(canServe).each([12, 13])("a web server that serves a site badly, 
   };
 
   for (const { site, symptom, code, path } of faults) {
-    const tags = site === "failing" ? [] : ["full"];
-    test.concurrent(`${site}: it is out for that site alone, and comes back`, { tags }, async () => {
+    const options = site === "failing" ? {} : { tags: "full" };
+    test.concurrent(`${site}: it is out for that site alone, and comes back`, options, async () => {
       const ask = (number: number) => sites.ask(site, number % 2 === 0 ? path : "/style.css", { patienceMs: 5000 });
       const visitUntil = (ejections: number) => {
         const isSo = async () => (await sites.listEjectionsOf(site)).length === ejections;

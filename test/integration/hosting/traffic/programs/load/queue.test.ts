@@ -56,7 +56,7 @@ describe.runIf(canServe).each([12, 13])("the queue before PHP, on Debian %i", (d
     expect(sites.listRuns("shop")).toHaveLength(2);
   });
 
-  test("downloads that PHP hands to nginx hold no worker, and fill no disk", { tags: ["full"] }, async () => {
+  test("downloads that PHP hands to nginx hold no worker, and fill no disk", { tags: "full" }, async () => {
     sites.putFile("files", "get.php", "<?php header('X-Accel-Redirect: /large.zip');");
     for (const { root } of sites.webs)
       execFileSync("truncate", ["-s300M", `${root}/srv/www/sites/files/files/site/large.zip`]);
@@ -78,7 +78,7 @@ describe.runIf(canServe).each([12, 13])("the queue before PHP, on Debian %i", (d
     for (const download of downloads) download.destroy();
   });
 
-  test("the usual visitors outlast a stall of the database", { tags: ["full"] }, async () => {
+  test("the usual visitors outlast a stall of the database", { tags: "full" }, async () => {
     const answers = await sendLoadFor(13, 10, (number) => {
       if (number === 120) sites.putFile("stall", "back", "");
       return sites.ask("stall", number < 50 ? "/" : "/?until=back");
@@ -86,7 +86,7 @@ describe.runIf(canServe).each([12, 13])("the queue before PHP, on Debian %i", (d
     expect(countStatuses(answers)).toEqual({ 200: 130 });
   });
 
-  test("nobody is refused while the storage stands still", { tags: debian === 13 ? [] : ["full"] }, async () => {
+  test("nobody is refused while the storage stands still", debian === 13 ? {} : { tags: "full" }, async () => {
     // Opening a pipe without a reader waits, as opening a file on that storage does.
     const probes = sites.webs.map(({ root }) => `${root}/srv/www/.nonet-probe`);
     for (const probe of probes) rmSync(probe, { force: true });

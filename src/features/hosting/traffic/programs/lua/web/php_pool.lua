@@ -12,6 +12,8 @@ local Pool = {}
 Pool.__index = Pool
 
 local READ_SECONDS = 2
+-- After that long, PHP-FPM ends an idle worker.
+local IDLE_SECONDS = 10
 
 --- Gives back the workers that a killed process of nginx had taken.
 function Pool.release_orphans()
@@ -31,7 +33,7 @@ end
 ---@return Pool
 function Pool.new(file)
   local keys = { own = ngx.worker.pid() .. " " .. file }
-  for _, name in ipairs({ "busy", "arrived", "finished", "oldest", "overloaded" }) do
+  for _, name in ipairs({ "busy", "arrived", "finished", "oldest", "overloaded", "peak", "growing" }) do
     keys[name] = name .. " " .. file
   end
   return setmetatable({ file = file, keys = keys, workers = 0, usual_rate = 0, read_at = 0, finished_before = 0 }, Pool)
@@ -71,13 +73,25 @@ function Pool:draw_ticket()
   return shared:incr(self.keys.arrived, 1, 0)
 end
 
+--- On demand, PHP-FPM starts only two workers for all connections that come at once. So a pool grows by one every 20 ms.
+---@param busy integer
+---@return boolean
+function Pool:grow_to(busy)
+  if busy <= 2 then return true end
+  local peak = shared:get(self.keys.peak) or 0
+  if busy > peak and not shared:add(self.keys.growing, true, 0.02) then return false end
+  if 2 * busy > peak then shared:set(self.keys.peak, math.max(busy, peak), IDLE_SECONDS) end
+  return true
+end
+
 --- Takes a worker, unless none is free or another process of nginx has an older request.
 ---@param arrived_at number
 ---@return boolean
 function Pool:take_worker(arrived_at)
   local oldest = shared:get(self.keys.oldest) or math.huge
   if oldest < arrived_at - 0.1 then return false end
-  if shared:incr(self.keys.busy, 1, 0) > self.workers then
+  local busy = shared:incr(self.keys.busy, 1, 0)
+  if busy > self.workers or not self:grow_to(busy) then
     shared:incr(self.keys.busy, -1)
     if arrived_at <= oldest then shared:set(self.keys.oldest, arrived_at, 0.05) end
     return false
