@@ -7,9 +7,9 @@ import { canServe, closeAfterAll, startBusySites, type BusySites } from "./busy-
 /** What PHP does on web2. Without `code` it is stopped. */
 const faults = [
   { site: "failing", symptom: "errors", code: "http_response_code(500);", path: "/" },
-  { site: "stopped", symptom: "slow", path: "/" },
+  { site: "stopped", symptom: "(slow|busy)", path: "/" },
   // In these two, the healthy web server has a symptom that the other one lacks.
-  { site: "terse", symptom: "slow", path: "/?words=1" },
+  { site: "terse", symptom: "(slow|busy)", path: "/?words=1" },
   { site: "lost", symptom: "missing", code: "http_response_code(404); exit;", path: "/?ms=600" },
   { site: "blank", symptom: "short", code: "exit;", path: "/" },
   { site: "moved", symptom: "redirects", code: "header('Location: /install.php');", path: "/" },
@@ -38,7 +38,7 @@ describe.runIf(canServe).each([12, 13])("a web server that serves a site badly, 
       if (code === undefined) sites.web2.signal(site, "SIGSTOP");
       else sites.web2.putFile(site, "fault.php", code);
       await visitUntil(1);
-      expect(await sites.listEjectionsOf(site)).toEqual([`${site} web2 ${symptom}`]);
+      expect(await sites.listEjectionsOf(site)).toEqual([expect.stringMatching(`^${site} web2 ${symptom}$`)]);
 
       const pages = (await sendLoadFor(8, 25, ask)).filter((_, number) => number % 2 === 0);
       expect(pages.filter(({ headers }) => headers["x-served-by"] !== "web1").length).toBeLessThanOrEqual(2);

@@ -103,13 +103,16 @@ describe.runIf(canServe).each([12, 13])("the queue before PHP, on Debian %i", (d
   });
 
   test("a killed process of nginx keeps no worker", async () => {
-    const waiting = askAtOnce(2 * workers, "shop", "/?until=killed");
-    await expect.poll(() => sites.listRuns("shop").filter((run) => run.endsWith("killed"))).toHaveLength(2 * workers);
+    const waiting: Promise<Answer>[] = [];
+    while (waiting.length < 2 * workers) {
+      waiting.push(sites.ask("shop", "/?until=killed"));
+      await expect.poll(() => sites.listRuns("shop").filter((run) => run.endsWith("killed"))).toHaveLength(waiting.length);
+    }
     const master = readFileSync(`${sites.web1.root}/run/nginx.pid`, "utf8").trim();
     for (const pid of readFileSync(`/proc/${master}/task/${master}/children`, "utf8").trim().split(" "))
       process.kill(Number(pid), "SIGKILL");
     sites.putFile("shop", "killed", "");
-    await waiting;
+    await Promise.all(waiting);
     expect(countStatuses(await askAtOnce(8, "shop", "/"))).toEqual({ 200: 8 });
   });
 });

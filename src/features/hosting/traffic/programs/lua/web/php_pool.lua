@@ -4,7 +4,6 @@ local shared = ngx.shared.php_pools
 ---@class Pool
 ---@field file string its configuration
 ---@field workers number
----@field usual_rate number requests a second that it finished before anybody had to wait
 ---@field keys table<string, string>
 ---@field read_at number
 ---@field finished_before integer
@@ -33,10 +32,10 @@ end
 ---@return Pool
 function Pool.new(file)
   local keys = { own = ngx.worker.pid() .. " " .. file }
-  for _, name in ipairs({ "busy", "arrived", "finished", "oldest", "overloaded", "peak", "growing" }) do
+  for _, name in ipairs({ "busy", "arrived", "finished", "oldest", "overloaded", "peak", "growing", "usual" }) do
     keys[name] = name .. " " .. file
   end
-  return setmetatable({ file = file, keys = keys, workers = 0, usual_rate = 0, read_at = 0, finished_before = 0 }, Pool)
+  return setmetatable({ file = file, keys = keys, workers = 0, read_at = 0, finished_before = 0 }, Pool)
 end
 
 --- A pool whose size is unknown keeps PHP-FPM's own queue.
@@ -56,10 +55,15 @@ function Pool:refresh(has_queue)
   if seconds < READ_SECONDS then return end
   local finished = self:count("finished")
   if not has_queue then
-    local remembered = self.usual_rate * 0.9 ^ seconds
-    self.usual_rate = math.max(remembered, (finished - self.finished_before) / seconds)
+    local rate = (finished - self.finished_before) / seconds
+    shared:set(self.keys.usual, math.max(0.8 * self:read_usual_rate(), rate), 60)
   end
   self.workers, self.read_at, self.finished_before = read_workers(self.file), ngx.now(), finished
+end
+
+---@return number requests a second that it finished before anybody had to wait
+function Pool:read_usual_rate()
+  return shared:get(self.keys.usual) or 0
 end
 
 ---@param counter "arrived"|"finished"
@@ -73,11 +77,11 @@ function Pool:draw_ticket()
   return shared:incr(self.keys.arrived, 1, 0)
 end
 
---- On demand, PHP-FPM starts only two workers for all connections that come at once. So a pool grows by one every 20 ms.
+--- On demand, PHP-FPM starts only one worker for all connections that come at once. So a pool grows by one every 20 ms.
 ---@param busy integer
 ---@return boolean
 function Pool:grow_to(busy)
-  if busy <= 2 then return true end
+  if busy == 1 then return true end
   local peak = shared:get(self.keys.peak) or 0
   if busy > peak and not shared:add(self.keys.growing, true, 0.02) then return false end
   if 2 * busy > peak then shared:set(self.keys.peak, math.max(busy, peak), IDLE_SECONDS) end

@@ -64,7 +64,7 @@ local function is_standing(queue, head)
   local waiting = pool:count("arrived") - head.ticket + 1
   local finishing = (pool:count("finished") - head.finished) / waited
   -- The usual traffic, and nothing moves: so it looks while the database fails over.
-  if finishing == 0 and waiting / waited <= 2 * pool.usual_rate and not queue.patient_until then
+  if finishing == 0 and waiting / waited <= 2 * pool:read_usual_rate() and not queue.patient_until then
     queue.patient_until = now + STALL_PATIENCE
     return false
   end
