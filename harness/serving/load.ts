@@ -20,7 +20,7 @@ export interface Question {
   readonly body?: string | Buffer;
   readonly patienceMs?: number;
   /** Without one, each visitor has a connection of its own. */
-  readonly agent?: Agent;
+  readonly agent?: Agent | false;
 }
 
 /** Asks for a page. Certificates are not checked. */

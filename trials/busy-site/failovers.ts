@@ -1,0 +1,45 @@
+import { randomBytes } from "node:crypto";
+import { setTimeout } from "node:timers/promises";
+import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
+import { countStatuses, sendLoadDuring, type Answer } from "../../harness/serving/load.ts";
+import { agent, areAllServed, findLongestMs, visit } from "./visitors.ts";
+
+async function order(lab: LabInUse): Promise<Answer> {
+  const name = randomBytes(8).toString("hex");
+  const answer = await visit(lab, "store", `/?order=${name}`, { method: "POST", patienceMs: 90_000 });
+  if (answer.status === 200) lab.orders.get("store")?.push(name);
+  return answer;
+}
+
+/** Gives a command while visitors order. None may fail, or wait longer than `mostMs`. */
+export async function orderDuring(lab: LabInUse, command: string, perSecond: number, mostMs = Infinity) {
+  const answers = await sendLoadDuring(() => setTimeout(3000).then(() => lab.harness.type(command)), perSecond, () => order(lab));
+  const longestMs = findLongestMs(answers);
+  return { ok: areAllServed(answers) && longestMs <= mostMs, statuses: countStatuses(answers), longestMs };
+}
+
+/** A public and a private page of a second each are in demand while the address moves to a balancer whose cache is empty. */
+export async function moveBalancer(lab: LabInUse) {
+  const path = `/slow.php?ms=1000&run=${Date.now()}`;
+  const moved = setTimeout(10_000).then(() => lab.harness.type("/failover lb demo")).then(() => setTimeout(3000));
+  // A connection ends with the move. Browsers then ask again.
+  const ask = async (page: string) => {
+    const answer = await visit(lab, "news", page);
+    return answer.status === 0 ? visit(lab, "news", page, { agent: false }) : answer;
+  };
+  const [shared, personal] = await Promise.all([
+    sendLoadDuring(() => moved, 30, () => ask(path)),
+    sendLoadDuring(() => moved, 8, () => ask(`${path}&private`)),
+  ]);
+  agent.destroy();
+  const misses = shared.filter(({ headers }) => headers["x-cache"] === "MISS").length;
+  // Until its first answer, no balancer can know that a page is private.
+  const privateMs = findLongestMs(personal.slice(40));
+  const isPrivate = new Set(personal.map(({ body }) => body)).size === personal.length;
+  return {
+    ok: areAllServed([...shared, ...personal]) && misses === 2 && privateMs < 1800 && isPrivate,
+    statuses: countStatuses([...shared, ...personal]),
+    misses,
+    privateMs,
+  };
+}

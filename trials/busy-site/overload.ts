@@ -1,0 +1,80 @@
+import { setTimeout } from "node:timers/promises";
+import { z } from "zod";
+import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
+import { usualSites } from "../../harness/lab/in-use/sites.ts";
+import { waitUntil } from "../../harness/lab/open-lab.ts";
+import { countStatuses, sendLoadDuring, sendLoadFor } from "../../harness/serving/load.ts";
+import { severities } from "../../src/core/monitoring/notice.ts";
+import { ownFiles } from "../../src/features/hosting/sites/ops/site-folders.ts";
+import { findConcerns } from "../../src/features/hosting/traffic/checks/load.ts";
+import { areAllServed, countServed, findLongestMs, visit } from "./visitors.ts";
+
+/** Two web servers with ten workers each serve a page of two seconds so often in a second. */
+const capacity = 10;
+const slowPath = "/slow.php?ms=2000";
+
+const Alert = z.object({ key: z.string(), title: z.string(), severity: z.enum(severities) });
+const Rounds = z.object({ rounds: z.array(z.object({ open: z.array(Alert) })) });
+
+export const listOpenAlerts = async ({ harness }: LabInUse) =>
+  Rounds.parse((await harness.answer("/watch status demo")).data).rounds.flatMap(({ open }) => open);
+
+/** Five times the capacity, until the alert comes. */
+export async function sendRush(lab: LabInUse) {
+  let alertSeconds: number | null = null;
+  let alerts: z.infer<typeof Alert>[] = [];
+  const waitForAlert = async () => {
+    alertSeconds = await waitUntil(120, async () => {
+      await setTimeout(2000);
+      alerts = await listOpenAlerts(lab);
+      return alerts.some(({ key }) => key === "load");
+    });
+    await lab.type("/cluster status demo");
+  };
+  const rush = () => Promise.all([waitForAlert(), setTimeout(30_000)]);
+  const answers = await sendLoadDuring(rush, 5 * capacity, () => visit(lab, "store", slowPath));
+  // The last of them has waited two seconds.
+  await setTimeout(3000);
+  const afterwards = await sendLoadFor(2, 5, () => visit(lab, "store", "/"));
+  const ofCapacity = countServed(answers) / (answers.length / 5);
+  const isTold = answers.every(({ status, headers }) => status === 200 || (status === 503 && "retry-after" in headers));
+  const concerns = findConcerns(alerts).map(({ key }) => key);
+  return {
+    ok: ofCapacity >= 0.9 && isTold && areAllServed(afterwards) && findLongestMs(afterwards) < 1000 && alertSeconds !== null && concerns.length === 0,
+    ofCapacity,
+    statuses: countStatuses(answers),
+    afterwardsMs: findLongestMs(afterwards),
+    alertSeconds,
+    alerts: alerts.map(({ title }) => title),
+    concerns,
+  };
+}
+
+/** Ten seconds of work at once, beside a slow upload and a slow download. */
+export async function sendBurst(lab: LabInUse) {
+  const file = `${ownFiles(usualSites[0])}/large.zip`;
+  const curl = `curl -sfk -o /dev/null -w '%{http_code} ' --limit-rate 1M --resolve store.example.com:443:${lab.address} https://store.example.com`;
+  await lab.harness.runOnWeb(`truncate -s 15M ${file}; chmod 644 ${file}`);
+  const [transfers, ...answers] = await Promise.all([
+    lab.harness.run("admin1", `${curl}/large.zip & head -c 15M /dev/zero | ${curl}/slow.php?ms=0 -F file=@-; wait $!`),
+    ...Array.from({ length: 10 * capacity }, () => visit(lab, "store", slowPath, { patienceMs: 60_000 })),
+  ]).finally(() => lab.harness.runOnWeb(`rm ${file}`));
+  return { ok: areAllServed(answers) && transfers === "200 200 ", statuses: countStatuses(answers), transfers };
+}
+
+/** The cached site gets 90 visitors a second for pages of 30 s. Its front page stays in the cache. */
+export async function hangNeighbour(lab: LabInUse) {
+  await visit(lab, "news", "/");
+  const [hanging, cached, neighbour] = await Promise.all([
+    sendLoadFor(50, 90, (number) => visit(lab, "news", `/slow.php?ms=30000&page=${number}`, { patienceMs: 60_000 })),
+    sendLoadFor(50, 2, () => visit(lab, "news", "/")),
+    sendLoadFor(50, 5, () => visit(lab, "store", "/")),
+  ]);
+  return {
+    ok: areAllServed(neighbour) && areAllServed(cached),
+    hanging: countStatuses(hanging),
+    cached: countStatuses(cached),
+    neighbour: countStatuses(neighbour),
+    neighbourMs: findLongestMs(neighbour),
+  };
+}

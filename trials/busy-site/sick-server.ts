@@ -1,0 +1,64 @@
+import { setTimeout } from "node:timers/promises";
+import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
+import { waitUntil } from "../../harness/lab/open-lab.ts";
+import { countStatuses, sendLoadDuring, type Answer } from "../../harness/serving/load.ts";
+import { listOpenAlerts } from "./overload.ts";
+import { findLongestMs, visit } from "./visitors.ts";
+
+/** Breaks web2, and returns what heals it. */
+type Sickness = (lab: LabInUse) => Promise<() => Promise<unknown>>;
+
+const runScripts =
+  (begin: string, end: string): Sickness =>
+  async ({ harness }) => {
+    await harness.run("web2", begin);
+    return () => harness.run("web2", end);
+  };
+
+const toDatabase = "OUTPUT -p tcp --dport 3306 -j REJECT --reject-with tcp-reset";
+
+export const sicknesses = {
+  stopped: runScripts("pkill -STOP -u site-store", "pkill -CONT -u site-store"),
+  failing: runScripts(`iptables -I ${toDatabase}`, `iptables -D ${toDatabase}`),
+  off: async ({ harness }) => {
+    const heal = await harness.inject("web2:host-down");
+    return () => heal().then(() => harness.type("/node rejoin demo web2"));
+  },
+} satisfies Record<string, Sickness>;
+
+const suffers = ({ status, ms }: Answer): boolean => status !== 200 || ms > 2000;
+
+/** 30 visitors a second, while web2 is sick for 40 s, and until it serves its share again. */
+export async function sickenServer(lab: LabInUse, sicken: Sickness) {
+  const times = { sick: 0, healed: 0 };
+  const found = { alerts: [] as string[], backSeconds: null as number | null };
+  const lately: string[] = [];
+  const play = async () => {
+    await setTimeout(3000);
+    times.sick = performance.now();
+    const heal = await sicken(lab);
+    await setTimeout(40_000);
+    found.alerts = (await listOpenAlerts(lab)).map(({ title }) => title);
+    await lab.type("/cluster status demo");
+    times.healed = performance.now();
+    await heal();
+    lately.length = 0;
+    found.backSeconds = await waitUntil(90, () => lately.slice(-100).filter((page) => page.includes("web2")).length > 40);
+  };
+  const answers = await sendLoadDuring(play, 30, async () => {
+    const answer = await visit(lab, "store", "/", { patienceMs: 20_000 });
+    lately.push(answer.body);
+    return answer;
+  });
+  const early = answers.filter(({ at }) => at <= times.sick + 10_000);
+  const later = answers.filter(({ at }) => at > times.sick + 10_000 && at < times.healed);
+  const suffered = later.filter(suffers).length;
+  return {
+    ok: suffered <= later.length / 100 && found.backSeconds !== null && found.alerts.some((title) => title.includes("web2")),
+    sufferedAtFirst: early.filter(suffers).length,
+    sufferedLater: `${suffered} of ${later.length}`,
+    statuses: countStatuses(answers),
+    longestMs: findLongestMs(answers),
+    ...found,
+  };
+}

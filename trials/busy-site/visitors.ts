@@ -1,0 +1,32 @@
+import { Agent } from "node:https";
+import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
+import { usualSites } from "../../harness/lab/in-use/sites.ts";
+import { askPage, type Answer, type Question } from "../../harness/serving/load.ts";
+import { ownFiles } from "../../src/features/hosting/sites/ops/site-folders.ts";
+
+/** It takes `?ms=`, and names each of its runs. With `?private` it may not be cached. */
+const slowPage = `<?php
+if (isset($_GET['private'])) header('Cache-Control: private');
+usleep(1000 * (int) $_GET['ms']);
+echo gethostname(), ' ', uniqid('', true);`;
+
+export async function addPages({ harness }: LabInUse): Promise<void> {
+  for (const site of usualSites)
+    await harness.runOnWeb(`cd ${ownFiles(site)}; cat >slow.php; chown --reference=index.php slow.php`, slowPage);
+}
+
+/** Visitors share the processors with the nodes, so they keep their connections. */
+export const agent = new Agent({ keepAlive: true, timeout: 3000 });
+
+/** A visitor who waits five seconds. */
+export const visit = ({ address }: LabInUse, site: string, path: string, question: Question = {}): Promise<Answer> =>
+  askPage(`https://${address}${path}`, {
+    agent,
+    patienceMs: 5000,
+    ...question,
+    headers: { host: `${site}.example.com`, ...question.headers },
+  });
+
+export const countServed = (answers: readonly Answer[]): number => answers.filter(({ status }) => status === 200).length;
+export const areAllServed = (answers: readonly Answer[]): boolean => answers.length > 0 && countServed(answers) === answers.length;
+export const findLongestMs = (answers: readonly Answer[]): number => Math.round(Math.max(0, ...answers.map(({ ms }) => ms)));

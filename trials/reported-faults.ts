@@ -1,0 +1,61 @@
+import { execFileSync } from "node:child_process";
+import { Agent } from "node:http";
+import { aCluster } from "../harness/fixtures/cluster.ts";
+import { askPage, sendLoadFor, type Answer } from "../harness/serving/load.ts";
+import { startStack } from "../harness/serving/stack.ts";
+import { ownFiles } from "../src/features/hosting/sites/ops/site-folders.ts";
+import { reportedFaults, type ReportedFault } from "./reported-faults/faults.ts";
+
+/**
+ * `npm run trial -- reported-faults [NAME…]`: ways for one web server or one site to go bad, all at once and each on a site of its own.
+ * It needs root, nginx and PHP, but no lab.
+ */
+const named = process.argv.slice(2);
+const faults = reportedFaults.filter(({ name }) => named.length === 0 || named.includes(name));
+if (faults.length < named.length) throw new Error(`The faults are ${reportedFaults.map(({ name }) => name).join(", ")}.`);
+const perSecond = 40;
+const seconds = { before: 5, toNotice: 10, counted: 25 };
+const totalSeconds = seconds.before + seconds.toNotice + seconds.counted;
+
+const names = ["neighbour", ...faults.map(({ name }) => name)];
+const stack = await startStack(aCluster({ sites: names.map((name) => ({ name, domains: [`${name}.example.org`], phpWorkers: 10 })) }));
+for (const name of names) {
+  stack.putFile(name, "index.php", "<?php eval(file_get_contents(__DIR__ . '/fault.php')); echo str_repeat('a', 1000);");
+  stack.putFile(name, "style.css", "a".repeat(1000));
+  stack.putFile(name, "fault.php", "");
+}
+
+const agent = new Agent({ keepAlive: true });
+function ask(site: string, number: number): Promise<Answer> {
+  const [file, product] = ["/style.css", `/product/${number}`];
+  const path = ["/", file, product, file, "/", file, product, file, "/", "/checkout"][number % 10];
+  const question = { agent, headers: { host: `${site}.example.org` }, method: path === "/checkout" ? "POST" : "GET", patienceMs: 5000 };
+  return askPage(`http://127.0.0.1:${stack.balancer.http}${path}`, question);
+}
+
+const countSuffering = (answers: readonly Answer[]): number =>
+  answers.filter(({ status, body, ms }) => status !== 200 || body.length !== 1000 || ms > 1000).length;
+
+function begin({ name, scope, php, shell, signal }: ReportedFault): void {
+  for (const web of stack.webs.slice(scope === "site" ? 0 : 1)) {
+    if (shell !== undefined) execFileSync("sh", ["-c", shell], { cwd: web.root + ownFiles({ name }) });
+    if (php !== undefined) web.putFile(name, "fault.php", php);
+    if (signal !== undefined) web.signal(name, signal);
+  }
+}
+
+const ofNeighbour = sendLoadFor(totalSeconds, perSecond, (number) => ask("neighbour", number));
+async function play(fault: ReportedFault): Promise<void> {
+  const answers = await sendLoadFor(totalSeconds, perSecond, (number) => {
+    if (number === seconds.before * perSecond) begin(fault);
+    return ask(fault.name, number);
+  });
+  const counted = fault.scope === "site" ? await ofNeighbour : answers.slice(-seconds.counted * perSecond);
+  const suffered = countSuffering(counted);
+  const ok = countSuffering(await ofNeighbour) === 0 && suffered <= counted.length / 100;
+  const ejections = (await stack.listEjections()).filter((line) => line.startsWith(`${fault.name} `));
+  console.log(JSON.stringify({ trial: "reported-faults", fault: fault.name, ok, suffered, of: counted.length, ejections }));
+  if (!ok) process.exitCode = 1;
+}
+await Promise.all(faults.map(play)).finally(stack.close);
+agent.destroy();
