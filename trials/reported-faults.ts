@@ -12,15 +12,22 @@ import { reportedFaults, type ReportedFault } from "./reported-faults/faults.ts"
  */
 const named = process.argv.slice(2);
 const faults = reportedFaults.filter(({ name }) => named.length === 0 || named.includes(name));
-if (faults.length < named.length) throw new Error(`The faults are ${reportedFaults.map(({ name }) => name).join(", ")}.`);
+if (faults.length < named.length)
+  throw new Error(`The faults are ${reportedFaults.map(({ name }) => name).join(", ")}.`);
 const perSecond = 40;
 const seconds = { before: 5, toNotice: 10, counted: 25 };
 const totalSeconds = seconds.before + seconds.toNotice + seconds.counted;
 
 const names = ["neighbour", ...faults.map(({ name }) => name)];
-const stack = await startStack(aCluster({ sites: names.map((name) => ({ name, domains: [`${name}.example.org`], phpWorkers: 10 })) }));
+const stack = await startStack(
+  aCluster({ sites: names.map((name) => ({ name, domains: [`${name}.example.org`], phpWorkers: 10 })) }),
+);
 for (const name of names) {
-  stack.putFile(name, "index.php", "<?php eval(file_get_contents(__DIR__ . '/fault.php')); echo str_repeat('a', 1000);");
+  stack.putFile(
+    name,
+    "index.php",
+    "<?php eval(file_get_contents(__DIR__ . '/fault.php')); echo str_repeat('a', 1000);",
+  );
   stack.putFile(name, "style.css", "a".repeat(1000));
   stack.putFile(name, "fault.php", "");
 }
@@ -29,7 +36,12 @@ const agent = new Agent({ keepAlive: true });
 function ask(site: string, number: number): Promise<Answer> {
   const [file, product] = ["/style.css", `/product/${number}`];
   const path = ["/", file, product, file, "/", file, product, file, "/", "/checkout"][number % 10];
-  const question = { agent, headers: { host: `${site}.example.org` }, method: path === "/checkout" ? "POST" : "GET", patienceMs: 5000 };
+  const question = {
+    agent,
+    headers: { host: `${site}.example.org` },
+    method: path === "/checkout" ? "POST" : "GET",
+    patienceMs: 5000,
+  };
   return askPage(`http://127.0.0.1:${stack.balancer.http}${path}`, question);
 }
 
@@ -54,7 +66,9 @@ async function play(fault: ReportedFault): Promise<void> {
   const suffered = countSuffering(counted);
   const ok = countSuffering(await ofNeighbour) === 0 && suffered <= counted.length / 100;
   const ejections = (await stack.listEjections()).filter((line) => line.startsWith(`${fault.name} `));
-  console.log(JSON.stringify({ trial: "reported-faults", fault: fault.name, ok, suffered, of: counted.length, ejections }));
+  console.log(
+    JSON.stringify({ trial: "reported-faults", fault: fault.name, ok, suffered, of: counted.length, ejections }),
+  );
   if (!ok) process.exitCode = 1;
 }
 await Promise.all(faults.map(play)).finally(stack.close);

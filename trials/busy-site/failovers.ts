@@ -13,7 +13,11 @@ async function order(lab: LabInUse): Promise<Answer> {
 
 /** Gives a command while visitors order. None may fail, or wait longer than `mostMs`. */
 export async function orderDuring(lab: LabInUse, command: string, perSecond: number, mostMs = Infinity) {
-  const answers = await sendLoadDuring(() => setTimeout(3000).then(() => lab.harness.type(command)), perSecond, () => order(lab));
+  const answers = await sendLoadDuring(
+    () => setTimeout(3000).then(() => lab.harness.type(command)),
+    perSecond,
+    () => order(lab),
+  );
   const longestMs = findLongestMs(answers);
   return { ok: areAllServed(answers) && longestMs <= mostMs, statuses: countStatuses(answers), longestMs };
 }
@@ -21,15 +25,25 @@ export async function orderDuring(lab: LabInUse, command: string, perSecond: num
 /** A public and a private page of a second each are in demand while the address moves to a balancer whose cache is empty. */
 export async function moveBalancer(lab: LabInUse) {
   const path = `/slow.php?ms=1000&run=${Date.now()}`;
-  const moved = setTimeout(10_000).then(() => lab.harness.type("/failover lb demo")).then(() => setTimeout(3000));
+  const moved = setTimeout(10_000)
+    .then(() => lab.harness.type("/failover lb demo"))
+    .then(() => setTimeout(3000));
   // A connection ends with the move. Browsers then ask again.
   const ask = async (page: string) => {
     const answer = await visit(lab, "news", page);
     return answer.status === 0 ? visit(lab, "news", page, { agent: false }) : answer;
   };
   const [shared, personal] = await Promise.all([
-    sendLoadDuring(() => moved, 30, () => ask(path)),
-    sendLoadDuring(() => moved, 8, () => ask(`${path}&private`)),
+    sendLoadDuring(
+      () => moved,
+      30,
+      () => ask(path),
+    ),
+    sendLoadDuring(
+      () => moved,
+      8,
+      () => ask(`${path}&private`),
+    ),
   ]);
   agent.destroy();
   const misses = shared.filter(({ headers }) => headers["x-cache"] === "MISS").length;

@@ -40,7 +40,13 @@ export async function sendRush(lab: LabInUse) {
   const isTold = answers.every(({ status, headers }) => status === 200 || (status === 503 && "retry-after" in headers));
   const concerns = findConcerns(alerts).map(({ key }) => key);
   return {
-    ok: ofCapacity >= 0.9 && isTold && areAllServed(afterwards) && findLongestMs(afterwards) < 1000 && alertSeconds !== null && concerns.length === 0,
+    ok:
+      ofCapacity >= 0.9 &&
+      isTold &&
+      areAllServed(afterwards) &&
+      findLongestMs(afterwards) < 1000 &&
+      alertSeconds !== null &&
+      concerns.length === 0,
     ofCapacity,
     statuses: countStatuses(answers),
     afterwardsMs: findLongestMs(afterwards),

@@ -43,7 +43,10 @@ export async function sickenServer(lab: LabInUse, sicken: Sickness) {
     times.healed = performance.now();
     await heal();
     lately.length = 0;
-    found.backSeconds = await waitUntil(90, () => lately.slice(-100).filter((page) => page.includes("web2")).length > 40);
+    found.backSeconds = await waitUntil(
+      90,
+      () => lately.slice(-100).filter((page) => page.includes("web2")).length > 40,
+    );
   };
   const answers = await sendLoadDuring(play, 30, async () => {
     const answer = await visit(lab, "store", "/", { patienceMs: 20_000 });
@@ -54,7 +57,10 @@ export async function sickenServer(lab: LabInUse, sicken: Sickness) {
   const later = answers.filter(({ at }) => at > times.sick + 10_000 && at < times.healed);
   const suffered = later.filter(suffers).length;
   return {
-    ok: suffered <= later.length / 100 && found.backSeconds !== null && found.alerts.some((title) => title.includes("web2")),
+    ok:
+      suffered <= later.length / 100 &&
+      found.backSeconds !== null &&
+      found.alerts.some((title) => title.includes("web2")),
     sufferedAtFirst: early.filter(suffers).length,
     sufferedLater: `${suffered} of ${later.length}`,
     statuses: countStatuses(answers),

@@ -27,6 +27,9 @@ export const visit = ({ address }: LabInUse, site: string, path: string, questio
     headers: { host: `${site}.example.com`, ...question.headers },
   });
 
-export const countServed = (answers: readonly Answer[]): number => answers.filter(({ status }) => status === 200).length;
-export const areAllServed = (answers: readonly Answer[]): boolean => answers.length > 0 && countServed(answers) === answers.length;
-export const findLongestMs = (answers: readonly Answer[]): number => Math.round(Math.max(0, ...answers.map(({ ms }) => ms)));
+export const countServed = (answers: readonly Answer[]): number =>
+  answers.filter(({ status }) => status === 200).length;
+export const areAllServed = (answers: readonly Answer[]): boolean =>
+  answers.length > 0 && countServed(answers) === answers.length;
+export const findLongestMs = (answers: readonly Answer[]): number =>
+  Math.round(Math.max(0, ...answers.map(({ ms }) => ms)));

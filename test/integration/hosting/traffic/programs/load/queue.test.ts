@@ -106,7 +106,9 @@ describe.runIf(canServe).each([12, 13])("the queue before PHP, on Debian %i", (d
     const waiting: Promise<Answer>[] = [];
     while (waiting.length < 2 * workers) {
       waiting.push(sites.ask("shop", "/?until=killed"));
-      await expect.poll(() => sites.listRuns("shop").filter((run) => run.endsWith("killed"))).toHaveLength(waiting.length);
+      await expect
+        .poll(() => sites.listRuns("shop").filter((run) => run.endsWith("killed")))
+        .toHaveLength(waiting.length);
     }
     const master = readFileSync(`${sites.web1.root}/run/nginx.pid`, "utf8").trim();
     for (const pid of readFileSync(`/proc/${master}/task/${master}/children`, "utf8").trim().split(" "))
