@@ -81,7 +81,7 @@ const disks = periodicCheck({
           largest: valueIfKnown(largest),
         })),
       ),
-      ...readings.map(({ node: { name }, observed: [, shares] }) => checkSiteShares(name, shares)),
+      ...readings.map(({ node, observed: [, shares] }) => checkSiteShares(node, shares)),
     ];
     const samples = readings.flatMap(({ node, observed: [found] }): MetricSample[] =>
       (valueIfKnown(found) ?? []).map(({ path, bytes }) => ({

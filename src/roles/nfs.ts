@@ -46,8 +46,10 @@ const nfsContentAgent = readNodeProgram("cluster/programs/pacemaker/nfs_content.
  * server starts, before the address is up: on a slow machine 10 s were over too early, and locks were lost. The time below
  * is what a client that stays away costs the others. The lease is as short as the kernel allows (10 s, fs/nfsd/nfsctl.c):
  * an idle client notices the move within two thirds of it, and one that was cut off tries again every half of it.
+ * A thread is taken until its write is on both disks, so the few of Debian would let one writing site delay all reads.
  */
 const nfsdConf = `[nfsd]
+threads = 64
 vers2 = n
 vers3 = n
 grace-time = 45

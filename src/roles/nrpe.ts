@@ -6,6 +6,7 @@ import { isWildcard } from "../core/settings/domain.ts";
 import { readNodeProgram } from "../core/cluster/node-program.ts";
 import { Secret } from "../core/util/secret.ts";
 import type { ClusterSecrets } from "../core/cluster/secrets.ts";
+import { listServedSites } from "../core/settings/served-site.ts";
 import { completeSite } from "../core/settings/site-app.ts";
 import { leftOutReport } from "../cluster/ops/facts/left-out.ts";
 import { fileItem } from "../cluster/ops/file.ts";
@@ -91,19 +92,25 @@ const nrpeChecks: Readonly<Record<Role, readonly NrpeCheck[]>> = {
   ],
 };
 
+/** Only root may look into the folders of all sites. */
+const domainsCheck = script("check_domains", siteCheck, true);
+/** The domains are in a file, because NRPE cuts a command at 2 kB. */
+const domainsFile = "/etc/nagios/nonet-domains";
+
+/** A line for each domain that can be asked, with the folder of its pages. */
+function renderDomains({ blueprint: { site, sites } }: Cluster): string {
+  const listLines = (root: string, domains: readonly string[]) =>
+    domains.filter((domain) => !isWildcard(domain)).map((domain) => `${domain} ${root}\n`);
+  return [
+    ...listLines(`${contentPath}/${site.documentRoot}`, site.domains),
+    ...sites.flatMap((one) => listLines(`${servedCode(one)}/${completeSite(one).documentRoot}`, one.domains)),
+  ].join("");
+}
+
 /** What is watched on a node: on web servers also the sites themselves, by their domains. */
 export function checksOf({ blueprint }: Cluster, { role }: Node): readonly NrpeCheck[] {
-  const { site, sites } = blueprint;
-  const visit = (root: string, domains: readonly string[]) => [root, ...domains.filter((one) => !isWildcard(one))];
-  const visited = [
-    ...(site.domains.length === 0 ? [] : [visit(`${contentPath}/${site.documentRoot}`, site.domains)]),
-    ...sites.map((one) => visit(`${servedCode(one)}/${completeSite(one).documentRoot}`, one.domains)),
-  ];
-  if (role !== "web" || visited.length === 0) return nrpeChecks[role];
-  // Only root may look into the folders of all sites.
-  const check = script("check_domains", siteCheck, true);
-  const command = `${check.command} ${visited.map((words) => words.join(" ")).join(" -- ")}`;
-  return [...nrpeChecks[role], { ...check, command }];
+  const hasSites = role === "web" && listServedSites(blueprint).length > 0;
+  return hasSites ? [...nrpeChecks[role], domainsCheck] : nrpeChecks[role];
 }
 
 /** Which commands NRPE runs on a node, and for which addresses. */
@@ -119,6 +126,7 @@ export function nrpeStages(cluster: Cluster, node: Node, secrets: ClusterSecrets
   const conf = "/etc/nagios/nrpe.d/nonet.cfg";
   const checks = checksOf(cluster, node);
   const items = [fileItem(conf, nrpeConf(cluster, node)), directoryItem(checksFolder)];
+  if (checks.includes(domainsCheck)) items.push(fileItem(domainsFile, renderDomains(cluster)));
   for (const { name, script } of checks) {
     if (script !== undefined) items.push(fileItem(`${checksFolder}/${name}`, script, { mode: "0755" }));
   }

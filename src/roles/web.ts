@@ -26,6 +26,7 @@ import { releaseStages, siteFolders, siteStages } from "../features/hosting/site
 import { webUser, webCertificateFile } from "../cluster/desired/nginx.ts";
 import { phpSettings, phpStages } from "../cluster/desired/php.ts";
 import { sftpStages } from "../features/hosting/sites/desired/sftp.ts";
+import { webQuotaStages } from "../features/hosting/sites/desired/site-quotas.ts";
 import { siteJobStages } from "../features/hosting/sites/desired/site-jobs.ts";
 import { obsoletePoolsStage, storageVisibilityStage, phpFpmStages } from "../features/hosting/sites/desired/php-fpm.ts";
 import { statusContent, statusPageFiles } from "../cluster/desired/status-page.ts";
@@ -80,6 +81,7 @@ export function webStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
       items: ["/etc/nonet", "/usr/share/nonet", toolsFolder].map((path) => directoryItem(path)),
     },
     ...siteStages(cluster, secrets),
+    ...webQuotaStages(cluster.blueprint),
     ...siteMailStages(cluster, node, secrets),
     ...logAgingStages,
     luaModuleStage,

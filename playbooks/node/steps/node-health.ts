@@ -9,7 +9,7 @@ import { httpGet } from "../../../src/cluster/ops/facts/http.ts";
 import { quorumState } from "../../../src/cluster/ops/facts/quorum.ts";
 import { unitStates } from "../../../src/cluster/ops/facts/units.ts";
 import { peerOf, listInService, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
-import type { Fact } from "../../../src/core/cluster/fact.ts";
+import { notObserved, type Fact, type Observed } from "../../../src/core/cluster/fact.ts";
 import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.ts";
 import { siteAnswer } from "../../../src/features/hosting/sites/ops/facts/site-answer.ts";
 import { describeAnswer } from "../../sites/steps/visit-site.ts";
@@ -95,6 +95,23 @@ function listRoleChecks(cluster: Cluster, node: Node, running: readonly string[]
 
 const timeouts: QueryTimeouts = { factSeconds: 20, deadlineMs: 120_000 };
 
+/** After a restart, each site compiles its code anew. Fifty at once on one CPU would all be late. */
+const checksPerRound = 8;
+
+/** Reads the facts of a few checks at a time. A node that does not answer is not waited for again. */
+async function observeInRounds(
+  context: PlanContext,
+  cluster: Cluster,
+  node: Node,
+  checks: readonly HealthCheck[],
+): Promise<Observed<unknown>[]> {
+  if (checks.length === 0) return [];
+  const facts = checks.slice(0, checksPerRound).map(({ fact }) => fact);
+  const { observed, failure } = await queryNode(context, cluster, node, facts, timeouts);
+  if (failure !== null) return checks.map(() => notObserved(failure));
+  return [...observed, ...(await observeInRounds(context, cluster, node, checks.slice(checksPerRound)))];
+}
+
 /**
  * What does not work on a node, by the name of the check. What cannot be read counts as not working.
  * @param running the units that ran before a change: sites that it adds have no page yet
@@ -111,8 +128,7 @@ export async function findHealthProblems(
   ];
   const problems = await Promise.all(
     [...Map.groupBy(checks, ({ from }) => from.name).values()].map(async (own) => {
-      const facts = own.map(({ fact }) => fact);
-      const { observed } = await queryNode(context, cluster, own[0]?.from ?? node, facts, timeouts);
+      const observed = await observeInRounds(context, cluster, own[0]?.from ?? node, own);
       return own.flatMap(({ name, judge }, at) => {
         const found = observed[at];
         const problem = found?.known === true ? judge(found.value) : `${name} is unknown: ${found?.why}`;

@@ -37,7 +37,7 @@ const packagesWith = (php: string): Record<"all" | Role, readonly string[]> => (
   ],
   lb: [...pair, "frr", luaPackage, "libnginx-mod-stream", "nginx"],
   web: [
-    ...["composer", "cron", "git", "git-lfs", luaPackage, "mariadb-client", "nfs-common", "nginx"],
+    ...["composer", "cron", "git", "git-lfs", luaPackage, "mariadb-client", "nfs-common", "nginx", "quota"],
     ...mailPackages,
     // People bring their sites packed by any of them.
     ...["bzip2", "unzip", "xz-utils", "zstd"],

@@ -1,11 +1,14 @@
 import type { Node } from "../../core/cluster/cluster.ts";
 import type { Stage } from "../../core/cluster/converge.ts";
+import { readNodeProgram } from "../../core/cluster/node-program.ts";
 import { desiredItem, type DesiredItem } from "../../core/cluster/operation.ts";
 import { fileItem } from "../ops/file.ts";
 import { phpWorkers } from "../ops/memory-settings.ts";
 import { absentItem } from "../ops/paths.ts";
 import { unitItem } from "../ops/systemd.ts";
 import { dropInItems, loadedUnitItem } from "../ops/unit-files.ts";
+import { sessionPath } from "./content.ts";
+import { toolsFolder } from "./corosync.ts";
 import { systems } from "./debian.ts";
 import { webUser } from "./nginx.ts";
 
@@ -22,6 +25,13 @@ RestartSec=2
 const phpIni = (sessions: string, upload: string): string => `upload_max_filesize = ${upload}
 post_max_size = ${upload}
 session.save_path = ${sessions}
+`;
+
+const sessionCleaner = "phpsessionclean.service";
+const claimCleaning = `${toolsFolder}/claim_cleaning`;
+/** One web server cleans for all. The claim is not made by root, because the site can leave links in that folder. */
+const cleansOnce = `[Service]
+ExecCondition=/usr/bin/setpriv --reuid=www-data --regid=www-data --clear-groups ${claimCleaning} ${sessionPath}
 `;
 
 /** While the storage moves, requests wait for PHP and are not refused. One that never ends keeps its process for an hour at most. */
@@ -65,10 +75,12 @@ export function phpStages(node: Pick<Node, "os">): Stage[] {
         absentItem(`${phpFolder}/pool.d/zz-sites.conf`),
         ...dropInItems(unit, comesBack),
         ...dropInItems("nginx.service", comesBack),
+        fileItem(claimCleaning, readNodeProgram("cluster/programs/web/claim_cleaning.sh"), { mode: "0755" }),
+        ...dropInItems(sessionCleaner, cleansOnce),
       ],
       validate: [[phpProgram, "-t"]],
     },
-    { name: "PHP unit files", items: [unit, "nginx.service"].map(loadedUnitItem) },
+    { name: "PHP unit files", items: [unit, "nginx.service", sessionCleaner].map(loadedUnitItem) },
     { name: "PHP", items: [unitItem(unit, { watch: [ini, pool, workers], onChange: "reload" })] },
   ];
 }

@@ -1,32 +1,41 @@
 #!/bin/sh
-# Written by Nonet. Asks this web server for the first page of each domain: check_domains FOLDER DOMAIN... [-- FOLDER DOMAIN...]
-ok() { echo "OK: $*"; exit 0; }
+# Written by Nonet. Asks this web server for the first page of the next five domains, so that many sites cost it no more than a few.
+# It stays at a domain that fails, because Nagios reports only what fails several times in a row.
+# Each line of the list has a domain and the folder of its pages. It runs as root, and so takes no path from its caller.
+list=/etc/nagios/nonet-domains
+position=/run/nonet-checked-domains
 critical() { echo "CRITICAL: $*"; exit 2; }
 
 # What says why there is nothing to ask for yet.
-empty() {
+explain_empty() {
   files=$(LC_ALL=C timeout 8 ls -A "$1" 2>&1) && [ -z "$files" ] && echo "$1 has no files yet"
   case $files in *"No such file"*) echo "$1 does not exist yet" ;; esac
 }
 
 said=
-add() { said="$said${said:+, }$*"; }
-while [ $# -gt 0 ]; do
-  why=$(empty "$1")
-  [ -z "$why" ] || add "$why"
-  shift
-  while [ $# -gt 0 ] && [ "$1" != -- ]; do
-    domain=$1
-    shift
-    [ -z "$why" ] || continue
-    status=$(curl --silent --output /dev/null --write-out '%{http_code}' --max-time 10 --header "Host: $domain" http://127.0.0.1/)
-    # Leading elsewhere, as to HTTPS, is well.
-    case $status in
-      2?? | 3??) add "$domain" ;;
-      000) critical "$domain does not answer" ;;
-      *) critical "$domain answers with status $status" ;;
-    esac
-  done
-  [ $# -eq 0 ] || shift
+add() { case ", $said, " in *", $1, "*) ;; *) said="$said${said:+, }$1" ;; esac; }
+
+ask() {
+  answer=$(curl --silent --output /dev/null --write-out '%{http_code} %header{x-nonet-busy}' --max-time 10 --header "Host: $1" http://127.0.0.1/)
+  # Leading elsewhere, as to HTTPS, is well. Overload has an alert of its own.
+  case $answer in
+    [23]*) add "$1" ;;
+    '503 1') add "$1 is busy" ;;
+    000*) critical "$1 does not answer" ;;
+    *) critical "$1 answers with status ${answer%% *}" ;;
+  esac
+}
+
+count=$(wc -l <"$list") || critical "$list cannot be read; /cluster build restores it"
+{ read -r at <"$position"; } 2>/dev/null || at=0
+left=$((count < 5 ? count : 5))
+# NRPE waits for 30 s, and a domain can take 18.
+end=$(($(date +%s) + 10))
+while [ "$left" -gt 0 ] && [ "$(date +%s)" -lt "$end" ]; do
+  at=$((at % count + 1)) left=$((left - 1))
+  line=$(sed -n "${at}p" "$list")
+  why=$(explain_empty "${line#* }")
+  if [ -n "$why" ]; then add "$why"; else ask "${line%% *}"; fi
+  echo "$at" >"$position"
 done
-ok "$said"
+echo "OK: $said"

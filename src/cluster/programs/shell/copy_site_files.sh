@@ -30,6 +30,13 @@ copy_site_files() {
     echo "Not enough space on the storage to copy the site's files: the copy needs $need MB, and $((free > 0 ? free : 0)) MB are free above the 10 % reserve for other sites." >&2
     exit 1
   fi
+  # No quota stops root. Some file systems have no fixed number of inodes.
+  need=$(($(comm -z -23 "$work/now" "$work/then" | tr -cd '\0' | wc -c) + $(cd "$living" && as_user find . ! -type f -printf . | wc -c)))
+  free=$(df --output=iavail,itotal "$copies" | awk -v need="$need" 'END { printf "%d", ($2 > 0 ? $1 - $2 / 10 : need) }')
+  if [ "$need" -gt "$free" ]; then
+    echo "Not enough inodes on the storage to copy the site's files: the copy needs $need, and $((free > 0 ? free : 0)) are free above the 10 % reserve for other sites." >&2
+    exit 1
+  fi
   [ ! -s "$work/same" ] || (cd "$last" && xargs -0 cp -al --parents -t "$work/files" <"$work/same")
   # Visitors go on, so a file may change or go meanwhile: then tar ends with status 1.
   { tr '\0' '\n' <"$work/same" | as_user tar --format=posix -c --anchored --no-wildcards -X - -C "$living" . || [ $? = 1 ] || : >"$work/failed"; } |

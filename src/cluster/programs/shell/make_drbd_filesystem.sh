@@ -25,6 +25,8 @@ make_drbd_filesystem() {
   (cd "$tree" && mkdir -p -m 755 "$@")
   drbdadm primary "$resource"
   [ -z "$(blkid -p -o value -s TYPE "$device")" ] || refuse 'There is a file system already.'
-  mkfs -t "$type" -q -d "$tree" "$device"
+  # It keeps these proportions when it grows. With an inode for each block, small files run out of space first. The inodes take 6 % of the
+  # disk, most of which the smaller reserve for root makes up for.
+  mkfs -t "$type" -q -b 4096 -i 4096 -m 1 -d "$tree" "$device"
   sync
 }

@@ -1,43 +1,61 @@
 #!/bin/sh
-# Written by Nonet. Keeps one site from filling the storage of all. A timer begins it each minute on both storage nodes:
+# Written by Nonet. Keeps one site from using up the space or the inodes of a file system that all share. A timer begins it each minute:
 #   limit_sites FOLDER SHARES STATE
-# Only the node that serves the file system has it in FOLDER. Each line of SHARES names a site, the number of its user, and how many MB it may
-# take; 0 is what the storage has, but for a tenth that stays for the others. STATE says for monitoring what each takes and may take, in MB.
+# It does nothing unless FOLDER is mounted. Each line of SHARES names a site, the number of its user, and how many MB it may take, or 0.
+# STATE is for monitoring: each site, its MB and their limit, its inodes and their limit. A limit that still rises is 0 there.
 set -eu
 export LC_ALL=C
 folder=$1 shares=$2 state=$3
-if [ ! -s "$shares" ] || ! mountpoint -q "$folder"; then
+has_quotas() { quotaon -pu "$folder" 2>/dev/null | grep -q ' is on'; }
+
+if ! mountpoint -q "$folder" || { [ ! -s "$shares" ] && ! has_quotas; }; then
   rm -f "$state"
   exit 0
 fi
-# A file system that was in use before it had limits gets them without an interruption. Another node that has taken over counts anew.
-if ! quotaon -pu "$folder" 2>/dev/null | grep -q ' is on'; then
+# A file system that was in use before it had limits gets them without an interruption. Each new mount counts anew, and keeps the limits.
+if ! has_quotas; then
   mount -o remount,usrjquota=aquota.user,jqfmt=vfsv1 "$folder"
   if [ -e "$folder/aquota.user" ]; then begin=; else begin=c; fi
   ionice -c 3 quotacheck "-um$begin" -F vfsv1 "$folder"
   quotaon -u "$folder"
 fi
 
+# Outside of the pipe, so that a failure sets no limit.
+disk=$(df -k --output=size,avail,itotal,iavail "$folder")
+users=$(repquota -un -O csv "$folder")
 mkdir -p "$(dirname "$state")"
 {
-  df -k --output=size,avail "$folder" | sed -n 's/^ */disk /;2p'
-  repquota -un -O csv "$folder" | sed -n 's/^#\([0-9]*\),[^,]*,[^,]*,\([0-9]*\),.*/used \1 \2/p'
+  echo "$disk" | sed -n '2s/^/disk /p'
+  echo "$users" | cut -d , -f 1,4,6,8,10 | sed -n 'y/,/ /; s/^#/user /p'
   sed 's/^/site /' "$shares"
 } | awk -v state="$state.new" '
-  $1 == "disk" { size = $2; free = $3 }
-  $1 == "used" { used[$2] = $3 }
-  $1 == "site" { count += 1; name[count] = $2; user[count] = $3; share[count] = $4 * 1024 }
+  function count_spare(kind) { return free[kind] - total[kind] / 10 }
+  # Once only the reserve is left, no limit rises. That stops the site that has just used up the rest, however small it is, and leaves the
+  # others their room, however large they are. A site without neighbors needs no reserve.
+  function is_frozen(kind) { return count > 1 && count_spare(kind) <= 0 }
+  function find_limit(kind, user,    room, limit) {
+    room = count_spare(kind)
+    # Two sites can take this much of the reserve, and some is still left.
+    if (room < total[kind] / 25) room = total[kind] / 25
+    limit = used[kind, user] + room
+    return is_frozen(kind) && former[kind, user] > 0 && former[kind, user] < limit ? former[kind, user] : limit
+  }
+  $1 == "disk" { total["kb"] = $2; free["kb"] = $3; total["inodes"] = $4; free["inodes"] = $5 }
+  $1 == "user" { used["kb", $2] = $3; former["kb", $2] = $4; used["inodes", $2] = $5; former["inodes", $2] = $6 }
+  $1 == "user" && $4 + $6 > 0 { limited[$2] = 1 }
+  $1 == "site" { count += 1; names[count] = $2; users[count] = $3; shares[count] = $4 * 1024; delete limited[$3] }
   END {
     printf "" > state
-    spare = free - size / 10
     for (at = 1; at <= count; at += 1) {
-      has = used[user[at]] + 0
-      limit = share[at]
-      # Nobody is stopped for what others take, only who has more than an equal part.
-      if (!limit && spare < size / 100 && has > size / count) limit = has
-      printf "%s %d %d\n", name[at], has / 1024, limit / 1024 > state
-      if (!limit) limit = has + (spare > 0 ? spare : free)
-      printf "%d 0 %d 0 0\n", user[at], limit < 1 ? 1 : limit
+      user = users[at]
+      kb = shares[at] ? shares[at] : find_limit("kb", user)
+      inodes = find_limit("inodes", user)
+      printf "%d 0 %.0f 0 %.0f\n", user, kb, inodes
+      if (!shares[at] && !is_frozen("kb")) kb = 0
+      if (!is_frozen("inodes")) inodes = 0
+      printf "%s %d %d %d %d\n", names[at], used["kb", user] / 1024, kb / 1024, used["inodes", user], inodes > state
     }
+    # These are no longer listed.
+    for (user in limited) print user, 0, 0, 0, 0
   }' | setquota -ub "$folder"
 mv "$state.new" "$state"

@@ -142,3 +142,27 @@ test.runIf(present("php8.2"))(
     }
   },
 );
+
+test("one of twenty web servers cleans the sessions each time, and all do where no claim can be made", async () => {
+  const own = mkdtempSync(join(tmpdir(), "nonet-php-"));
+  onTestFinished(() => rmSync(own, { recursive: true }));
+  const countCleaners = async (sessions: string) => {
+    const words = ["-c", files.get("/usr/lib/nonet/claim_cleaning") ?? "", "claim_cleaning", sessions];
+    const ends = await Promise.all(Array.from({ length: 20 }, () => once(spawn("sh", words), "exit")));
+    return ends.filter(([status]) => status === 0).length;
+  };
+  expect(await countCleaners(own)).toBe(1);
+  utimesSync(join(own, ".cleaned"), 0, new Date(Date.now() - 29 * 60_000));
+  expect(await countCleaners(own)).toBe(1);
+  expect(await countCleaners(join(own, "missing"))).toBe(20);
+});
+
+test.each([
+  [["example.org"], [], ["static"]],
+  [[], ["shop"], ["ondemand", "static"]],
+  [["example.org"], ["shop"], ["ondemand", "ondemand"]],
+])("only a site without neighbors keeps idle workers: %j and %j", (domains, names, expected) => {
+  const web = renderedFiles(aCluster({ site: { domains }, sites: names.map((name) => aSite(name)) }), "web1");
+  const pools = ["single_site", ...names].map((name) => readPool(web, `site-${name}-pages`));
+  expect(pools.map((pool) => /^pm = (\w+)/m.exec(pool)?.[1])).toEqual(expected);
+});

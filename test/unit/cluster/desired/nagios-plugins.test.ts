@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -15,7 +15,7 @@ const node = /^ *<node name="lb1" id="1" cached="true"\/>\n/m;
 
 /** Runs a check beside a program that says `output`; returns its exit code and what it says. */
 function runCheck(
-  name: "check_pair" | "check_domains" | "check_room",
+  name: "check_pair" | "check_room",
   program: string,
   output: string,
   words: (folder: string) => string[],
@@ -46,23 +46,6 @@ test.each([
   ],
   ["no quorum", printed.replace('with_quorum="true"', 'with_quorum="false"'), [2, "CRITICAL: the pair has no quorum"]],
 ])("Nagios's check tells %s", (_, status, said) => expect(checked(status)).toEqual(said));
-
-test("Nagios's check of the site asks for its domains once there are files", () => {
-  const check = (status: string, files: readonly string[] | null = ["index.php"]) =>
-    runCheck("check_domains", "curl", status, (folder) => {
-      const site = join(folder, "site");
-      if (files !== null) mkdirSync(site);
-      for (const file of files ?? []) writeFileSync(join(site, file), "");
-      return [site, "www.example.org", "example.org"];
-    });
-  expect(check("503", null)).toEqual([0, "OK: FOLDER/site does not exist yet"]);
-  expect(check("404", [])).toEqual([0, "OK: FOLDER/site has no files yet"]);
-  expect(check("404", ["main.css"])).toEqual([2, "CRITICAL: www.example.org answers with status 404"]);
-  expect(check("200")).toEqual([0, "OK: www.example.org, example.org"]);
-  expect(check("301")).toEqual([0, "OK: www.example.org, example.org"]);
-  expect(check("500")).toEqual([2, "CRITICAL: www.example.org answers with status 500"]);
-  expect(check("000")).toEqual([2, "CRITICAL: www.example.org does not answer"]);
-});
 
 test("Nagios's check of a web server says why no visitor comes there", () => {
   const check = (report: string) =>

@@ -1,4 +1,4 @@
-import { countWorkers } from "../../../../core/settings/served-site.ts";
+import { countWorkers, listServedSites } from "../../../../core/settings/served-site.ts";
 import type { Blueprint, Cluster, Node } from "../../../../core/cluster/cluster.ts";
 import type { Stage } from "../../../../core/cluster/converge.ts";
 import { siteUser, type HostedSite } from "../../../../core/settings/hosted-site.ts";
@@ -8,7 +8,7 @@ import { mailPrograms } from "../../mail/ops/mail.ts";
 import { folderInView } from "../ops/folder-in-view.ts";
 import { directoryItem } from "../../../../cluster/ops/paths.ts";
 import { removedPages } from "../../traffic/ops/removed-pages.ts";
-import { siteDisk, siteStorage, locateSiteProgram, slowRequestLog } from "../ops/site-folders.ts";
+import { pagesTmpFolder, siteDisk, siteStorage, locateSiteProgram, slowRequestLog } from "../ops/site-folders.ts";
 import { unitItem } from "../../../../cluster/ops/systemd.ts";
 import { groupMember } from "../../../../cluster/ops/user.ts";
 import { loadedUnitItem } from "../../../../cluster/ops/unit-files.ts";
@@ -66,27 +66,24 @@ function renderPhpSetting(name: string, value: string | number | boolean): strin
   return `php_admin_flag[${name}] = ${value ? "on" : "off"}\n`;
 }
 
-/**
- * On demand, PHP-FPM starts about one worker a second, and a burst of requests waits for them. So half of one site's
- * maximum stays idle, divided among all sites. A site whose share is less than two has no idle workers.
- */
-function renderIdleWorkers(maxWorkers: number, siteCount: number): string {
-  const idleWorkers = Math.floor(maxWorkers / 2 / siteCount);
-  if (idleWorkers < 2) return "pm = ondemand\n";
-  return `pm = dynamic
-pm.start_servers = ${idleWorkers}
-pm.min_spare_servers = ${idleWorkers}
-pm.max_spare_servers = ${2 * idleWorkers}
-`;
-}
-
 /** No unit watches this file, because it changes with other sites. A pool reads it whenever it starts next. */
 const locateIdleWorkers = ({ name }: Pick<HostedSite, "name">): string => `${configFolder}/site-${name}-idle.conf`;
 
 const countWorkersOn = (site: HostedSite, node: Node): number => countWorkers(site, node.machineType ?? node.type);
 
-const listIdleFiles = ({ sites }: Pick<Blueprint, "sites">, node: Node): DesiredItem[] =>
-  sites.map((site) => fileItem(locateIdleWorkers(site), renderIdleWorkers(countWorkersOn(site, node), sites.length)));
+/**
+ * A site that has the web servers to itself keeps all its workers. Several sites start theirs on demand, which takes
+ * milliseconds, because an idle worker keeps its memory. `dynamic` would add only a few workers a second.
+ */
+function listIdleFiles(blueprint: Blueprint): DesiredItem[] {
+  const isAlone = listServedSites(blueprint).length === 1;
+  const createItem = (name: string, isStatic: boolean) =>
+    fileItem(locateIdleWorkers({ name }), `pm = ${isStatic ? "static" : "ondemand"}\n`);
+  return [
+    createItem(singleSitePoolName, isAlone && blueprint.sites.length === 0),
+    ...blueprint.sites.map(({ name }) => createItem(name, isAlone)),
+  ];
+}
 
 /** @param ownSettings lines that differ between the live pool and the preview pool */
 function createHostedPool(site: HostedSite, ownSettings: string): PhpPool {
@@ -112,11 +109,8 @@ const createSingleSitePool = (workersFile: string): PhpPool => ({
   user: "www-data",
   storage: contentPath,
   serviceLines: `InaccessiblePaths=-${contentPath}/sites\n`,
-  settings: `pm = dynamic
-pm.max_children = 5
-pm.start_servers = 2
-pm.min_spare_servers = 1
-pm.max_spare_servers = 3
+  settings: `pm.max_children = 5
+include = ${locateIdleWorkers({ name: singleSitePoolName })}
 include = ${workersFile}
 `,
 });
@@ -173,6 +167,10 @@ Backlog=4096
 WantedBy=sockets.target
 `;
 
+/**
+ * `/tmp` is on the disk, under the site's quota, and empty at each start. That of `PrivateTmp` is part of the machine's,
+ * which Debian 13 keeps in memory: one site could fill it, and no other would get an upload.
+ */
 const renderServiceUnit = ({ pool, name, socket, unitLines, serviceLines }: PhpService, php: string): string => `[Unit]
 After=nonet-content.service
 StartLimitIntervalSec=0
@@ -181,6 +179,10 @@ Type=notify
 User=${pool.user}
 Slice=sites-${pool.name}.slice
 ${pool.serviceLines}${serviceLines}BindPaths=-${pool.storage}
+StateDirectory=${pagesTmpFolder}/${name}
+StateDirectoryMode=0700
+BindPaths=/var/lib/${pagesTmpFolder}/${name}:/tmp
+ExecStartPre=-/usr/bin/find /var/lib/${pagesTmpFolder}/${name} -mindepth 1 -delete
 Environment=FPM_SOCKETS=${socket}=3
 ExecStart=${php} --nodaemonize --fpm-config ${locateFpmConfig({ name })}
 KillMode=mixed
@@ -228,7 +230,7 @@ export function phpFpmStages({ blueprint, floating }: Cluster, node: Node): Stag
   return [
     {
       name: "PHP of sites",
-      items: [...sandboxItems, directoryItem(configFolder), ...listIdleFiles(blueprint, node), ...files],
+      items: [...sandboxItems, directoryItem(configFolder), ...listIdleFiles(blueprint), ...files],
       // As root, the test would create the site's logs.
       validate: live.map((one) => ["runuser", "-u", one.pool.user, "--", phpProgram, "-t", "-y", locateFpmConfig(one)]),
     },
@@ -241,7 +243,7 @@ export function phpFpmStages({ blueprint, floating }: Cluster, node: Node): Stag
 export function phpWorkerStages({ blueprint }: Cluster, node: Node): [files: Stage, pools: Stage] {
   const live = listLivePools(blueprint, node).map(createLiveService);
   return [
-    { name: "workers of sites", items: [...listIdleFiles(blueprint, node), ...live.map(createConfigItem)] },
+    { name: "workers of sites", items: [...listIdleFiles(blueprint), ...live.map(createConfigItem)] },
     { name: "pages of sites", items: live.map((service) => createRunningItem(service, node)) },
   ];
 }

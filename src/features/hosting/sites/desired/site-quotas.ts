@@ -1,24 +1,37 @@
 import type { Blueprint } from "../../../../core/cluster/blueprint.ts";
 import type { Stage } from "../../../../core/cluster/converge.ts";
-import { siteUser } from "../../../../core/settings/hosted-site.ts";
+import { listServedSites } from "../../../../core/settings/served-site.ts";
 import { readNodeProgram } from "../../../../core/cluster/node-program.ts";
 import { siteSharesState } from "../../../../cluster/ops/facts/site-shares.ts";
 import { fileItem } from "../../../../cluster/ops/file.ts";
 import { directoryItem } from "../../../../cluster/ops/paths.ts";
 import { toolsFolder } from "../../../../cluster/desired/corosync.ts";
-import { timerItems } from "../../../../cluster/desired/units.ts";
+import { timerItems, unitPath } from "../../../../cluster/desired/units.ts";
+
+type SiteSettings = Pick<Blueprint, "site" | "sites">;
 
 const program = `${toolsFolder}/limit_sites`;
 const quotaFile = "/etc/nonet/site-shares";
 
-/** Storage quotas of the sites. Both storage nodes get them, and the active one enforces them. */
-export function siteQuotaStages({ sites }: Pick<Blueprint, "sites">, folder: string): Stage[] {
-  const quotaLines = sites.map((site) => `${site.name} ${siteUser(site).number} ${site.storageMb ?? 0}\n`);
+/** A file system that all sites write to. */
+interface SharedDisk {
+  readonly folder: string;
+  /** Fixed quotas in MB, by site. */
+  readonly quotas?: ReadonlyMap<string, number | undefined>;
+  /** Lines for the `[Unit]` section. */
+  readonly conditions?: readonly string[];
+}
+
+function listQuotaStages(blueprint: SiteSettings, { folder, quotas, conditions = [] }: SharedDisk): Stage[] {
+  // The single site needs a quota only beside others.
+  const sites = blueprint.sites.length === 0 ? [] : listServedSites(blueprint);
+  const quotaLines = sites.map(({ key, name, uid }) => `${name} ${uid} ${quotas?.get(key) ?? 0}\n`);
   const timer = timerItems("nonet-limit-sites", {
     description: "Keep each site from filling the storage of all",
     Unit: [
       "# A node that was set up by an earlier version gets it with the next build.",
       "ConditionPathExists=/usr/sbin/setquota",
+      ...conditions,
     ],
     Service: [`ExecStart=${program} ${folder} ${quotaFile} ${siteSharesState}`, "LogLevelMax=notice"],
     Timer: ["OnCalendar=*:*:30"],
@@ -35,3 +48,17 @@ export function siteQuotaStages({ sites }: Pick<Blueprint, "sites">, folder: str
     { name: "limits of sites", items: [timer.running] },
   ];
 }
+
+/** Storage quotas of the sites. Both storage nodes get them, and the active one enforces them. */
+export function siteQuotaStages(blueprint: SiteSettings, folder: string): Stage[] {
+  const quotas = new Map(blueprint.sites.map(({ name, storageMb }) => [name, storageMb]));
+  return listQuotaStages(blueprint, { folder, quotas });
+}
+
+/** Quotas on a web server's own disk, where sites have their home folders and temporary files. */
+export const webQuotaStages = (blueprint: SiteSettings): Stage[] => [
+  // The package's service for NFS clients would start rpcbind. An empty unit is masked.
+  { name: "quota tools", items: [fileItem(unitPath("quotarpc.service"), "")] },
+  // The root file system of a container is its host's business.
+  ...listQuotaStages(blueprint, { folder: "/", conditions: ["ConditionVirtualization=!container"] }),
+];

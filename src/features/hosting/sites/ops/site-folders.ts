@@ -22,6 +22,9 @@ export const copiesBeside = ({ name }: NamedSite): string => `../../.copies/${na
 export const sitesDisk = "/srv/sites";
 export const siteDisk = ({ name }: NamedSite): string => `${sitesDisk}/${name}`;
 
+/** Folder below `/var/lib` in which each PHP service has its `/tmp`. */
+export const pagesTmpFolder = "nonet-tmp";
+
 /** Slow log of PHP, with the line of code that each slow request was at. */
 export const slowRequestLog = (site: NamedSite): string => `${siteDisk(site)}/home/.slow-requests.log`;
 

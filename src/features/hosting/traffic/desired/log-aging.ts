@@ -16,6 +16,8 @@ const slowLogs = slowRequestLog({ name: "*" });
 
 const timer = timerItems("nonet-age-logs", {
   description: "Shorten the addresses of visitors in old logs",
+  // Both rename and delete the same files.
+  Unit: ["After=logrotate.service"],
   Service: [
     `ExecStart=/usr/bin/python3 -IS ${program} ${trafficLogs} /var/log/nginx`,
     // Deleting is safe: PHP reopens the file for each slow request, and `find` follows no link that a site has planted.
@@ -23,7 +25,7 @@ const timer = timerItems("nonet-age-logs", {
     "Nice=19",
     "LogLevelMax=notice",
   ],
-  Timer: ["OnCalendar=*:17"],
+  Timer: ["OnCalendar=*:2/5"],
 });
 
 /** Anonymizes the addresses in old nginx logs on balancers and web servers, and limits the size of logs. */

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { runScript, sh } from "../../../../core/cluster/shell.ts";
 import { lineOperation } from "../../../../cluster/ops/operation-helpers.ts";
+import { pagesTmpFolder } from "../../sites/ops/site-folders.ts";
 
 /** Unit in which earlier versions of Nonet ran PHP for all previews. */
 const previews = "nonet-previews.service";
@@ -35,6 +36,7 @@ for file in /etc/systemd/system/site-*-pages.service; do
   for unit in "site-$name-pages" "site-$name-preview"; do
     systemctl disable --now "$unit.socket" "$unit.service" 2>/dev/null || true
     rm -f "/etc/systemd/system/$unit.socket" "/etc/systemd/system/$unit.service" "/etc/nonet/pages/$unit.conf"
+    rm -rf /var/lib/${pagesTmpFolder}/"$unit"
   done
   rm -f "/etc/nonet/pages/site-$name-idle.conf"
 done

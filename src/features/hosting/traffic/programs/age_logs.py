@@ -15,6 +15,8 @@ DAY = 86400
 WHOLE_DAYS, KEPT_DAYS = 7, 30
 # Not after a slash, where browsers have their versions.
 ADDRESS = re.compile(rb"(?<![\w./:])(?:\d{1,3}(?:\.\d{1,3}){3}|[0-9a-f]{1,4}(?::[0-9a-f]{0,4}){2,7})(?![\w.])", re.I)
+# Of a log that has to be cut.
+KEPT_BYTES = 2**20
 MARK = "user.nonet.shortened"
 
 
@@ -59,7 +61,35 @@ def age_traffic(folder):
             shorten_file(path, f"{path}.gz")
 
 
+def cut_log(path: str) -> None:
+    """Empties a log that nginx appends to. Its last lines become the newest rotated log."""
+    with open(path, "r+b") as log:
+        log.seek(-KEPT_BYTES, os.SEEK_END)
+        end = log.read(KEPT_BYTES).partition(b"\n")[2]
+        # First, because the disk may be full.
+        log.truncate(0)
+    with open(os.open(f"{path}.1", os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o640), "wb") as rotated:
+        rotated.write(end)
+
+
+def limit_nginx_logs(folder: str) -> None:
+    """Keeps them within a tenth of the disk: the oldest rotated logs go first, then the largest current ones."""
+    sizes = {path: os.path.getsize(path) for path in glob.glob(f"{folder}/*.log*") if not os.path.islink(path)}
+    rotated = sorted((path for path in sizes if not path.endswith(".log")), key=os.path.getmtime)
+    current = sorted((path for path in sizes if path.endswith(".log") and sizes[path] > KEPT_BYTES), key=lambda path: -sizes[path])
+    excess = sum(sizes.values()) - shutil.disk_usage(folder).total // 10
+    for path in rotated + current:
+        if excess <= 0:
+            return
+        excess -= sizes[path]
+        if path in current:
+            cut_log(path)
+        else:
+            os.remove(path)
+
+
 def main(traffic, nginx):
+    limit_nginx_logs(nginx)
     for path in glob.glob(f"{nginx}/*.log.*"):
         if days_of(path) > WHOLE_DAYS - 1 and not os.path.islink(path) and MARK not in os.listxattr(path):
             shorten_file(path, path)

@@ -57,6 +57,13 @@ describe.runIf(process.getuid?.() === 0)("files of a site", () => {
     spawnSync("chown", ["-hR", `${number}:${number}`, join(files(), "shared")]);
   });
 
+  test("are not copied into the reserve of inodes", () => {
+    const df = "#!/bin/sh\ncase $1 in *iavail*) echo 1005 10000 ;; *) echo 9000M 10000M ;; esac\n";
+    writeFileSync(join(root, "df"), df, { mode: 0o755 });
+    expect(() => copyAt("2026-12-21-083112", { PATH: `${root}:${process.env["PATH"]}` })).toThrow(/inodes.* 6\b/);
+    expect(readdirSync(copies())).toEqual([]);
+  });
+
   test("come back as they were, whatever a command has done to them", () => {
     copyAt("2026-12-21-083112");
     // In the same place on the disk, where a link to it would show the change.

@@ -89,7 +89,11 @@ test("PHP of each site, also of the single one, has processes of its own and ans
   expect(unit("site-single_site-pages.service")).toContain("\nInaccessiblePaths=-/srv/www/sites\n");
   for (const name of ["blog", "shop"]) {
     const seen = [...unit(`site-${name}-pages.service`).matchAll(/^BindPaths=-?(.*)$/gm)].map(([, path]) => path);
-    expect(seen).toEqual([`/srv/sites/${name}`, `/srv/www/sites/${name}`]);
+    expect(seen).toEqual([
+      `/srv/sites/${name}`,
+      `/srv/www/sites/${name}`,
+      `/var/lib/nonet-tmp/site-${name}-pages:/tmp`,
+    ]);
   }
 });
 
@@ -110,4 +114,13 @@ test("what runs for a site sees neither temporary files, memory and processes of
   const share = read("/etc/systemd/system/sites-.slice.d/nonet.conf");
   expect(share).toMatch(/^MemoryMax=\d+%$/m);
   expect(share).toMatch(/^TasksMax=\d+$/m);
+});
+
+test("a site at its limit of memory leaves some to the others, and all of them some to nginx", () => {
+  const readLimit = (slice: string, name: string) =>
+    Number(new RegExp(`^${name}=(\\d+)`, "m").exec(unit(`${slice}.slice.d/nonet.conf`))?.[1]);
+  const all = readLimit("sites", "MemoryMax");
+  expect(all).toBeLessThanOrEqual(80);
+  expect(readLimit("sites-", "MemoryMax") + readLimit("sites-", "MemoryLow")).toBeLessThanOrEqual(all);
+  expect(readLimit("sites-", "MemorySwapMax")).toBe(128);
 });

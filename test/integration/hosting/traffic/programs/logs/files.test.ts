@@ -1,6 +1,15 @@
 // @module-tag ci
 import { execFileSync } from "node:child_process";
-import { readdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  readdirSync,
+  readFileSync,
+  statfsSync,
+  statSync,
+  truncateSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
@@ -41,6 +50,29 @@ describe.runIf(present("python3"))("logs of visits", () => {
     const folder = makeFolder();
     writeFileSync(join(folder, "shop.2026-12-24T15.log"), line(nine + 35 * minute, "/"));
     expect(sum(folder, nine, nine + 40 * minute, "IST-5:30").shop?.visitors).toBe(1);
+  });
+
+  test("those of nginx keep to a tenth of the disk, and lose their oldest lines first", () => {
+    const nginx = makeFolder();
+    const { blocks, bsize } = statfsSync(nginx);
+    // Sparse files, which take no room.
+    const put = (name: string, percent: number, days: number) => {
+      const path = join(nginx, name);
+      writeFileSync(path, "");
+      truncateSync(path, Math.floor((blocks * bsize * percent) / 100));
+      appendFileSync(path, "\nlast\n");
+      utimesSync(path, new Date(), new Date(Date.now() - days * 86_400_000));
+    };
+    const age = () => {
+      execFileSync("python3", ["-IS", "src/features/hosting/traffic/programs/age_logs.py", join(nginx, "none"), nginx]);
+      return readdirSync(nginx);
+    };
+    for (const [days, name] of ["access.log", "access.log.1", "access.log.2.gz"].entries()) put(name, 4, days);
+    expect(age()).toEqual(["access.log", "access.log.1"]);
+    put("error.log", 11, 0);
+    expect(age()).toEqual(["access.log", "error.log", "error.log.1"]);
+    expect(statSync(join(nginx, "error.log")).size).toBe(0);
+    expect(readFileSync(join(nginx, "error.log.1"), "utf8")).toBe("last\n");
   });
 
   test("addresses are whole for seven days, then shortened, and deleted after thirty", () => {
