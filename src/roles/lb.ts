@@ -35,7 +35,7 @@ export const healthUrl = "http://127.0.0.1:8080/healthz";
 function balancerConf(cluster: Cluster): string {
   return `${nginxHead}  # Room for the longest domains.
   map_hash_bucket_size 512;
-  variables_hash_bucket_size 128;
+  variables_hash_bucket_size 256;
   geo $own {
     default 0;
 ${cluster.nodes.map(({ ipv4 }) => `    ${ipv4.address}/32 1;\n`).join("")}  }

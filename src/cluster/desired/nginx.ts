@@ -75,6 +75,9 @@ export const tlsSettings = `  ssl_protocols TLSv1.2 TLSv1.3;
 export const listen = (port: string, indent = "  "): string =>
   [port, `[::]:${port}`].map((address) => `${indent}listen ${address};\n`).join("");
 
+/** Escapes the words that are reserved in a `map`. */
+export const escapeMapKey = (key: string): string => key.replace(/^(?:default|hostnames|include|volatile)$/, "\\$&");
+
 /** Room for domains as long as they may be; nginx does not start with one that does not fit. */
 export const longNames = "server_names_hash_bucket_size 512;\n";
 

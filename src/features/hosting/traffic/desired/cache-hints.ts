@@ -1,10 +1,11 @@
-/** Value of `X-Nonet-Cache` by which a balancer with nginx 1.22 asks a web server to look for an empty `Vary` line. */
-export const varyProbeRequest = "PROBE";
+/** Value of `X-Nonet-Cache` by which a balancer without Lua asks a web server to look for an empty `Vary` line. */
+const varyProbeRequest = "PROBE";
 
 /**
  * Directives for the `http` block of a web server, which tell the balancers what they could not see otherwise.
  *
- * An empty first `Vary` line looks like none, and hides the others. A probe is added as the last line: if nginx then
+ * Only a balancer that has not been rebuilt with Lua needs the value of `X-Nonet-Vary`. To its nginx 1.22,
+ * an empty first `Vary` line looks like none, and hides the others. A probe is added as the last line: if nginx then
  * shows it, there is no other. The probe stays in the response, so it repeats what compression says anyway. It is added
  * only on request, because the cache of an earlier version would obey it instead of the site's last line.
  */

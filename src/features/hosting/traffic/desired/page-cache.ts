@@ -1,22 +1,24 @@
 import { toWebServers } from "../../../../cluster/desired/forwarding.ts";
-import { watchAnswers } from "./balancing.ts";
-import { addProbes, removeExpiresProbe, responseRules } from "./cacheable-responses.ts";
-import { applyLimits, limitCacheMisses, sendLimitKeys } from "./rate-limits.ts";
+import { escapeMapKey } from "../../../../cluster/desired/nginx.ts";
+import { watchBodies } from "./balancing.ts";
+import { applyLimits } from "./rate-limits.ts";
 import { cloudflareHeader } from "./visitor-address.ts";
 
 const cacheFolder = "/var/lib/nginx/pages";
 
 /** Part of each cache key. Raise it when the rules get stricter, so that no page of the earlier rules is served. */
-const rulesVersion = 2;
+const rulesVersion = 3;
 
-const toSocketPath = (name: string): string => `/run/nginx-${name}.sock`;
+// During a reload, the workers of an earlier version still pass requests to all three of these paths.
+const refresherSocket = "/run/nginx-cache.sock";
+const fetcherSocket = "/run/nginx-judge.sock";
+const formerFetcherSocket = "/run/nginx-fetch.sock";
 
-/** Sockets of the three internal servers of a balancer's page cache. */
-export const cacheSockets = ["cache", "judge", "fetch"].map(toSocketPath);
+/** Sockets of the internal servers of a balancer's page cache. */
+export const cacheSockets = [refresherSocket, fetcherSocket, formerFetcherSocket];
 
-const cache = `unix:${toSocketPath("cache")}`;
-const judge = `unix:${toSocketPath("judge")}`;
-const fetcher = `unix:${toSocketPath("fetch")}`;
+/** Each takes four connections, and a site that hangs may have any number of stale pages. */
+const refreshesPerSite = 500;
 
 /**
  * Cookies that only analytics scripts and Cloudflare read. An allowlist, because a denylist would miss the next
@@ -60,176 +62,185 @@ const personalHeaders = [
 
 const personalHeaderValues = personalHeaders.map((name) => `$http_${name}`).join("");
 
-const toNextStop = `proxy_http_version 1.1;
-    proxy_set_header Host $host;`;
+const renderKey = (scheme: string): string => `"${rulesVersion} $cached_encoding ${scheme}://$host$cached_uri"`;
 
-const listenAt = (socket: string): string => `listen ${socket} backlog=4096;
-  access_log off;
-  proxy_max_temp_file_size 0;`;
-
-/** Maps that decide which requests go through the cache, and what becomes of their responses. */
+/** Maps that decide which requests go through the cache, and under which key. */
 const cacheRules = (cachedSites: readonly string[]): string => String.raw`
 map $http_cookie $has_own_cookie {
   default 1;
   "" 0;
   "~^(?: *(?:${harmlessCookies})=[^;,]*(?:;|$))+$" 0;
 }
-map $site $is_cached_site {
-  default 0;
-${cachedSites.map((site) => `  "~^${site}$" 1;\n`).join("")}}
 # Nodes of the cluster ask whether a site works now.
-map "$is_cached_site$own$has_own_cookie $request_method ${personalHeaderValues}" $is_cacheable {
+map "$own$has_own_cookie $request_method ${personalHeaderValues}" $is_anonymous {
   default 0;
-  "100 GET " 1;
-  "100 HEAD " 1;
+  "00 GET " 1;
+  "00 HEAD " 1;
 }
+map $site $is_cacheable {
+  default 0;
+${cachedSites.map((site) => `  ${escapeMapKey(site)} $is_anonymous;\n`).join("")}}
 map $request_uri $cached_uri {
   default $request_uri;
   "~^(?<untracked>[^?]*)\?(?:(?:${trackingParameters})=[^&]*(?:&|$))+$" $untracked;
-}
-map "$cached_uri $request_uri" $tracked {
-  default "";
-  "~^[^?]* .*\?" tracked;
-}
-# A page is renewed for everybody. What is not stored yet may be a redirect or a link that works once, and is asked for as it came.
-map $http_x_nonet_cache $fetched_uri {
-  default $request_uri;
-  REFRESH $cached_uri;
 }
 map $http_accept_encoding $cached_encoding {
   default "";
   "~*gzip(?!; ?q=0(?:\.0*)?(?:,|$))" gzip;
 }
-map "$upstream_status $upstream_http_x_nonet_storable" $skips_storing {
-  default 1;
-  "~^418 | 1$" 0;
+map "" $page_key {
+  default ${renderKey("$scheme")};
 }
-# What has failed changes nothing. A public page may repeat the words that say where one visitor came from, so it is asked for without.
-map "$http_x_nonet_cache $tracked $status $is_storable" $verdict {
+map $upstream_cache_status $after_lookup {
+  default @miss;
+  EXPIRED @stale;
+}
+map $upstream_cache_status$upstream_http_x_nonet_cache $cache_state {
+  default $upstream_cache_status$upstream_http_x_nonet_cache;
+  "" -;
+}
+map $upstream_http_x_nonet_verdict $skips_storing {
+  default 1;
+  store 0;
+}
+map $http_x_nonet_fetch $refreshed_site {
   default "";
-  "~ 50[024] " "";
-  "~^REFRESH .* 0$" /.nonet/forget;
-  "~^MISS tracked (?:200|404) 1$" /.nonet/untrack;
+  EXPIRED $site;
 }
 `;
 
+const useCache = (key: string): string => `proxy_cache pages;
+  proxy_cache_key ${key};
+  proxy_ignore_headers Cache-Control Expires X-Accel-Expires;`;
+
+/** Fetches a page, and stores it if the fetcher says so. A 204 is the tombstone of a withdrawn page. */
+const toFetcher = (state: string, uri: string): string => `proxy_pass http://fetcher${uri};
+  proxy_http_version 1.1;
+  proxy_set_header Connection "";
+  proxy_set_header Host $host;
+  proxy_set_header X-Nonet-Fetch ${state};
+  proxy_set_header X-Nonet-Cache "";
+  proxy_set_header Accept-Encoding $cached_encoding;
+${unkeyedHeaders.map((name) => `  proxy_set_header ${name} "";\n`).join("")}  proxy_cache_valid 200 204 404 5s;
+  proxy_no_cache $skips_storing;`;
+
+const listenAt = (socket: string): string => `listen unix:${socket} backlog=4096;`;
+
+const indent = (directives: string): string => directives.replaceAll("\n", "\n  ");
+
 /**
- * Chain of three servers through which cacheable requests reach the web servers.
- *
- * The first has the cache. It refreshes a stale page in the background, so that nobody waits for a hanging database.
- * Meanwhile nginx reads no further request on that connection, so it must not be the visitor's.
- *
- * If the new response is not cacheable, nginx would serve the stale page for ever, although it was withdrawn. So the
- * third server, which fetches, marks such a response, and the second turns the mark into status 418; no single server
- * can choose a status by a header. The 418 replaces the page in the cache, and sends visitors past it.
- *
- * The cache itself refuses a response with a cookie, because in nginx 1.22 only it sees every `Set-Cookie` line. The
- * 418 inherits those lines, so a refresh passes the second server twice, and the outer pass drops them.
+ * Serves a stale page and refreshes it in the background, so that nobody waits for a hanging database. Meanwhile nginx
+ * reads no further request on that connection, so it must not be the visitor's, nor one that is kept.
  */
-const cacheServers = `proxy_cache_path ${cacheFolder} levels=1:2 keys_zone=pages:16m max_size=1g min_free=1g inactive=10m use_temp_path=off;
-# The address of a page has to fit in, together with the headers of its answer.
-proxy_buffer_size 32k;
-proxy_buffers 8 16k;
-server {
-  ${listenAt(cache)}
+const refresher = `server {
+  ${listenAt(refresherSocket)}
+  access_log off;
+  proxy_max_temp_file_size 0;
   location / {
-    proxy_pass http://${judge};
-    ${toNextStop}
-    proxy_set_header X-Nonet-Cache $upstream_cache_status;
-    proxy_set_header Accept-Encoding $cached_encoding;
-${unkeyedHeaders.map((name) => `    proxy_set_header ${name} "";\n`).join("")}    proxy_cache pages;
-    proxy_cache_key "${rulesVersion} $cached_encoding $http_x_forwarded_proto://$host$cached_uri";
-    proxy_cache_valid 200 404 418 5s;
-    proxy_ignore_headers Cache-Control Expires X-Accel-Expires;
-    proxy_no_cache $skips_storing;
-    proxy_hide_header X-Nonet-Storable;
-    proxy_cache_use_stale updating error timeout invalid_header http_500 http_502 http_504;
+    ${indent(useCache(renderKey("$http_x_forwarded_proto")))}
+    ${indent(toFetcher("$upstream_cache_status", "$cached_uri"))}
+    proxy_cache_use_stale updating error timeout invalid_header http_500 http_502 http_503 http_504;
     proxy_cache_background_update on;
     add_header X-Nonet-Cache $upstream_cache_status always;
   }
 }
-server {
-  ${listenAt(judge)}
-  recursive_error_pages on;
-  location / {
-    error_page 418 = @refresh;
-    if ($http_x_nonet_cache = EXPIRED) {
-      return 418;
-    }
-    proxy_pass http://${fetcher}:$fetched_uri;
-    ${toNextStop}
-    proxy_redirect off;
-    ${removeExpiresProbe}
-    ${limitCacheMisses}
-  }
-  location @refresh {
-    proxy_pass http://${judge};
-    ${toNextStop}
-    proxy_set_header X-Nonet-Cache REFRESH;
-    # Only the probe gets this far.
-    proxy_hide_header Set-Cookie;
-    proxy_redirect off;
-    proxy_intercept_errors on;
-    error_page 418 = /.nonet/forget;
-  }
-  location = /.nonet/forget {
-    internal;
-    return 418;
-  }
-  location = /.nonet/untrack {
-    internal;
-    return 420;
-  }
+`;
+
+/** Asks the web servers, and judges their response. It is a server of its own, because a cache stores headers as they came. */
+const fetcher = `upstream fetcher {
+  server unix:${fetcherSocket};
+  keepalive 64;
+  keepalive_timeout 5s;
 }
+limit_conn_zone $refreshed_site zone=refreshes:1m;
 server {
-  ${listenAt(fetcher)}
+  ${listenAt(fetcherSocket)}
+  ${listenAt(formerFetcherSocket)}
+  access_log off;
+  proxy_max_temp_file_size 0;
   set_real_ip_from unix:;
   location / {
-    ${toWebServers("$http_x_forwarded_proto", "$remote_addr")}
-    ${watchAnswers}
-    proxy_set_header X-Nonet-Cache $vary_probe_request;
+    limit_conn refreshes ${refreshesPerSite};
+    limit_conn_log_level info;
+    ${indent(toWebServers("$http_x_forwarded_proto", "$remote_addr"))}
+    proxy_set_header X-Nonet-Fetch "";
+    proxy_set_header X-Nonet-Nonce "";
     proxy_hide_header X-Nonet-Cache;
-    proxy_hide_header X-Nonet-Refused;
-    proxy_hide_header X-Nonet-Storable;
-    ${addProbes}
-    add_header X-Nonet-Storable $is_storable always;
-    add_header X-Accel-Redirect $verdict always;
+    proxy_pass_header X-Accel-Expires;
+    header_filter_by_lua_block { require("cache_fetcher").read_header() }
+    ${indent(watchBodies)}
   }
+}
+`;
+
+const storage = `proxy_cache_path ${cacheFolder} levels=1:2 keys_zone=pages:16m max_size=1g min_free=1g inactive=10m use_temp_path=off;
+lua_shared_dict page_notes 8m;
+lua_shared_dict page_locks 4m;
+# The address of a page has to fit in, together with the headers of its answer.
+proxy_buffer_size 32k;
+proxy_buffers 8 16k;
+upstream nowhere {
+  server unix:/dev/null down;
 }
 `;
 
 /** Directives for the `http` block of a balancer. */
 export const cacheHttp = (cachedSites: readonly string[]): string =>
-  responseRules + cacheRules(cachedSites) + cacheServers;
+  cacheRules(cachedSites) + storage + refresher + fetcher;
 
-const toCache = (uri: string): string => `proxy_pass http://${cache}${uri};
-  proxy_http_version 1.1;
-  proxy_set_header Host $host;
-  proxy_set_header X-Real-IP $visitor_address;
+const describeVisitor = `proxy_set_header X-Real-IP $visitor_address;
   proxy_set_header X-Forwarded-For $visitor_address;
   ${cloudflareHeader}
-  proxy_set_header X-Forwarded-Proto $scheme;
-  proxy_hide_header X-Nonet-Cache;
-  add_header X-Cache $upstream_http_x_nonet_cache always;
-  proxy_intercept_errors on;
-  error_page 418 = @uncached;`;
+  proxy_set_header X-Forwarded-Proto $scheme;`;
 
-/** Directives for each `server` block. Nothing needs purging, because a page is refreshed after five seconds. */
+/** The stored `Vary` has only what this cache needs; those further on get all of it. */
+const answerVisitor = (state: string): string => `proxy_hide_header X-Nonet-Cache;
+  proxy_hide_header X-Nonet-Verdict;
+  proxy_hide_header X-Nonet-Full-Vary;
+  proxy_hide_header Vary;
+  add_header Vary $upstream_http_x_nonet_full_vary always;
+  add_header X-Cache ${state} always;`;
+
+const fillCache = (uri: string): string => `${useCache("$page_key")}
+  ${toFetcher("MISS", uri)}
+  ${describeVisitor}
+  ${answerVisitor("$upstream_cache_status")}
+  header_filter_by_lua_block { require("cache_lock").read_header() }
+  body_filter_by_lua_block { if ngx.arg[2] then require("cache_lock").leave() end }
+  log_by_lua_block { require("cache_lock").leave() }`;
+
+/**
+ * Directives for each `server` block. Nothing needs purging, because a page is refreshed after five seconds.
+ *
+ * `@cache` only looks a page up. nginx has no directive for that, so its upstream fails at once, which is not logged.
+ * A missing page may be a redirect or a link that works once, so `@miss` asks for it with its tracking parameters.
+ */
 export const cacheServer = `recursive_error_pages on;
 location @cache {
-  ${toCache("")}
-  ${sendLimitKeys(true)}
-  error_page 420 = @untracked;
+  ${useCache("$page_key")}
+  proxy_cache_use_stale updating;
+  open_file_cache max=256 inactive=5s;
+  ${answerVisitor("$upstream_cache_status")}
+  proxy_pass http://nowhere;
+  error_log /var/log/nginx/error.log crit;
+  error_page 502 = $after_lookup;
+}
+location @stale {
+  proxy_pass http://unix:${refresherSocket};
+  proxy_http_version 1.1;
+  proxy_set_header Host $host;
+  proxy_set_header X-Nonet-Nonce $request_id;
+  ${describeVisitor}
+  ${answerVisitor("$upstream_http_x_nonet_cache")}
+}
+location @miss {
+  ${applyLimits}
+  set $held_lock "";
+  access_by_lua_block { require("cache_lock").enter() }
+  ${fillCache("")}
 }
 location @untracked {
-  ${toCache(":$cached_uri")}
-  ${sendLimitKeys(false)}
-}
-location @uncached {
-  ${applyLimits}
-  ${toWebServers("$scheme", "$visitor_address")}
-  ${watchAnswers}
-  ${cloudflareHeader}
+  ${fillCache("$cached_uri")}
 }
 `;
 

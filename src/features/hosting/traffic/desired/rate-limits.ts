@@ -26,22 +26,43 @@ map "$arg_for $uri" $claims_jetpack {
   default 0;
   "~^jetpack (?:(?!\.php/).)*/xmlrpc\.php$" 1;
 }
-map "$own$is_jetpack_network$claims_jetpack $request_method $uri" $login_client {
+map "$own$is_jetpack_network$claims_jetpack $uri" $posting_client {
   default "";
   "~^011 " "";
-  "~*^0\d\d POST .*/(?:wp-login|xmlrpc)\.php(?:/|$)" "$site $visitor_address";
+  "~*^0\d\d .*/(?:wp-login|xmlrpc)\.php(?:/|$)" "$site $visitor_address";
 }
-map $claims_jetpack $password_client {
-  default $login_client;
+map $claims_jetpack $posting_client_unless_jetpack {
+  default $posting_client;
   1 "";
 }
-map "$own$is_robots_txt$request_method $crawler $uri" $crawling_client {
+map "$own$is_robots_txt$request_method $crawler $uri" $crawler_of_page {
   default "";
   "~*${staticFile}" "";
   "~^00(?:GET|HEAD) \S" "$site $crawler";
 }
+# nginx evaluates only the value that it chooses, so these spare most requests the patterns above.
+map $request_method $login_client {
+  default "";
+  POST $posting_client;
+}
+map $request_method $password_client {
+  default "";
+  POST $posting_client_unless_jetpack;
+}
+map $crawler $crawling_client {
+  default $crawler_of_page;
+  "" "";
+}
+map $flagged_client $throttled_client {
+  default $flagged_client_unless_exempt;
+  "" "";
+}
+map $own$is_robots_txt $flagged_client_unless_exempt {
+  default "";
+  00 $flagged_client;
+}
 # Gates set this one.
-map "" $throttled_client {
+map "" $flagged_client {
   default "";
 }
 # There is no limit for all who share an address: that would hit offices and mobile networks.
@@ -52,11 +73,6 @@ limit_req_zone $password_client zone=passwords:4m rate=10r/m;
 limit_req_zone $login_client zone=login_turns:4m rate=5r/s;
 limit_req_zone $crawling_client zone=crawlers:1m rate=1r/s;
 limit_req_zone $throttled_client zone=throttled:1m rate=10r/m;
-# Refused by this server, or by the one behind the cache.
-map "$limit_req_status $status $upstream_http_x_nonet_refused" $refused {
-  default "";
-  "~^REJECTED | 429 REJECTED$" REJECTED;
-}
 limit_conn_zone "$site $pid" zone=sites:1m;
 map $limit_conn_status $is_over_share {
   default "";
@@ -68,7 +84,7 @@ map $limit_req_status$is_over_share $retry_after {
 }
 `;
 
-/** Directives for each `location` whose requests reach the web servers. The cache has none of them before it. */
+/** Directives for each `location` whose requests reach the web servers. Answers from the cache are free. */
 export const applyLimits = `limit_req zone=logins burst=60 nodelay;
   limit_req zone=passwords burst=20 nodelay;
   limit_req zone=login_turns burst=61;
@@ -80,21 +96,3 @@ export const applyLimits = `limit_req zone=logins burst=60 nodelay;
   limit_conn_log_level info;
   add_header X-Nonet-Busy $is_over_share always;
   add_header Retry-After $retry_after always;`;
-
-/** Directives that send the keys of a request's limits through the cache. Without `isCounted` it has none. */
-export const sendLimitKeys = (isCounted: boolean): string =>
-  `proxy_set_header X-Nonet-Crawler ${isCounted ? "$crawling_client" : '""'};
-  proxy_set_header X-Nonet-Throttled ${isCounted ? "$throttled_client" : '""'};
-  proxy_hide_header X-Nonet-Refused;`;
-
-/** Directives for the `location` behind the cache. A refresh is free, because its visitor got the stored page. */
-export const limitCacheMisses = `set $crawling_client $http_x_nonet_crawler;
-    set $throttled_client $http_x_nonet_throttled;
-    if ($http_x_nonet_cache = REFRESH) {
-      set $crawling_client "";
-      set $throttled_client "";
-    }
-    ${applyLimits.replaceAll("\n", "\n  ")}
-    add_header X-Nonet-Refused $refused always;
-    proxy_set_header X-Nonet-Crawler "";
-    proxy_set_header X-Nonet-Throttled "";`;

@@ -4,6 +4,7 @@ import { unitPath } from "../../../../cluster/desired/units.ts";
 import type { Stage } from "../../../../core/cluster/converge.ts";
 import { fileItem } from "../../../../cluster/ops/file.ts";
 import { trafficFolder } from "../../../../cluster/desired/forwarding.ts";
+import { escapeMapKey } from "../../../../cluster/desired/nginx.ts";
 import { directoryItem } from "../../../../cluster/ops/paths.ts";
 import type { DesiredItem } from "../../../../core/cluster/operation.ts";
 import { trafficLogs } from "../ops/facts/site-logs.ts";
@@ -15,14 +16,11 @@ import { cloudflareHeader, visitorAddressMaps } from "./visitor-address.ts";
 import { listServedSites } from "../../../../core/settings/served-site.ts";
 import type { Cluster } from "../../../../core/cluster/cluster.ts";
 
-/** Escapes the words that are reserved in a `map` of nginx. */
-const escapeKey = (domain: string): string => domain.replace(/^(?:default|hostnames|include|volatile)$/, "\\$&");
-
 /** Directives for the `http` block: the site of a request, rate limits, the access log and the page cache. */
 function trafficHttp(cluster: Cluster): string {
   const sites = listServedSites(cluster.blueprint);
   const siteByDomain = new Map(sites.flatMap(({ key, domains }) => domains.map((name) => [name.toLowerCase(), key])));
-  const hostEntries = [...siteByDomain].map(([domain, key]) => `  ${escapeKey(domain)} ${key};\n`).join("");
+  const hostEntries = [...siteByDomain].map(([domain, key]) => `  ${escapeMapKey(domain)} ${key};\n`).join("");
   const cachedSites = sites.filter(({ isCached }) => isCached).map(({ key }) => key);
 
   return String.raw`map $host $site {
@@ -40,17 +38,34 @@ map $cookie_nonet_pass $pass {
   default none;
   "~^[0-9a-f]{32}$" $cookie_nonet_pass;
 }
-map "$refused $status $paused|$sent_http_x_nonet_busy" $gate {
+# An empty path costs no look-up in the file system.
+map $paused $pass_flag {
+  default "";
+  1 ${flagsFolder}/${flagNames.pass("$site", "$pass")};
+}
+map $crawler $crawler_flag {
+  default ${flagsFolder}/${flagNames.throttle("$crawler")};
+  "" "";
+}
+map $status $gate {
   default -;
-  " 200 |" -;
-  " 503 |1" busy;
+  429 $gate_of_refusal;
+  503 $gate_of_refusal;
+}
+map "$limit_req_status $paused|$sent_http_x_nonet_busy" $gate_of_refusal {
+  default -;
   "~^REJECTED" refused;
-  " 503 1|" paused;
+  "~ 1\|" paused;
+  "~\|1$" busy;
 }
 # One line for each refused request would fill a small disk in a night, so there is one for 256.
-map "$own $refused $request_id" $is_logged {
+map $request_id $is_sampled {
+  default 0;
+  "~^00" 1;
+}
+map $limit_req_status $is_logged {
   default 1;
-  "~^\d REJECTED (?!00)" 0;
+  REJECTED $is_sampled;
 }
 map $own$is_logged $is_visit {
   default 0;
@@ -60,7 +75,7 @@ map $time_iso8601 $log_hour {
   "~^(?<day_and_hour>.{13})" $day_and_hour;
 }
 log_format visitors '$visitor_address - $remote_user [$time_local] "$request" $status $body_bytes_sent "$http_referer" "$http_user_agent"';
-log_format traffic '$msec\t$visitor_address\t$status\t$upstream_response_time\t$upstream_http_x_nonet_cache\t$gate\t$crawler\t$asked_path';
+log_format traffic '$msec\t$visitor_address\t$status\t$upstream_response_time\t$cache_state\t$gate\t$crawler\t$asked_path';
 open_log_file_cache max=100 inactive=1m;
 ${cacheHttp(cachedSites)}`;
 }
@@ -75,7 +90,7 @@ export const passPath = (key: string): string => `/.nonet/pass/${key}`;
  * `Retry-After`. nginx writes a log with a variable name only if `root` exists.
  */
 const trafficServer = String.raw`root ${flagsFolder};
-access_log /var/log/nginx/access.log visitors if=$is_logged;
+access_log /var/log/nginx/access.log visitors buffer=64k flush=1s if=$is_logged;
 access_log ${trafficLogs}/$site.$log_hour.log traffic if=$is_visit;
 location = /.nonet/paused {
   internal;
@@ -96,23 +111,19 @@ const trafficLocation = `set $forwarded_address $visitor_address;
 ${cloudflareHeader}
 ${applyLimits.replaceAll("\n  ", "\n")}
 if (-f ${flagsFolder}/${flagNames.throttle("$visitor_address")}) {
-  set $throttled_client $visitor_address;
+  set $flagged_client $visitor_address;
 }
-if (-f ${flagsFolder}/${flagNames.throttle("$crawler")}) {
-  set $throttled_client $crawler;
-}
-if ($is_robots_txt) {
-  set $throttled_client "";
+if (-f $crawler_flag) {
+  set $flagged_client $crawler;
 }
 if (-f ${pausePage}) {
   set $paused 1;
 }
-if (-f ${flagsFolder}/${flagNames.pass("$site", "$pass")}) {
+if (-f $pass_flag) {
   set $paused "";
 }
 if ($own) {
   set $paused "";
-  set $throttled_client "";
 }
 error_page 419 =503 /.nonet/paused;
 if ($paused) {

@@ -1,4 +1,5 @@
 import { parseCidr } from "../../../../cluster/desired/cidr.ts";
+import { escapeMapKey } from "../../../../cluster/desired/nginx.ts";
 import type { Cluster } from "../../../../core/cluster/cluster.ts";
 import { cloudflare } from "../../../../core/settings/proxies.ts";
 import { listServedSites } from "../../../../core/settings/served-site.ts";
@@ -39,7 +40,7 @@ function mapHopKinds({ blueprint }: Cluster): string {
   const blocks = lists.map((proxies, list) => classifyHops(proxies.split(" "), list));
   const entries = sites.map(({ key, proxies }) => {
     const kinds = hops.map((_, hop) => nameHopKind(lists.indexOf(proxies), hop));
-    return `  "~^${key}$" "${kinds.join("")}";\n`;
+    return `  ${escapeMapKey(key)} "${kinds.join("")}";\n`;
   });
   return `${blocks.join("")}map $site $hop_kinds {\n  default "";\n${entries.join("")}}\n`;
 }
@@ -76,9 +77,13 @@ map $hop_kinds $claimed_address {
 geo $claimed_address $is_reserved_address {
   default 0;
 ${reserved.join("")}}
-map "$is_reserved_address $claimed_address" $visitor_address {
+map "$is_reserved_address $claimed_address" $proxied_address {
   default $remote_addr;
   "~*^0 (?:\d{1,3}(?:\.\d{1,3}){3}|[0-9a-f]+:[0-9a-f:]+)$" $claimed_address;
+}
+map $hop_kinds $visitor_address {
+  default $proxied_address;
+  "" $remote_addr;
 }
 # Plugins read this header themselves. A site that names no proxies gets it as it came.
 map $hop_kinds $cloudflare_visitor {

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { aCluster, aSite } from "../../../../../harness/fixtures/cluster.ts";
 import { present } from "../../../../../harness/rendered-files.ts";
 import { startFpm, startWeb } from "../../../../../harness/web-server.ts";
-import { seesAllLines, startSites, type Sites } from "./balancer/visits.ts";
+import { startSites, type Sites } from "./balancer/visits.ts";
 
 const page = `<?php foreach ($_GET['lines'] ?? [] as $line) header($line, false);
 echo $_SERVER['HTTP_ACCEPT_LANGUAGE'] ?? 'page';`;
@@ -14,9 +14,9 @@ echo $_SERVER['HTTP_ACCEPT_LANGUAGE'] ?? 'page';`;
 /** Header lines of a page, and whether the balancer stores it. */
 const cases: readonly (readonly [readonly string[], boolean])[] = [
   [[], true],
-  [["Vary: Accept-Language"], seesAllLines],
-  [["Vary: Accept-Encoding", "Vary: Accept-Language", "Vary: Cookie"], seesAllLines],
-  [["Vary:", "Vary: Accept-Language", "Vary: Cookie"], seesAllLines],
+  [["Vary: Accept-Language"], true],
+  [["Vary: Accept-Encoding", "Vary: Accept-Language", "Vary: Cookie"], true],
+  [["Vary:", "Vary: Accept-Language", "Vary: Cookie"], true],
   [["X-Accel-Expires: 0"], false],
   [["Expires:"], false],
 ];
@@ -48,6 +48,11 @@ test.runIf(present("nginx") && present("php-fpm8.2")).for([
   // The cache of an earlier version obeys only the last line of Vary, so no probe may be added unasked.
   const unasked = await web.visit("/page.php?lines[]=Vary:&lines[]=Vary:Accept-Language", { host: "shop.example.org" });
   expect(unasked.headers.vary).toMatch(/Accept-Language$/);
+  // A balancer without Lua asks for the probe.
+  const probe = { host: "shop.example.org", "x-nonet-cache": "PROBE" };
+  expect((await web.visit("/page.php?lines[]=Vary:&lines[]=Vary:Cookie", probe)).headers["x-nonet-vary"]).toMatch(
+    /own/,
+  );
 
   const sites = await startSites();
   onTestFinished(sites.close);

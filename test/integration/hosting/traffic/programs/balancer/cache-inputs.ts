@@ -102,7 +102,7 @@ export const tokens: [string, Record<string, string>][] = [
   ],
 ];
 
-/** What it is, status, headers, and whether it may be kept by an nginx that sees all lines of `Vary`. */
+/** What it is, status, headers, and whether it may be kept. */
 export const pageHeaders: [string, number, Record<string, string | string[]>, boolean][] = [
   [
     "an ordinary WordPress page",

@@ -7,7 +7,7 @@ import { debian13NginxPath, hasDebian13Nginx } from "../../../../../../harness/d
 import { present } from "../../../../../../harness/rendered-files.ts";
 import { playScenario } from "./cache-playback.ts";
 import { anyScenario, generateCacheableScenario, listSmallestScenarios } from "./cache-scenarios.ts";
-import { seesAllLines, startSites, type Sites } from "./visits.ts";
+import { startSites, type Sites } from "./visits.ts";
 
 /** `NONET_TEST_ROUNDS=20` plays the seeds 1 to 20. */
 const seeds = Array.from({ length: Number(process.env["NONET_TEST_ROUNDS"] ?? 1) }, (_, at) => at + 1);
@@ -25,7 +25,6 @@ function isServedByUnpackedNginx({ folder }: Sites): boolean {
 
 for (const { name, isPresent, isUnpacked } of versions) {
   describe.runIf(isPresent)(`the page cache with ${name}`, () => {
-    const joinsLines = isUnpacked || seesAllLines;
     let sites: Sites;
 
     beforeAll(async () => {
@@ -39,8 +38,7 @@ for (const { name, isPresent, isUnpacked } of versions) {
     });
 
     test("answers the second visitor of an ordinary public page", async () => {
-      // nginx 1.22 cannot tell one line of Vary from several, so it stores no page with a Vary of the site's own.
-      const varyBy = joinsLines ? ["Accept-Encoding", "Accept-Language"] : [];
+      const varyBy = ["Accept-Encoding", "Accept-Language"];
       const property = fc.asyncProperty(generateCacheableScenario(varyBy), async (scenario) => {
         // On a busy machine, the page's five seconds may be over.
         const cacheStates = [expect.stringMatching(/^(HIT|STALE)$/)];

@@ -1,11 +1,13 @@
 // @module-tag ci
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import type { RequestListener } from "node:http";
 import { connect } from "node:net";
+import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { present } from "../../../../../../harness/rendered-files.ts";
-import { nodeAddress, seesAllLines, startSites, type Sites, type RequestOptions } from "./visits.ts";
+import { nodeAddress, startSites, type Sites, type RequestOptions } from "./visits.ts";
 
 let sites: Sites;
 let count = 0;
@@ -28,7 +30,11 @@ async function seenPage(on = sites, path = newPath()): Promise<string> {
 
 describe.runIf(present("nginx"))("the page cache", () => {
   beforeAll(async () => void (sites = await startSites()));
-  afterAll(() => sites.close());
+  afterAll(async () => {
+    const log = readFileSync(join(sites.folder, "error.log"), "utf8");
+    await sites.close();
+    expect(log).not.toMatch(/stack traceback|\[alert]/);
+  });
 
   test.for<[string, RequestOptions, boolean]>([
     ["nothing special", {}, true],
@@ -99,11 +105,14 @@ describe.runIf(present("nginx"))("the page cache", () => {
     [200, { "cache-control": "max-age=60, stale-while-revalidate=30" }, true],
     [200, { "cache-control": "s-maxage=18000, must-revalidate, max-age=0" }, true],
     [200, { "cache-control": "max-age=60", age: "60" }, false],
-    [200, { "cache-control": "private", "x-nonet-storable": "1" }, false],
+    [200, { "cache-control": "private", "x-nonet-verdict": "store" }, false],
+    [200, { "content-type": "text/event-stream" }, false],
+    [200, { "content-type": ["application/json", "text/html"] }, false],
+    [204, {}, false],
     [200, { vary: "Accept-Encoding", "x-nonet-vary": "none" }, true],
     // A web server of an earlier version gives no hint, and withholds X-Accel-Expires.
     [200, { "x-nonet-vary": [] }, false],
-    [200, { vary: "Accept-Language" }, seesAllLines],
+    [200, { vary: "Accept-Language" }, true],
     [200, { vary: ["Accept-Encoding", "Cookie, *"] }, false],
     [200, { expires: "Wed, 11 Jan 1984 05:00:00 GMT" }, false],
     [200, { vary: "*" }, false],
@@ -115,13 +124,14 @@ describe.runIf(present("nginx"))("the page cache", () => {
   ])("answer %#, with status %i", async ([status, headers, isStored]) => {
     const path = newPath();
     sites.pages.set(path, answer(status, headers));
-    for (const _ of [1, 2]) expect(await sites.visit(path)).toMatchObject({ status, body: "new" });
+    for (const _ of [1, 2])
+      expect(await sites.visit(path)).toMatchObject({ status, body: status === 204 ? "" : "new" });
     expect(askedFor(path)).toHaveLength(isStored ? 1 : 2);
   });
 
   test.for([
     [{}, undefined],
-    [{ expires: "" }, "0"],
+    [{ expires: "" }, ""],
     [{ expires: "Fri, 01 Jan 2100 00:00:00 GMT", "cache-control": "max-age=600" }, "Fri, 01 Jan 2100 00:00:00 GMT"],
   ] as const)("the headers %j reach visitors with Expires %s, and without internal ones", async ([given, expires]) => {
     const path = newPath();
@@ -161,6 +171,23 @@ describe.runIf(present("nginx"))("the page cache", () => {
       const headers = name === "x-forwarded-for" ? {} : { [name]: from };
       expect((await sites.visit(path, { from, headers })).body).toBe(from);
     }
+  });
+
+  test("who claims another visitor's address does not get the page for that address", async () => {
+    const path = newPath();
+    sites.pages.set(path, ({ headers }, response) => response.setHeader("vary", "X-Real-IP").end(headers["x-real-ip"]));
+    for (const from of ["127.0.0.11", "127.0.0.12"])
+      expect((await sites.visit(path, { from, headers: { "x-real-ip": "127.0.0.11" } })).body).toBe(from);
+  });
+
+  test("browsers share a page that varies by what the site does not see of them, and get its whole Vary", async () => {
+    const path = newPath();
+    sites.pages.set(path, answer(200, { vary: ["Accept-Encoding", "Cookie"] }));
+    for (const name of ["br", "zstd"]) {
+      const headers = { "accept-encoding": `gzip, ${name}`, cookie: `_ga=${name}` };
+      expect((await sites.visit(path, { headers })).headers.vary).toBe("Accept-Encoding, Cookie");
+    }
+    expect(askedFor(path)).toHaveLength(1);
   });
 
   test("a compressed page goes only to those who can read it, also where a plugin adds its own Vary", async () => {
@@ -205,7 +232,7 @@ describe.runIf(present("nginx"))("the page cache", () => {
   ])("odd address %# arrives unchanged", async (path) => {
     const referer = `https://example.org/${"r".repeat(7000)}`;
     for (const cookie of ["_ga=1", `cart=${"c".repeat(7000)}`]) {
-      const headers = { referer, cookie, "x-real-ip": "203.0.113.9", "x-nonet-cache": "EXPIRED" };
+      const headers = { referer, cookie, "x-real-ip": "203.0.113.9", "x-nonet-fetch": "EXPIRED" };
       expect((await sites.visit(path, { from: "127.0.0.7", headers })).status).toBe(200);
       const { url, headers: got } = sites.asked.at(-1) ?? {};
       expect([url, got?.referer, got?.host]).toEqual([path, referer, "shop.example.org"]);
@@ -228,17 +255,43 @@ describe.runIf(present("nginx"))("the page cache", () => {
       expect([headers["set-cookie"], headers.expires]).toEqual([undefined, undefined]);
     });
 
-    test("pages seen before come while web servers fail", async ({ expect }) => {
-      const outlive = async (status: number) => {
+    test("each variant of a page is renewed", async ({ expect }) => {
+      const path = newPath();
+      const read = async (theme: string) => (await sites.visit(path, { headers: { "x-theme": theme } })).body;
+      for (const age of ["old", "new"]) {
+        sites.pages.set(path, ({ headers }, response) =>
+          response.setHeader("vary", "X-Theme").end(`${age} ${String(headers["x-theme"])}`),
+        );
+        for (const theme of ["dark", "light"]) await expect.poll(() => read(theme)).toBe(`${age} ${theme}`);
+      }
+    });
+
+    test("a variant that was withdrawn does not return with another one", async ({ expect }) => {
+      const path = newPath();
+      const read = async (theme: string) => (await sites.visit(path, { headers: { "x-theme": theme } })).body;
+      const page = answer(200, { vary: "X-Theme" }, "old");
+      sites.pages.set(path, page);
+      for (const theme of ["dark", "light"]) await read(theme);
+      sites.pages.set(path, answer(403));
+      await expect.poll(() => read("light")).toBe("new");
+      sites.pages.set(path, page);
+      await read("dark");
+      sites.pages.set(path, answer(403));
+      expect([await read("dark"), await read("light")]).toEqual(["old", "new"]);
+    });
+
+    test("pages seen before come while web servers fail or are busy", async ({ expect }) => {
+      const outlive = async (page: RequestListener) => {
         const path = await seenPage();
-        sites.pages.set(path, answer(status));
+        sites.pages.set(path, page);
         const bodies = new Set<string>();
         await expect
           .poll(async () => bodies.add((await sites.visit(path)).body) && askedFor(path).length)
           .toBeGreaterThan(8);
         expect([...bodies]).toEqual(["old"]);
       };
-      await Promise.all([500, 502, 504].map(outlive));
+      const busy = answer(503, { "x-nonet-busy": 1, "retry-after": 5, "cache-control": "no-store" });
+      await Promise.all([answer(500), answer(502), answer(504), busy].map(outlive));
     });
 
     test("they come while web servers hang, one after the other on one connection", async ({

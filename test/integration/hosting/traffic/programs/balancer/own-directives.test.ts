@@ -18,6 +18,7 @@ describe.runIf(present("nginx"))("a balancer with own directives", { timeout: 60
         deny: ["all", "127.0.5.7"],
         proxy_buffer_size: "128k",
         proxy_buffers: "4 256k",
+        proxy_buffering: false,
         sendfile: "yes",
         sub_filter: "page page!",
       },
@@ -42,6 +43,11 @@ describe.runIf(present("nginx"))("a balancer with own directives", { timeout: 60
       expect(answer).toMatchObject({ status: 200, body: "page!", headers });
       expect(Object.keys(answer.headers).filter((name) => /^x-(?:powered|nonet)/.test(name))).toEqual([]);
     }
+  });
+
+  test("stores pages, although it buffers no others", async () => {
+    const read = async () => (await sites.visit("/stored", { from: "127.0.5.1" })).body;
+    expect(await read()).toBe(await read());
   });
 
   test.each([

@@ -109,7 +109,9 @@ describe.runIf(present("nginx"))("a site behind proxies", () => {
     const folder = join(sites.folder, "traffic-logs");
     const logs = readdirSync(folder).filter((name) => name.startsWith("front."));
     expect(logs.map((name) => readFileSync(join(folder, name), "utf8")).join("")).toContain("\t203.0.113.61\t200\t");
-    expect(readFileSync(join(sites.folder, "access.log"), "utf8")).toMatch(/^203\.0\.113\.61 - - .*"POST \/form /m);
+    await expect
+      .poll(() => readFileSync(join(sites.folder, "access.log"), "utf8"))
+      .toMatch(/^203\.0\.113\.61 - - .*"POST \/form /m);
   });
 
   test("the address of a node in a header does not open a paused site", async () => {

@@ -3,7 +3,7 @@ import type { OutgoingHttpHeaders } from "node:http";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { present } from "../../../../../../harness/rendered-files.ts";
 import { cookies, pageHeaders, tokens } from "./cache-inputs.ts";
-import { seesAllLines, startSites, type Sites } from "./visits.ts";
+import { startSites, type Sites } from "./visits.ts";
 
 let sites: Sites;
 
@@ -30,7 +30,6 @@ describe.runIf(present("nginx"))("the page cache with what real software sends",
   });
 
   test.for(pageHeaders)("answer: %s", async ([, status, headers, isStored]) => {
-    const isVaryKnown = seesAllLines || !("Vary" in headers);
-    expect(await isShared({}, status, headers)).toBe(isStored && isVaryKnown);
+    expect(await isShared({}, status, headers)).toBe(isStored);
   });
 });

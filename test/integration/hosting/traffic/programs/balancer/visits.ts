@@ -1,4 +1,3 @@
-import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { utimesSync, writeFileSync } from "node:fs";
 import {
@@ -21,9 +20,6 @@ import { freePort } from "../../../../../../harness/sshd.ts";
 
 /** Who comes from this address is a node of the cluster. */
 export const nodeAddress = "127.0.0.99";
-
-/** Whether this nginx sees every line of a repeated header. That of Debian 12 does not. */
-export const seesAllLines = !String(spawnSync("nginx", ["-v"]).stderr).includes("/1.22.");
 
 export interface RequestOptions {
   readonly site?: string;
@@ -107,7 +103,7 @@ export async function startSites(nginx: NginxSettings = {}) {
     web.closeAllConnections();
   };
   return {
-    ...{ pages, asked, stopWeb, folder: balancer.folder, port: balancer.http },
+    ...{ pages, asked, stopWeb, folder: balancer.folder, port: balancer.http, healthPort: balancer.health },
     visit: (path: string, how: RequestOptions = {}) => visitAt(balancer.http, path, how),
     /** Puts a gate in place, and returns its path. */
     putGate(this: void, name: string, content = "", until = new Date(Date.now() + 3_600_000)): string {

@@ -49,7 +49,7 @@ local function find_fallback(site, previous)
     if first and server.state == "refusing" then rank = rank + ranks.tried end
     if rank < best_rank then best, best_rank = server, rank end
   end
-  return assert(best, "all web servers are marked as down")
+  return (assert(best, "all web servers are marked as down"))
 end
 
 ---@param site Site
@@ -92,6 +92,12 @@ function balancer.read_header()
   local length = tonumber(ngx.var.upstream_http_content_length)
   local is_stream = not length and (ngx.var.upstream_http_content_type or ""):find("^text/event%-stream")
   if is_stream or (length or 0) > DOWNLOAD_BYTES or ngx.req.get_method() == "HEAD" then attempt:finish(status) end
+end
+
+--- For an answer whose body nginx will not read.
+function balancer.skip_body()
+  local attempt = ngx.ctx.attempt
+  if attempt then attempt:finish(attempt.status) end
 end
 
 function balancer.read_end_of_body()

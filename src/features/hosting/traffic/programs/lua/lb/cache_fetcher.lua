@@ -1,0 +1,81 @@
+-- Written by Nonet. Tells the page cache what to do with a web server's response. `X-Nonet-Verdict` is `store`, `pass`,
+-- or `busy` for a refusal, which says nothing about the page.
+local balancer = require("balancer")
+local cache_rules = require("cache_rules")
+
+local cache_fetcher = {}
+
+-- Not 503: so says a site under maintenance, which withdraws its pages.
+local failures = { [500] = true, [502] = true, [504] = true }
+
+---@return Headers
+local function read_headers()
+  local headers = {}
+  for name, lines in pairs(ngx.resp.get_headers(0)) do
+    headers[name] = type(lines) == "table" and table.concat(lines, ", ") or lines
+  end
+  -- nginx passes on only the last of several types.
+  headers["content-type"] = (ngx.var.upstream_http_content_type or "") .. ", " .. (headers["content-type"] or "")
+  return headers
+end
+
+---@param headers Headers
+local function drop_response(headers)
+  balancer.skip_body()
+  for name in pairs(headers) do ngx.header[name] = nil end
+  ngx.status = ngx.HTTP_NO_CONTENT
+end
+
+---@return string key of the page's last withdrawal in `page_notes`
+local function name_withdrawal()
+  return ngx.md5_bin("withdrawn " .. ngx.var.host .. ngx.var.request_uri)
+end
+
+--- nginx cannot remove a page, and would serve it stale for ever. So a tombstone takes its place: an empty response that
+--- varies by a random header of this request, and so matches no other.
+---@param headers Headers
+local function withdraw(headers)
+  drop_response(headers)
+  ngx.header["Vary"] = "X-Nonet-Nonce"
+  ngx.shared.page_notes:set(name_withdrawal(), ngx.var.http_x_nonet_nonce:sub(1, 8))
+end
+
+--- The other variants of a withdrawn page stay on the disk. With a further name in `Vary`, nginx never finds them again.
+---@param vary string
+---@return string
+local function disown_old_variants(vary)
+  local withdrawal = ngx.shared.page_notes:get(name_withdrawal())
+  return withdrawal and vary .. "," .. withdrawal or vary
+end
+
+---@return "store"|"pass"|"busy"
+local function judge()
+  local var, status, headers = ngx.var, ngx.status, read_headers()
+  ngx.header["X-Nonet-Full-Vary"] = headers.vary
+  if status == 503 and (headers["x-nonet-busy"] or var.limit_conn_status == "REJECTED") then return "busy" end
+
+  local vary, state = cache_rules.reduce_vary(headers.vary or ""), var.http_x_nonet_fetch
+  -- A web server without X-Nonet-Vary is of an earlier version, and withholds X-Accel-Expires.
+  if not (vary and var.upstream_http_x_nonet_vary and cache_rules.is_storable(status, headers)) then
+    if state ~= "EXPIRED" or not var.http_x_nonet_nonce or failures[status] then return "pass" end
+    withdraw(headers)
+    return "store"
+  end
+  -- A public page may repeat the words that say where one visitor came from, so it is asked for again without them.
+  if state == "MISS" and var.request_uri ~= var.cached_uri then
+    drop_response(headers)
+    ngx.header["X-Accel-Redirect"] = "@untracked"
+    return "pass"
+  end
+  ngx.header["Vary"] = vary ~= "" and disown_old_variants(vary) or nil
+  -- With `proxy_buffering off` in nonet.yaml, nothing would be stored.
+  ngx.header["X-Accel-Buffering"] = "yes"
+  return "store"
+end
+
+function cache_fetcher.read_header()
+  balancer.read_header()
+  ngx.header["X-Nonet-Verdict"] = judge()
+end
+
+return cache_fetcher
