@@ -83,8 +83,12 @@ async function waitUntilReady(server: ChildProcess): Promise<void> {
  * Starts two real servers on loopback addresses, with the settings of nodes: read-only, and without a source or accounts. They differ
  * from nodes in where port, socket, data and the peer's account are. Pacemaker's tools read their configuration from `cibFile`.
  * @param options further options of both servers
+ * @param enter the words before a command that run it in the network of a server
  */
-export async function startPair(options: readonly string[] = []) {
+export async function startPair(
+  options: readonly string[] = [],
+  enter: (index: number) => readonly string[] = () => [],
+) {
   const root = mkdtempSync(join(tmpdir(), "nonet-pair-"));
   installClient(join(root, "client"));
   const port = await findFreePort();
@@ -149,7 +153,7 @@ export async function startPair(options: readonly string[] = []) {
     const files = [`--defaults-file=${settings}`, `--datadir=${data(index)}`, `--tmpdir=${temporary}`];
     const network = [`--socket=${socket}`, `--bind-address=${address(index)}`, `--port=${port}`];
     const words = [...files, ...network, ...smallServer, ...asSelf, ...options, ...more];
-    const server = spawn("mariadbd", words, { env, stdio: ["ignore", "ignore", "pipe"] });
+    const server = spawn("env", [...enter(index), "mariadbd", ...words], { env, stdio: ["ignore", "ignore", "pipe"] });
     servers.set(index, server);
     await waitUntilReady(server);
   }

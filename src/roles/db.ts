@@ -26,6 +26,8 @@ import { unitItem } from "../cluster/ops/systemd.ts";
 import { knownTimeZones } from "../cluster/ops/time-zones.ts";
 import { dropInItems, loadedUnitItem } from "../cluster/ops/unit-files.ts";
 import { corosyncStages, toolsFolder } from "../cluster/desired/corosync.ts";
+import { connectionHoldItems } from "../cluster/desired/connection-hold.ts";
+import { tableCacheItem } from "../cluster/desired/db-limits.ts";
 import { systems } from "../cluster/desired/debian.ts";
 import { defaultZoneStages, listZoneChecks } from "../cluster/desired/default-time-zone.ts";
 import { eventKeeperStages } from "../cluster/desired/event-keeper.ts";
@@ -42,7 +44,8 @@ import { describeSyncGuard } from "../cluster/desired/sync-guard.ts";
  *   first write on the peer has to confirm. When the peer does not answer, it needs the consent of the sync guard, applies all
  *   that was received and stops replication until both were compared: what the dead one did not get across must not flow in
  *   later, behind newer writes.
- * - stop: `read_only=1`, each try bounded by `lock_wait_timeout`; what holds the lock too long is killed. Then the
+ * - stop: holds new connections, and gives those that are open a second to end. It then sets
+ *   `read_only=1`, each try bounded by `lock_wait_timeout`; what holds the lock too long is killed. Then the
  *   connections of clients are closed, while the address is still here. A server whose commits keep waiting is killed.
  */
 const dbWriterAgent = readNodeProgram("cluster/programs/pacemaker/db_writer.sh");
@@ -129,6 +132,7 @@ export function dbStages(cluster: Cluster, node: Node, secrets: ClusterSecrets):
   const memoryConf = "/etc/mysql/mariadb.conf.d/91-nonet-memory.cnf";
   const { mariadb } = cluster.blueprint;
   const guard = describeSyncGuard(cluster, node, { peer_account: peerFile, data: "/var/lib/mysql" }, [
+    ...connectionHoldItems(cluster),
     ...ocfAgentItems("db_writer", dbWriterAgent),
     ...dropInItems("mariadb.service", serviceHooks),
     resumeProgram,
@@ -143,6 +147,7 @@ export function dbStages(cluster: Cluster, node: Node, secrets: ClusterSecrets):
         isSetByPeople(mariadb, "innodb_buffer_pool_size")
           ? absentItem(memoryConf)
           : desiredItem(databaseMemory, { path: memoryConf, fits: true }),
+        tableCacheItem(cluster.blueprint, node),
       ],
       validate: [checkServerSettings, ...listZoneChecks(mariadb)],
     },
@@ -184,7 +189,7 @@ export function dbCib(cluster: Cluster, access: FencingAccess | null): Cib {
       { kind: "primitive", primitive: floatingAddress(cluster.floating.db) },
     ],
     follows: [{ resource: dbWriter, after: "mariadb-clone" }],
-    // Clients hear how their last writes ended; after that the address and the role move together.
+    // Clients hear how their last writes ended, and reach the other node only once it accepts writes.
     besides: [{ resource: vip, beside: dbWriter }],
   });
 }

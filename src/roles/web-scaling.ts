@@ -1,6 +1,7 @@
 import type { Cluster, Node } from "../core/cluster/cluster.ts";
 import type { Stage } from "../core/cluster/converge.ts";
 import type { ClusterSecrets } from "../core/cluster/secrets.ts";
+import { listServedSites } from "../core/settings/served-site.ts";
 import { monitoringStages } from "./admin.ts";
 import { firewallStage, hostsItem } from "../cluster/desired/base.ts";
 import { accountStage, siteSettingsStage } from "../cluster/desired/db-accounts.ts";
@@ -33,4 +34,4 @@ export function webScalingStages(cluster: Cluster, node: Node, secrets: ClusterS
 
 /** Gives sites as many connections to the databases as their web servers have workers. */
 export const connectionLimitStages = (cluster: Cluster, secrets: ClusterSecrets): Stage[] =>
-  cluster.blueprint.sites.length === 0 ? [] : [siteSettingsStage(cluster), accountStage(cluster, secrets)];
+  listServedSites(cluster.blueprint).length === 0 ? [] : [siteSettingsStage(cluster), accountStage(cluster, secrets)];

@@ -16,7 +16,7 @@ import {
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { runInSequence, nodeStep, type HelpfulResult, type Run } from "../../../src/core/run/playbook.ts";
 import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
-import { webAccessStages, webScalingStages } from "../../../src/roles/web-scaling.ts";
+import { connectionLimitStages, webAccessStages, webScalingStages } from "../../../src/roles/web-scaling.ts";
 import { inspectAfter, inspectBefore } from "../../inspect/steps/compare-inspections.ts";
 import { withOutageMeasurementPerNode } from "../../node/steps/measure-outage.ts";
 import { loadCurrentStates } from "../../steps/load-cluster.ts";
@@ -146,20 +146,21 @@ const isReached = (run: Run, cluster: Cluster, node: Node): boolean =>
   isInService(node) || hasPlannedChange(run, node, webAccessStages(cluster, node));
 
 /** One node after the other, so that a mistake in the rules hits only one node of a pair. */
-async function updateAccess(run: Run, cluster: Cluster, name: string, title: string): Promise<void> {
+async function updateAccess(run: Run, cluster: Cluster, name: "open" | "close", title: string): Promise<void> {
   const nodes = (["db", "nfs", "lb"] as const).flatMap((role) => nodesWith(cluster, role));
   // The rules of load balancers depend on drains, whose ends the run may have removed.
   const { temporaryRules } = await loadCurrentStates(run, cluster);
+  const secrets = await run.services.vault.secrets(cluster.blueprint.name);
+  // New web servers need their connections to the databases before they get visitors.
+  const limits = name === "open" ? connectionLimitStages(cluster, secrets) : [];
+  const listLimits = (node: Node) => (node.role === "db" && hasPlannedChange(run, node, limits) ? limits : []);
   await runInSequence(
     nodes.filter((node) => isReached(run, cluster, node)),
     (node) =>
-      convergeStep(
-        run,
-        cluster,
-        node,
-        nodeStep(node, name, title),
-        webAccessStages({ ...cluster, temporaryRules }, node),
-      ),
+      convergeStep(run, cluster, node, nodeStep(node, name, title), [
+        ...webAccessStages({ ...cluster, temporaryRules }, node),
+        ...listLimits(node),
+      ]),
   );
 }
 

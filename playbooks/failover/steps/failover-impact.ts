@@ -2,7 +2,7 @@ import type { PairRole } from "../../../src/core/cluster/cluster.ts";
 
 /** What users notice when the role of a pair moves. */
 export const failoverImpact: Readonly<Record<PairRole, string>> = {
-  db: "Writes fail for a fraction of a second, and open database connections close. Acknowledged writes are kept.",
+  db: "Requests wait up to 2 s. Database connections that last over 1 s close, and their open transactions roll back. Acknowledged writes are kept.",
   lb: "Open connections to the public address close; new ones wait for a moment.",
   nfs: "Web servers wait some seconds for files; open files are kept.",
 };

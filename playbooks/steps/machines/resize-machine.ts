@@ -1,3 +1,4 @@
+import { tableCacheConf } from "../../../src/cluster/desired/db-limits.ts";
 import { systems } from "../../../src/cluster/desired/debian.ts";
 import { databaseMemory, phpWorkers } from "../../../src/cluster/ops/memory-settings.ts";
 import { asProcedure, type Stage } from "../../../src/core/cluster/converge.ts";
@@ -44,7 +45,9 @@ function listSizedStages(cluster: Cluster, node: Node, secrets: ClusterSecrets):
   const items = desiredState(cluster, node, secrets).flatMap(({ stages }) => stages.flatMap((stage) => stage.items));
   const memory = {
     name: "memory",
-    items: items.filter(({ operation }) => operation === databaseMemory || operation === phpWorkers),
+    items: items.filter(
+      ({ operation, key }) => operation === databaseMemory || operation === phpWorkers || key === tableCacheConf,
+    ),
   };
   if (node.role !== "web") return memory.items.length === 0 ? [] : asProcedure([memory]);
   const [files, pools] = phpWorkerStages(cluster, node);

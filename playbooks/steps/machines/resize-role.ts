@@ -6,6 +6,7 @@ import { z } from "zod";
 import {
   createCluster,
   nodePlan,
+  nodesWith,
   roles,
   withMachineType,
   withStorageMb,
@@ -14,6 +15,7 @@ import {
   type Cluster,
   type Role,
 } from "../../../src/core/cluster/cluster.ts";
+import { estimateMemoryGb } from "../../../src/core/cluster/plan-memory.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import { sha256 } from "../../../src/core/util/hash.ts";
 import { canonicalJson } from "../../../src/core/util/json.ts";
@@ -45,6 +47,8 @@ interface RoleResize {
   /** `g6-standard-4` or `100GB`. */
   readonly size: string;
 }
+
+const affectsLimits = (role: Role): boolean => role === "web" || role === "db";
 
 const limitStages: StagesOf = (cluster, { role }, secrets) =>
   role === "db" ? connectionLimitStages(cluster, secrets) : [];
@@ -84,7 +88,7 @@ export async function planResize(context: PlanContext, wanted: RoleResize): Prom
   const before = monthlyTotal(current.blueprint, oldPrices, cloud.extraIpv4MonthlyUsd);
   const limits = await planRollout(context, {
     cluster: target,
-    nodes: role === "web" ? listInService(target) : [],
+    nodes: affectsLimits(role) ? listInService(target) : [],
     stagesOf: limitStages,
     // The new size is saved already where a run is repeated.
     bases: [
@@ -114,21 +118,28 @@ function describeSize({ name, role, size }: RoleResize): string {
     : `The storage of ${name} has ${formatStorage(storageMb)}`;
 }
 
+const hasSmallerWeb = (cluster: Cluster, plan: string): boolean =>
+  nodesWith(cluster, "web").some((web) => estimateMemoryGb(web.machineType ?? web.type) < estimateMemoryGb(plan));
+
 /** Stores the wanted size of a role, and gives it to its machines one after the other. */
 export async function resizeRole(run: Run, { name, role, size }: RoleResize): Promise<HelpfulResult> {
   const { services } = run;
   const storageMb = storageMbOf(size);
   const title = storageMb === null ? "Save the new plan" : "Save the new storage size";
-  await run.step({ name: "want", title }, async () => {
+  const addsWorkers = await run.step({ name: "want", title, value: z.boolean().nullish() }, async () => {
+    const value = role === "web" && hasSmallerWeb(await loadAppliedCluster(services, name), size);
     if (storageMb === null) await services.clusters.setMachineType(name, role, size);
     else await services.clusters.setStorageMb(name, storageMb);
-    return { sentence: `Set the size of ${role} to ${size}.`, changed: 1 };
+    return { sentence: `Set the size of ${role} to ${size}.`, changed: 1, value };
   });
   const cluster = await loadAppliedCluster(services, name);
   return changeCluster(run, cluster, async (measure) => {
+    const adaptLimits = () =>
+      rollOut(run, cluster, { name: "limits", title: "Adapt the connection limits", stagesOf: limitStages });
+    // No worker may start before there is a connection for it.
+    if (addsWorkers === true) await adaptLimits();
     const { changed } = await resizeNodes(run, cluster, measure);
-    if (role === "web")
-      await rollOut(run, cluster, { name: "limits", title: "Adapt the connection limits", stagesOf: limitStages });
+    if (addsWorkers !== true && affectsLimits(role)) await adaptLimits();
     const done =
       changed.length === 0
         ? `No machine of ${name} had to change`

@@ -3,6 +3,7 @@ import { type SuggestedCommand } from "../../core/command/action.ts";
 import type { Cluster, Node } from "../../core/cluster/cluster.ts";
 import { pluralize } from "../../core/util/format.ts";
 import { ipFamilies, type IpFamily, type FirewallState, type FirewallTables } from "../ops/facts/firewall.ts";
+import { holdConnections } from "../desired/firewall.ts";
 import { firewallEffects, type FirewallEffect } from "./firewall-effects.ts";
 import type { Finding } from "./finding.ts";
 import { ipVersionLabels } from "./firewall-diff.ts";
@@ -42,10 +43,23 @@ const noLoader: FirewallFinding = {
   message: "no firewall after the next restart, because netfilter-persistent is removed or disabled",
 };
 
+/** As on a database that an earlier release has built. */
+const lacksOnlyHold = (declared: string, real: string): boolean =>
+  real !== declared && real === declared.replace(`${holdConnections}\n`, "");
+
+const noHold: FirewallEffect = {
+  rank: 6,
+  level: "note",
+  message: "new connections are not held during a failover",
+  change: "",
+};
+
 /** The effects of running and saved rules; merges those that are the same for IPv4 and IPv6. */
 function describeEffects(cluster: Cluster, node: Node, { declared, running, saved }: FirewallState): FirewallFinding[] {
   const of = (real: FirewallTables, family: IpFamily) =>
-    firewallEffects(cluster, node, family, declared[family], real[family]);
+    lacksOnlyHold(declared[family], real[family])
+      ? [noHold]
+      : firewallEffects(cluster, node, family, declared[family], real[family]);
   const all = ipFamilies.flatMap((family) => {
     const now = of(running, family);
     const later = of(saved, family);

@@ -1,6 +1,5 @@
-import { plannedEndText } from "../desired/firewall.ts";
+import { heldAddresses, plannedEndText, withoutRoom } from "../desired/firewall.ts";
 import { cidrContains, parseCidr, type Cidr } from "../desired/cidr.ts";
-import { withoutRoom } from "../desired/firewall.ts";
 
 export interface Packet {
   readonly chain: "INPUT" | "FORWARD" | "OUTPUT";
@@ -169,8 +168,8 @@ function toMatch(name: string, value: string): Match {
     case "--icmpv6-type":
       return ({ type }) => (/^\d+$/.test(value) ? Number(value) === type : undefined);
     case "--name":
-      // Nobody is on this list as long as disks have room.
-      return () => (value === withoutRoom ? false : undefined);
+      // Nobody is on these lists as long as disks have room and no database moves.
+      return () => (value === withoutRoom || value === heldAddresses ? false : undefined);
     case "--tcp-flags":
       return ({ protocol, state }) => (value.endsWith(" SYN") ? protocol === "tcp" && state === "NEW" : undefined);
     default:

@@ -8,8 +8,7 @@ import { type ClusterSecrets, sitePassword } from "../../core/cluster/secrets.ts
 import { sessionSettings } from "../ops/session-settings.ts";
 import { fileItem } from "../ops/file.ts";
 import type { Stage } from "../../core/cluster/converge.ts";
-import { countWorkers } from "../../core/settings/served-site.ts";
-import type { HostedSite } from "../../core/settings/hosted-site.ts";
+import { computeConnectionLimits } from "./db-limits.ts";
 import { siteDatabase } from "../../core/settings/hosted-site.ts";
 import {
   slowQueryFile,
@@ -21,7 +20,6 @@ import {
   slowQueryLog,
 } from "../ops/mariadb.ts";
 import type { Cluster } from "../../core/cluster/cluster.ts";
-import { nodesWith } from "../../core/cluster/cluster.ts";
 
 export const replicationUser = "replication";
 /** The account of the monitoring checks, over the socket only. */
@@ -48,7 +46,7 @@ export const clientStage: Stage = {
  * restarts the databases of a cluster that exists for it.
  */
 const siteConf = (cluster: Cluster): string => `[mariadbd]
-max_connections = ${countConnections(cluster)}
+max_connections = ${computeConnectionLimits(cluster).server}
 log_bin_trust_function_creators = ON
 max_allowed_packet = 64M
 slow_query_log = ON
@@ -61,16 +59,6 @@ loose_character_set_collations = utf8mb4=utf8mb4_general_ci
 /** MariaDB reads this file after the one with the settings of `nonet.yaml`. */
 const leaveToPeople = ({ blueprint }: Cluster, conf: string): string =>
   conf.replaceAll(/^(\w+) = .*\n/gm, (line, name: string) => (isSetByPeople(blueprint.mariadb, name) ? "" : line));
-
-/** Connections for one site: one for each page that its web servers compute at once, and jobs run beside them. */
-const connectionsOf = (cluster: Cluster, site: HostedSite): number =>
-  nodesWith(cluster, "web").reduce((sum, web) => sum + countWorkers(site, web.type), 20);
-
-/** The single site computes as many as the memory of its web servers allows. */
-const ownConnections = 120;
-/** All sites can have theirs at the same time, and 30 are for the cluster itself. */
-const countConnections = (cluster: Cluster): number =>
-  cluster.blueprint.sites.reduce((sum, site) => sum + connectionsOf(cluster, site), ownConnections + 30);
 
 /** Fails on a setting that MariaDB refuses. It gets an empty folder, because even its help opens the files in there. */
 export const checkServerSettings = [
@@ -90,8 +78,9 @@ export const siteSettingsStage = (cluster: Cluster): Stage => ({
 export function accountStage(cluster: Cluster, secrets: ClusterSecrets): Stage {
   const { network, site, sites } = cluster.blueprint;
   const vlan = `${network.vlan}.%`;
+  const limits = computeConnectionLimits(cluster);
   const items = [
-    desiredItem(connectionLimit, { connections: countConnections(cluster) }),
+    desiredItem(connectionLimit, { connections: limits.server }),
     desiredItem(database, { name: site.database.name }),
     desiredItem(databaseUser, {
       user: site.database.user,
@@ -99,7 +88,7 @@ export function accountStage(cluster: Cluster, secrets: ClusterSecrets): Stage {
       password: secrets.databasePassword,
       alsoValid: secrets.alsoValid?.databasePassword,
       grants: [`${toGrantPattern(site.database.name)}.*: ALL PRIVILEGES`],
-      connections: ownConnections,
+      connections: limits.singleSite,
     }),
     ...sites.flatMap((hosted) => {
       const name = siteDatabase(hosted);
@@ -111,7 +100,7 @@ export function accountStage(cluster: Cluster, secrets: ClusterSecrets): Stage {
           grants: ["", String.raw`\_%`].map((more) => `${toGrantPattern(name)}${more}.*: ALL PRIVILEGES`),
           password: sitePassword(secrets, hosted.name),
           alsoValid: secrets.alsoValid && sitePassword(secrets.alsoValid, hosted.name),
-          connections: connectionsOf(cluster, hosted),
+          connections: limits.ofSite(hosted),
         }),
       ];
     }),

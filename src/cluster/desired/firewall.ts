@@ -41,6 +41,7 @@ function table(family: Cidr["family"], cluster: Cluster, node: Node, flows: read
     "-A INPUT -m conntrack --ctstate INVALID -j DROP",
     ...(family === "v4" ? icmp4 : []),
     ...(family === "v4" && node.role === "web" ? [refuseWithoutRoom] : []),
+    ...(family === "v4" && node.role === "db" ? [holdConnections] : []),
     ...rules,
     ...listOpenings(cluster, node).flatMap((opening) => openPort(family, opening)),
     ...(cuts.length === 0 ? [] : [...cuts, `-A INPUT ${acceptEstablished}`]),
@@ -192,6 +193,12 @@ export const withoutRoom = "no_room";
  * on the list; 20 s after the last time, it no longer counts.
  */
 const refuseWithoutRoom = `-A INPUT -i eth1 -p tcp -m tcp --dport 443 -m recent --rcheck --seconds 20 --name ${withoutRoom} --mask 255.255.255.255 --rdest${comment("no room on the disk")} -j REJECT --reject-with tcp-reset`;
+
+/** The firewall's list that has the floating address of the databases while their active role moves. */
+export const heldAddresses = "db_held";
+
+/** New clients get no answer, and so wait. `hold_connections.py` puts the address on the list; after 5 s it no longer counts. */
+export const holdConnections = `-A INPUT -i eth1 -p tcp -m tcp --dport 3306 -m recent --rcheck --seconds 5 --name ${heldAddresses} --mask 255.255.255.255 --rdest${comment("held during a failover")} -j DROP`;
 
 /** A client of the VLAN without access to this database is refused immediately instead of waiting. */
 const refuseDatabase = ({ blueprint }: Cluster): string =>

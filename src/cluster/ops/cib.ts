@@ -53,7 +53,7 @@ interface Follows {
   readonly promoted?: true;
 }
 
-/** A resource that is only where another one is; it starts at the same time, and stops once the other one has. */
+/** A resource that is only where another one is; it starts once the other one has started, and stops once that has stopped. */
 interface Beside {
   readonly resource: string;
   readonly beside: string;
@@ -135,17 +135,19 @@ export function constraintsXml(cib: Cib): string {
   ]);
   const besides = (cib.besides ?? []).flatMap(({ resource: rsc, beside }) => [
     element("rsc_colocation", { id: `${rsc}-with-${beside}`, rsc, "with-rsc": beside, score: "INFINITY" }),
-    element("rsc_order", {
-      id: `${rsc}-stops-after-${beside}`,
-      first: beside,
-      // oxlint-disable-next-line unicorn/no-thenable -- Pacemaker's own word, and nothing awaits it
-      then: rsc,
-      "first-action": "stop",
-      "then-action": "stop",
-      // Where only one of them stops, the other is left alone.
-      kind: "Optional",
-      symmetrical: "false",
-    }),
+    ...["start", "stop"].map((action) =>
+      element("rsc_order", {
+        id: `${rsc}-${action}s-after-${beside}`,
+        first: beside,
+        // oxlint-disable-next-line unicorn/no-thenable -- Pacemaker's own word, and nothing awaits it
+        then: rsc,
+        "first-action": action,
+        "then-action": action,
+        // Where only one of them starts or stops, the other is left alone.
+        kind: "Optional",
+        symmetrical: "false",
+      }),
+    ),
   ]);
   const locations = cib.avoids.map(({ resource: rsc, node }) =>
     element("rsc_location", { id: `${rsc}-avoids-${node}`, rsc, node, score: "-INFINITY" }),

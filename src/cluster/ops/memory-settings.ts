@@ -90,11 +90,13 @@ export const databaseMemory = memorySetting({
 });
 
 /** How many pages PHP computes at once: a third of the memory, at 60 MB each; Debian's own number is the least. */
+export const countSingleSiteWorkers = (totalMb: number): number => Math.max(5, Math.floor(totalMb / 3 / 60));
+
 export const phpWorkers = memorySetting({
   name: "PHP workers",
   field: "workers",
   section: "www",
   setting: "pm.max_children",
   unit: ["", ""],
-  compute: (totalMb) => Math.max(5, Math.floor(totalMb / 3 / 60)),
+  compute: countSingleSiteWorkers,
 });

@@ -31,7 +31,7 @@ const mayDiffer: readonly RegExp[] = [
   // The libraries of its machine, which are newer on a rebuilt one.
   /^version_/,
   // The memory of its machine.
-  /^innodb_buffer_pool_(chunk_)?size/,
+  /^innodb_buffer_pool_(chunk_)?size|^table_(open|definition)_cache/,
   // Filters have an alert of their own, and no card may show a password.
   /^replicate_(do|ignore|wild|rewrite)_|password$|_auth$|filekey$/,
 ];

@@ -173,6 +173,12 @@ activate_events() {
   ) &
 }
 
+# Ends the hold of an earlier stop, where the role comes back before the firewall has ended it.
+release_connections() {
+  { echo / >/proc/net/xt_recent/db_held; } 2>/dev/null
+  return 0
+}
+
 # Runs some SQL, then opens for writing. Commits wait for the peer for ten years: only the sync guard ends that.
 open_for_writes() {
   # Before the first write, because the last writer counts as complete even after a restart.
@@ -193,8 +199,9 @@ SQL
   case "$answer" in
     open) ;;
     'open with events') activate_events ;;
-    *) failed "MariaDB did not become writable: $answer" ;;
+    *) failed "MariaDB did not become writable: $answer" || return ;;
   esac
+  release_connections
 }
 
 # The peer runs: what it wrote can be had, and it can go on where this node fails.
@@ -251,13 +258,13 @@ start() {
   esac
 }
 
-# Ends the sessions of all clients, unless commits keep waiting for the peer: MariaDB would acknowledge those to their clients.
+# Ends the sessions for which a condition holds, unless commits keep waiting for the peer: MariaDB would acknowledge those.
 end_sessions() {
   [ "$(local_sql <<SQL
 BEGIN NOT ATOMIC
 attempts: FOR attempt IN 1..50 DO
   IF (SELECT variable_value FROM information_schema.global_status WHERE variable_name = 'Rpl_semi_sync_master_wait_sessions') = 0 THEN
-    $(kill_where "$clients")
+    $(kill_where "$clients AND $1")
     SELECT 'ended';
     LEAVE attempts;
   END IF;
@@ -268,8 +275,20 @@ SQL
   )" = ended ]
 }
 
+# Lets new clients wait and short requests end. The stop does not depend on it.
+hold_connections() {
+  outcome=$(timeout 5 /usr/lib/nonet/hold_connections 2>&1 </dev/null)
+  case $outcome in
+    '' | drained) ;;
+    # These have had their second, and read_only would keep all who are held waiting for another.
+    busy) end_sessions "host <> 'localhost' AND command <> 'Sleep' AND time_ms > 1000" ;;
+    *) warn "clients are not held while the role moves: $outcome" ;;
+  esac
+}
+
 # A server whose commits wait for the peer is killed, because only a crash acknowledges none of them.
 stop() {
+  hold_connections
   tries=0 failures=0
   while [ $tries -lt 15 ]; do
     tries=$((tries + 1))
@@ -286,7 +305,7 @@ stop() {
     if is_refusal "$answer" && [ "$(recall_read_only)" = 1 ]; then return "$success"; fi
     warn "read_only=1 has to wait: $answer"
     case "$answer" in
-      *"ERROR 1205"*) end_sessions && continue ;;
+      *"ERROR 1205"*) end_sessions TRUE && continue ;;
       *) sleep 1 ;;
     esac
     failures=$((failures + 1))

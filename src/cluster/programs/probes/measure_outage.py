@@ -9,7 +9,8 @@ the end of one and the end of the next. SIGTERM ends the measurement, and the re
 
 A try fails when no connection is accepted within a second, so tries without an answer never use up the twenty that may
 be in flight, and the rhythm stays. Tries that wait for an answer do: twenty are enough for any pause, and a server that
-is slow is not buried under them. Writes to the content go one at a time, because a hard mount blocks them all.
+is slow is not buried under them. Writes to the content go one at a time, because a hard mount blocks them all. A database
+that moves holds new connections, so its probes have twice the time and twice the tries.
 
 It is ready when each probe has succeeded once, or after five seconds: the first tries open connections and load modules,
 and how long they take is no gap. Only modules of python3-minimal are used.
@@ -29,6 +30,7 @@ import time
 INTERVAL, MIN_GAP = 0.05, 0.1
 CONNECT_TIMEOUT, ANSWER_TIMEOUT, WARM_UP = 1, 10, 5
 MAX_IN_FLIGHT, MAX_GAPS, MAX_ERRORS = 20, 200, 20
+DATABASE_CONNECT_TIMEOUT, DATABASE_IN_FLIGHT = 2, 40
 
 
 # The part that speaks to MariaDB: connection, native password, one column of text. Python has no library for it on the
@@ -57,7 +59,8 @@ class Database:
     """A connection with the account of the site."""
 
     def __init__(self, site):
-        self.socket = socket.create_connection((site["host"], 3306), CONNECT_TIMEOUT)
+        self.socket = socket.create_connection((site["host"], 3306), DATABASE_CONNECT_TIMEOUT)
+        self.opened = time.monotonic()
         self.socket.settimeout(ANSWER_TIMEOUT)
         self.stream = self.socket.makefile("rb")
         greeting = self.packet()
@@ -117,12 +120,18 @@ class Database:
 
 
 class Pool:
-    """Keeps one connection as long as it works; where it is in use or gone, another one is opened."""
+    """Keeps one connection, as briefly as a page does: a failover would wait for a lasting one, which would not notice the hold."""
 
     def __init__(self, site):
         self.site, self.spare = site, []
+        self.settings_time = os.path.getmtime(site["settings"])
 
     def connect(self):
+        # One try reads a new password while the others go on with the old one, so starting PHP makes no gap.
+        changed = os.path.getmtime(self.site["settings"])
+        if changed != self.settings_time:
+            self.settings_time = changed
+            self.site = site_settings(self.site["settings"])
         try:
             return Database(self.site)
         except DatabaseError as error:
@@ -143,7 +152,7 @@ class Pool:
         except Exception:
             database.close()
             raise
-        if self.spare:
+        if self.spare or time.monotonic() - database.opened > INTERVAL:
             database.close()
         else:
             self.spare.append(database)
@@ -335,7 +344,7 @@ def main(result, run, *words):
         probes.append(Probe("page", page(requested["page"])))
     if "site" in requested:
         rows = Rows(site_settings(requested["site"]), f"nonet_meter_{run}")
-        probes += [Probe("write", rows.write), Probe("read", rows.read)]
+        probes += [Probe("write", rows.write, DATABASE_IN_FLIGHT), Probe("read", rows.read, DATABASE_IN_FLIGHT)]
     if "content" in requested:
         file = f"{requested['content']}/.nonet-meter-{run}"
         probes.append(Probe("file", content(requested["content"], file), max_in_flight=1))

@@ -124,6 +124,7 @@ export async function startGuards({ role, replica, environment = () => process.e
     install(index, "resume_replication", "database/resume_replication.sh");
     install(index, "fence_peer", "storage/fence_peer.sh");
     install(index, "accept_loss", `${role === "db" ? "database" : "storage"}/accept_loss.sh`);
+    write(index, "hold_connections", "#!/bin/sh\n");
     write(index, "calls", "");
     write(index, "ask_arp.py", `print("127.0.1.${3 - index} 02:00:00:00:00:0${3 - index} end")\n`);
     for (const command of ["ip", "drbdadm", "reset", "systemctl", "crm_resource"]) {

@@ -131,6 +131,12 @@ describe("what differs, and what it means", () => {
     });
   });
 
+  it("rules from before databases held connections, which are no alert", () => {
+    const older = { v4: without(/db_held/) };
+    expect(report("db1", older, older).levels).toEqual(["note"]);
+    expect(report("db1", { v4: (table) => insert(mysql)(older.v4(table)) }, older).levels).toContain("degraded");
+  });
+
   it("no rules at all", () => {
     const { message } = report("db1", { v4: () => "" });
     expect(message[0]).toMatch(/^db1: every UDP port, every TCP port, and ping are newly open to the whole internet/);

@@ -12,7 +12,7 @@ const folder = mkdtempSync(join(tmpdir(), "nonet-order-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 test.runIf(present("crm_simulate"))(
-  "the address leaves once the old writer has closed, and arrives while the new one opens",
+  "the address leaves once the old writer has closed, and arrives once the new one has opened",
   // Each of Pacemaker's tools takes a second on a busy machine.
   { timeout: 60_000 },
   () => {
@@ -30,6 +30,7 @@ test.runIf(present("crm_simulate"))(
       ...readFileSync(graph, "utf8").matchAll(/"((?:vip|db_writer)_st\w+ db\d)" -> "((?:vip|db_writer)_st\w+ db\d)"/g),
     ];
     expect(steps.map(([, first, then]) => `${first}, then ${then}`).toSorted()).toEqual([
+      "db_writer_start_0 db2, then vip_start_0 db2",
       "db_writer_stop_0 db1, then db_writer_start_0 db2",
       "db_writer_stop_0 db1, then vip_stop_0 db1",
       "vip_stop_0 db1, then vip_start_0 db2",

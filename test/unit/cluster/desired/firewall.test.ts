@@ -129,6 +129,7 @@ test("a database answers each web server and its peer, and refuses the rest of t
   const { v4 } = firewallRules(cluster, nodeNamed(cluster, "db1"));
   const lines = v4.split("\n").filter((line) => line.includes("--dport 3306"));
   expect(lines.map(summarizeRule)).toEqual([
+    "eth1 3306 held during a failover DROP",
     "10.10.0.41/32 eth1 3306 queries of the site ACCEPT",
     "10.10.0.42/32 eth1 3306 queries of the site ACCEPT",
     "10.10.0.22/32 eth1 3306 database replication ACCEPT",
