@@ -111,6 +111,7 @@ export function watchedNodes(cluster: Cluster): WatchedNodes {
         .filter(() => tag === `ha:${cluster.blueprint.name}`)
         .map(({ name, linodeId: id }) => ({ id, status: machines.get(name) ?? "running" })),
     maintenance: async () => ({ maintenance: [], notifications: [] }),
+    prices: async () => new Map(),
     addresses: async (id: number) => {
       const own = cluster.nodes.find(({ linodeId }) => linodeId === id)?.ipv4.address ?? "";
       const { address } = cluster.floating.lb;

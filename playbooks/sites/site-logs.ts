@@ -1,5 +1,9 @@
 import { formatUtcTime, formatDateTime } from "../../src/core/util/format.ts";
-import { findHeavyClient, describeHeavyClient } from "../../src/features/hosting/traffic/checks/traffic.ts";
+import {
+  findHeavyClient,
+  describeHeavyClient,
+  listTrafficNotes,
+} from "../../src/features/hosting/traffic/checks/traffic.ts";
 import type { Traffic } from "../../src/features/hosting/traffic/ops/facts/site-logs.ts";
 import { findChanges } from "./steps/traffic/find-changes.ts";
 import { logReports } from "./steps/traffic/log-reports.ts";
@@ -68,11 +72,13 @@ export const siteLogs = inspection({
       ...report,
       answer: `${report.answer} (since ${start})`,
       findings: [...balancers.findings, ...report.findings],
-      lines: [...report.lines, ...describeEvents(changes, balancers.traffic)],
+      lines: [...listTrafficNotes(balancers.traffic), ...report.lines, ...describeEvents(changes, balancers.traffic)],
       data: {
         site: name,
         kind,
         since: new Date(from).toISOString(),
+        turnedAway: balancers.traffic.turnedAway,
+        isEstimate: balancers.traffic.oneIn > 1,
         rows: report.table?.rows.map((row) => [...row]) ?? [],
       },
     };

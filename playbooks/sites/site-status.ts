@@ -183,6 +183,8 @@ async function findCause(
   if (!isFine(findings)) return { findings };
 
   const { name } = cluster.blueprint;
+  if (failing.isBusy)
+    return { findings, next: [{ command: `/cluster status ${name}`, label: "How many are served?" }] };
   const web = firstOf(cluster, "web");
   const rollback = { command: `/site rollback ${name} ${failing.name}`, label: "Roll back" };
   const logs = { command: `/inspect logs ${name} ${web.name}`, label: `Errors on ${web.name}` };
@@ -223,13 +225,15 @@ interface Visit extends Target {
   readonly commit: string;
   /** HTTP status, or `unknown`. */
   readonly status: string;
+  readonly isBusy: boolean;
   readonly otherReleases: KnownReleases["kept"];
 }
 
 function judgeAnswer({ name, domain, isOnStorage }: Target, answer: Observed<SiteAnswer>): Finding[] {
   if (!answer.known) return [createFinding("unknown", `${domain}: ${answer.why}`)];
 
-  const { status } = answer.value;
+  const { status, isBusy } = answer.value;
+  if (isBusy === true) return [createFinding("degraded", `${domain} turns visitors away: no PHP worker is free`)];
   if (status === 0) return [createFinding("degraded", `${domain} does not answer`)];
   if (isOnStorage && status === 403) return [createFinding("note", `${name} has no page yet`)];
   if (status >= 500) return [createFinding("degraded", `${domain} answers with status ${status}`)];
@@ -255,6 +259,7 @@ async function visitTarget(context: PlanContext, cluster: Cluster, target: Targe
     release: isOnStorage ? "files on the storage" : (releases?.current ?? "none"),
     commit: (releases && findCommit(releases, releases.current)) ?? "",
     status: answer.known ? String(answer.value.status) : "unknown",
+    isBusy: valueIfKnown(answer)?.isBusy === true,
     otherReleases: releases?.kept.filter((release) => release.name !== releases.current) ?? [],
   };
 }

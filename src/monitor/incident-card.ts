@@ -30,10 +30,13 @@ export function describeIncident(
   const alike = role === undefined ? others.filter((other) => isSameFinding(other, lead)) : [];
   const isSaid = (other: Alert) =>
     listCauses(other, alerts, "repeats").length > 0 || (wait?.code === "backlog" && other.kind === "database none");
-  const rest = others.filter((other) => !alike.includes(other) && !isSaid(other));
+  // An overloaded site says what visitors get, and the check of the load what helps.
+  const load = lead.kind === "site overloaded" ? others.find(({ kind }) => kind === "load") : undefined;
+  const rest = others.filter((other) => other !== load && !alike.includes(other) && !isSaid(other));
   const results = rest.filter((other) => isAboutPages(other) || listCauses(other, incident.history).length > 0);
   const facts = {
     earlier: isCauseOver ? cause.title : "",
+    cause: load?.title ?? "",
     "waiting for": wait?.text ?? "",
     "as a result": listTitles(results),
     also: listTitles([...rest.filter((other) => !results.includes(other)), ...alike]),
@@ -41,14 +44,14 @@ export function describeIncident(
   // Its facts name the last change before it.
   const site = findScope(lead) === "visitors" ? undefined : others.find((other) => findScope(other) === "visitors");
   const affectsVisitors = lead.severity !== "info" && ["role", "symptom"].includes(findScope(lead));
-  const { next = null, more = [] } = findMostPressing(lead, alerts, wait);
+  const { next = null, more = [] } = load ?? findMostPressing(lead, alerts, wait);
   return {
     ...lead,
     title:
       alike.length === 0
         ? lead.title
         : `${lead.title} (also ${nameSome(alike.map(({ site, node, role: pair }) => site ?? node ?? pair ?? ""))})`,
-    text: affectsVisitors ? `${describeSite(observation)}. ${lead.text}` : lead.text,
+    text: affectsVisitors ? `${describeSite(observation)}. ${lead.text}` : (load ?? lead).text,
     facts: [
       ...Object.entries(facts).filter(([, value]) => value !== ""),
       ...(lead.facts ?? []),

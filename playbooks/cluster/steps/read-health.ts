@@ -101,7 +101,7 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
     ...(cause && { incident: `${site}. ${name} is ${level}${since}: ${cause.title}. ${cause.text}` }),
     // What was just seen of the sites counts, not what monitoring has yet to take back.
     alerts: listOpenProblems(round)
-      .filter(({ key }) => parseAlertKey(key).kind !== "site down")
+      .filter(({ key }) => !["site down", "site overloaded"].includes(parseAlertKey(key).kind))
       .map(({ title }) => title),
     drained: listDrained(cluster).map((node) => node.name),
     backups: backups.known ? backups.value : [],

@@ -64,7 +64,9 @@ function listSiteChecks({ blueprint }: Cluster, node: Node, running: readonly st
     if (domain === undefined) return [];
     const request = { domain, path, at: { address: node.privateIp ?? "", isWebServer: true } };
     return check(domain, node, siteAnswer(request), (answer) =>
-      answer.status > 0 && answer.status < 500 ? null : `${domain}${path} ${describeAnswer(answer)}.`,
+      answer.isBusy === true || (answer.status > 0 && answer.status < 500)
+        ? null
+        : `${domain}${path} ${describeAnswer(answer)}.`,
     );
   });
 }

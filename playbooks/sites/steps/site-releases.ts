@@ -20,7 +20,7 @@ import {
 import { toStepOutcome } from "../../steps/converge-step.ts";
 import { loadBlueprint, loadCluster } from "../../steps/load-cluster.ts";
 import { askWebServer, unlessUnreachable } from "./ask-web-server.ts";
-import { describeAnswer, isWell, visitSite } from "./visit-site.ts";
+import { describeAnswer, isWell, requestPage, visitSite } from "./visit-site.ts";
 
 /** Long enough for a failover of the storage, during which a node blocks. */
 const deadlineMs = 120_000;
@@ -89,7 +89,8 @@ export async function prepareRelease(run: Run, cluster: Cluster, { site, release
       // Any other failure stops the deployment: that web server would go on serving the old release.
       const reply = await unlessUnreachable(context, async () => {
         await convergeNode(context, cluster, web, unpacked, deadlineMs);
-        return readFact(context, cluster, web, siteAnswer(request), deadlineMs);
+        const first = await readFact(context, cluster, web, siteAnswer(request), deadlineMs);
+        return first.isBusy === true ? requestPage(context, cluster, web, request) : first;
       });
       if (!reply.known) return { sentence: `${reply.why} It gets the release when it is back.`, value: [] };
 

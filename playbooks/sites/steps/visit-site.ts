@@ -1,14 +1,18 @@
-import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
+import { listInService, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";
 import { nodeStep, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
 import { observeValue, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
 import { siteAnswer, SiteAnswer } from "../../../src/features/hosting/sites/ops/facts/site-answer.ts";
+import { findOverloaded } from "../../../src/features/hosting/availability/checks/find-overloaded.ts";
+import { listMeasuredSites } from "../../../src/features/hosting/availability/measured-sites.ts";
+import { probeFailures } from "../../../src/features/hosting/availability/ops/facts/site-probes.ts";
 import { adminOf } from "../../steps/load-cluster.ts";
 
 export const isWell = ({ status }: SiteAnswer): boolean => status >= 200 && status < 400;
 
 /** `answered with status 500: PHP Fatal error …` */
-export function describeAnswer({ status, complaint }: SiteAnswer): string {
+export function describeAnswer({ status, complaint, isBusy }: SiteAnswer): string {
+  if (isBusy === true) return "found no free PHP worker (status 503)";
   const outcome = status === 0 ? "did not answer in time" : `answered with status ${status}`;
   return complaint === null ? outcome : `${outcome}: ${complaint}`;
 }
@@ -46,7 +50,7 @@ export async function requestPage(
   }
 }
 
-/** Requests a site from outside as a visitor would. Returns `null` if the request could not be made. */
+/** Requests a site from outside as a visitor would. Returns `null` if the request could not be made, or overload kept turning it away. */
 export function visitSite(
   run: Run,
   cluster: Cluster,
@@ -58,6 +62,18 @@ export function visitSite(
   return run.step(step, async (context) => {
     const answer = await observeValue(context, () => requestPage(context, cluster, admin, request));
     if (!answer.known) return { sentence: `Unknown: ${answer.why}`, value: null };
-    return { sentence: `${request.domain} ${describeAnswer(answer.value)}.`, value: answer.value };
+    const isInconclusive = answer.value.isBusy === true && (await isOverloaded(context, cluster, request.domain));
+    return {
+      sentence: `${request.domain} ${describeAnswer(answer.value)}.`,
+      value: isInconclusive ? null : answer.value,
+    };
   });
+}
+
+/** Code that hangs turns requests away, too, and must still be rolled back. */
+async function isOverloaded(context: PlanContext, cluster: Cluster, domain: string): Promise<boolean> {
+  const probes = listMeasuredSites(cluster)
+    .filter((site) => site.domain === domain)
+    .map(({ name }) => ({ site: name, failure: probeFailures.busy }));
+  return (await findOverloaded(context, cluster, listInService(cluster, "lb"), probes)).length > 0;
 }

@@ -118,6 +118,7 @@ const kinds = {
   backup: { key: "backup {detail}", scope: "finding" },
 
   "site down": { key: "site {site} down", scope: "visitors" },
+  "site overloaded": { key: "site {site} overloaded", scope: "visitors" },
   "site errors": { key: "site {site} errors", scope: "visitors" },
   pages: { key: "pages {node}", scope: "visitors" },
   "shared certificate": { key: "site-certificate", scope: "finding" },

@@ -5,10 +5,10 @@ import { joinWithAnd } from "../util/format.ts";
 export const statusPageName = "status-page";
 
 /**
- * What visitors of a site get, the worst first. With `errors` some of them fail; `unknown` has no fresh evidence; an
- * `empty` site has nothing to serve yet.
+ * What visitors of a site get, the worst first. An `overloaded` site serves some and turns the others away. With
+ * `errors` some of them fail; `unknown` has no fresh evidence; an `empty` site has nothing to serve yet.
  */
-const siteStates = ["down", "errors", "unknown", "up", "paused", "empty"] as const;
+const siteStates = ["down", "overloaded", "errors", "unknown", "up", "paused", "empty"] as const;
 export type SiteState = (typeof siteStates)[number];
 
 /** The state of a site, with its evidence. A cluster without sites has one for its status page. */
@@ -19,8 +19,10 @@ export const SiteHealth = z.object({
   probe: z.object({ by: z.string(), path: z.string(), failure: z.string().nullable() }).nullable(),
   /** Where many real visitors fail: their share of the requests from 0 to 1, and the page that fails most. */
   errors: z.object({ share: z.number(), path: z.string(), status: z.int() }).nullable(),
-  /** Web servers in service on which the site fails, while it works on another. */
-  servers: z.array(z.object({ node: z.string(), failure: z.string() })),
+  /** The share of the requests for pages that is turned away, and whether that went on through the last minute. */
+  overload: z.object({ share: z.number(), isLasting: z.boolean() }).exactOptional(),
+  /** Web servers in service on which the site fails, while it works on another. An ejected one gets none of its visitors. */
+  servers: z.array(z.object({ node: z.string(), failure: z.string(), ejectedAt: z.number().exactOptional() })),
 });
 export type SiteHealth = z.infer<typeof SiteHealth>;
 

@@ -56,6 +56,13 @@ describe("logs", () => {
     expect(result.text).toContain("the crawler GPTBot makes 67 % of the requests");
   });
 
+  test("requests that were turned away are counted, and a sample is called an estimate", async () => {
+    log({ minutes: visits(0), turnedAway: 30, oneIn: 5 }, { turnedAway: 10 });
+    const { result } = await type("/site logs shop");
+    expect(result.data).toMatchObject({ turnedAway: 40, isEstimate: true });
+    expect(result.text).toMatch(/80 %.*estimates/s);
+  });
+
   test("slow queries of both databases are added up", async () => {
     script().facts = {
       "slow queries": [{ query: "SELECT * FROM orders WHERE id = ?", count: 2, seconds: 5, rows: 900, since: minute }],

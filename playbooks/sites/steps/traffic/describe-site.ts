@@ -2,7 +2,11 @@ import type { TrafficDrawing } from "../../../../src/core/cards/drawing.ts";
 import type { Traffic } from "../../../../src/features/hosting/traffic/ops/facts/site-logs.ts";
 import { mailQueue } from "../../../../src/features/hosting/mail/ops/mail.ts";
 import { sumOf } from "../../../../src/features/hosting/traffic/aggregate.ts";
-import { totalTraffic } from "../../../../src/features/hosting/traffic/checks/traffic.ts";
+import {
+  listTrafficNotes,
+  mentionTurnedAway,
+  totalTraffic,
+} from "../../../../src/features/hosting/traffic/checks/traffic.ts";
 import { filesOnStorage } from "../site-versions.ts";
 import { siteUsage } from "../../../../src/features/hosting/sites/ops/facts/site-usage.ts";
 import { collectFromRole } from "./collect-from-role.ts";
@@ -49,7 +53,8 @@ export async function describeSiteActivity(context: PlanContext, cluster: Cluste
     yesterday: toPoints(yesterday.traffic, from - dayMs),
   };
 
-  const { refused } = today.traffic;
+  const { refused, turnedAway } = today.traffic;
+  const notes = listTrafficNotes({ ...today.traffic, oneIn: Math.max(today.traffic.oneIn, yesterday.traffic.oneIn) });
   const limits = refused === 0 ? [] : [`Limits have refused about ${refused} further requests.`];
 
   const { requests, errors, medianMs, p95Ms } = totalTraffic(today.traffic.minutes);
@@ -60,10 +65,10 @@ export async function describeSiteActivity(context: PlanContext, cluster: Cluste
   if (errors > 0) next.push({ command: `${logs} errors`, label: "Show the errors" });
 
   return {
-    answer: `${site.name} had ${pluralize(requests, "request")} in ten minutes, ${failed} of them failed`,
+    answer: `${site.name} had ${pluralize(requests, "request")} in ten minutes, ${failed} of them failed${mentionTurnedAway(turnedAway)}`,
     findings: today.findings,
     table: { columns: ["", "last ten minutes", "yesterday"], rows: toRows(today.traffic, yesterday.traffic) },
-    lines: [...limits, ...storage, mail],
+    lines: [...notes, ...limits, ...storage, mail],
     drawing,
     next,
     traffic: { requests, errors, medianMs, p95Ms },

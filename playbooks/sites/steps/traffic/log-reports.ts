@@ -1,7 +1,7 @@
 import { hideSecrets } from "../../../../src/cluster/ops/facts/logs.ts";
 import { maskLogText, shortenAddress } from "../../../../src/features/hosting/traffic/visitor-privacy.ts";
 import { mergeBy, sumCounts, sumOf } from "../../../../src/features/hosting/traffic/aggregate.ts";
-import { totalTraffic } from "../../../../src/features/hosting/traffic/checks/traffic.ts";
+import { mentionTurnedAway, totalTraffic } from "../../../../src/features/hosting/traffic/checks/traffic.ts";
 import { collectFromRole } from "./collect-from-role.ts";
 import { formatLatency, pluralize, formatUtcTime } from "../../../../src/core/util/format.ts";
 import {
@@ -74,13 +74,13 @@ function toPageRow({ path, count, seconds, since }: PageTraffic): string[] {
 
 async function reportErrors({ context, cluster, site, from, traffic }: LogQuery): Promise<LogReport> {
   const { values: logs, findings } = await collectFromRole(context, cluster, "web", phpLog(site, from));
-  const { errors, minutes } = await traffic;
+  const { errors, minutes, turnedAway } = await traffic;
   const shown = errors.slice(0, maxRows);
   const lines = describePhpMessages(logs, shown);
 
   const total = totalTraffic(minutes);
   const failed = total.errors === 0 ? "None" : total.errors;
-  const answer = `${failed} of ${pluralize(total.requests, "request")} to ${site.name} failed`;
+  const answer = `${failed} of ${pluralize(total.requests, "request")} to ${site.name} failed${mentionTurnedAway(turnedAway)}`;
   if (shown.length === 0) return { answer, findings, lines };
 
   const table = { columns: ["page", "status", "requests", "since", "who"], rows: shown.map(toErrorRow) };

@@ -168,6 +168,8 @@ const table: readonly Consequences[] = [
   { of: ["node out"], effects: [["repeats", "node", ["pair aside"]]] },
   { of: listKinds("role"), effects: [["results", "role", ["nagios service"], nagiosPairChecks]] },
   { of: ["site down", "pages"], effects: [["results", "anywhere", ["nagios service"], nagiosPageChecks]] },
+  { of: ["site overloaded"], effects: [["results", "anywhere", ["nagios service"], /^(Site|Status page)/]] },
+  { of: ["load"], effects: [["results", "anywhere", ["site overloaded"]]] },
   // A build mends what Nonet has written, and the file that a program refuses is mostly the one that differs.
   { of: ["drift"], effects: [["follows", "anywhere", ["settings invalid"]]] },
   { of: ["settings invalid"], effects: [["follows", "role", ["settings differ"]]] },

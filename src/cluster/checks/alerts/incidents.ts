@@ -54,6 +54,7 @@ export function findIncident<T extends Incident>(
 
   const hadIt = ({ history }: T) => history.some(({ key }) => key === alert.key);
   const hasItsCause = ({ history }: T) => listCauses(alert, history).length > 0;
+  const hasItsResult = ({ history }: T) => history.some((one) => isConsequence(one, alert));
   const hasItsRole = (incident: T) => alert.role !== undefined && findTroubledRole(incident) === alert.role;
   const sharesAdmin = (incident: T) =>
     findTroubledRole(incident) !== undefined && needsAdmin(alert) && incident.history.every(needsAdmin);
@@ -79,7 +80,7 @@ export function findIncident<T extends Incident>(
     role: [hasItsRole, hasItsCauseAlone, sharesAdmin, hasItsFirstSigns],
     symptom: [hasItsCause, hasItsRole, sharesAdmin, hasSameFinding, hasItsFirstSigns],
     visitors: [hasItsCause, interrupts, hasSameFinding],
-    finding: [hasSameFinding],
+    finding: [hasSameFinding, hasItsResult],
   }[scope];
   return [hadIt, ...rules].flatMap((rule) => incidents.filter(rule))[0];
 }
@@ -103,7 +104,7 @@ export function sortByCause<T extends ReportedAlert>(alerts: readonly T[]): T[] 
     const weight = Math.max(...[alert, ...effects].map(({ severity }) => severities.indexOf(severity)));
     const place = precedence.includes(alert.kind)
       ? precedence.indexOf(alert.kind)
-      : precedence.length + Number(isFromNagios(alert));
+      : precedence.length + Number(isFromNagios(alert) || alert.kind === "load");
     return { alert, isCause, weight, place };
   });
   return ranked

@@ -10,7 +10,8 @@ export function describeSite(observation: ClusterObservation): string {
   const { sites = [] } = observation;
   const state = findWorstState(sites);
   if (state === "unknown") return describeWithoutEvidence(observation);
-  if (state !== "down" && state !== "errors") return `${sites.length === 1 ? "The site is" : "The sites are"} ${state}`;
+  if (!["down", "overloaded", "errors"].includes(state))
+    return `${sites.length === 1 ? "The site is" : "The sites are"} ${state}`;
   if (sites[0]?.site === statusPageName)
     return state === "down" ? "The site is down" : "The site fails for some visitors";
   return describeFailingSites(sites.filter((site) => site.state === state));

@@ -5,15 +5,23 @@ import { joinWithAnd } from "../../../core/util/format.ts";
 import { createFinding, degraded } from "../finding.ts";
 import { createRow, unknownCell, type ClusterObservation, type ConsistencyRow } from "./observation.ts";
 
+export const describeOverloadShare = ({ overload }: SiteHealth): string =>
+  overload === undefined
+    ? "its health check found no free worker"
+    : `${Math.floor(overload.share * 100)} % of its visitors are turned away`;
+
 /** `/pay.php: status 500, 12 % of all requests fail`; `web2: no answer`. */
-export function describeSymptoms({ state, probe, errors, servers }: SiteHealth): string {
+export function describeSymptoms(health: SiteHealth): string {
+  const { state, probe, errors, servers } = health;
   if (state === "down") return `${probe?.path}: ${probe?.failure}`;
-  const ofServers = servers.map(({ node, failure }) => `${node}: ${failure}`);
-  if (errors === null) return ofServers.join(", ");
   return [
-    ...ofServers,
-    `${errors.path}: status ${errors.status}`,
-    `${Math.ceil(errors.share * 100)} % of all requests fail`,
+    ...(state === "overloaded" ? [describeOverloadShare(health)] : []),
+    ...servers.map(
+      ({ node, failure, ejectedAt }) => `${node}${ejectedAt === undefined ? "" : " is ejected"}: ${failure}`,
+    ),
+    ...(errors === null
+      ? []
+      : [`${errors.path}: status ${errors.status}`, `${Math.ceil(errors.share * 100)} % of all requests fail`]),
   ].join(", ");
 }
 
@@ -21,7 +29,7 @@ export function describeSymptoms({ state, probe, errors, servers }: SiteHealth):
 export function describeFailingSites(sites: readonly SiteHealth[]): string {
   const [be, fail] = sites.length === 1 ? ["is", "fails"] : ["are", "fail"];
   const state = sites[0]?.state;
-  if (state === "down") return `${nameSites(sites)} ${be} down`;
+  if (state === "down" || state === "overloaded") return `${nameSites(sites)} ${be} ${state}`;
   return `${nameSites(sites)} ${fail} ${state === "errors" ? "for some visitors" : "on a web server"}`;
 }
 

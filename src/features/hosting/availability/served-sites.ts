@@ -8,6 +8,7 @@ import type { RunGuard } from "../../../core/run/run-guard.ts";
 import { OpsError } from "../../../core/util/errors.ts";
 import { activeFlags, findPauses } from "../traffic/ops/flag-files.ts";
 import { askPublicAddress, briefSeconds, listWitnesses, type NodeProbe } from "./checks/ask-sites.ts";
+import { findOverloaded } from "./checks/find-overloaded.ts";
 import { checkTimeoutSeconds, listMeasuredSites, withAppliedSites, type MeasuredSite } from "./measured-sites.ts";
 import { latestChecks } from "./ops/facts/recorded-spans.ts";
 import { parallelProbes } from "./ops/facts/site-probes.ts";
@@ -38,7 +39,7 @@ export const servedSitesGuard: RunGuard = {
 };
 
 /**
- * Requests the sites that answered when the current run began, and returns as soon as all of them do.
+ * Requests the sites that answered when the current run began, and returns as soon as all of them do, or are only overloaded.
  * @throws OpsError `visitors_fail` when one has failed at least twice, and for `patienceMs`
  */
 export async function watchVisitors(context: NodeContext, configured: Cluster, patienceMs = 3000): Promise<void> {
@@ -52,11 +53,12 @@ export async function watchVisitors(context: NodeContext, configured: Cluster, p
     const probes = await askPublicAddress(context, cluster, listWitnesses(cluster), pending, checkTimeoutSeconds);
     // No node can ask, which says nothing about visitors.
     if (probes.length === 0) return;
+    const overloaded = await findOverloaded(context, cluster, listWitnesses(cluster), probes);
     const failed = await dropPaused(
       context,
       cluster,
       pending,
-      probes.filter(({ failure }) => failure !== null),
+      probes.filter(({ site, failure }) => failure !== null && !overloaded.includes(site)),
     );
     const lasting = failed.filter(({ site }) => includesSite(failedBefore, site));
     // Nothing settles on simulated nodes.
@@ -88,10 +90,12 @@ async function listAnswering(context: NodeContext, cluster: Cluster): Promise<st
     ),
     admin === undefined ? undefined : queryFact(context, cluster, admin, latestChecks),
   ]);
-  const recorded = (valueIfKnown(checks) ?? []).filter(
-    ({ site, state }) => state === "up" && !includesSite(probes, site),
-  );
-  return [...probes.filter(({ failure }) => failure === null), ...recorded].map(({ site }) => site);
+  const recorded = (valueIfKnown(checks) ?? [])
+    .filter(({ site, state }) => state !== "paused" && !includesSite(probes, site))
+    .map(({ site, state, detail }) => ({ site, failure: state === "up" ? null : detail }));
+  const results = [...probes, ...recorded];
+  const overloaded = await findOverloaded(context, cluster, witnesses, results);
+  return [...results.filter(({ failure }) => failure === null).map(({ site }) => site), ...overloaded];
 }
 
 /** The requests of nodes bypass a pause, behind which a site may be broken. */

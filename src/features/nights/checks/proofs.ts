@@ -1,6 +1,6 @@
 import { listSiteRows } from "../../../cluster/checks/consistency/visitors.ts";
 import { observeWithSites } from "../../hosting/availability/checks/survey-sites.ts";
-import { parseAlertKey } from "../../../core/monitoring/alert-kinds.ts";
+import { parseAlertKey, type AlertSubject } from "../../../core/monitoring/alert-kinds.ts";
 import { causeOfLoss, isConsequence } from "../../../cluster/checks/alerts/consequences.ts";
 import { reachableCorosyncPeers } from "../../../cluster/ops/facts/corosync-peers.ts";
 import { arpReplies } from "../../../cluster/ops/facts/arp.ts";
@@ -142,17 +142,26 @@ async function findOtherProblem(
   const { cluster } = observation;
   const round = await context.services.monitor.round(cluster.blueprint.name);
   const alerts = findConcerns([...checkConsistency(observation).alerts, ...(round?.open ?? [])]);
+  const isOverloaded = alerts.some(({ key }) => parseAlertKey(key).kind === "site overloaded");
   const unexplained = alerts.find(({ key }) => {
     const alert = parseAlertKey(key);
-    if (addsNode && (alert.kind === "site errors" || alert.kind === "pages")) return false;
+    if (addsNode && mayLackNodes(alert, isOverloaded)) return false;
     return lost === undefined || !isConsequence(alert, causeOfLoss(lost), "follows");
   });
   if (unexplained !== undefined) return `something else is wrong: ${unexplained.title}`;
 
   const unserved = roles.find((role) => isRoleServed(observation, role) !== true);
   if (unserved !== undefined) return `no ${unserved} node serves`;
-  const sites = (observation.sites ?? []).filter(({ state }) => !addsNode || state !== "errors");
+  const sites = (observation.sites ?? []).filter(({ state }) => !addsNode || state === "down" || state === "unknown");
   return listSiteRows({ sites })[0]?.findings[0]?.message ?? null;
+}
+
+/** Whether too few nodes may be the cause of an alert. */
+function mayLackNodes(alert: AlertSubject, isOverloaded: boolean): boolean {
+  const { kind, role } = alert;
+  if (kind === "site overloaded" || kind === "site errors" || kind === "pages") return true;
+  const lacksMemory = role === "web" && (kind === "memory" || kind === "oom");
+  return isOverloaded && (lacksMemory || isConsequence(alert, { kind: "site overloaded" }));
 }
 
 async function findMaintenance(context: PlanContext, cluster: Cluster): Promise<string | null> {

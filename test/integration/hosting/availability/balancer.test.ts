@@ -7,6 +7,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { latestChecks, recordedSpans } from "../../../../src/features/hosting/availability/ops/facts/recorded-spans.ts";
 import { listMeasuredSites } from "../../../../src/features/hosting/availability/measured-sites.ts";
 import { siteProbes } from "../../../../src/features/hosting/availability/ops/facts/site-probes.ts";
+import { siteAnswer } from "../../../../src/features/hosting/sites/ops/facts/site-answer.ts";
 import type { Script } from "../../../../src/core/cluster/shell.ts";
 import { flagNames } from "../../../../src/features/hosting/traffic/ops/flag-files.ts";
 import { createWebCertificate, generateSecrets } from "../../../../src/store/generate.ts";
@@ -30,6 +31,7 @@ test("checks pass the page cache of the real nginx, see a pause, and are no visi
   const web = createServer({ cert: certificate, key: key.reveal() }, ({ method, headers, url }, response) => {
     requests.add(`${method} ${headers.host}${url}`);
     if (url === "/hangs") return;
+    if (shopStatus === 503 && headers.host === "shop.example.org") response.setHeader("X-Nonet-Busy", "1");
     if (!isSetUp && headers.host === "shop.example.org") response.setHeader("X-Nonet-Status-Page", "1");
     response.writeHead(headers.host === "shop.example.org" ? shopStatus : 302).end("page");
   });
@@ -66,6 +68,12 @@ test("checks pass the page cache of the real nginx, see a pause, and are no visi
   shopStatus = 500;
   await waitForShop("down status 500");
   expect(await probe()).toEqual({ shop: "status 500", blog: null });
+  shopStatus = 503;
+  await waitForShop("down turned away");
+  expect(await probe()).toEqual({ shop: "turned away", blog: null });
+  const page = siteAnswer({ domain: "shop.example.org", path: "/", at: { address: "127.0.0.1" } });
+  const script = page.script.replace(/--resolve \S+/, `--connect-to ::127.0.0.1:${balancer.https}`) as Script;
+  expect(await admin.read({ ...page, script })).toEqual({ status: 503, complaint: null, isBusy: true });
   const hanging = listMeasuredSites(cluster).map((site) => ({ ...site, path: "/hangs" }));
   await expect.poll(() => probe(hanging, 0.2), { timeout: 30_000 }).toEqual({ shop: "no answer", blog: "no answer" });
   writeFileSync(join(balancer.folder, "gates", flagNames.pause("shop")), "Back soon");

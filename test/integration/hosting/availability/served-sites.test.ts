@@ -5,6 +5,7 @@ import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
 import { watchedNodes, type WatchedNodes } from "../../../../harness/monitored-nodes.ts";
 import type { PlanContext } from "../../../../src/core/run/playbook.ts";
 import { servedSitesGuard, watchVisitors } from "../../../../src/features/hosting/availability/served-sites.ts";
+import { siteProgress } from "../../../../src/features/hosting/availability/ops/facts/visitor-errors.ts";
 import { flagNames } from "../../../../src/features/hosting/traffic/ops/flag-files.ts";
 
 const cluster = aCluster({ sites: [aSite("shop"), aSite("blog")] });
@@ -55,12 +56,23 @@ async function breakShop({ before, during, whileWaiting, disruptedSites = [] }: 
   return { outcome: view.failure?.code ?? view.state, waitedMs: time.now() - began };
 }
 
+/** Probes of shop fail, and the log of a balancer says whether it serves pages, and whether it turns visitors away. */
+const keepWaiting = (failure: string, progress: string) => (nodes: WatchedNodes) => {
+  nodes.failures.set("shop", failure);
+  nodes.tell("lb2", "site progress", () => siteProgress([]).parse(`shop ${progress}`));
+};
+
 test.each<[string, string, Story]>([
   ["nothing excuses it", "visitors_fail", {}],
   ["admin1 is off", "visitors_fail", { before: (nodes) => nodes.dead.add("admin1") }],
   ["the plan warns of another site", "visitors_fail", { disruptedSites: ["blog"] }],
   ["the plan warns of it", "done", { disruptedSites: ["shop"] }],
   ["it was down before", "done", { before: (nodes) => nodes.failures.set("shop", "status 500") }],
+  ["it is only overloaded", "done", { during: keepWaiting("turned away", "1 1") }],
+  ["overload makes it late", "done", { during: keepWaiting("no answer", "1 1") }],
+  ["it is late without overload", "visitors_fail", { during: keepWaiting("no answer", "1 0") }],
+  ["it turns everybody away", "visitors_fail", { during: keepWaiting("turned away", "0 1") }],
+  ["it was only overloaded before", "visitors_fail", { before: keepWaiting("turned away", "1 1") }],
   ["it recovers in time", "done", { whileWaiting: (nodes) => nodes.heal() }],
   [
     "it is paused",

@@ -4,8 +4,12 @@ import { freshDir, never } from "../../../../harness/engine.ts";
 import { aSite } from "../../../../harness/fixtures/cluster.ts";
 import { parseAlertKey, findScope } from "../../../../src/core/monitoring/alert-kinds.ts";
 import { checkSiteHealth } from "../../../../src/features/hosting/availability/checks/site-alerts.ts";
+import type { WatchedNodes } from "../../../../harness/monitored-nodes.ts";
+import type { NodeLoad } from "../../../../src/cluster/ops/facts/load.ts";
+import type { NagiosState } from "../../../../src/cluster/ops/facts/nagios.ts";
+import { confirmedEjections } from "../../../../src/features/hosting/availability/ops/facts/ejections.ts";
 import { latestChecks } from "../../../../src/features/hosting/availability/ops/facts/recorded-spans.ts";
-import { visitorErrors } from "../../../../src/features/hosting/availability/ops/facts/visitor-errors.ts";
+import { siteProgress, visitorErrors } from "../../../../src/features/hosting/availability/ops/facts/visitor-errors.ts";
 import { flagNames } from "../../../../src/features/hosting/traffic/ops/flag-files.ts";
 import { proveHealthy } from "../../../../src/features/nights/checks/proofs.ts";
 import { openWatched } from "../../monitor/monitored-bot.ts";
@@ -23,6 +27,7 @@ async function openSites(others = ["blog"], change = async (): Promise<void> => 
     ...watched,
     name,
     status: () => watched.result(`/cluster status ${name}`),
+    listCards: async () => (await watched.engine.notices.open()).filter(({ key }) => !key.includes("backup")),
     listOpen: () =>
       rounds
         .at(-1)
@@ -142,4 +147,82 @@ test("200 sites cost one round trip per node, and one of them that is down is fo
   nodes.failures.set("site150", "status 500");
   await look();
   expect(listOpen()).toEqual(["site site150 down"]);
+});
+
+function overloadShop(nodes: WatchedNodes, slices = "80/100,80/100,80/100"): void {
+  nodes.failures.set("shop", "turned away");
+  nodes.tell("lb1", "visitor errors", () => visitorErrors([]).parse(`shop busy ${slices}`));
+  nodes.tell("lb1", "site progress", () => siteProgress([]).parse("shop 1 1"));
+}
+
+test("a lasting overload is one card with its share and what helps, and forbids all at night but adding a node", async () => {
+  const { nodes, look, listOpen, listCards, status, services, cluster, rounds } = await openSites();
+  overloadShop(nodes, "80/100,0/20,0/20");
+  await look(2);
+  expect(await status()).toMatchObject({ ok: false, data: { visitors: "overloaded" } });
+  expect(listOpen()).toEqual([]);
+
+  overloadShop(nodes);
+  await look(2);
+  expect(listOpen()).toEqual(["site shop overloaded"]);
+
+  for (const web of ["web1", "web2"]) nodes.tell<NodeLoad>(web, "load", (load) => ({ ...load, busy: { shop: 100 } }));
+  nodes.tell<NagiosState>("admin1", "nagios checks", ({ now }) => {
+    const check = { checked: true, hard: true, silenced: false, flapping: false, message: "", since: 0, last: now };
+    const hosts = cluster.nodes.map(({ name }) => ({ ...check, host: name, service: null, state: "ok" as const }));
+    const site = { ...check, host: "web1", service: "Site", state: "critical" as const };
+    return { now, written: now, checking: true, checks: [...hosts, site] };
+  });
+  await look(24);
+  expect(rounds.at(-1)?.open.map(({ key }) => key)).toEqual(expect.arrayContaining(["load", "nagios web1 Site"]));
+  const cards = await listCards();
+  expect(cards).toMatchObject([{ severity: "critical", title: expect.stringContaining("80 %") }]);
+  expect(JSON.stringify(cards)).toContain("/cluster scale");
+  const context = { services, signal: never, shutdownSignal: never, report: () => undefined };
+  expect(await proveHealthy(context, cluster, true)).toMatchObject({ isProven: true });
+  expect(await proveHealthy(context, cluster)).toMatchObject({ isProven: false });
+
+  nodes.tell("lb1", "site progress", () => siteProgress([]).parse("shop 0 1"));
+  await look(2);
+  expect(listOpen()).toEqual(["site shop down"]);
+  expect(await proveHealthy(context, cluster, true)).toMatchObject({ isProven: false });
+});
+
+test("an overload covers its errors and unlucky web servers, and outlasts rounds without the balancer", async () => {
+  const { nodes, look, listOpen, listCards } = await openSites();
+  nodes.failures.set("shop web2", "turned away");
+  nodes.tell("lb1", "visitor errors", () =>
+    visitorErrors([]).parse("shop 1,9/90,9/90,9/90 0,9/9,9/9,9/9 504 /\nshop busy 9/99,9/99,9/99"),
+  );
+  await look(2);
+  expect(listOpen()).toEqual(["site shop overloaded"]);
+  nodes.hide("lb1", "visitor errors");
+  await look(2);
+  expect(await listCards()).toMatchObject([{ severity: "warning", key: expect.stringContaining("overloaded") }]);
+  nodes.heal();
+  await look(2);
+  expect(await listCards()).toEqual([]);
+});
+
+test("a web server that the active balancer keeps ejected is one card that says why, until it is back", async () => {
+  const { nodes, look, listOpen, listCards, status } = await openSites();
+  const eject = (lb: string, failedTrials: number) => {
+    const lines = ["shop", "blog"].map((site) => `${site} web2 errors 1798720000 100 ${failedTrials} 500 0 /cart\n`);
+    nodes.tell(lb, "ejections", () => confirmedEjections.parse(`HTTP/1.1 200 OK\r\n\r\n${lines.join("")}`));
+  };
+  eject("lb1", 0);
+  eject("lb2", 3);
+  await look(2);
+  expect(listOpen()).toEqual([]);
+
+  eject("lb1", 3);
+  nodes.failures.set("shop web2", "status 500");
+  await look(2);
+  expect(listOpen()).toEqual(["pages web2"]);
+  expect(JSON.stringify(await listCards())).toContain("/cart");
+  const site = { state: "up", servers: [{ node: "web2", ejectedAt: 1_798_720_000_000 }] };
+  expect(await status()).toMatchObject({ ok: false, data: { sites: [site, site] } });
+  nodes.heal();
+  await look(2);
+  expect(await listCards()).toEqual([]);
 });

@@ -51,7 +51,7 @@ test("a page that fails for its visitors does not keep a node off", async () => 
   const stage = await openStage();
   const tally = { goodSince: 0, slices: [1, 2, 3].map(() => ({ errors: 50, requests: 100 })) };
   const page = { ...tally, path: "/pay.php", status: 500 };
-  stage.world.tell("lb1", "visitor errors", () => [{ key: "shop", all: tally, page }]);
+  stage.world.tell("lb1", "visitor errors", () => ({ errors: [{ key: "shop", all: tally, page }], turnedAway: [] }));
   await stage.pass(1, 10);
   expect(stage.list("site shop errors")).toHaveLength(1);
   await awaitAnnouncement(stage, "db2");

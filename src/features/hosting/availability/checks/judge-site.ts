@@ -1,7 +1,7 @@
 import type { SiteHealth, SiteState } from "../../../../core/monitoring/site-health.ts";
 import { sumOf } from "../../traffic/aggregate.ts";
-import { probeFailures, type SiteProbe } from "../ops/facts/site-probes.ts";
-import type { AnswerTally, VisitorErrors } from "../ops/facts/visitor-errors.ts";
+import { hasWaited, probeFailures, type SiteProbe } from "../ops/facts/site-probes.ts";
+import type { AnswerTally, TurnedAway, VisitorErrors } from "../ops/facts/visitor-errors.ts";
 
 /** All that is known of a site at one moment. */
 export interface SiteEvidence extends Pick<SiteHealth, "site" | "probe"> {
@@ -14,26 +14,46 @@ export interface SiteEvidence extends Pick<SiteHealth, "site" | "probe"> {
   readonly servers: readonly (SiteProbe & { readonly node: string })[];
   /** Of the balancer that has the public address. */
   readonly visitors: VisitorErrors | undefined;
+  readonly overload: SiteHealth["overload"];
+  readonly ejected: SiteHealth["servers"];
+  /** Its check has failed only because it is overloaded. */
+  readonly isProbeExcused: boolean;
 }
 
 /** The one rule that says whether a site is up. */
 export function judgeSite(evidence: SiteEvidence): SiteHealth {
-  const { site, probe, isPaused, visitors } = evidence;
+  const { site, probe, isPaused, visitors, overload, ejected } = evidence;
   if (isPaused || isEmpty(evidence))
     return { site, state: isPaused ? "paused" : "empty", probe, errors: null, servers: [] };
 
-  const found = {
+  const errors = visitors === undefined ? null : findErrors(visitors);
+  const failing = findFailingServers(evidence);
+  const servers = [...ejected, ...failing.filter(({ node }) => !isEjected(evidence, node))];
+  return {
+    site,
+    state: chooseState(evidence, failing, errors !== null),
     probe,
-    errors: visitors === undefined ? null : findErrors(visitors),
-    servers: findFailingServers(evidence),
+    errors,
+    ...(overload && { overload }),
+    servers,
   };
-  return { site, state: chooseState(found), ...found };
 }
 
-function chooseState({ probe, errors, servers }: Omit<SiteHealth, "site" | "state">): SiteState {
-  const noticed = servers.filter(({ failure }) => !hiddenFailures.has(failure));
-  if (probe?.failure != null) return noticed.some(({ failure }) => failure === probe.failure) ? "errors" : "down";
-  if (errors !== null || noticed.length > 0) return "errors";
+const isEjected = ({ ejected }: SiteEvidence, name: string): boolean => ejected.some(({ node }) => node === name);
+
+function chooseState(evidence: SiteEvidence, failing: SiteHealth["servers"], hasErrors: boolean): SiteState {
+  const { probe, overload, isProbeExcused } = evidence;
+  const noticed = failing.filter(({ failure }) => !hiddenFailures.has(failure));
+  if (probe?.failure != null) {
+    // Also an ejected server can be to blame: it gets trial requests.
+    const isOfOneServer = noticed.some(
+      ({ failure }) => failure === probe.failure || [failure, probe.failure].every(hasWaited),
+    );
+    if (isOfOneServer) return overload === undefined ? "errors" : "overloaded";
+    return isProbeExcused ? "overloaded" : "down";
+  }
+  if (overload !== undefined) return "overloaded";
+  if (hasErrors || noticed.some(({ node }) => !isEjected(evidence, node))) return "errors";
   return probe === null ? "unknown" : "up";
 }
 
@@ -52,13 +72,25 @@ function isEmpty({ probe, isNew, isClusterServing }: SiteEvidence): boolean {
 /** A server that misses the time limit is to blame only if another one is this quick; otherwise the page is slow. */
 const quickSeconds = 0.5;
 
-function findFailingServers({ servers }: SiteEvidence): SiteHealth["servers"] {
+function findFailingServers({ servers, overload }: SiteEvidence): SiteHealth["servers"] {
   const good = servers.filter(({ failure }) => failure === null);
+  // Under overload, chance decides which request gets a worker.
+  const isWaitingAFault = overload === undefined && good.some(({ seconds }) => seconds < quickSeconds);
   return servers.flatMap(({ node, failure }) =>
-    failure !== null && good.some(({ seconds }) => failure !== probeFailures.late || seconds < quickSeconds)
-      ? [{ node, failure }]
-      : [],
+    failure !== null && (hasWaited(failure) ? isWaitingAFault : good.length > 0) ? [{ node, failure }] : [],
   );
+}
+
+/** Requests that an overloaded site turns away in 20 s, and their share: more than the trials of an ejected server. */
+const overloadLimit = { errors: 3, share: 0.02 };
+
+export function judgeOverload(turnedAway: TurnedAway | undefined): SiteHealth["overload"] {
+  const { slices = [] } = turnedAway ?? {};
+  const isOver = slices.map(
+    ({ errors, requests }) => errors >= Math.max(overloadLimit.errors, requests * overloadLimit.share),
+  );
+  if (isOver[0] !== true) return undefined;
+  return { share: computeShare({ slices: slices.slice(0, 1) }), isLasting: isOver.every(Boolean) };
 }
 
 /** Errors in a minute, and their share of the requests, from which a site or a single page counts as failing. */
@@ -77,7 +109,7 @@ const keepsFailing = (tally: AnswerTally, limit: typeof limits.site): boolean =>
   tally.slices.every(({ errors, requests }) => errors > 0 && errors >= requests * limit.share) &&
   tally.goodSince * computeShare(tally) < missedErrors;
 
-const computeShare = ({ slices }: AnswerTally): number =>
+const computeShare = ({ slices }: Pick<AnswerTally, "slices">): number =>
   sumOf(slices, ({ errors }) => errors) / sumOf(slices, ({ requests }) => requests);
 
 /** Whether errors have just begun that are worth a look at each web server. */

@@ -1,5 +1,9 @@
 import type { Alert, CheckResult } from "../../../../cluster/checks/alerts/alert.ts";
-import { describeFailingSites, describeSymptoms } from "../../../../cluster/checks/consistency/visitors.ts";
+import {
+  describeFailingSites,
+  describeOverloadShare,
+  describeSymptoms,
+} from "../../../../cluster/checks/consistency/visitors.ts";
 import type { SuggestedCommand } from "../../../../core/command/action.ts";
 import { identifyAlert } from "../../../../core/monitoring/alert-kinds.ts";
 import type { PastRun } from "../../../../core/monitoring/availability.ts";
@@ -22,8 +26,12 @@ export async function checkSiteHealth(
   sites: readonly SiteHealth[] | null,
 ): Promise<CheckResult> {
   if (sites === null) return { alerts: [], unknown: ["site", "pages"] };
-  const unknown = sites.filter(({ state }) => state === "unknown").map(({ site }) => `site ${site}`);
-  const found = listProblems(cluster, sites);
+  // An overload that has just begun, or that the other balancer has just taken over, leaves its alert as it is.
+  const undecided = sites
+    .filter(({ state, overload }) => state === "overloaded" && overload?.isLasting !== true)
+    .map(({ site }) => identifyAlert("site overloaded", { site }).key);
+  const unknown = [...undecided, ...sites.filter(({ state }) => state === "unknown").map(({ site }) => `site ${site}`)];
+  const found = listProblems(cluster, sites).filter(({ key }) => !undecided.includes(key));
   if (found.length === 0) return { alerts: [], unknown };
 
   const now = services.clock.now();
@@ -52,11 +60,32 @@ function listProblems(cluster: string, sites: readonly SiteHealth[]): Alert[] {
   return [
     ...sites.filter(({ state }) => state === "down").map((site) => reportDown(cluster, site)),
     ...[...Map.groupBy(failures, ({ node }) => node)].map(([node, own]) => reportServer(cluster, node, own)),
-    ...sites
-      .filter(({ state, servers }) => state === "errors" && servers.length === 0)
-      .map((site) => reportErrors(cluster, site)),
+    ...sites.filter(({ state }) => state === "overloaded").map((site) => reportOverload(cluster, site)),
+    ...sites.filter(hasOwnErrors).map((site) => reportErrors(cluster, site)),
   ];
 }
+
+/** Errors that neither a lasting overload explains, nor a web server that still gets visitors. */
+const hasOwnErrors = ({ state, errors, overload, servers }: SiteHealth): boolean =>
+  state !== "down" &&
+  errors !== null &&
+  overload?.isLasting !== true &&
+  servers.every(({ ejectedAt }) => ejectedAt !== undefined);
+
+/** From this share of visitors that are turned away, an overload pages people as an outage does. */
+const criticalShare = 0.5;
+
+const reportOverload = (cluster: string, health: SiteHealth): Alert => ({
+  ...identifyAlert("site overloaded", { site: health.site }),
+  severity: (health.overload?.share ?? 0) >= criticalShare ? "critical" : "warning",
+  title: `${describeFailingSites([health])}: ${describeOverloadShare(health)}`,
+  text: `It serves as many as it can. The others get status 503, and are asked to try again.${describeFurtherErrors(health)}`,
+  next: { command: `/site logs ${cluster} ${health.site} slow`, label: "What is slow?" },
+  confirmations: 2,
+});
+
+const describeFurtherErrors = ({ errors }: SiteHealth): string =>
+  errors === null ? "" : ` ${errors.path} also keeps failing, with status ${errors.status}.`;
 
 /** Needs no second round: the survey has asked again. */
 const reportDown = (cluster: string, health: SiteHealth): Alert => ({
@@ -73,24 +102,33 @@ const reportDown = (cluster: string, health: SiteHealth): Alert => ({
 const reportErrors = (cluster: string, health: SiteHealth): Alert => ({
   ...identifyAlert("site errors", { site: health.site }),
   severity: "warning",
-  title: describeFailingSites([health]),
+  title: describeFailingSites([{ ...health, state: "errors" }]),
   text: `Visitors keep getting errors (${describeSymptoms(health)}).`,
   next: { command: `/site logs ${cluster} ${health.site} errors`, label: "Show the errors" },
   confirmations: 2,
 });
 
-const reportServer = (
-  cluster: string,
-  node: string,
-  failures: readonly { readonly site: string; readonly failure: string }[],
-): Alert => ({
+type ServerFailure = SiteHealth["servers"][number] & Pick<SiteHealth, "site">;
+
+const reportServer = (cluster: string, node: string, failures: readonly ServerFailure[]): Alert => ({
   ...identifyAlert("pages", { node, ...(failures.length === 1 && failures[0] && { site: failures[0].site }) }),
   severity: "warning",
   title: `${node} fails to serve ${nameSites(failures)}`,
-  text: `The health check fails there (${failures[0]?.failure}), and passes on another web server.`,
+  text: explainServer(failures),
   next: { command: `/node drain ${cluster} ${node} failing pages`, label: `Drain ${node}` },
   confirmations: 2,
 });
+
+function explainServer(failures: readonly ServerFailure[]): string {
+  const ejected = failures.filter(({ ejectedAt }) => ejectedAt !== undefined);
+  const [first] = ejected;
+  if (first?.ejectedAt === undefined)
+    return `The health check fails there (${failures[0]?.failure}), and passes on another web server.`;
+  return (
+    `The load balancer ejected it for ${first.site} at ${formatUtcTime(first.ejectedAt)}: ${first.failure}. ` +
+    `Visitors of ${nameSites(ejected)} go to the other web servers, if those can take them, until it passes trial requests.`
+  );
+}
 
 function addLastChange(alert: Alert, runs: readonly PastRun[], onset: number): Alert {
   const run = findLastChange(

@@ -1,22 +1,24 @@
 import { addressHolders, type NodeObservation } from "../../../../cluster/checks/consistency/observation.ts";
-import type { Cluster } from "../../../../core/cluster/cluster.ts";
+import { listInService, type Cluster } from "../../../../core/cluster/cluster.ts";
 import { valueIfKnown, type Observed } from "../../../../core/cluster/fact.ts";
-import { statusPageName } from "../../../../core/monitoring/site-health.ts";
+import { statusPageName, type SiteHealth } from "../../../../core/monitoring/site-health.ts";
 import type { Services } from "../../../../core/run/services.ts";
 import { findPauses } from "../../traffic/ops/flag-files.ts";
 import { listMeasuredSites } from "../measured-sites.ts";
 import type { LatestCheck } from "../ops/facts/recorded-spans.ts";
 import type { SiteProbe } from "../ops/facts/site-probes.ts";
-import type { VisitorErrors } from "../ops/facts/visitor-errors.ts";
+import type { Ejection } from "../ops/facts/ejections.ts";
+import type { AnswerSample } from "../ops/facts/visitor-errors.ts";
 import { briefSeconds, keepConclusive, type NodeProbe } from "./ask-sites.ts";
-import type { SiteEvidence } from "./judge-site.ts";
+import { judgeOverload, type SiteEvidence } from "./judge-site.ts";
 
 /** What a node says about the sites, besides its status. */
 interface SiteObservation extends NodeObservation {
   readonly latestChecks?: Observed<readonly LatestCheck[]>;
   readonly publicProbes?: Observed<readonly SiteProbe[]>;
   readonly ownProbes?: Observed<readonly SiteProbe[]>;
-  readonly visitorErrors?: Observed<readonly VisitorErrors[]>;
+  readonly visitorErrors?: Observed<AnswerSample>;
+  readonly ejections?: Observed<readonly Ejection[]>;
   readonly activeFlags?: Observed<Readonly<Record<string, number>>>;
 }
 
@@ -25,7 +27,9 @@ export interface SiteReadings {
   readonly recorded: readonly Omit<NodeProbe, "seconds">[];
   readonly publicProbes: readonly NodeProbe[];
   readonly ownProbes: readonly NodeProbe[];
-  readonly visitorErrors: readonly VisitorErrors[];
+  /** These two are of the active balancer, and `undefined` if it has not said them. */
+  readonly answers: AnswerSample | undefined;
+  readonly ejections: readonly Ejection[] | undefined;
   /** Names of sites. */
   readonly paused: readonly string[];
 }
@@ -47,7 +51,8 @@ export function collectReadings(cluster: Cluster, observations: readonly SiteObs
       briefSeconds,
     ),
     ownProbes: collect((one) => one.ownProbes),
-    visitorErrors: valueIfKnown(active?.visitorErrors) ?? [],
+    answers: valueIfKnown(active?.visitorErrors),
+    ejections: valueIfKnown(active?.ejections),
     paused:
       flags === undefined
         ? checks.filter(({ state }) => state === "paused").map(({ site }) => site)
@@ -57,18 +62,28 @@ export function collectReadings(cluster: Cluster, observations: readonly SiteObs
   };
 }
 
-/** Sorts the readings by site. Reads the history only of sites that fail. */
+/**
+ * Sorts the readings by site. Reads the history only of sites that fail.
+ * @param before stands in for the active balancer, which skips rounds when it is busy
+ */
 export function gatherEvidence(
   { availability, clock }: Services,
   cluster: Cluster,
   readings: SiteReadings,
+  before: readonly SiteHealth[] = [],
 ): Promise<SiteEvidence[]> {
+  const { answers, ejections } = readings;
+  const webs = new Set(listInService(cluster, "web").map(({ name }) => name));
+  const known = new Map(before.map((health) => [health.site, health]));
   const latest = new Map([...readings.recorded, ...readings.publicProbes].map((probe) => [probe.site, probe]));
   const isClusterServing = latest.values().some(({ failure }) => failure === null);
   return Promise.all(
     listMeasuredSites(cluster).map(async ({ name: site, key, path }) => {
       const probe = latest.get(site);
       const own = readings.ownProbes.filter((one) => one.site === site);
+      const isOwn = (one: { readonly key: string }) => one.key === key;
+      const servers: SiteHealth["servers"] =
+        ejections?.filter(isOwn).map(({ key: _key, ...server }) => server) ?? known.get(site)?.servers ?? [];
       const mayBeNew = probe?.failure != null && site !== statusPageName;
       return {
         site,
@@ -77,7 +92,10 @@ export function gatherEvidence(
         isNew: mayBeNew && !(await availability.wasUpBefore(cluster.blueprint.name, site, clock.now())),
         isClusterServing,
         servers: [...new Map(own.map((one) => [one.node, one])).values()],
-        visitors: readings.visitorErrors.find((errors) => errors.key === key),
+        visitors: answers?.errors.find(isOwn),
+        overload: answers === undefined ? known.get(site)?.overload : judgeOverload(answers.turnedAway.find(isOwn)),
+        ejected: servers.filter(({ node, ejectedAt }) => ejectedAt !== undefined && webs.has(node)),
+        isProbeExcused: false,
       };
     }),
   );

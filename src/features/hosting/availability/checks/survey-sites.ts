@@ -14,10 +14,12 @@ import {
   withAppliedSites,
   type MeasuredSite,
 } from "../measured-sites.ts";
+import { confirmedEjections } from "../ops/facts/ejections.ts";
 import { latestChecks } from "../ops/facts/recorded-spans.ts";
 import { ownAddress, parallelProbes, siteProbes } from "../ops/facts/site-probes.ts";
 import { visitorErrors } from "../ops/facts/visitor-errors.ts";
 import { askPublicAddress, askWebServers, briefSeconds, listWitnesses } from "./ask-sites.ts";
+import { findOverloaded } from "./find-overloaded.ts";
 import { hasFreshErrors, judgeSite, type SiteEvidence } from "./judge-site.ts";
 import { checkSiteHealth } from "./site-alerts.ts";
 import { collectReadings, gatherEvidence, type SiteReadings } from "./site-evidence.ts";
@@ -75,14 +77,15 @@ function listFacts({ cluster, sites, isLive }: SurveyScope, node: Node): ReturnT
   if (node.role === "admin")
     return { latestChecks, ...(isLive && { publicProbes: probe(cluster.floating.lb.address) }) };
   if (sites[0]?.name === statusPageName) return {};
-  if (node.role === "lb") return { visitorErrors: visitorErrors(sites.map(({ key }) => key)), activeFlags };
+  if (node.role === "lb")
+    return { visitorErrors: visitorErrors(sites.map(({ key }) => key)), ejections: confirmedEjections, activeFlags };
   return node.role === "web" && node.drain === undefined ? { ownProbes: probe(ownAddress) } : {};
 }
 
 async function conclude(scope: SurveyScope, observations: readonly NodeObservation[]): Promise<SiteHealth[]> {
-  const { context, cluster, sites } = scope;
+  const { context, cluster, sites, before } = scope;
   const readings = collectReadings(cluster, observations);
-  const evidence = await gatherEvidence(context.services, cluster, readings);
+  const evidence = await gatherEvidence(context.services, cluster, readings, before);
   const select = (isWanted: (one: SiteEvidence) => boolean) => {
     const names = new Set(evidence.filter(isWanted).map(({ site }) => site));
     return sites.filter(({ name }) => names.has(name));
@@ -110,7 +113,17 @@ async function conclude(scope: SurveyScope, observations: readonly NodeObservati
     publicProbes: [...readings.publicProbes, ...publicProbes],
     ownProbes: [...readings.ownProbes, ...ownProbes],
   };
-  return (await gatherEvidence(context.services, cluster, completed)).map(judgeSite);
+  return judgeSites(scope, witnesses, await gatherEvidence(context.services, cluster, completed, before));
+}
+
+async function judgeSites(
+  { context, cluster }: SurveyScope,
+  reachable: readonly Node[],
+  evidence: readonly SiteEvidence[],
+): Promise<SiteHealth[]> {
+  const probes = evidence.map(({ site, probe }) => ({ site, failure: probe?.failure ?? null }));
+  const overloaded = await findOverloaded(context, cluster, reachable, probes);
+  return evidence.map((one) => judgeSite({ ...one, isProbeExcused: overloaded.includes(one.site) }));
 }
 
 /** The status page tells a site without files from a cluster that serves nothing. */
@@ -136,10 +149,8 @@ function isDoubtful({ before }: SurveyScope, { publicProbes }: SiteReadings, evi
   );
 }
 
-async function spotCheck(
-  { context, cluster, sites, before }: SurveyScope,
-  lostNodes: readonly string[],
-): Promise<SiteHealth[]> {
+async function spotCheck(scope: SurveyScope, lostNodes: readonly string[]): Promise<SiteHealth[]> {
+  const { context, cluster, sites, before } = scope;
   const witnesses = listWitnesses(cluster).filter(({ name }) => !lostNodes.includes(name));
   const wanted = addStatusPage(cluster, sites).slice(0, parallelProbes);
   const publicProbes = await askPublicAddress(context, cluster, witnesses.slice(0, 1), wanted, briefSeconds);
@@ -149,5 +160,6 @@ async function spotCheck(
     publicProbes,
     paused,
   });
-  return evidence.filter(({ site }) => wanted.some(({ name }) => name === site)).map(judgeSite);
+  const asked = evidence.filter(({ site }) => wanted.some(({ name }) => name === site));
+  return judgeSites(scope, [], asked);
 }

@@ -137,6 +137,8 @@ class SiteChecker:
         # A web server that does not know a domain yet answers with the status page, which is no success of the site.
         if b"\r\nx-nonet-status-page: 1\r\n" in head.lower() and self.site["name"] != STATUS_PAGE:
             return Result("down", "not set up")
+        if status == 503 and b"\r\nx-nonet-busy: 1\r\n" in head.lower():
+            return Result("down", "turned away")
         return Result("up") if status < 400 else Result("down", f"status {status}")
 
     async def is_online(self, timeout: float) -> bool:

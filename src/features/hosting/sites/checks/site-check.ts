@@ -10,6 +10,7 @@ import { type CheckReading, periodicCheck, type CheckStates } from "../../../../
 import { type Fact, type Observed, valueIfKnown } from "../../../../core/cluster/fact.ts";
 import { mailQueue } from "../../mail/ops/mail.ts";
 import { servedReleases } from "../ops/facts/site-releases.ts";
+import { parseAlertKey } from "../../../../core/monitoring/alert-kinds.ts";
 import type { SiteHealth } from "../../../../core/monitoring/site-health.ts";
 import { siteTraffic, type Traffic } from "../../traffic/ops/facts/site-logs.ts";
 import { minuteMs } from "../../../../core/util/time-units.ts";
@@ -32,12 +33,18 @@ interface ExternalInputs {
   readonly certificates: ReadonlyMap<string, PublicCertificate>;
   /** Whether an open alert keeps Nonet from acting unattended. */
   readonly hasProblem: boolean;
+  readonly turnsVisitorsAway: boolean;
   /** Price of a web server; fetched only when another one may soon be needed. */
   readonly monthlyUsd: number | null;
 }
 
 /** Cautious assumptions for when the inputs cannot be read. */
-const unknownInputs: ExternalInputs = { certificates: new Map(), hasProblem: true, monthlyUsd: null };
+const unknownInputs: ExternalInputs = {
+  certificates: new Map(),
+  hasProblem: true,
+  turnsVisitorsAway: false,
+  monthlyUsd: null,
+};
 
 /** Periodic check of the sites' traffic, their outgoing mail and the load of the cluster. */
 export const sitesCheck = periodicCheck({
@@ -49,7 +56,7 @@ export const sitesCheck = periodicCheck({
   facts: (cluster, node, now) => Object.values<Fact<unknown>>(listFacts(cluster, node, now)),
   evaluate(readings, { cluster, now, before, external }) {
     const { blueprint } = cluster;
-    const { certificates, hasProblem, monthlyUsd } = valueIfKnown(external) ?? unknownInputs;
+    const { certificates, ...circumstances } = valueIfKnown(external) ?? unknownInputs;
     const read = <K extends keyof SiteFacts>(fact: K) => collectValues(cluster, readings, fact);
 
     const traffic = mergeTrafficBySite(blueprint, read("traffic"));
@@ -61,7 +68,7 @@ export const sitesCheck = periodicCheck({
       certificateUntil: findCertificate(blueprint, certificates, site)?.until ?? null,
     }));
 
-    const reading = { cluster, now, webs: read("web"), databases: read("database"), traffic, monthlyUsd, hasProblem };
+    const reading = { cluster, now, webs: read("web"), databases: read("database"), traffic, ...circumstances };
     const previousLoad = (before as SitesCheckState | null)?.load ?? null;
     const load = checkLoad(reading, previousLoad);
 
@@ -85,13 +92,15 @@ async function readExternalInputs(
   const [certificates, round] = await Promise.all([vault.sites.list(blueprint.name), monitor.round(blueprint.name)]);
 
   const { type } = blueprint.nodes.web;
-  const mayNeedServer = (round?.load?.tightMinutes ?? 0) >= 4;
+  const turnsVisitorsAway = (round?.open ?? []).some(({ key }) => parseAlertKey(key).kind === "site overloaded");
+  const mayNeedServer = turnsVisitorsAway || (round?.load?.tightMinutes ?? 0) >= 4;
   const prices = mayNeedServer
     ? await cloud.prices([type], blueprint.regions.cluster, context).catch(() => null)
     : null;
   return {
     certificates,
     hasProblem: findConcerns(round?.open ?? []).length > 0,
+    turnsVisitorsAway,
     monthlyUsd: prices?.get(type)?.monthlyUsd ?? null,
   };
 }
@@ -165,6 +174,7 @@ export function findLoadSummary(states: CheckStates): LoadSummary | null {
 const summaryStates = {
   up: "serving",
   down: "failing",
+  overloaded: "failing",
   errors: "failing",
   paused: "paused",
   empty: "idle",

@@ -46,7 +46,7 @@ export function describeOverload(
     ...identifyAlert("load", {}),
     severity: "warning",
     title,
-    text: `Visitors wait, or will soon. ${text}`,
+    text: `${reading.turnsVisitorsAway ? "Visitors get status 503, and are asked to try again" : "Visitors wait, or will soon"}. ${text}`,
     cause: `${heavy === null ? title : "one client"}, ${blueprint.nodes.web.count} web servers`,
     next,
     more,

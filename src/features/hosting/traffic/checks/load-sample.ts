@@ -17,6 +17,8 @@ export interface LoadReading {
   readonly monthlyUsd: number | null;
   /** Whether a relevant alert is open. */
   readonly hasProblem: boolean;
+  /** Whether the alert about an overloaded site is open. */
+  readonly turnsVisitorsAway: boolean;
 }
 
 /** Resources that were saturated at one check; stored. */

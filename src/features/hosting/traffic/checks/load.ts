@@ -27,7 +27,7 @@ export interface LoadState extends LoadSummary {
   readonly slowQueries: number | null;
 }
 
-/** Alerts when eight of the last ten minutes were saturated, until at most two are. */
+/** Alerts when eight of the last ten minutes were saturated, or at once while visitors are turned away, until at most two are. */
 export function checkLoad(
   reading: LoadReading,
   before: LoadState | null,
@@ -47,7 +47,7 @@ export function checkLoad(
   const saturatedSince = samples.find(isSaturated)?.at ?? now;
   const becomesFull = tightMinutes >= raiseAtMinutes && now - saturatedSince >= raiseAtMinutes * minuteMs;
   const staysFull = before?.isFull === true && (tightMinutes > resolveAtMinutes || isSaturated(sample));
-  const isFull = becomesFull || staysFull;
+  const isFull = becomesFull || staysFull || (reading.turnsVisitorsAway && isSaturated(sample));
 
   const overload = isFull ? describeOverload(reading, samples) : null;
   const needsServer = overload?.needsServer === true && tightMinutes >= raiseAtMinutes;
@@ -106,11 +106,11 @@ function canSpareServer(reading: LoadReading): boolean {
   return hasSpareProcessors && hasSpareWorkers && [...traffic.values()].every(isServedWell);
 }
 
-/** At most 5 % errors, and 95 % of the requests within two seconds, unless there are too few to tell. */
-function isServedWell({ minutes }: Traffic): boolean {
+/** Nobody turned away, at most 5 % errors, and 95 % of the requests within two seconds, unless there are too few to tell. */
+function isServedWell({ minutes, turnedAway }: Traffic): boolean {
   const { requests, errors, p95Ms } = totalTraffic(minutes);
   const isFast = requests < 20 || (p95Ms ?? 0) < 2000;
-  return errors * 20 <= requests && isFast;
+  return turnedAway === 0 && errors * 20 <= requests && isFast;
 }
 
 /** Alerts about what will be due some day, or has nothing to do with the health of nodes, or comes with overload. */

@@ -1,3 +1,4 @@
+import { pluralize } from "../../../../core/util/format.ts";
 import { mergeBy, sumOf } from "../aggregate.ts";
 import type { Traffic } from "../ops/facts/site-logs.ts";
 import { shortenAddress } from "../visitor-privacy.ts";
@@ -8,6 +9,8 @@ export function mergeTraffic(balancers: readonly Traffic[]): Traffic {
     cached: sumOf(balancers, ({ cached }) => cached),
     refused: sumOf(balancers, ({ refused }) => refused),
     paused: sumOf(balancers, ({ paused }) => paused),
+    turnedAway: sumOf(balancers, ({ turnedAway }) => turnedAway),
+    oneIn: Math.max(1, ...balancers.map(({ oneIn }) => oneIn)),
     visitors: sumOf(balancers, ({ visitors }) => visitors),
     minutes: mergeMinutes(balancers.flatMap(({ minutes }) => minutes)),
     clients: addCounts(balancers.map(({ clients }) => clients)),
@@ -103,6 +106,17 @@ function findDurationAtRank(histogram: Readonly<Record<string, number>>, rank: n
   return null;
 }
 
+/** The end of a verdict about failed requests. */
+export const mentionTurnedAway = (count: number): string => (count === 0 ? "" : `; overload turned away ${count} more`);
+
+/** What the totals leave out, and whether they are estimates; a sentence each. */
+export function listTrafficNotes({ minutes, turnedAway, oneIn }: Traffic): string[] {
+  const percent = Math.ceil((100 * turnedAway) / (turnedAway + totalTraffic(minutes).requests));
+  const overload = `Overload turned away ${pluralize(turnedAway, "further request")} with status 503: ${percent} % of all.`;
+  const estimate = `Figures of requests are estimates from one in ${oneIn}; rare pages, errors and visitors may be missing.`;
+  return [...(turnedAway > 0 ? [overload] : []), ...(oneIn > 1 ? [estimate] : [])];
+}
+
 /** An address or a crawler, and its share of the requests that reached web servers, from 0 to 1. */
 export interface HeavyClient {
   readonly client: string;
@@ -110,12 +124,12 @@ export interface HeavyClient {
 }
 
 /** The client that made a third of the requests that reached web servers, and at least 100. */
-export function findHeavyClient({ minutes, cached, clients }: Traffic): HeavyClient | null {
+export function findHeavyClient({ minutes, cached, turnedAway, clients }: Traffic): HeavyClient | null {
   const [top] = Object.entries(clients).toSorted(([, a], [, b]) => b - a);
   if (top === undefined) return null;
 
   const [client, count] = top;
-  const uncached = sumOf(minutes, ({ requests }) => requests) - cached;
+  const uncached = sumOf(minutes, ({ requests }) => requests) - cached + turnedAway;
   return count >= 100 && count >= uncached / 3 ? { client, share: count / uncached } : null;
 }
 

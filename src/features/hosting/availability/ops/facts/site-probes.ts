@@ -3,14 +3,20 @@ import { sh } from "../../../../../core/cluster/shell.ts";
 import { statusPageName } from "../../../../../core/monitoring/site-health.ts";
 import type { MeasuredSite } from "../../measured-sites.ts";
 
-/** How a request fails without a status. `check_sites.py` records the same words. */
+/** How a request fails without a status of the site. `check_sites.py` records the same words. */
 export const probeFailures = {
   refused: "no connection",
   late: "no answer",
   broken: "broken answer",
+  /** 503 with `X-Nonet-Busy`: no worker became free, because the site is overloaded or hangs. */
+  busy: "turned away",
   /** A web server answers with the status page for a domain that it does not know. */
   unknownDomain: "not set up",
 } as const;
+
+/** Whether a request has waited in vain, which overload and a hang both cause. */
+export const hasWaited = (failure: string | null): boolean =>
+  failure === probeFailures.late || failure === probeFailures.busy;
 
 /** The result of one request for the health check of a site. */
 export interface SiteProbe {
@@ -39,7 +45,10 @@ const curlOptions = [
   ["--insecure", "--header", "X-Forwarded-Proto: https"],
   ["--parallel", "--parallel-immediate", "--parallel-max", String(parallelProbes)],
   // Standard error is not buffered, so its lines survive the end of the time.
-  ["--write-out", "%{stderr}%{urlnum} %{exitcode} %{http_code} %{time_total} %header{x-nonet-status-page}\\n"],
+  [
+    "--write-out",
+    "%{stderr}%{urlnum} %{exitcode} %{http_code} %{time_total} %header{x-nonet-status-page},%header{x-nonet-busy}\\n",
+  ],
 ].flat();
 
 /** Requests the health checks of sites now. It ends a second after the limit; sites that had no turn by then are missing. */
@@ -50,19 +59,24 @@ export function siteProbes(query: ProbeQuery): Fact<readonly SiteProbe[]> {
     name: "site probes",
     script: sh`timeout ${seconds + 1} curl ${curlOptions} --max-time ${seconds} --connect-to ${`::${address}:443`} ${urls} 2>&1 >/dev/null || true`,
     parse: (output) =>
-      [...output.matchAll(/^(\d+) (\d+) (\d{3}) ([\d.]+) (.*)$/gm)].flatMap(([, index, exit, status, took, mark]) => {
-        const site = sites[Number(index)]?.name;
-        if (site === undefined) return [];
-        const isUnknown = mark === "1" && site !== statusPageName;
-        const failure = isUnknown ? probeFailures.unknownDomain : describeFailure(Number(exit), Number(status));
-        return [{ site, failure, seconds: Number(took) }];
-      }),
+      [...output.matchAll(/^(\d+) (\d+) (\d{3}) ([\d.]+) (.*),(.*)$/gm)].flatMap(
+        ([, index, exit, status, took, mark, busy]) => {
+          const site = sites[Number(index)]?.name;
+          if (site === undefined) return [];
+          const isUnknown = mark === "1" && site !== statusPageName;
+          const failure = isUnknown
+            ? probeFailures.unknownDomain
+            : describeFailure(Number(exit), Number(status), busy === "1");
+          return [{ site, failure, seconds: Number(took) }];
+        },
+      ),
     query,
   };
 }
 
 /** The exit codes are those of curl(1). */
-function describeFailure(exit: number, status: number): string | null {
+function describeFailure(exit: number, status: number, isBusy: boolean): string | null {
+  if (status === 503 && isBusy) return probeFailures.busy;
   if (exit === 0) return status < 400 ? null : `status ${status}`;
   if (exit === 7) return probeFailures.refused;
   return exit === 28 ? probeFailures.late : probeFailures.broken;

@@ -22,24 +22,63 @@ export interface VisitorErrors {
   readonly page: AnswerTally & { readonly path: string; readonly status: number };
 }
 
+/** The requests for pages of a site that turns visitors away, which count as its errors here. */
+export interface TurnedAway extends Pick<AnswerTally, "slices"> {
+  readonly key: string;
+}
+
+export interface AnswerSample {
+  readonly errors: readonly VisitorErrors[];
+  readonly turnedAway: readonly TurnedAway[];
+}
+
 /** What a balancer has answered to the visitors of those sites that had an error in the last 20 s. */
-export const visitorErrors = (keys: readonly string[]): Fact<readonly VisitorErrors[]> => ({
+export const visitorErrors = (keys: readonly string[]): Fact<AnswerSample> => ({
   name: "visitor errors",
-  script: sh`python3 -ISc ${program} ${trafficLogs} ${keys}`,
-  parse: (output) => output.split("\n").flatMap((line) => (line === "" ? [] : [parseLine(line)])),
+  script: sh`python3 -ISc ${program} errors ${trafficLogs} ${keys}`,
+  parse(output) {
+    const lines = output.split("\n").filter((line) => line !== "");
+    const { busy = [], errors = [] } = Object.groupBy(lines, (line) => (/^\S+ busy /.test(line) ? "busy" : "errors"));
+    return { errors: errors.map(parseErrors), turnedAway: busy.map(parseTurnedAway) };
+  },
   simulate: () => "",
 });
 
-function parseLine(line: string): VisitorErrors {
+/** What visitors of a site got from a balancer in the last 30 s. */
+interface SiteProgress {
+  readonly key: string;
+  /** Files and cached pages do not count: they also arrive while PHP hangs. */
+  readonly servesPages: boolean;
+  readonly turnsAway: boolean;
+}
+
+export const siteProgress = (keys: readonly string[]): Fact<readonly SiteProgress[]> => ({
+  name: "site progress",
+  script: sh`python3 -ISc ${program} progress ${trafficLogs} ${keys}`,
+  parse: (output) =>
+    [...output.matchAll(/^(\S+) ([01]) ([01])$/gm)].map(([, key = "", serves, turnsAway]) => ({
+      key,
+      servesPages: serves === "1",
+      turnsAway: turnsAway === "1",
+    })),
+  simulate: () => "",
+});
+
+function parseTurnedAway(line: string): TurnedAway {
+  const [key = "", , slices = ""] = line.split(" ");
+  return { key, slices: parseSlices(slices) };
+}
+
+function parseErrors(line: string): VisitorErrors {
   const [, key, all = "", page = "", status, path = ""] = /^(\S+) ([\d,/]+) ([\d,/]+) (\d{3}) (.*)$/.exec(line) ?? [];
   if (key === undefined) throw unreadableFactError("The sample of the access logs has an unexpected line.");
   return { key, all: parseTally(all), page: { ...parseTally(page), path, status: Number(status) } };
 }
 
-const parseTally = (text: string): AnswerTally => ({
-  goodSince: Number.parseInt(text),
-  slices: [...text.matchAll(/(\d+)\/(\d+)/g)].map(([, errors, requests]) => ({
+const parseTally = (text: string): AnswerTally => ({ goodSince: Number.parseInt(text), slices: parseSlices(text) });
+
+const parseSlices = (text: string): AnswerTally["slices"] =>
+  [...text.matchAll(/(\d+)\/(\d+)/g)].map(([, errors, requests]) => ({
     errors: Number(errors),
     requests: Number(requests),
-  })),
-});
+  }));

@@ -28,6 +28,8 @@ export const SiteAnswer = z.object({
   complaint: z.string().nullable(),
   /** Target of a redirect. */
   location: z.string().optional(),
+  /** It was turned away because no worker was free, which says nothing about the page. */
+  isBusy: z.literal(true).optional(),
 });
 export type SiteAnswer = Readonly<z.infer<typeof SiteAnswer>>;
 
@@ -37,8 +39,13 @@ export const siteAnswer = (question: SiteRequest): Fact<SiteAnswer> => ({
   script: buildRequest(question),
   parse(output) {
     const [answer = "", complaint = ""] = output.split("\n");
-    const [status, location = ""] = answer.split(" ");
-    return { status: Number(status), complaint: complaint || null, ...(location !== "" && { location }) };
+    const [status, location = "", busy] = answer.split(" ");
+    return {
+      status: Number(status),
+      complaint: complaint || null,
+      ...(location !== "" && { location }),
+      ...(status === "503" && busy === "1" && { isBusy: true }),
+    };
   },
   query: question,
 });
@@ -50,7 +57,7 @@ const curlOptions = [
   "--max-time",
   "25",
   "--write-out",
-  "%{http_code} %{redirect_url}\\n",
+  "%{http_code} %{redirect_url} %header{x-nonet-busy}\\n",
 ];
 const forwardedHttps = ["--header", "X-Forwarded-Proto: https"];
 

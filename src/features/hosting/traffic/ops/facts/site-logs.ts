@@ -31,9 +31,13 @@ const Traffic = z.object({
   /** `steps` is a histogram of durations: bucket n counts the requests of up to 1.2ⁿ ms. */
   minutes: z.array(z.object({ at: Time, requests: z.int(), errors: z.int(), steps: Counts })),
   cached: z.int(),
-  /** Estimate of the rate-limited requests. Neither these nor the paused ones are counted in `minutes`. */
+  /** Estimate of the rate-limited requests. Neither these nor the next two are counted in `minutes`. */
   refused: z.int(),
   paused: z.int(),
+  /** Requests that got a 503 because the site was overloaded. */
+  turnedAway: z.int(),
+  /** One in so many requests was read. Above 1, counts are estimates, and `visitors` is a lower bound. */
+  oneIn: z.int(),
   /** Number of addresses, without crawlers. */
   visitors: z.int(),
   /** Addresses and crawlers with the most requests that reached a web server. */
@@ -51,6 +55,8 @@ export const noTraffic: Traffic = {
   cached: 0,
   refused: 0,
   paused: 0,
+  turnedAway: 0,
+  oneIn: 1,
   visitors: 0,
   clients: {},
   pages: [],

@@ -14,6 +14,7 @@ import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
 import { siteTraffic, trafficLogs } from "../../../../../../src/features/hosting/traffic/ops/facts/site-logs.ts";
+import { totalTraffic } from "../../../../../../src/features/hosting/traffic/checks/traffic.ts";
 import { present } from "../../../../../../harness/rendered-files.ts";
 import { makeFolder, readFact } from "./programs.ts";
 
@@ -44,6 +45,26 @@ describe.runIf(present("python3"))("logs of visits", () => {
     expect(shop).toMatchObject({ refused: 256, visitors: 51, errors: [{ path: "/pay", status: 502, count: 1 }] });
     expect(quiet?.minutes).toEqual([]);
     expect(sum(folder, nine + 100 * minute, nine + 101 * minute - 1).shop?.minutes).toMatchObject([{ requests: 600 }]);
+  });
+
+  test("a large log is estimated from a sample, with those turned away, while a small one stays exact", () => {
+    const folder = makeFolder();
+    const path = `/${"long".repeat(100)}`;
+    const flood = { address: "198.51.100.9", status: 503, gate: "busy" };
+    const hour = (start: number, isBusy: (at: number) => boolean) =>
+      Array.from({ length: 18_000 }, (_, at) => line(start + at * 200, path, isBusy(at) ? flood : {})).join("");
+    writeFileSync(join(folder, "shop.2026-12-24T09.log.gz"), gzipSync(hour(nine, () => false)));
+    writeFileSync(
+      join(folder, "shop.2026-12-24T10.log"),
+      hour(nine + 60 * minute, (at) => at >= 9000),
+    );
+    writeFileSync(join(folder, "quiet.2026-12-24T09.log"), line(nine, "/") + line(nine, "/", flood));
+    const fact = siteTraffic(["shop", "quiet"], { from: nine, to: nine + 120 * minute }, "sums");
+    const { shop, quiet } = readFact(fact, { [trafficLogs]: folder }, { TZ: "UTC" });
+    expect(shop).toMatchObject({ oneIn: 4, clients: { [flood.address]: shop?.turnedAway } });
+    expect(shop?.turnedAway).toBeCloseTo(9000, -3);
+    expect(totalTraffic(shop?.minutes ?? [])).toMatchObject({ requests: expect.closeTo(27_000, -3), errors: 0 });
+    expect(quiet).toMatchObject({ oneIn: 1, turnedAway: 1, minutes: [{ requests: 1 }] });
   });
 
   test("they are found on a machine with another time zone", () => {

@@ -12,7 +12,7 @@ function listAlerted(seconds: readonly number[], isTight: (second: number) => bo
     const web = { ...idle, pressure: isTight(second) ? 90 : 0 };
     const webs = isTight(second) === null ? [] : [web, web];
     const databases = [Math.floor((second / 60) * slowPerMinute), 0].map((slowQueries) => ({ ...idle, slowQueries }));
-    const rest = { traffic: null, monthlyUsd: null, hasProblem: false };
+    const rest = { traffic: null, monthlyUsd: null, hasProblem: false, turnsVisitorsAway: false };
     const { alerts, state } = checkLoad({ cluster, now: second * 1000, webs, databases, ...rest }, before);
     before = state;
     return alerts.length > 0;
