@@ -22,6 +22,7 @@ import {
   followProgramRules,
   followRules,
   skipAccessCheck,
+  skipFileTests,
   passToPhp,
 } from "../features/hosting/sites/desired/page-locations.ts";
 import { locateFpmConfig, singleSiteSocket, siteSocket } from "../features/hosting/sites/desired/php-fpm.ts";
@@ -99,7 +100,7 @@ ${head}    server_name ${domains.join(" ")};
     disable_symlinks if_not_owner from=$document_root;
     # Balancers come by TLS, visitors may not.
     absolute_redirect off;
-${varyHint}${mark === null ? "" : skipAccessCheck + findPages(root)}${leaveQueue}${versioned === undefined ? "" : expiredPreviewDirectives}    # Without its files there is nothing to serve; the balancer asks the next server then.
+${varyHint}${mark === null ? "" : skipAccessCheck}${leaveQueue}${rules === undefined ? "" : skipFileTests(mark)}${mark === null ? "" : findPages(root)}${versioned === undefined ? "" : expiredPreviewDirectives}    # Without its files there is nothing to serve; the balancer asks the next server then.
     if (!-d $document_root) {
       return 502;
     }

@@ -13,11 +13,11 @@ export const nginxHead = headOf("www-data");
 /** As whom a web server reads files. Debian's own user is that of the single site, which others could reach by it. */
 export const webUser = "nonet-web";
 /** The same for a web server. Its temporary files lie apart, because it may take over from one that runs as another user. */
-export const webHead = `${headOf(webUser)}${temporaryFiles()}`;
+export const webHead = `${headOf(webUser, "/var/log/nginx/access.log combined buffer=64k flush=1s")}${temporaryFiles()}`;
 
 /** The same for a server beside it, whose requests that one logs. */
 export const secondWebHead = (folder: string, workers: number): string =>
-  headOf(webUser, String(workers), `${folder}/nginx.pid`, "off", "stderr") + temporaryFiles();
+  headOf(webUser, "off", String(workers), `${folder}/nginx.pid`, "stderr") + temporaryFiles();
 
 /** Balancers keep what a visitor has not taken yet, so pages need no room here, and come from a full disk as well. */
 function temporaryFiles(): string {
@@ -32,15 +32,16 @@ function temporaryFiles(): string {
 
 function headOf(
   user: string,
+  accessLog = "/var/log/nginx/access.log",
   workers = "auto",
   pid = "/run/nginx.pid",
-  accessLog = "/var/log/nginx/access.log",
   errorLog = "/var/log/nginx/error.log",
 ): string {
   return `user ${user};
 worker_processes ${workers};
 worker_rlimit_nofile 65536;
 pid ${pid};
+pcre_jit on;
 include /etc/nginx/modules-enabled/*.conf;
 events {
   worker_connections ${workers === "auto" ? 32_768 : 8192};

@@ -59,9 +59,24 @@ export const skipAccessCheck = `    if ($uri = ${accessCheck}) {
     }
 `;
 
+/**
+ * Most requests meet none of the files that the `server` block of a hosted site tests for, and skip every `if` and `set`
+ * that follows there. `site_rules.lua` must know each of those files.
+ * @param mark as for `followRules`
+ */
+export function skipFileTests(mark: string | null): string {
+  const ofUploaded = mark === null ? "" : '    set $pages "";\n';
+  return `${ofUploaded}    set $real_root "";
+    set $closed $document_root/.nonet/closed;
+    set_by_lua_block $skips_tests { return require("site_rules").can_skip(${mark === null ? "" : `"${mark}"`}) and "1" or "" }
+    if ($skips_tests) {
+      break;
+    }
+`;
+}
+
 /** Detection of the document root, which an uploaded application may have in a subfolder. Mirrors `find_pages.php`. */
-export const findPages = (folder: string): string => `    set $pages "";
-    if (-f ${folder}/public/index.php) {
+export const findPages = (folder: string): string => `    if (-f ${folder}/public/index.php) {
       set $pages /public;
     }
     if (-f ${folder}/web/index.php) {
@@ -130,7 +145,7 @@ ${mark === null ? "" : checkAccessDuringUpload(socket, mark)}    if (-f $closed$
     }
 `;
 
-/** Access rules for a PHP script, whose name may be followed by phpDirectives path in the URL. */
+/** Access rules for a PHP script, whose name may be followed by a path in the URL. */
 export const followProgramRules = `      if (-f $closed$fastcgi_script_name) {
         return 403;
       }
@@ -149,14 +164,17 @@ const denyUploadedScripts = (
 
 const escapeRegExp = (text: string): string => text.replaceAll(".", "\\.");
 
+/** Ends a search without a match. A group that is repeated for each character would overflow the stack of `pcre_jit`. */
+const stopAtScript = "\\.php/(*COMMIT)(*FAIL)";
+
 /**
  * Locations that hide dotfiles such as .env and .git, dumps, logs, and backups left by editors and people. The path
  * after a PHP script is not a file, so it is exempt.
  */
-const deniedFiles = `    location ~ ^(?:(?!\\.php/).)*/\\.(?!well-known/) {
+const deniedFiles = `    location ~ /\\.(?!well-known/)|${stopAtScript} {
       return 404;
     }
-    location ~* ^(?:(?!\\.php/).)*(?:~|/error_log|\\.log|\\.(?:phtml|phar|php\\d|sql|sqlite3?|bak|old|orig|save|sw[op])(?:\\.(?:gz|bz2|xz|zst|zip))?)$ {
+    location ~* (?:~|/error_log|\\.log|\\.(?:phtml|phar|php\\d|sql|sqlite3?|bak|old|orig|save|sw[op])(?:\\.(?:gz|bz2|xz|zst|zip))?)$|${stopAtScript} {
       return 404;
     }
 `;
@@ -199,7 +217,8 @@ const phpLocations = (socket: string, phpDirectives: string): string => `    loc
       # It is empty after try_files.
       set $path_info $fastcgi_path_info;
       # The folder itself, not a link to it: PHP remembers where a link led before.
-      set $real_root $realpath_root;
+      # "set" would resolve it twice.
+      set_by_lua_block $real_root { return ngx.var.realpath_root or "" }
       try_files $fastcgi_script_name @site;
       ${passToPhp(socket, "$real_root$fastcgi_script_name")}
       fastcgi_param DOCUMENT_ROOT $real_root;

@@ -65,9 +65,8 @@ export const previewPath = (key: string): string => `/.nonet/preview/${key}`;
 /** URL path of the password form of a copy. The password is the key of its preview link. */
 export const copyFormPath = "/.nonet/copy";
 
-/** Directives that clear the cookie of a preview that has ended. They must come first in a `server` block. */
-export const expiredPreviewDirectives = `    set $real_root "";
-    set $ended $preview;
+/** Directives that clear the cookie of a preview that has ended. They must precede the test for a missing root. */
+export const expiredPreviewDirectives = `    set $ended $preview;
     if (-d $document_root) {
       set $ended "";
     }

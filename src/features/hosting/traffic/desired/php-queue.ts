@@ -13,7 +13,7 @@ export const queueMain = "thread_pool storage threads=1;\n";
 
 /** Directives for its `http` block. */
 export const queueHttp = `${luaPath}  lua_shared_dict php_pools 4m;
-  init_by_lua_block { require("php_queue") }
+  init_by_lua_block { require("php_queue") require("site_rules") }
   init_worker_by_lua_block { require("php_queue").start("${probeFile}") }
   log_by_lua_block { require("php_queue").leave() }
   # The queue sets this one.

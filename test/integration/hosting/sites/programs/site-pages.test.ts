@@ -50,6 +50,9 @@ test.runIf(canServe)("what follows a program in an address is for that program",
   expect(await read("/index.php/2026/hello/")).toBe("first /2026/hello/ /index.php");
   expect(await read("/a.php.txt")).toBe("text");
   expect(await read("/missing.php/12")).toBe("first /index.php");
+  expect(await read("/.git/index.php/12")).toBe(404);
+  const long = "/a".repeat(3500);
+  expect(await Promise.all([long, `${long}/.env`, `${long}.sql`].map(read))).toEqual(["first /index.php", 404, 404]);
 });
 
 test.runIf(canServe)("a page belongs to the nearest site in the folders above it", async () => {
