@@ -13,6 +13,7 @@ import { keepResult, load, type Line } from "./results.ts";
 import { report } from "./report.ts";
 import { resume } from "./resume.ts";
 import { scale } from "./scale.ts";
+import { serve } from "./serve/serve.ts";
 import { startup } from "./startup.ts";
 import createTemporaryFolder from "../harness/temporary-folder.ts";
 
@@ -36,12 +37,13 @@ const benchmarks: Record<string, (part: string) => AsyncGenerator<object>> = {
   report,
   resume,
   scale,
+  serve,
   startup,
   "working-day": workingDay,
 };
 
 /** Run only when named: they change machines that may be in use, or take many minutes. */
-const onlyByName = new Set(["aged", "build", "converge", "failover", "import", "scale", "working-day"]);
+const onlyByName = new Set(["aged", "build", "converge", "failover", "import", "scale", "serve", "working-day"]);
 
 // What the benchmarks keep for a while is removed at the end.
 process.once("exit", createTemporaryFolder());

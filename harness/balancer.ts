@@ -74,6 +74,7 @@ export async function startBalancer(
   earlier?: string,
   /** What runs a command in the network that it is in: `nsenter …`. */
   network: readonly string[] = ["env"],
+  render = renderedFiles,
 ): Promise<Balancer> {
   const folder = mkdtempSync(join(tmpdir(), "balancer-"));
   const [http, https, health] = [await freePort(), await freePort(), await freePort()];
@@ -83,7 +84,7 @@ export async function startBalancer(
   for (const name of ["gates", "traffic-logs"]) mkdirSync(join(folder, name));
   chmodSync(join(folder, "traffic-logs"), 0o777);
   const write = (of: Cluster, known: ClusterSecrets): void => {
-    for (const [path, today] of renderedFiles(of, "lb1", known)) {
+    for (const [path, today] of render(of, "lb1", known)) {
       if (!path.startsWith("/etc/nginx/") || (earlier !== undefined && path.startsWith(trafficFolder))) continue;
       const text = path.endsWith("/nginx.conf") ? (earlier ?? today) : today;
       const isReal = !/-----\nsite\n-----/.test(text);

@@ -23,7 +23,13 @@ function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals): void {
 }
 
 /** nginx and the PHP of each site, with the files of a web server below a folder of their own. Needs root. */
-async function startWebServer(cluster: Cluster, name: string, secrets: ClusterSecrets, processes: number) {
+async function startWebServer(
+  cluster: Cluster,
+  name: string,
+  secrets: ClusterSecrets,
+  processes: number,
+  render: typeof renderedFiles,
+) {
   const root = mkdtempSync(join(tmpdir(), `${name}-`));
   const port = await freePort();
   const changes: readonly (readonly [string | RegExp, string])[] = [
@@ -43,7 +49,7 @@ async function startWebServer(cluster: Cluster, name: string, secrets: ClusterSe
     mkdirSync(dirname(root + path), { recursive: true });
     writeFileSync(root + path, content);
   };
-  for (const [path, text] of renderedFiles(cluster, name, secrets))
+  for (const [path, text] of render(cluster, name, secrets))
     put(path, path.endsWith(".conf") ? changes.reduce((whole, [from, to]) => whole.replaceAll(from, to), text) : text);
   const { sites } = cluster.blueprint;
   const ofSites = sites.flatMap((site) => [ownFiles(site), `${siteDisk(site)}/home`]);
@@ -87,17 +93,24 @@ async function startWebServer(cluster: Cluster, name: string, secrets: ClusterSe
   };
 }
 
-/** A balancer and all web servers of a cluster on this machine, configured as nodes are. @param processes of each web server's nginx */
-export async function startStack(cluster: Cluster, processes = 1) {
+/**
+ * A balancer and all web servers of a cluster on this machine, configured as nodes are.
+ * @param processes of each web server's nginx
+ * @param render that of another version, to run its configuration
+ */
+export async function startStack(cluster: Cluster, processes = 1, render = renderedFiles) {
   const { authority, web } = await generateSecrets("demo", [], Date.now());
   const secrets = { ...sample, authority, web };
   const webs = await Promise.all(
-    nodesWith(cluster, "web").map(({ name }) => startWebServer(cluster, name, secrets, processes)),
+    nodesWith(cluster, "web").map(({ name }) => startWebServer(cluster, name, secrets, processes, render)),
   );
   const balancer = await startBalancer(
     cluster,
     webs.map(({ port }) => port),
     { authority },
+    undefined,
+    undefined,
+    render,
   );
   return {
     balancer,

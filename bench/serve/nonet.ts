@@ -1,0 +1,43 @@
+import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { aCluster } from "../../harness/fixtures/cluster.ts";
+import { renderedFiles } from "../../harness/rendered-files.ts";
+import { startStack } from "../../harness/serving/stack.ts";
+import { checkOut } from "../../harness/update/old-version.ts";
+import { ownFiles } from "../../src/features/hosting/sites/ops/site-folders.ts";
+import { domain, phpWorkers, type OpenContender } from "./contender.ts";
+
+function createOpener(name: string, render: typeof renderedFiles): OpenContender {
+  return async ({ folder, isCached }) => {
+    const site = { name: "shop", domains: [domain], phpWorkers, cache: isCached };
+    const { balancer, webs, close } = await startStack(aCluster({ sites: [site] }), 1, render);
+    for (const { root } of webs) {
+      rmSync(root + ownFiles(site), { recursive: true });
+      symlinkSync(folder, root + ownFiles(site));
+    }
+    return {
+      name,
+      url: `https://127.0.0.1:${balancer.https}`,
+      pidFiles: { balancer: [`${balancer.folder}/nginx.pid`], web: webs.map(({ root }) => `${root}/run/nginx.pid`) },
+      freezePhp: () => webs.at(-1)?.signal(site.name, "SIGSTOP"),
+      [Symbol.asyncDispose]: close,
+    };
+  };
+}
+
+export const openNonet = createOpener("Nonet", renderedFiles);
+
+/** The last commit without the queue and ejection. Nonet must not be slower than that. */
+export const baselineCommit = "9ab4e434";
+
+export async function loadBaseline(): Promise<OpenContender> {
+  const folder = join(mkdtempSync(join(tmpdir(), "baseline-")), "nonet");
+  checkOut(baselineCommit, folder);
+  const baseline = (await import(join(folder, "harness/rendered-files.ts"))) as { renderedFiles: typeof renderedFiles };
+  return createOpener("Nonet without queue", (...of) => {
+    const files = [...baseline.renderedFiles(...of)];
+    // Its nodes have no Lua module.
+    return new Map(files.map(([path, text]) => [path, text.replace(/include .*modules-enabled.*\n/, "")]));
+  });
+}

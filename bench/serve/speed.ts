@@ -1,0 +1,108 @@
+import { readFileSync } from "node:fs";
+import { askContender, openContenders, type Contender, type OpenContender } from "./contender.ts";
+import { findPercentile, roundTo } from "./figures.ts";
+import { createSmallSite, openWordPress, smallBody } from "./sites.ts";
+import { runWrk } from "./wrk.ts";
+
+interface MeasuredPage {
+  readonly name: string;
+  readonly path: string;
+  /** What the right answer contains. */
+  readonly text: string;
+  readonly isCached: boolean;
+  readonly openSite: (owner: AsyncDisposableStack) => string | Promise<string>;
+}
+
+/** Short enough for the others to keep their idle connections meanwhile. */
+const roundSeconds = 2;
+
+const small = { text: smallBody, isCached: false, openSite: createSmallSite };
+
+export const measuredPages: readonly MeasuredPage[] = [
+  { ...small, name: "file", path: "/style.css" },
+  { ...small, name: "cached", path: "/products/tea", isCached: true },
+  { ...small, name: "php", path: "/products/tea" },
+  {
+    name: "wordpress",
+    path: "/hello-world/",
+    text: "This is your first post",
+    isCached: false,
+    openSite: openWordPress,
+  },
+];
+
+/** Microseconds for which the workers of these nginx have run. */
+function readCpuUs(pidFiles: readonly string[]): number {
+  const readWords = (file: string) => readFileSync(file, "utf8").trim().split(" ");
+  const workers = pidFiles.flatMap(readWords).flatMap((pid) => readWords(`/proc/${pid}/task/${pid}/children`));
+  return workers.reduce((sum, pid) => sum + Number(readWords(`/proc/${pid}/schedstat`)[0]) / 1000, 0);
+}
+
+/** Returns the size of the page, if it is the right one from the right source. */
+async function checkPage(contender: Contender, { path, text, isCached }: MeasuredPage): Promise<number> {
+  const { status, headers, body } = await askContender(contender, path);
+  const cache = String(headers["x-cache"] ?? "none");
+  if (status === 200 && body.includes(text) && /HIT|STALE|UPDATING/.test(cache) === isCached) return body.length;
+  throw new Error(
+    `${contender.name} answered ${path} wrongly (status ${status}, X-Cache ${cache}): ${body.slice(0, 300)}`,
+  );
+}
+
+async function measureRound(contender: Contender, page: MeasuredPage) {
+  const { balancer, web } = contender.pidFiles;
+  const pageBytes = await checkPage(contender, page);
+  const [balancerBefore, webBefore] = [readCpuUs(balancer), readCpuUs(web)];
+  const { requests, ...speed } = await runWrk(contender.url + page.path, roundSeconds, pageBytes);
+  const cpu = {
+    balancerUs: (readCpuUs(balancer) - balancerBefore) / requests,
+    webUs: (readCpuUs(web) - webBefore) / requests,
+  };
+  // Meanwhile PHP finishes what wrk has left behind.
+  await checkPage(contender, page);
+  return { ...speed, ...cpu };
+}
+
+type SpeedRound = Awaited<ReturnType<typeof measureRound>>;
+
+/** A line for each contender, with the medians of rounds in which they take turns. The first is the yardstick. */
+export async function measureSpeed(
+  openers: readonly OpenContender[],
+  page: MeasuredPage,
+  roundCount: number,
+): Promise<object[]> {
+  await using owner = new AsyncDisposableStack();
+  const contenders = await openContenders(owner, openers, {
+    folder: await page.openSite(owner),
+    isCached: page.isCached,
+  });
+  for (const contender of contenders) {
+    // Each web server compiles the scripts before the crowd comes.
+    await Promise.all([askContender(contender, page.path), askContender(contender, page.path)]);
+  }
+  for (const { url } of contenders) await runWrk(url + page.path, roundSeconds, 0);
+
+  const results = contenders.map((contender) => ({ contender, rounds: [] as SpeedRound[] }));
+  for (let round = 0; round < roundCount; round += 1)
+    for (const { contender, rounds } of results) rounds.push(await measureRound(contender, page));
+
+  return results.map(({ contender, rounds }) => {
+    const findMedian = (figure: keyof SpeedRound) =>
+      findPercentile(
+        50,
+        rounds.map((round) => round[figure]),
+      );
+    const ratios = rounds.map(({ perSecond }, round) =>
+      roundTo(2, perSecond / (results[0]?.rounds[round]?.perSecond ?? Number.NaN)),
+    );
+    return {
+      page: page.name,
+      server: contender.name,
+      per_s: Math.round(findMedian("perSecond")),
+      of_plain: findPercentile(50, ratios),
+      of_plain_range: [Math.min(...ratios), Math.max(...ratios)],
+      p99_ms: roundTo(1, findMedian("p99Ms")),
+      balancer_cpu_us: Math.round(findMedian("balancerUs")),
+      web_nginx_cpu_us: Math.round(findMedian("webUs")),
+    };
+  });
+}

@@ -1,0 +1,27 @@
+import { execFile } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { visitorHeaders } from "./contender.ts";
+
+/** No function sees the responses: that would slow wrk down, and bring all contenders closer together. */
+const script = `function done(summary, latency)
+  local errors = 0
+  for _, count in pairs(summary.errors) do errors = errors + count end
+  print("result", summary.requests, summary.bytes, errors, summary.duration, latency:percentile(99))
+end`;
+
+/** Asks for a page over 16 connections. Throws if a request fails, or fewer bytes come than the pages have. */
+export async function runWrk(url: string, seconds: number, pageBytes: number) {
+  const file = join(tmpdir(), "wrk.lua");
+  writeFileSync(file, script);
+  const headers = Object.entries(visitorHeaders).flatMap((header) => ["--header", header.join(": ")]);
+  const options = ["--threads=1", "--connections=16", `--duration=${seconds}`, "--timeout=30", `--script=${file}`];
+  const { stdout } = await promisify(execFile)("wrk", [...options, ...headers, url]);
+  const [requests = 0, bytes = 0, errors = 0, durationUs = 0, p99Us = 0] =
+    /^result\t(.*)/m.exec(stdout)?.[1]?.split("\t").map(Number) ?? [];
+  if (requests === 0 || errors > 0 || bytes < requests * pageBytes)
+    throw new Error(`wrk got wrong answers, or none, for a page of ${pageBytes} bytes:\n${stdout}`);
+  return { requests, perSecond: (requests * 1e6) / durationUs, p99Ms: p99Us / 1000 };
+}
