@@ -1,4 +1,4 @@
-import type { Agent } from "node:https";
+import type { Agent } from "node:http";
 import { askPage, type Answer } from "../../harness/serving/load.ts";
 
 export const domain = "shop.example.org";
@@ -22,6 +22,7 @@ export interface MeasuredSite {
 export interface Contender extends AsyncDisposable {
   readonly name: string;
   readonly url: string;
+  readonly urlWithoutTls: string;
   readonly pidFiles: Readonly<Record<"balancer" | "web", readonly string[]>>;
   /** Sends `SIGSTOP` to the PHP of the last web server. */
   freezePhp(): void;

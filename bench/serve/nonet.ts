@@ -19,6 +19,7 @@ function createOpener(name: string, render: typeof renderedFiles): OpenContender
     return {
       name,
       url: `https://127.0.0.1:${balancer.https}`,
+      urlWithoutTls: `http://127.0.0.1:${balancer.http}`,
       pidFiles: { balancer: [`${balancer.folder}/nginx.pid`], web: webs.map(({ root }) => `${root}/run/nginx.pid`) },
       freezePhp: () => webs.at(-1)?.signal(site.name, "SIGSTOP"),
       [Symbol.asyncDispose]: close,

@@ -32,7 +32,7 @@ export function drawOverload(lines: readonly OverloadLine[], seconds: number): s
   );
   svg.text(edge, plot.top - 18, "served a second", label);
   svg.text(width / 2, height - 16, "visitors a second", { ...label, anchor: "middle" });
-  for (const rate of ticksBetween(0, capacity, capacity / 4)) {
+  for (const rate of ticksBetween(0, capacity, capacity / 5)) {
     svg.path(`M${plot.left} ${toY(rate)}H${plot.right}`, { stroke: theme.rule });
     svg.text(plot.left - 10, toY(rate) + 5, String(rate), { ...label, anchor: "end" });
   }

@@ -75,7 +75,7 @@ const renderCache = ({
   add_header X-Cache $upstream_cache_status;
 `;
 
-export const renderPlainProxy = (server: PlainServer, webPorts: readonly number[]): string =>
+export const renderPlainProxy = (server: PlainServer, httpPort: number, webPorts: readonly number[]): string =>
   renderNginx(
     server,
     `${tlsSettings}${server.site.isCached ? renderCache(server) : ""}  upstream web {
@@ -85,6 +85,7 @@ ${webPorts.map((port) => `    server 127.0.0.1:${port};\n`).join("")}    keepali
   }
   server {
     listen 127.0.0.1:${server.port} ssl http2;
+    listen 127.0.0.1:${httpPort};
     location / {
       proxy_pass https://web;
       proxy_ssl_trusted_certificate ${server.pem};
@@ -98,18 +99,23 @@ ${webPorts.map((port) => `    server 127.0.0.1:${port};\n`).join("")}    keepali
   );
 
 /** Tuned for this site: the queue ends in time for its visitors, and the health check runs the script that will fail. */
-export const renderHaproxy = ({ port, pem }: PlainServer, webPorts: readonly number[]): string => `global
+export const renderHaproxy = (
+  { port, pem }: PlainServer,
+  httpPort: number,
+  webPorts: readonly number[],
+): string => `global
   nbthread 1
   maxconn 4000
   quiet
 listen site
   mode http
   bind 127.0.0.1:${port} ssl crt ${pem}
+  bind 127.0.0.1:${httpPort}
   timeout connect 4s
   timeout client 60s
   timeout server 60s
-  timeout queue 3s
-  timeout check 2s
+  timeout queue 2500ms
+  timeout check 2500ms
   balance leastconn
   http-reuse always
   option forwardfor

@@ -34,8 +34,9 @@ function createOpener(name: string, command: readonly string[], render: typeof r
       await waitFor(`${node} runs`, () => ["pid", "php.sock"].every((file) => existsSync(join(web.folder, file))));
     }
     const balancer = await placeServer("balancer");
+    const httpPort = await freePort();
     const webPorts = webs.map(({ port }) => port);
-    start(command, balancer, render(balancer, webPorts));
+    start(command, balancer, render(balancer, httpPort, webPorts));
     const url = `https://127.0.0.1:${balancer.port}`;
     await waitFor(`${name} answers`, async () => (await askContender({ url }, "/")).status !== 0);
 
@@ -43,6 +44,7 @@ function createOpener(name: string, command: readonly string[], render: typeof r
     return {
       name,
       url,
+      urlWithoutTls: `http://127.0.0.1:${httpPort}`,
       pidFiles: { balancer: [`${balancer.folder}/pid`], web: webs.map(({ folder }) => `${folder}/pid`) },
       freezePhp: () => lastWeb?.php.signalAll("SIGSTOP"),
       [Symbol.asyncDispose]: () => running.disposeAsync(),

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { askContender, openContenders, type Contender, type OpenContender } from "./contender.ts";
 import { findPercentile, roundTo } from "./figures.ts";
 import { createSmallSite, openWordPress, smallBody } from "./sites.ts";
-import { runWrk } from "./wrk.ts";
+import { runWrk, type WrkLoad } from "./wrk.ts";
 
 interface MeasuredPage {
   readonly name: string;
@@ -10,13 +10,12 @@ interface MeasuredPage {
   /** What the right answer contains. */
   readonly text: string;
   readonly isCached: boolean;
+  readonly round: WrkLoad;
   readonly openSite: (owner: AsyncDisposableStack) => string | Promise<string>;
 }
 
-/** Short enough for the others to keep their idle connections meanwhile. */
-const roundSeconds = 2;
-
-const small = { text: smallBody, isCached: false, openSite: createSmallSite };
+/** A round is short enough for the other contenders to keep their idle connections. */
+const small = { text: smallBody, isCached: false, round: { connections: 16, seconds: 2 }, openSite: createSmallSite };
 
 export const measuredPages: readonly MeasuredPage[] = [
   { ...small, name: "file", path: "/style.css" },
@@ -27,6 +26,8 @@ export const measuredPages: readonly MeasuredPage[] = [
     path: "/hello-world/",
     text: "This is your first post",
     isCached: false,
+    // Pages that are unfinished at the end do not count, so few may be under way.
+    round: { connections: 4, seconds: 3 },
     openSite: openWordPress,
   },
 ];
@@ -52,7 +53,7 @@ async function measureRound(contender: Contender, page: MeasuredPage) {
   const { balancer, web } = contender.pidFiles;
   const pageBytes = await checkPage(contender, page);
   const [balancerBefore, webBefore] = [readCpuUs(balancer), readCpuUs(web)];
-  const { requests, ...speed } = await runWrk(contender.url + page.path, roundSeconds, pageBytes);
+  const { requests, ...speed } = await runWrk(contender.url + page.path, page.round, pageBytes);
   const cpu = {
     balancerUs: (readCpuUs(balancer) - balancerBefore) / requests,
     webUs: (readCpuUs(web) - webBefore) / requests,
@@ -79,7 +80,7 @@ export async function measureSpeed(
     // Each web server compiles the scripts before the crowd comes.
     await Promise.all([askContender(contender, page.path), askContender(contender, page.path)]);
   }
-  for (const { url } of contenders) await runWrk(url + page.path, roundSeconds, 0);
+  for (const { url } of contenders) await runWrk(url + page.path, { ...page.round, seconds: 1 }, 0);
 
   const results = contenders.map((contender) => ({ contender, rounds: [] as SpeedRound[] }));
   for (let round = 0; round < roundCount; round += 1)

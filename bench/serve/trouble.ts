@@ -1,14 +1,14 @@
-import { Agent } from "node:https";
-import { createSecureContext } from "node:tls";
+import { Agent } from "node:http";
 import { sendLoadFor, type Answer } from "../../harness/serving/load.ts";
 import { askContender, openContenders, phpWorkers, webNames, type Contender, type OpenContender } from "./contender.ts";
 import { findPercentile, roundTo } from "./figures.ts";
 import { breakSmallSite, createSmallSite, smallBody } from "./sites.ts";
 
 // These pages sleep and need little CPU time, so all contenders are measured at the same moment.
+// Visitors use no TLS, because Node could not compute their handshakes in time.
 
 export const patienceSeconds = 5;
-const slowPageMs = 1000;
+const slowPageMs = 2000;
 /** Slow pages a second. */
 export const capacity = (webNames.length * phpWorkers * 1000) / slowPageMs;
 
@@ -21,10 +21,14 @@ async function sendVisitors(
   perSecond: number,
   pageMs: number,
 ): Promise<Answer[]> {
-  const agent = new Agent({ keepAlive: true, secureContext: createSecureContext() });
-  const visit = () => askContender(contender, `/?ms=${pageMs}`, { agent, patienceMs: patienceSeconds * 1000 });
+  const agent = new Agent({ keepAlive: true });
+  const visit = () =>
+    askContender({ url: contender.urlWithoutTls }, `/?ms=${pageMs}`, { agent, patienceMs: patienceSeconds * 1000 });
   const answers = await sendLoadFor(seconds, perSecond, visit);
   agent.destroy();
+  const begunAt = answers[0]?.at ?? 0;
+  if (answers.some(({ at }, index) => at - begunAt - (index * 1000) / perSecond > 1000))
+    throw new Error("Visitors came over a second late, so the figures would be wrong. Run it on idle cores.");
   const wrong = answers.find(({ status, body }) => (status === 200 ? body !== smallBody : status > 0 && status < 500));
   if (wrong === undefined) return answers;
   throw new Error(`${contender.name} answered wrongly (status ${wrong.status}): ${wrong.body.slice(0, 300)}`);

@@ -12,12 +12,23 @@ const script = `function done(summary, latency)
   print("result", summary.requests, summary.bytes, errors, summary.duration, latency:percentile(99))
 end`;
 
-/** Asks for a page over 16 connections. Throws if a request fails, or fewer bytes come than the pages have. */
-export async function runWrk(url: string, seconds: number, pageBytes: number) {
+export interface WrkLoad {
+  readonly connections: number;
+  readonly seconds: number;
+}
+
+/** Asks for a page as fast as it comes. Throws if a request fails, or fewer bytes come than the pages have. */
+export async function runWrk(url: string, { connections, seconds }: WrkLoad, pageBytes: number) {
   const file = join(tmpdir(), "wrk.lua");
   writeFileSync(file, script);
   const headers = Object.entries(visitorHeaders).flatMap((header) => ["--header", header.join(": ")]);
-  const options = ["--threads=1", "--connections=16", `--duration=${seconds}`, "--timeout=30", `--script=${file}`];
+  const options = [
+    "--threads=1",
+    `--connections=${connections}`,
+    `--duration=${seconds}`,
+    "--timeout=30",
+    `--script=${file}`,
+  ];
   const { stdout } = await promisify(execFile)("wrk", [...options, ...headers, url]);
   const [requests = 0, bytes = 0, errors = 0, durationUs = 0, p99Us = 0] =
     /^result\t(.*)/m.exec(stdout)?.[1]?.split("\t").map(Number) ?? [];
