@@ -13,7 +13,7 @@ import { secrets as sample } from "./fixtures/cluster.ts";
 import { renderedFiles, throwawayPem } from "./rendered-files.ts";
 import { loadLuaModules } from "./debian-13-nginx.ts";
 import { freePort } from "./sshd.ts";
-import { waitFor } from "./wait-for.ts";
+import { pollUntil } from "./poll-until.ts";
 
 const run = promisify(execFile);
 
@@ -101,14 +101,14 @@ export async function startBalancer(
   const nginx = spawn(enter, [...words, "nginx", "-c", join(folder, "nginx.conf")], { stdio: "inherit" });
   const workers = () => readFileSync(`/proc/${nginx.pid}/task/${nginx.pid}/children`, "utf8").trim().split(" ");
   const isUp = [...words, "curl", "--silent", "--fail", `http://127.0.0.1:${health}/healthz`];
-  await waitFor("the balancer answers", () => run(enter, isUp).then(Boolean, () => false));
+  await pollUntil("the balancer answers", () => run(enter, isUp).then(Boolean, () => false));
   return {
     ...{ http, https, health, folder },
     async install(of, known) {
       write(of, known);
       const [old] = workers();
       nginx.kill("SIGHUP");
-      await waitFor("the old worker ends", () => workers().every((pid) => pid !== old));
+      await pollUntil("the old worker ends", () => workers().every((pid) => pid !== old));
     },
     async close() {
       if (nginx.exitCode === null && nginx.kill()) await once(nginx, "exit");

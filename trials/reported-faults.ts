@@ -71,5 +71,9 @@ async function play(fault: ReportedFault): Promise<void> {
   );
   if (!ok) process.exitCode = 1;
 }
-await Promise.all(faults.map(play)).finally(stack.close);
-agent.destroy();
+try {
+  await Promise.all(faults.map(play));
+} finally {
+  agent.destroy();
+  await stack.close();
+}

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { throwawayPem } from "../../harness/rendered-files.ts";
 import { freePort } from "../../harness/sshd.ts";
-import { waitFor } from "../../harness/wait-for.ts";
+import { pollUntil } from "../../harness/poll-until.ts";
 import { askContender, domain, webNames, type OpenContender } from "./contender.ts";
 import { openDaemon } from "./daemon.ts";
 import { renderHaproxy, renderPlainPool, renderPlainProxy, renderPlainWeb, type PlainServer } from "./plain-conf.ts";
@@ -31,14 +31,14 @@ function createOpener(name: string, command: readonly string[], render: typeof r
       const web = await placeServer(node);
       start(["nginx", "-c"], web, renderPlainWeb(web));
       webs.push({ ...web, php: start(["php-fpm8.2", "-F", "-R", "-y"], web, renderPlainPool(web, node)) });
-      await waitFor(`${node} runs`, () => ["pid", "php.sock"].every((file) => existsSync(join(web.folder, file))));
+      await pollUntil(`${node} runs`, () => ["pid", "php.sock"].every((file) => existsSync(join(web.folder, file))));
     }
     const balancer = await placeServer("balancer");
     const httpPort = await freePort();
     const webPorts = webs.map(({ port }) => port);
     start(command, balancer, render(balancer, httpPort, webPorts));
     const url = `https://127.0.0.1:${balancer.port}`;
-    await waitFor(`${name} answers`, async () => (await askContender({ url }, "/")).status !== 0);
+    await pollUntil(`${name} answers`, async () => (await askContender({ url }, "/")).status !== 0);
 
     const [running, lastWeb] = [owner.move(), webs.at(-1)];
     return {

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { waitFor } from "../../harness/wait-for.ts";
+import { pollUntil } from "../../harness/poll-until.ts";
 import { repository } from "../results.ts";
 import { domain, webNames } from "./contender.ts";
 import { openDaemon } from "./daemon.ts";
@@ -60,7 +60,7 @@ export async function openWordPress(owner: AsyncDisposableStack): Promise<string
   owner.use(openDaemon("mariadbd", ...options, "--skip-networking", `--socket=${socket}`));
   execFileSync("cp", ["--recursive", "--dereference", "/usr/share/wordpress", folder]);
   writeFileSync(join(folder, "wp-config.php"), renderWordPressConfig(socket));
-  await waitFor("MariaDB listens", () => existsSync(socket));
+  await pollUntil("MariaDB listens", () => existsSync(socket));
   execFileSync("mariadb", ["--no-defaults", `--socket=${socket}`, "--execute=CREATE DATABASE blog"]);
   execFileSync("php", ["-r", installation], { cwd: folder });
   // As cron does on a web server, for the rules of .htaccess files.

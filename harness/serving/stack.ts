@@ -13,7 +13,7 @@ import { loadLuaModules } from "../debian-13-nginx.ts";
 import { secrets as sample } from "../fixtures/cluster.ts";
 import { renderedFiles } from "../rendered-files.ts";
 import { freePort } from "../sshd.ts";
-import { waitFor } from "../wait-for.ts";
+import { pollUntil } from "../poll-until.ts";
 
 export type Stack = Awaited<ReturnType<typeof startStack>>;
 
@@ -67,7 +67,7 @@ async function startWebServer(
   for (const key of ["storage", "nginx"].filter((one) => existsSync(`${root}/etc/nginx/${one}.conf`)))
     start(key, "nginx", "-c", `${root}/etc/nginx/${key}.conf`);
   const signs = ["nginx.pid", ...sites.map((site) => `sites/${site.name}.sock`)];
-  await waitFor(`${name} runs`, () => signs.every((file) => existsSync(`${root}/run/${file}`)));
+  await pollUntil(`${name} runs`, () => signs.every((file) => existsSync(`${root}/run/${file}`)));
 
   return {
     name,

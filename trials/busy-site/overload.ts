@@ -64,7 +64,8 @@ export async function sendBurst(lab: LabInUse) {
   const [transfers, ...answers] = await Promise.all([
     lab.harness.run("admin1", `${curl}/large.zip & head -c 15M /dev/zero | ${curl}/slow.php?ms=0 -F file=@-; wait $!`),
     ...Array.from({ length: 10 * capacity }, () => visit(lab, "store", slowPath, { patienceMs: 60_000 })),
-  ]).finally(() => lab.harness.runOnWeb(`rm ${file}`));
+  ]);
+  await lab.harness.runOnWeb(`rm ${file}`);
   return { ok: areAllServed(answers) && transfers === "200 200 ", statuses: countStatuses(answers), transfers };
 }
 

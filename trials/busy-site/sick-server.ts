@@ -22,7 +22,10 @@ export const sicknesses = {
   failing: runScripts(`iptables -I ${toDatabase}`, `iptables -D ${toDatabase}`),
   off: async ({ harness }) => {
     const heal = await harness.inject("web2:host-down");
-    return () => heal().then(() => harness.type("/node rejoin demo web2"));
+    return async () => {
+      await heal();
+      await harness.type("/node rejoin demo web2");
+    };
   },
 } satisfies Record<string, Sickness>;
 

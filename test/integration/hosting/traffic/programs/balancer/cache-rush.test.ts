@@ -5,7 +5,7 @@ import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { debian13NginxPath, hasDebian13Nginx } from "../../../../../../harness/debian-13-nginx.ts";
 import { present } from "../../../../../../harness/rendered-files.ts";
-import { waitFor } from "../../../../../../harness/wait-for.ts";
+import { pollUntil } from "../../../../../../harness/poll-until.ts";
 import { requestsPerSite } from "../../../../../../src/cluster/desired/nginx.ts";
 import { startSites, type RequestOptions, type Sites } from "./visits.ts";
 
@@ -26,7 +26,7 @@ async function adaptLimits(): Promise<void> {
   const master = Number(readFile("nginx.pid"));
   const [worker] = readFileSync(`/proc/${master}/task/${master}/children`, "utf8").split(" ");
   process.kill(master, "SIGHUP");
-  await waitFor("the old worker ends", () => !existsSync(`/proc/${worker}`));
+  await pollUntil("the old worker ends", () => !existsSync(`/proc/${worker}`));
 }
 
 /** Requests that nginx is working on, in its inner servers too. */
@@ -66,7 +66,7 @@ describe.runIf(present("nginx") && hasDebian13Nginx()).each([12, 13])("a rush on
   afterAll(async () => {
     const log = readFile("error.log");
     await sites.close();
-    expect(log).not.toMatch(/stack traceback|no live upstreams|signal 11/);
+    if (/stack traceback|no live upstreams|signal 11/.test(log)) throw new Error(log);
   });
 
   test.for(["GET", "HEAD"])("a public page is computed once for %s", async (method) => {

@@ -33,7 +33,7 @@ describe.runIf(present("nginx"))("the page cache", () => {
   afterAll(async () => {
     const log = readFileSync(join(sites.folder, "error.log"), "utf8");
     await sites.close();
-    expect(log).not.toMatch(/stack traceback|\[alert]/);
+    if (/stack traceback|\[alert]/.test(log)) throw new Error(log);
   });
 
   test.for<[string, RequestOptions, boolean]>([

@@ -1,7 +1,7 @@
 // @module-tag ci
 import { beforeAll, describe, expect, test } from "vitest";
 import { countStatuses, sendLoadDuring, sendLoadFor } from "../../../../../../harness/serving/load.ts";
-import { waitFor } from "../../../../../../harness/wait-for.ts";
+import { pollUntil } from "../../../../../../harness/poll-until.ts";
 import { canServe, closeAfterAll, startBusySites, type BusySites } from "./busy-sites.ts";
 
 /** What PHP does on web2. Without `code` it is stopped. */
@@ -33,7 +33,7 @@ describe.runIf(canServe).each([12, 13])("a web server that serves a site badly, 
       const ask = (number: number) => sites.ask(site, number % 2 === 0 ? path : "/style.css", { patienceMs: 5000 });
       const visitUntil = (ejections: number) => {
         const isSo = async () => (await sites.listEjectionsOf(site)).length === ejections;
-        return sendLoadDuring(() => waitFor(`${site} has ${ejections} ejections`, isSo, 90), 25, ask);
+        return sendLoadDuring(() => pollUntil(`${site} has ${ejections} ejections`, isSo, 90), 25, ask);
       };
       if (code === undefined) sites.web2.signal(site, "SIGSTOP");
       else sites.web2.putFile(site, "fault.php", code);
@@ -64,7 +64,7 @@ describe.runIf(canServe).each([12, 13])("a web server that serves a site badly, 
     const order = () => sites.ask("orders", `/?order=${(orders += 1)}`, { method: "POST", body: "a=1" });
     sites.web2.putFile("orders", "fault.php", crash);
     const isOut = async () => (await sites.listEjectionsOf("orders")).length > 0;
-    await sendLoadDuring(() => waitFor("web2 is out", isOut), 10, order);
+    await sendLoadDuring(() => pollUntil("web2 is out", isOut), 10, order);
     sites.web1.putFile("orders", "fault.php", "http_response_code(500);");
     await sendLoadFor(5, 10, order);
     expect((await sites.listEjectionsOf("orders")).length).toBeLessThan(2);
