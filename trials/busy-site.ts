@@ -4,7 +4,7 @@ import { openLabInUse } from "../harness/lab/in-use/lab-in-use.ts";
 import { runParts } from "../harness/lab/open-lab.ts";
 import { moveBalancer, orderDuring } from "./busy-site/failovers.ts";
 import { hangNeighbour, sendBurst, sendRush } from "./busy-site/overload.ts";
-import { sickenServer, sicknesses } from "./busy-site/sick-server.ts";
+import { breakSite, sickenServer, sicknesses } from "./busy-site/sick-server.ts";
 import { addPages, agent } from "./busy-site/visitors.ts";
 
 /**
@@ -20,14 +20,16 @@ await lab.countVisits(0);
 
 const inSmallLab = {
   update: () => orderDuring(lab, "/cluster build demo", 4),
-  database: () => orderDuring(lab, "/failover db demo", 60, 2000),
-  balancer: () => moveBalancer(lab),
-  stopped: () => sickenServer(lab, sicknesses.stopped),
-  failing: () => sickenServer(lab, sicknesses.failing),
-  off: () => sickenServer(lab, sicknesses.off),
+  // These come early, because the alert about load lasts up to ten minutes.
   burst: () => sendBurst(lab),
   rush: () => sendRush(lab),
   neighbour: () => hangNeighbour(lab),
+  database: () => orderDuring(lab, "/failover db demo", 60, 2000),
+  balancer: () => moveBalancer(lab),
+  broken: () => breakSite(lab),
+  stopped: () => sickenServer(lab, sicknesses.stopped),
+  failing: () => sickenServer(lab, sicknesses.failing),
+  off: () => sickenServer(lab, sicknesses.off),
 };
 const onMachines = { storage: () => orderDuring(lab, "/failover nfs demo", 2) };
 await runParts("busy-site", lab.harness.lab.isSmall ? inSmallLab : onMachines, positionals);

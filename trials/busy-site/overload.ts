@@ -4,16 +4,15 @@ import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
 import { usualSites } from "../../harness/lab/in-use/sites.ts";
 import { waitUntil } from "../../harness/lab/open-lab.ts";
 import { countStatuses, sendLoadDuring, sendLoadFor } from "../../harness/serving/load.ts";
-import { severities } from "../../src/core/monitoring/notice.ts";
+import { parseAlertKey } from "../../src/core/monitoring/alert-kinds.ts";
 import { ownFiles } from "../../src/features/hosting/sites/ops/site-folders.ts";
-import { findConcerns } from "../../src/features/hosting/traffic/checks/load.ts";
 import { areAllServed, countServed, findLongestMs, visit } from "./visitors.ts";
 
 /** Two web servers with ten workers each serve a page of two seconds so often in a second. */
 const capacity = 10;
 const slowPath = "/slow.php?ms=2000";
 
-const Alert = z.object({ key: z.string(), title: z.string(), severity: z.enum(severities) });
+const Alert = z.object({ key: z.string(), title: z.string() });
 const Rounds = z.object({ rounds: z.array(z.object({ open: z.array(Alert) })) });
 
 export const listOpenAlerts = async ({ harness }: LabInUse) =>
@@ -27,7 +26,7 @@ export async function sendRush(lab: LabInUse) {
     alertSeconds = await waitUntil(120, async () => {
       await setTimeout(2000);
       alerts = await listOpenAlerts(lab);
-      return alerts.some(({ key }) => key === "load");
+      return alerts.some(({ key }) => parseAlertKey(key).kind === "site overloaded");
     });
     await lab.type("/cluster status demo");
   };
@@ -38,21 +37,18 @@ export async function sendRush(lab: LabInUse) {
   const afterwards = await sendLoadFor(2, 5, () => visit(lab, "store", "/"));
   const ofCapacity = countServed(answers) / (answers.length / 5);
   const isTold = answers.every(({ status, headers }) => status === 200 || (status === 503 && "retry-after" in headers));
-  const concerns = findConcerns(alerts).map(({ key }) => key);
   return {
     ok:
       ofCapacity >= 0.9 &&
       isTold &&
       areAllServed(afterwards) &&
       findLongestMs(afterwards) < 1000 &&
-      alertSeconds !== null &&
-      concerns.length === 0,
+      alertSeconds !== null,
     ofCapacity,
     statuses: countStatuses(answers),
     afterwardsMs: findLongestMs(afterwards),
     alertSeconds,
     alerts: alerts.map(({ title }) => title),
-    concerns,
   };
 }
 

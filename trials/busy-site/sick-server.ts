@@ -2,6 +2,9 @@ import { setTimeout } from "node:timers/promises";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
 import { waitUntil } from "../../harness/lab/open-lab.ts";
 import { countStatuses, sendLoadDuring, type Answer } from "../../harness/serving/load.ts";
+import { fillSites, usualSites } from "../../harness/lab/in-use/sites.ts";
+import { parseAlertKey } from "../../src/core/monitoring/alert-kinds.ts";
+import { ownFiles } from "../../src/features/hosting/sites/ops/site-folders.ts";
 import { listOpenAlerts } from "./overload.ts";
 import { findLongestMs, visit } from "./visitors.ts";
 
@@ -70,4 +73,21 @@ export async function sickenServer(lab: LabInUse, sicken: Sickness) {
     longestMs: findLongestMs(answers),
     ...found,
   };
+}
+
+/** A page that fails everywhere ejects no web server, and has its alert within 30 s. */
+export async function breakSite(lab: LabInUse) {
+  const { harness } = lab;
+  const page = `${ownFiles(usualSites[0])}/index.php`;
+  const isReported = async () => (await listOpenAlerts(lab)).some(({ key }) => parseAlertKey(key).kind === "site down");
+  const found = { alertSeconds: null as number | null, ejections: "" };
+  const play = async () => {
+    await harness.runOnWeb(`echo '<?php http_response_code(500);' >${page}`);
+    found.alertSeconds = await waitUntil(60, isReported);
+    found.ejections = await harness.run((await harness.active("lb")).name, "curl -sf 127.0.0.1:8080/ejections");
+    await fillSites(harness);
+    await waitUntil(60, async () => !(await isReported()));
+  };
+  await sendLoadDuring(play, 4, () => visit(lab, "store", "/"));
+  return { ok: (found.alertSeconds ?? Infinity) <= 30 && found.ejections === "", ...found };
 }

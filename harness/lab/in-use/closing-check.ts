@@ -34,7 +34,11 @@ async function findUnserved(harness: Harness): Promise<string[]> {
           [1, 2, 3].map(() => findPageFailure(`https://${harness.address}/?${mark}`, headers)),
         );
         problems.push(...failures.filter((failure) => !isGood(failure)).map((failure) => `${name}: ${failure}`));
-        const answers = await harness.run(web, `grep '${mark} HTTP/[0-9.]*" [234]' /var/log/nginx/access.log || true`);
+        // A power cut leaves zeros in the log.
+        const answers = await harness.run(
+          web,
+          `grep -a '${mark} HTTP/[0-9.]*" [234]' /var/log/nginx/access.log || true`,
+        );
         if (answers !== "") missing.delete(web);
       }
       return missing.size === 0;

@@ -67,7 +67,7 @@ function unreachableAlert(observation: ClusterObservation, unreachable: NodeObse
       : `${node.name} is unreachable`;
   const isInPair = isSeen === true && !isOff;
   const text = isInPair
-    ? `${peer?.name} still sees it, so the pair works, but Nonet cannot check or change it.`
+    ? `${peer?.name} still sees its peer, so the pair works, but Nonet cannot check or change that node.`
     : describeStandIn(observation, node);
   const { name } = observation.cluster.blueprint;
   const standIn = isInPair ? undefined : findDrainedStandIn(observation, node.role);
