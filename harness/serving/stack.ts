@@ -15,8 +15,6 @@ import { renderedFiles } from "../rendered-files.ts";
 import { freePort } from "../sshd.ts";
 import { pollUntil } from "../poll-until.ts";
 
-export type Stack = Awaited<ReturnType<typeof startStack>>;
-
 /** Sends a signal to a program and its workers. */
 function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals): void {
   if (pid !== undefined) process.kill(-pid, signal);

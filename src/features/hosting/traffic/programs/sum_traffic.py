@@ -113,7 +113,7 @@ def read_rows(logs: list[Log], one_in: int, start: int, end: int) -> Iterator[li
 
 def to_seconds(text: str) -> float:
     """nginx has a time for each web server that it has asked, and none where it has answered itself."""
-    return 0 if text == "-" else sum(float(part) for part in text.replace(" :", ",").split(", ") if part != "-")
+    return 0 if text == "-" else math.fsum(float(part) for part in text.replace(" :", ",").split(", ") if part != "-")
 
 
 class Minute:
