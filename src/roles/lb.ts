@@ -50,7 +50,7 @@ ${includeTrusted.http}${renderUpstream(nodesWith(cluster, "web"))}  # What a slo
   ssl_certificate ${defaultCertificateFile};
   ssl_certificate_key ${defaultCertificateFile};
 ${tlsSettings}  server {
-${listen("80 default_server", "    ")}${listen("443 ssl http2 default_server", "    ")}${includeTrusted.server}    include ${forwardingFile};
+${listen("80 default_server backlog=4096", "    ")}${listen("443 ssl http2 default_server backlog=4096", "    ")}${includeTrusted.server}    include ${forwardingFile};
   }
   server {
     listen 127.0.0.1:8080;

@@ -86,12 +86,17 @@ test.runIf(present("nginx"))("a thousand requests that wait at the same time are
   const waiting: ServerResponse[] = [];
   await web(port, (_, response) => void waiting.push(response));
   const url = await balancer([port, port]);
-  const visits = Array.from({ length: 1000 }, async () => {
+  const visit = async () => {
     const [response] = (await once(get(url, { agent: false }), "response")) as [IncomingMessage];
     response.resume();
     return response.statusCode;
-  });
-  await expect.poll(() => waiting.length, { timeout: 60_000 }).toBe(1000);
+  };
+  const visits = [];
+  // In groups, because a busy machine cannot make a thousand TLS handshakes at once in time.
+  while (visits.length < 1000) {
+    visits.push(...Array.from({ length: 100 }, visit));
+    await expect.poll(() => waiting.length, { timeout: 60_000 }).toBe(visits.length);
+  }
   for (const response of waiting) response.end("page");
   expect(new Set(await Promise.all(visits))).toEqual(new Set([200]));
 });
