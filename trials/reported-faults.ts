@@ -33,7 +33,7 @@ for (const name of names) {
 }
 
 const agent = new Agent({ keepAlive: true });
-function ask(site: string, number: number): Promise<Answer> {
+async function ask(site: string, number: number): Promise<Answer> {
   const [file, product] = ["/style.css", `/product/${number}`];
   const path = ["/", file, product, file, "/", file, product, file, "/", "/checkout"][number % 10];
   const question = {
@@ -42,7 +42,9 @@ function ask(site: string, number: number): Promise<Answer> {
     method: path === "/checkout" ? "POST" : "GET",
     patienceMs: 5000,
   };
-  return askPage(`http://127.0.0.1:${stack.balancer.http}${path}`, question);
+  const answer = await askPage(`http://127.0.0.1:${stack.balancer.http}${path}`, question);
+  // The front controller answers for a missing file, with a page.
+  return path === file && answer.headers["content-type"] !== "text/css" ? { ...answer, body: "" } : answer;
 }
 
 const countSuffering = (answers: readonly Answer[]): number =>
