@@ -59,20 +59,21 @@ export const siteLogs = inspection({
     const site = findServedSite(cluster.blueprint, name);
     const to = context.services.clock.now();
     const from = findStart(since, to);
+    const formatTime = to - from < dayMs ? formatUtcTime : formatDateTime;
 
     const reading = readTraffic(context, cluster, site, { from, to }, "details");
     const [balancers, report, changes] = await Promise.all([
       reading,
-      logReports[kind]({ context, cluster, site, from, traffic: reading.then(({ traffic }) => traffic) }),
+      logReports[kind]({ context, cluster, site, from, formatTime, traffic: reading.then(({ traffic }) => traffic) }),
       findChanges(context, cluster, site, { from, to }),
     ]);
 
-    const start = to - from < dayMs ? formatUtcTime(from) : formatDateTime(from);
+    const timeline = changes.map(({ at, text }) => `${formatTime(at)}: ${text}`);
     return {
       ...report,
-      answer: `${report.answer} (since ${start})`,
+      answer: `${report.answer} (since ${formatTime(from)})`,
       findings: [...balancers.findings, ...report.findings],
-      lines: [...listTrafficNotes(balancers.traffic), ...report.lines, ...describeEvents(changes, balancers.traffic)],
+      lines: [...listTrafficNotes(balancers.traffic), ...report.lines, ...describeEvents(timeline, balancers.traffic)],
       data: {
         site: name,
         kind,

@@ -185,5 +185,5 @@ export async function serveRelease(run: Run, cluster: Cluster, wanted: ReleaseSw
 
   await switchRelease(run, cluster, { site, release: before, webs }, "back ");
   const verdict = `${domain} ${describeAnswer(answer)} with release ${release}, so Nonet rolled back to release ${before}`;
-  return { ok: false, verdict, next, data: { ...data, release: before } };
+  return { ok: false, verdict, next, data: { ...data, release: before, failedRelease: release } };
 }

@@ -1,4 +1,4 @@
-import { formatUtcTime } from "../../../../src/core/util/format.ts";
+import { z } from "zod";
 import { valueIfKnown } from "../../../../src/core/cluster/fact.ts";
 import { queryNode } from "../../../../src/cluster/checks/collect/query-node.ts";
 import { siteVersions } from "../../../../src/features/hosting/sites/ops/site-version.ts";
@@ -62,21 +62,46 @@ async function findDeployments(context: PlanContext, cluster: Cluster, { key }: 
   return [];
 }
 
-/** The last ten releases, imports and failovers within a period or shortly before it, a line each. */
+/** The result of a run that has switched releases. It names a failed one if Nonet had to switch back. */
+const ServedRelease = z.object({ release: z.string(), failedRelease: z.string().optional() });
+
+/** A rollback makes no release, so only its run tells when it happened. */
+async function findRollbacks(
+  { services: { availability } }: PlanContext,
+  { blueprint }: Cluster,
+  { key }: ServedSite,
+  range: TimeRange,
+): Promise<Change[]> {
+  const runs = await availability.listRuns(blueprint.name, range);
+  const rollbacks: Change[] = [];
+  for (const { id, command, to: at } of runs.filter(({ site, to }) => site === key && to <= range.to)) {
+    const served = ServedRelease.safeParse((await availability.readResult(id))?.data);
+    if (!served.success) continue;
+
+    const { release, failedRelease } = served.data;
+    const text = `rolled back to release ${release}`;
+    if (failedRelease !== undefined) rollbacks.push({ at, text: `${text}, because ${failedRelease} failed` });
+    else if (command.startsWith("/site rollback ")) rollbacks.push({ at, text });
+  }
+  return rollbacks;
+}
+
+/** The last ten releases, rollbacks, imports and failovers within a period or shortly before it, oldest first. */
 export async function findChanges(
   context: PlanContext,
   cluster: Cluster,
   site: ServedSite,
   range: TimeRange,
-): Promise<string[]> {
+): Promise<Change[]> {
   const from = range.from - lookbackMs;
-  const [failovers, deployments] = await Promise.all([
+  const changes = await Promise.all([
     findFailovers(context, cluster, { from, to: range.to }),
     findDeployments(context, cluster, site),
+    findRollbacks(context, cluster, site, { from, to: range.to }),
   ]);
-  return [...failovers, ...deployments]
+  return changes
+    .flat()
     .filter(({ at }) => at >= from)
     .toSorted((a, b) => a.at - b.at)
-    .slice(-10)
-    .map(({ at, text }) => `${formatUtcTime(at)}: ${text}`);
+    .slice(-10);
 }

@@ -3,7 +3,7 @@ import { maskLogText, shortenAddress } from "../../../../src/features/hosting/tr
 import { mergeBy, sumCounts, sumOf } from "../../../../src/features/hosting/traffic/aggregate.ts";
 import { mentionTurnedAway, totalTraffic } from "../../../../src/features/hosting/traffic/checks/traffic.ts";
 import { collectFromRole } from "./collect-from-role.ts";
-import { formatLatency, pluralize, formatUtcTime } from "../../../../src/core/util/format.ts";
+import { formatDuration, formatLatency, pluralize } from "../../../../src/core/util/format.ts";
 import {
   type PhpLog,
   type SlowQuery,
@@ -24,11 +24,15 @@ interface LogReport extends Pick<InspectionReport, "findings" | "table"> {
   readonly lines: readonly string[];
 }
 
+type FormatTime = (at: number) => string;
+
 interface LogQuery {
   readonly context: PlanContext;
   readonly cluster: Cluster;
   readonly site: ServedSite;
   readonly from: number;
+  /** Adds the date where the period is so long that a time of day is ambiguous. */
+  readonly formatTime: FormatTime;
   /** A promise, because the balancers are read at the same time as the other nodes. */
   readonly traffic: Promise<Traffic>;
 }
@@ -39,9 +43,11 @@ type PageError = Traffic["errors"][number];
 /** Reports by the option `kind` of `/site logs`. */
 export const logReports = { slow: reportSlowPages, errors: reportErrors, database: reportQueries };
 
-const formatSeconds = (seconds: number): string => formatLatency(seconds * 1000);
+/** `85 ms`, `90.0 s`, `12 h 5 min`. Whole minutes would be too coarse for the first few. */
+const formatSeconds = (seconds: number): string =>
+  seconds < 300 ? formatLatency(seconds * 1000) : formatDuration(seconds * 1000);
 
-async function reportSlowPages({ context, cluster, site, from, traffic }: LogQuery): Promise<LogReport> {
+async function reportSlowPages({ context, cluster, site, from, traffic, formatTime }: LogQuery): Promise<LogReport> {
   const { values: logs, findings } = await collectFromRole(context, cluster, "web", phpLog(site, from));
   const pages = (await traffic).pages.slice(0, maxRows);
   const lines = describeSlowCode(logs);
@@ -49,7 +55,10 @@ async function reportSlowPages({ context, cluster, site, from, traffic }: LogQue
   const [slowest] = pages;
   if (slowest === undefined) return { answer: `${site.name} has had no requests`, findings, lines };
 
-  const table = { columns: ["page", "requests", "average", "in all", "slow since"], rows: pages.map(toPageRow) };
+  const table = {
+    columns: ["page", "requests", "average", "in all", "slow since"],
+    rows: pages.map((page) => toPageRow(page, formatTime)),
+  };
   return { answer: describeSlowestPage(site, slowest), findings, lines, table };
 }
 
@@ -67,12 +76,12 @@ function describeSlowCode(logs: readonly PhpLog[]): string[] {
     .map(maskLogText);
 }
 
-function toPageRow({ path, count, seconds, since }: PageTraffic): string[] {
-  const slowSince = since === null ? "–" : formatUtcTime(since);
+function toPageRow({ path, count, seconds, since }: PageTraffic, formatTime: FormatTime): string[] {
+  const slowSince = since === null ? "–" : formatTime(since);
   return [maskLogText(path), String(count), formatSeconds(seconds / count), formatSeconds(seconds), slowSince];
 }
 
-async function reportErrors({ context, cluster, site, from, traffic }: LogQuery): Promise<LogReport> {
+async function reportErrors({ context, cluster, site, from, traffic, formatTime }: LogQuery): Promise<LogReport> {
   const { values: logs, findings } = await collectFromRole(context, cluster, "web", phpLog(site, from));
   const { errors, minutes, turnedAway } = await traffic;
   const shown = errors.slice(0, maxRows);
@@ -83,7 +92,10 @@ async function reportErrors({ context, cluster, site, from, traffic }: LogQuery)
   const answer = `${failed} of ${pluralize(total.requests, "request")} to ${site.name} failed${mentionTurnedAway(turnedAway)}`;
   if (shown.length === 0) return { answer, findings, lines };
 
-  const table = { columns: ["page", "status", "requests", "since", "who"], rows: shown.map(toErrorRow) };
+  const table = {
+    columns: ["page", "status", "requests", "since", "who"],
+    rows: shown.map((error) => toErrorRow(error, formatTime)),
+  };
   return { answer, findings, lines, table };
 }
 
@@ -97,8 +109,8 @@ function describePhpMessages(logs: readonly PhpLog[], shown: readonly PageError[
     .map(({ path, message, count }) => maskLogText(`${path || "a page"} (${count}×): ${hideSecrets(message)}`));
 }
 
-function toErrorRow({ path, status, count, since, clients }: PageError): string[] {
-  return [maskLogText(path), String(status), String(count), formatUtcTime(since), describeClients(clients)];
+function toErrorRow({ path, status, count, since, clients }: PageError, formatTime: FormatTime): string[] {
+  return [maskLogText(path), String(status), String(count), formatTime(since), describeClients(clients)];
 }
 
 /** `3 addresses, most from 203.0.113.0/24` */
@@ -112,7 +124,7 @@ function describeClients(clients: Readonly<Record<string, number>>): string {
   return `${count} addresses, most from ${network}`;
 }
 
-async function reportQueries({ context, cluster, site, from }: LogQuery): Promise<LogReport> {
+async function reportQueries({ context, cluster, site, from, formatTime }: LogQuery): Promise<LogReport> {
   const { values, findings } = await collectFromRole(context, cluster, "db", slowQueries(site.account, from));
   const queries = mergeQueries(values.flat());
   const count = sumOf(queries, (query) => query.count);
@@ -121,7 +133,10 @@ async function reportQueries({ context, cluster, site, from }: LogQuery): Promis
 
   const shown = queries.slice(0, maxRows);
   const lines = shown.map(({ query }, index) => `${index + 1}: ${maskLogText(query)}`);
-  const table = { columns: ["query", "times", "average", "rows read", "since"], rows: shown.map(toQueryRow) };
+  const table = {
+    columns: ["query", "times", "average", "rows read", "since"],
+    rows: shown.map((query, index) => toQueryRow(query, index, formatTime)),
+  };
   return { answer, findings, lines, table };
 }
 
@@ -145,7 +160,7 @@ function formatQueryCount(count: number): string {
   return count === 1 ? "1 query" : `${count} queries`;
 }
 
-function toQueryRow({ count, seconds, rows, since }: SlowQuery, index: number): string[] {
+function toQueryRow({ count, seconds, rows, since }: SlowQuery, index: number, formatTime: FormatTime): string[] {
   const averageRows = Math.round(rows / count);
-  return [String(index + 1), String(count), formatSeconds(seconds / count), String(averageRows), formatUtcTime(since)];
+  return [String(index + 1), String(count), formatSeconds(seconds / count), String(averageRows), formatTime(since)];
 }

@@ -1,0 +1,52 @@
+// @module-tag ci
+import { expect, test } from "vitest";
+import { z } from "zod";
+import { Blueprint } from "../../../src/core/cluster/blueprint.ts";
+import { formatDateTime } from "../../../src/core/util/format.ts";
+import { dayMs } from "../../../src/core/util/time-units.ts";
+import { noTraffic } from "../../../src/features/hosting/traffic/ops/facts/site-logs.ts";
+import { builtStage } from "../main/cluster-harness.ts";
+
+const sites = [
+  { name: "shop", domains: ["shop.example.org"], source: { git: "https://git.example.org/shop.git" } },
+  { name: "blog", domains: ["blog.example.org"] },
+];
+const { type, script } = await builtStage(null, (blueprint) => Blueprint.parse({ ...blueprint, sites }));
+
+async function readTimeline(options: string): Promise<string[]> {
+  const { result } = await type(`/site logs demo ${options}`);
+  return (result.text ?? "").split("\n").filter((line) => line.includes(" UTC: "));
+}
+
+test("the timeline has rollbacks by people and by Nonet, but no refused one, and none of another site", async () => {
+  const { release } = z.object({ release: z.string() }).parse((await type("/site deploy demo shop")).result.data);
+  await type("/site deploy demo shop v2");
+  await type("/site rollback demo shop 2020-01-01-000000");
+  const listRollbacks = async () => (await readTimeline("shop")).filter((line) => line.includes("rolled back"));
+  expect(await listRollbacks()).toEqual([]);
+
+  await type("/site rollback demo shop");
+  expect(await listRollbacks()).toEqual([expect.stringContaining(release)]);
+  await type("/site deploy demo shop broken-outside");
+  expect(await listRollbacks()).toEqual([expect.stringContaining(release), expect.stringContaining(release)]);
+
+  expect(await readTimeline("blog")).toEqual([]);
+  expect((await readTimeline("shop slow since 3 days ago"))[0]).toMatch(/^\d{4}-\d\d-\d\d /);
+});
+
+test.for([
+  ["slow", ["1.4 s", "12 h 5 min"]],
+  ["errors", []],
+  ["database", ["1.4 s"]],
+] as const)("%s over three days has dates, and hours instead of seconds", async ([kind, durations]) => {
+  const since = Date.now() - 2 * dayMs;
+  const totals = { count: 31_100, seconds: 43_540, since };
+  const pages = [{ path: "/search", waited: 27_990, ...totals }];
+  const errors = [{ path: "/", status: 500, count: 3, clients: { "203.0.113.77": 3 }, since }];
+  script().factsByNode = {
+    lb1: { "site traffic": { shop: { ...noTraffic, pages, errors } } },
+    db1: { "slow queries": [{ query: "SELECT ?", rows: 1, ...totals }] },
+  };
+  const { result } = await type(`/site logs demo shop ${kind} since 3 days ago`);
+  expect(result.table?.rows[0]).toEqual(expect.arrayContaining([formatDateTime(since), ...durations]));
+});
