@@ -57,13 +57,13 @@ export const backupChanges = (
 export async function planConfiguredBackups(
   context: PlanContext,
   blueprint: Blueprint,
-): Promise<Pick<Plan, "summary" | "changes"> & { readonly monthlyUsd: number }> {
-  if (!(await areWanted(context, blueprint))) return { summary: "", changes: [], monthlyUsd: 0 };
+): Promise<Pick<Plan, "summary" | "changes"> & { readonly storageUsd: number }> {
+  if (!(await areWanted(context, blueprint))) return { summary: "", changes: [], storageUsd: 0 };
   const place = await findBackupPlace(context, blueprint);
   return {
     summary: `Switches backups on: ${describeBackups(place, lockOf(blueprint, {}))}`,
     changes: backupChanges(plannedNodes(blueprint), { have: "nowhere", want: `in ${formatPlace(place)}` }),
-    monthlyUsd: place.region === null ? 0 : storageUsd,
+    storageUsd: place.region === null ? 0 : storageUsd,
   };
 }
 

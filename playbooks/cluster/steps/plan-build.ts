@@ -80,8 +80,7 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
   const onNodes = [...rollout.changes, ...newPlans];
   const backups = await planConfiguredBackups(context, blueprint);
   const changes = [...onNodes, ...adopted, ...backups.changes];
-  const machinesUsd = monthlyTotal(blueprint, prices, services.cloud.extraIpv4MonthlyUsd);
-  const monthlyUsd = machinesUsd === null ? null : machinesUsd + backups.monthlyUsd;
+  const monthlyUsd = monthlyTotal(blueprint, prices, services.cloud.extraIpv4MonthlyUsd);
   const exposures = await listNewExposures(services, blueprint);
   const notes = [
     formatSummary(creates.length, onNodes),
@@ -107,13 +106,22 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
     risk: exposures.length > 0 ? "outage" : risk,
     summary: joinSentences(...notes),
     impact,
-    ...(existing.length === 0 && { impact: "None; the cluster is new.", cost: formatPrice(monthlyUsd) }),
+    ...(existing.length === 0 && {
+      impact: "None; the cluster is new.",
+      cost: describeFirstCost(monthlyUsd, backups.storageUsd),
+    }),
     creates,
     changes,
     monthlyUsd,
     usualSeconds: creates.length === 0 ? 60 : usualSeconds,
     fingerprint: sha256(canonicalJson({ blueprint, labels: [...labels].toSorted(), changes: removeEffects(changes) })),
   };
+}
+
+/** Object storage is billed once for the account, so it is no part of any cluster's total. */
+function describeFirstCost(monthlyUsd: number | null, storageUsd: number): string {
+  const storage = storageUsd === 0 ? "" : `, plus $${storageUsd.toFixed(2)} for the account's object storage`;
+  return formatPrice(monthlyUsd) + storage;
 }
 
 /** A build would serve empty sites. @throws OpsError `restore_unfinished` */

@@ -75,6 +75,7 @@ function describeCost({ cost, creates, deletes, monthlyUsd }: Plan): string | un
   if (monthlyUsd === null) return change;
   // A new cluster has nothing to compare with.
   if (change === undefined || change === formatPrice(monthlyUsd)) return `${formatPrice(monthlyUsd)} in all`;
+  if (change.startsWith(formatPrice(monthlyUsd))) return change;
   return `${change}; $${monthlyUsd.toFixed(2)} in all`;
 }
 

@@ -66,15 +66,12 @@ test("a destroy names the buckets that it keeps, also after backups were switche
   expect(verdict).toContain("Billing ends only when you cancel Object Storage");
 });
 
-test("the first plan names the machines first, and its price has the object storage in it", async () => {
-  const fresh = await openHarness();
+test("the first plan names the machines first, the object storage apart, and the same total as later plans", async () => {
+  const fresh = await openHarness(null, withKey);
   onTestFinished(() => fresh.remove());
-  const readPlan = async () => JSON.stringify((await fresh.type("/cluster build demo", ["no"])).asked[0]);
-  const readPrice = (plan: string) => Number(/"Cost","\$(\d+\.\d\d) a month/.exec(plan)?.[1]);
-  const without = await readPlan();
-  await fresh.close();
-  await fresh.reopen(withKey);
-  const plan = await readPlan();
-  expect(plan).toMatch(/"Creates 9 machines\..*Switches backups on/);
-  expect(readPrice(plan) - readPrice(without)).toBe(5);
+  const listPrices = (text = "") => text.match(/\$\d+\.\d\d/g);
+  const [plan] = (await fresh.type("/cluster build demo")).asked;
+  expect(plan?.question?.text).toMatch(/^Creates 9 machines\..*Switches backups on/);
+  expect(listPrices(new Map(plan?.question?.fields).get("Cost"))).toEqual(["$61.00", "$5.00"]);
+  expect(listPrices((await fresh.type("/cluster plan demo")).result.verdict)).toEqual(["$61.00"]);
 });
