@@ -27,7 +27,8 @@ export function measureSites(simulated: SimulatedCluster, admin: Node): Recorded
   const now = Date.now();
   const stored = statesOf(simulated, admin.name, "open spans")[0]?.["spans"] as readonly Span[] | undefined;
   const extended = (stored ?? []).map((span) => ({ ...span, to: now }));
-  const firstCheck = stored === undefined ? (historyOf(simulated)?.since ?? now - intervalMs) : now;
+  const past = historyOf(simulated)?.spans ?? [];
+  const firstCheck = stored === undefined ? (past.at(-1)?.to ?? now - intervalMs) : now;
 
   const open = checkSites(simulated, admin).map(({ site, ...result }): Span => {
     const last = extended.find((span) => span.site === site);
@@ -35,7 +36,7 @@ export function measureSites(simulated: SimulatedCluster, admin: Node): Recorded
     return { id: crypto.randomUUID(), site, from: firstCheck, to: now, ...result, intervalMs };
   });
   setState(simulated, admin.name, "open spans", "all", { spans: open });
-  return { isInstalled: true, spans: [...new Set([...extended, ...open])], position: null, hasMore: false };
+  return { isInstalled: true, spans: [...new Set([...past, ...extended, ...open])], position: null, hasMore: false };
 }
 
 /** What the service of an admin node finds now. */

@@ -21,6 +21,7 @@ import { normalizeRules } from "../cluster/ops/facts/firewall.ts";
 import { fenceDevice, isFencingEnabled, ownToken } from "../cluster/desired/fencing.ts";
 import { isBgpRouted, vip } from "../cluster/desired/floating.ts";
 import { activeNodeOf, isRunning, statesOf, textOf, type SimulatedCluster } from "./cluster-state.ts";
+import { listSessions } from "./sessions.ts";
 import { syncGuardUnit, syncGuardUnitPath, syncState } from "../cluster/ops/facts/sync-state.ts";
 import { fencingHistoryOf, replicationStopOf } from "./faults.ts";
 import { formatPosition, transactionsOf } from "./transactions.ts";
@@ -94,8 +95,7 @@ export const clusterFacts = [
     node.role === "nfs" ? { connection: "Connected", ...disks(simulated, node), outOfSyncKib: 0, synced: null } : null,
   ),
   answer(diskHolders(""), () => []),
-  // Simulated sites keep no connection open.
-  answer(databaseSessions, () => []),
+  answer(databaseSessions, listSessions),
   answer(unprotectedTables, () => []),
   answer(tableRisks, (simulated, { name }) => (activeNodeOf(simulated, "db") === name ? [] : null)),
   answer(deadSources, () => []),

@@ -1,4 +1,5 @@
 import { nodesWith } from "../core/cluster/cluster.ts";
+import type { Span } from "../core/monitoring/availability.ts";
 import { currentReleaseFile } from "../features/hosting/sites/ops/site-release.ts";
 import { setState, statesOfRole, type SimulatedCluster } from "./cluster-state.ts";
 
@@ -9,6 +10,8 @@ export interface History {
   /** The site that has had visitors since then. */
   readonly site: string;
   readonly requestsPerMinute: number;
+  /** What the admin node has measured of that site, oldest first. It may reach further back than logs and backups. */
+  readonly spans?: readonly Span[];
 }
 
 /** `undefined` for a cluster that is as new as it looks. */

@@ -1,4 +1,3 @@
-import { requiredUnits } from "../cluster/desired/debian.ts";
 import { busyPrograms } from "../cluster/ops/facts/processes.ts";
 import { disposableFiles } from "../cluster/ops/freed-space.ts";
 import { largestFiles } from "../cluster/ops/facts/largest-files.ts";
@@ -25,8 +24,9 @@ import { siteShares } from "../cluster/ops/facts/site-shares.ts";
 import { updates, heldPackages } from "../cluster/ops/facts/updates.ts";
 import { bootId } from "../cluster/ops/reboot.ts";
 import { answer } from "./cluster-facts.ts";
-import { type SimulatedCluster, isRunning, grownStorage, activeNodeOf, statesOf } from "./cluster-state.ts";
+import { type SimulatedCluster, grownStorage, activeNodeOf, statesOf } from "./cluster-state.ts";
 import { fullDiskOf } from "./faults.ts";
+import { listPrograms } from "./programs.ts";
 
 /** The size of the log that has filled a disk of 20 GB, of which the system takes a tenth. */
 const countLogBytes = (simulated: SimulatedCluster, node: string): number =>
@@ -76,11 +76,7 @@ export const machineFacts = [
     const large = { bytes: countLogBytes(simulated, node.name), largest: ["/var/log/nginx/error.log"] };
     return { "old logs": none, "large logs": large, journal: none, "package cache": none, "binary logs": none };
   }),
-  answer(busyPrograms, (simulated, node) =>
-    requiredUnits(node)
-      .filter((unit) => isRunning(simulated, node.name, unit))
-      .map((unit) => ({ name: unit, service: unit, count: 1, percent: 0, bytes: 0 })),
-  ),
+  answer(busyPrograms, listPrograms),
   answer(updates, () => ({ ageSeconds: 0, updates: [], keptBack: 0 })),
   answer(heldPackages, () => []),
   // After a restart, any other id than the stored one will do.

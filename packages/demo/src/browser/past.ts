@@ -1,9 +1,44 @@
+import { identifyAlert } from "../../../../src/core/monitoring/alert-kinds.ts";
+import type { Span } from "../../../../src/core/monitoring/availability.ts";
+import { dayMs, hourMs, minuteMs } from "../../../../src/core/util/time-units.ts";
+import { checkIntervalMs } from "../../../../src/features/hosting/availability/measured-sites.ts";
 import type { SimulatedCluster } from "../../../../src/sim/cluster-state.ts";
 import { addHistory, historyOf } from "../../../../src/sim/history.ts";
 import { writeTransactions } from "../../../../src/sim/transactions.ts";
+import { addPastAlert } from "../../../../src/store/availability.ts";
+import type { Sql } from "../../../../src/store/sql/store.ts";
 import { siteName } from "./settings.ts";
 
-const hourMs = 3_600_000;
+/** Covers all of last month, on any day. */
+const measuredDays = 63;
+
+/** Oldest first. Every month has an outage and a pause, and none is recent enough to be missing from the logs. */
+const interruptions = [
+  { daysAgo: 54, hour: 19, lengthMs: 50_000, state: "down" },
+  { daysAgo: 46, hour: 5, lengthMs: 30 * minuteMs, state: "paused" },
+  { daysAgo: 33, hour: 14, lengthMs: 130_000, state: "down" },
+  { daysAgo: 20, hour: 6, lengthMs: 20 * minuteMs, state: "paused" },
+  { daysAgo: 12, hour: 17, lengthMs: 40_000, state: "down" },
+] as const;
+
+/** What admin1 has measured of the shop until now. */
+function listPastSpans(now: number): Span[] {
+  const midnight = now - (now % dayMs);
+  const changes: Pick<Span, "from" | "state">[] = [{ from: midnight - measuredDays * dayMs, state: "up" }];
+  for (const { daysAgo, hour, lengthMs, state } of interruptions) {
+    const from = midnight - daysAgo * dayMs + hour * hourMs;
+    changes.push({ from, state }, { from: from + lengthMs, state: "up" });
+  }
+  return changes.map(({ from, state }, index) => ({
+    id: `sample ${index}`,
+    site: siteName,
+    from,
+    to: changes[index + 1]?.from ?? now,
+    state,
+    detail: state === "down" ? "status 500" : "",
+    intervalMs: checkIntervalMs,
+  }));
+}
 
 /** `2026-12-21-083112` */
 const nameRelease = (at: number): string =>
@@ -14,6 +49,20 @@ export function ensurePast(simulated: SimulatedCluster): void {
   if (historyOf(simulated) !== undefined) return;
   const now = Date.now();
   const releases = [71, 28, 5].map((hours, at) => ({ release: nameRelease(now - hours * hourMs), ref: `v1.${at}` }));
-  addHistory(simulated, { since: now - 72 * hourMs, site: siteName, requestsPerMinute: 240 }, releases);
+  addHistory(
+    simulated,
+    { since: now - 72 * hourMs, site: siteName, requestsPerMinute: 240, spans: listPastSpans(now) },
+    releases,
+  );
   writeTransactions(simulated, 48_211);
+}
+
+/** Stores the resolved alerts by which a report explains the outages of that past. Nobody is notified. Safe to repeat. */
+export async function recordPastAlerts(sql: Sql, simulated: SimulatedCluster): Promise<void> {
+  const { key } = identifyAlert("oom", { node: "db1" });
+  const outages = historyOf(simulated)?.spans?.filter(({ state }) => state === "down") ?? [];
+  for (const { from, to } of outages) {
+    const alert = { key, title: "db1 ran out of memory (sample data)", raisedAt: from, resolvedAt: to };
+    await addPastAlert(sql, simulated.cluster.blueprint.name, alert);
+  }
 }

@@ -1,0 +1,93 @@
+// @module-tag ci
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, assert, expect, test } from "vitest";
+import { openQuickEnvironment } from "../../../harness/quick-environment.ts";
+import { ensurePast, recordPastAlerts } from "../../../packages/demo/src/browser/past.ts";
+import { demoConfigFor } from "../../../packages/demo/src/environment.ts";
+import { createMachines, findSimulatedCluster, simulateNodes } from "../../../packages/demo/src/simulated-access.ts";
+import { openBot, type NodeAccess } from "../../../src/bot/bot.ts";
+import { readConfig } from "../../../src/config/config.ts";
+import { commands } from "../../../src/config/registry/registry.ts";
+import { liveConfig } from "../../../src/config/reload.ts";
+import { machineOwner } from "../../../src/config/state-dir.ts";
+import { Blueprint } from "../../../src/core/cluster/blueprint.ts";
+import { consoleCaller } from "../../../src/core/command/caller.ts";
+import type { Result } from "../../../src/core/run/playbook.ts";
+import type { AvailabilityReport } from "../../../src/features/hosting/availability/report.ts";
+
+const sites = [{ name: "shop", domains: ["shop.example.org"], source: { git: "https://git.example.org/shop.git" } }];
+const caller = consoleCaller(machineOwner);
+const environment = await openQuickEnvironment();
+const demo = demoConfigFor(environment);
+const config = {
+  ...(await readConfig({ NONET_CONFIG: "/dev/null" }, commands)),
+  ...demo,
+  stateDir: await mkdtemp(join(tmpdir(), "nonet-sample-")),
+  clusters: demo.clusters.map((cluster) => Blueprint.parse({ ...cluster, sites })),
+};
+const machines = createMachines();
+const opened = Promise.withResolvers<Parameters<NodeAccess>[0]>();
+const bot = await openBot(await liveConfig(() => Promise.resolve(config)), (state, ...rest) => {
+  opened.resolve(state);
+  return simulateNodes(0, machines)(state, ...rest);
+});
+afterAll(async () => {
+  await bot.close();
+  await environment.remove();
+  await rm(config.stateDir, { recursive: true, force: true });
+});
+
+/** Runs a command to its end, and approves its plan. */
+async function type(text: string): Promise<Result> {
+  const started = await bot.api.submit(text, caller);
+  assert(started.kind === "run");
+  let answering: Promise<void> | undefined;
+  return new Promise((resolve, reject) => {
+    bot.api.follow(started.runId, ({ card: { question }, result }) => {
+      if (result !== null) resolve(result);
+      if (question !== null) answering ??= bot.api.answer(started.runId, caller, question.approveWith).catch(reject);
+    });
+  });
+}
+
+const readRows = async (text: string) => (await type(text)).table?.rows ?? [];
+
+await type("/cluster build demo");
+// Monitoring may read admin1 before the cluster has got its past.
+await type("/cluster report demo");
+const { clusters, store } = await opened.promise;
+const simulated = await findSimulatedCluster(clusters, machines, "demo");
+assert(simulated !== undefined);
+ensurePast(simulated);
+await recordPastAlerts(store, simulated);
+
+test("every node has a busy program, and the active database works more than its standby", async () => {
+  const rows = await readRows("/inspect cpu demo");
+  const percents = new Map(rows.map(([node, , cpu = ""]) => [node, Number.parseInt(cpu)]));
+  expect([...percents.values()].filter((percent) => percent > 0)).toHaveLength(9);
+  expect(percents.get("db1")).toBeGreaterThan(percents.get("db2") ?? Infinity);
+  expect(rows.flat()).not.toContain("0 B");
+});
+
+test("last month is measured throughout, and its outages are explained", async () => {
+  const report = (await type("/cluster report demo last month")).data as AvailabilityReport;
+  expect(report.sites).toMatchObject([{ site: "shop", unknownMs: 0 }]);
+  expect(report.availability).toBeGreaterThan(0.999);
+  expect(report.outages[0]).toMatchObject({ cause: expect.any(String), endedBy: expect.any(String) });
+});
+
+test("the samples leave the cluster healthy, and sessions follow a failover", async () => {
+  expect(await type("/cluster status demo")).toMatchObject({ ok: true });
+  expect((await bot.api.getOverview(caller)).notices).toEqual([]);
+  expect(await type("/failover db demo")).toMatchObject({ ok: true });
+  expect(await readRows("/db sessions demo db1")).toEqual([]);
+  expect(await readRows("/db sessions demo db2")).toHaveLength(3);
+});
+
+test("the first button ends the blocking session, and frees the one that waits", async () => {
+  const { next } = await type("/db sessions demo");
+  expect(await type(next?.[0]?.command ?? "")).toMatchObject({ ok: true });
+  expect(await readRows("/db sessions demo")).toHaveLength(1);
+});
