@@ -4,6 +4,7 @@ import { ackDiscord } from "./ack-discord.ts";
 import { aged } from "./aged.ts";
 import { audit } from "./audit.ts";
 import { build } from "./build.ts";
+import { capacity } from "./capacity.ts";
 import { commits } from "./commits.ts";
 import { converge } from "./converge.ts";
 import { failover } from "./failover.ts";
@@ -30,6 +31,7 @@ const benchmarks: Record<string, (part: string) => AsyncGenerator<object>> = {
   aged,
   audit,
   build,
+  capacity,
   commits,
   converge,
   failover,

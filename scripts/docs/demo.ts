@@ -7,7 +7,7 @@ import { browserPath } from "../../harness/screenshots.ts";
 import { joinFrames, type Frame } from "./animation.ts";
 import { repository } from "./page-files.ts";
 
-// `npm run docs:demo`: plays `nonet demo` in Chromium, and saves the animation and the two diffs of the README.
+// `npm run docs:demo`: plays `nonet demo` in Chromium, and saves the animation and the three cards of the README.
 if (browserPath === undefined) throw new Error("There is no Chromium on this machine.");
 const folder = join(repository, "docs/demo");
 const viewport = { width: 1120, height: 720 };
@@ -35,17 +35,22 @@ async function breakWith(button: string): Promise<void> {
 }
 
 /** Saves the card of an inspection, in a window that is high enough for all of it. */
-async function photograph(name: string, inspection: string): Promise<void> {
+async function photograph(name: string, inspection: string, showsChart = false): Promise<void> {
   await page.setViewportSize({ ...viewport, height: 2000 });
   const card = await visitor.run(inspection);
+  if (showsChart)
+    await card
+      .locator("img")
+      .first()
+      .evaluate((image) => image.decode());
   // A change of the channel draws the card anew, so it is measured first and photographed with the page.
   await card.evaluate((element) => element.scrollIntoView());
   await page.mouse.move(0, 0);
   const clip = await card.boundingBox();
   if (clip === null) throw new Error(`The card of ${inspection} does not show.`);
-  // The chart of a cluster that is a minute old is empty.
+  // The chart of replication in a cluster that is a minute old is empty.
   const chart = await (await card.locator("img").all())[0]?.boundingBox();
-  const height = chart ? chart.y - clip.y : clip.height;
+  const height = chart && !showsChart ? chart.y - clip.y : clip.height;
   await page.screenshot({ path: join(folder, `${name}.png`), clip: { ...clip, height } });
   await page.setViewportSize(viewport);
 }
@@ -83,5 +88,11 @@ await repair("/node rejoin prod db2");
 await breakWith("Cut the power of the active database");
 await film(3500, visitor.findAlerts().first());
 await film(3000, await repair("/node rejoin prod db1"));
+
+await visitor.run("/site deploy prod shop");
+await visitor.switchTo("Slack");
+await visitor.reach("explore");
+await breakWith("Send a rush of visitors");
+await photograph("capacity", "/cluster capacity prod", true);
 
 await writeFile(join(folder, "tour.webp"), joinFrames(frames, viewport));

@@ -1,6 +1,7 @@
 import { findBuiltCluster } from "../core/run/built-cluster.ts";
 import type { Cluster } from "../core/cluster/cluster.ts";
 import type { MonthlyAvailability } from "../core/monitoring/availability.ts";
+import type { Capacity } from "../core/monitoring/capacity.ts";
 import type { ReportChannel } from "../core/monitoring/notice.ts";
 import type { Log } from "../core/util/log.ts";
 import type { Secret } from "../core/util/secret.ts";
@@ -34,6 +35,7 @@ export interface FeatureContext {
   readonly listReportChannels: (cluster: string, at: number) => readonly ReportChannel[];
   /** Replaces the availability metrics of a cluster. */
   readonly publishAvailability: (cluster: string, figures: readonly MonthlyAvailability[]) => void;
+  readonly publishCapacity: (cluster: string, capacity: Capacity) => void;
   /** Aborted when the bot stops. */
   readonly signal: AbortSignal;
 }

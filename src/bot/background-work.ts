@@ -7,6 +7,7 @@ import { readStateMark } from "../store/state-mark.ts";
 import type { State } from "../store/state.ts";
 import { listReportChannels } from "../chat/notification-routes.ts";
 import { createAvailabilityMetrics } from "../telemetry/availability-metrics.ts";
+import { createCapacityMetrics } from "../telemetry/capacity-metrics.ts";
 import { createMonitorMetrics } from "../telemetry/monitor-metrics.ts";
 import type { Config } from "../config/config.ts";
 import type { BackgroundJob, FeatureContext } from "../background/feature.ts";
@@ -37,6 +38,7 @@ export function startBackgroundWork(
     packBot: (password) => packBot({ store: state.store, stateDir: current().stateDir }, process.env, password),
     listReportChannels: (cluster, at) => listReportChannels(current(), cluster, at),
     publishAvailability: createAvailabilityMetrics(metrics, () => services.clock.now()),
+    publishCapacity: createCapacityMetrics(metrics, () => services.clock.now()),
     signal: stopping.signal,
   };
   // Jobs have loops of their own, because monitoring may be off for a cluster, and waits for slow nodes and for runs.

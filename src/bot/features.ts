@@ -1,3 +1,4 @@
+import { capacity } from "../background/capacity/feature.ts";
 import { comparison } from "../background/comparison/feature.ts";
 import { drift } from "../background/drift/feature.ts";
 import { backups } from "../background/backups/feature.ts";
@@ -7,4 +8,4 @@ import { nights } from "../background/nights/feature.ts";
 import type { Feature } from "../background/feature.ts";
 
 /** Each may use those before it. */
-export const features: readonly Feature[] = [drift, hosting, availability, backups, nights, comparison];
+export const features: readonly Feature[] = [drift, hosting, availability, capacity, backups, nights, comparison];

@@ -29,10 +29,11 @@ export async function readPriceList(client: LinodeClient): Promise<PriceList> {
 export async function readPrices(
   client: LinodeClient,
   list: Promise<PriceList>,
-  ids: readonly string[],
+  wanted: readonly string[] | "all",
   region: string,
 ) {
   const [{ plans: all, hasBackups }, soldOut] = await Promise.all([list, soldOutIn(client, region)]);
+  const ids = wanted === "all" ? all.map(({ id }) => id) : wanted;
   const unknown = ids.filter((id) => all.every((type) => type.id !== id));
   if (unknown.length > 0) throw unknownTypeError(unknown, all);
   const prices = ids

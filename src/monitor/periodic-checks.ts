@@ -2,7 +2,7 @@ import { largestFiles } from "../cluster/ops/facts/largest-files.ts";
 import { checkDatabaseVariables } from "../cluster/checks/alerts/database-variables.ts";
 import { databaseVariables } from "../cluster/ops/facts/database-variables.ts";
 import { valueIfKnown } from "../core/cluster/fact.ts";
-import type { MetricSample } from "../core/monitoring/metric-history.ts";
+import { coarseMetrics, metrics, type MetricSample } from "../core/monitoring/metric-history.ts";
 import { certificates } from "../cluster/ops/facts/certificates.ts";
 import { clockState } from "../cluster/ops/facts/clock.ts";
 import { fileSystems } from "../cluster/ops/facts/file-systems.ts";
@@ -22,7 +22,7 @@ import {
 } from "../cluster/checks/alerts/certificates.ts";
 import { checkApiTokens, findApiTokens } from "../cluster/checks/alerts/api-tokens.ts";
 import { checkClocks } from "../cluster/checks/alerts/clocks.ts";
-import { checkClusterDisks, percent } from "../cluster/checks/alerts/disks.ts";
+import { checkClusterDisks } from "../cluster/checks/alerts/disks.ts";
 import { checkFirewall } from "../cluster/checks/alerts/firewall.ts";
 import { checkHost, type PreviousHostState } from "../cluster/checks/alerts/hosts.ts";
 import { checkMaintenance } from "../cluster/checks/alerts/maintenance.ts";
@@ -90,8 +90,8 @@ const disks = periodicCheck({
     const samples = readings.flatMap(({ node, observed: [found] }): MetricSample[] =>
       (valueIfKnown(found) ?? []).map(({ path, bytes }) => ({
         node: node.name,
-        metric: `disk used % ${path}`,
-        value: percent(bytes),
+        metric: metrics.diskUse(path),
+        value: (100 * (bytes.total - bytes.free)) / bytes.total,
       })),
     );
     return { results, samples, keep: free };
@@ -107,7 +107,9 @@ const room = periodicCheck({
   facts: (_cluster, node) => listRoomFacts(node),
   evaluate: (readings, { cluster, external }) => {
     const rooms = readings.map(({ node, observed }) => toRoomReading(node, observed));
+    const databases = rooms.flatMap(({ files }) => Object.entries(files?.databases ?? {}));
     return {
+      samples: databases.map(([node, value]) => ({ node, metric: coarseMetrics.databaseSize, value })),
       results: [external.known ? checkRoom(cluster, rooms, external.value) : { alerts: [], unknown: ["room"] }],
     };
   },

@@ -31,7 +31,8 @@ import {
 } from "./cluster-state.ts";
 import { listUpstreams, listUsedServers, requestPages } from "./requests.ts";
 import { copiesOf, readArchive, releaseAnswer, releasesOf, taskResult, versionsOf } from "./sites.ts";
-import { trafficAt } from "./traffic.ts";
+import { readLoad } from "./load.ts";
+import { sampleAnswers, trafficAt } from "./traffic.ts";
 
 const secondsNow = (): number => Math.floor(Date.now() / 1000);
 
@@ -126,6 +127,8 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
         return current === null ? [] : [[name, current]];
       }),
     ),
+  load: readLoad,
+  "visitor errors": sampleAnswers,
   "site traffic": (simulated, node, query) => trafficAt(simulated, node, query as TrafficQuery),
   "site answer": (simulated, node, query) => {
     const { at, ...asked } = query as SiteRequest;

@@ -1,24 +1,41 @@
 import { createHash } from "node:crypto";
 import { pairRoles } from "../core/cluster/cluster.ts";
 import {
+  coarseMetrics,
   stateMetrics,
+  type MetricPeak,
   type MetricSeries,
   type MetricPoint,
   type MetricSample,
   type MetricHistory,
   type StateSample,
 } from "../core/monitoring/metric-history.ts";
+import { dayMs, hourMs, minuteMs } from "../core/util/time-units.ts";
 import type { Row, Sql, Store } from "./sql/store.ts";
 
-const [minuteMs, dayMs] = [60_000, 24 * 3600 * 1000];
 /**
  * Milliseconds that one point covers, and for how long such points are kept. For each metric of a node that is
  * 2 * 1440 + 30 * 144 = 7200 points; docs/monitoring.md has their size on disk.
  */
-const resolutions = [
+const fineResolutions = [
   { spanMs: minuteMs, retentionMs: 2 * dayMs },
   { spanMs: 10 * minuteMs, retentionMs: 30 * dayMs },
 ] as const;
+/** The same for `coarseMetrics`: 180 + 720 points. A span has only one retention, so these differ from the others. */
+const coarseResolutions = [
+  { spanMs: 2 * minuteMs, retentionMs: 6 * hourMs },
+  { spanMs: hourMs, retentionMs: 30 * dayMs },
+] as const;
+const resolutions = [...fineResolutions, ...coarseResolutions];
+const coarseNames = new Set<string>(Object.values(coarseMetrics));
+const listResolutions = (metric: string) => (coarseNames.has(metric) ? coarseResolutions : fineResolutions);
+
+/** The finest span that is still kept at an age. */
+function chooseSpan(metric: string, ageMs: number): number {
+  const [recent, old] = listResolutions(metric);
+  return (ageMs <= recent.retentionMs ? recent : old).spanMs;
+}
+
 /** Milliseconds a state sample is kept after a newer one has replaced it. */
 const stateRetentionMs = 30 * dayMs;
 /** Availability reports list the failovers of any period. */
@@ -29,6 +46,7 @@ const batchSize = 500;
 /** The samples of one series in one span of time. */
 interface Bucket {
   readonly series: number;
+  readonly metric: string;
   readonly at: number;
   readonly low: number;
   readonly high: number;
@@ -57,6 +75,8 @@ export function openMetricHistory(store: Store, now: () => number): WritableMetr
     async add(cluster, samples, at) {
       const minute = at - (at % minuteMs);
       await write((bucket) => bucket.at < minute);
+      // A series without points is deleted, and may come back.
+      if (minute % hourMs === 0) knownSeries.clear();
       const all = samples.map((sample) => ({ ...sample, series: seriesId(cluster, sample.node, sample.metric) }));
       const unknown = all.filter(({ series }) => !knownSeries.has(series));
       if (unknown.length > 0) {
@@ -66,8 +86,8 @@ export function openMetricHistory(store: Store, now: () => number): WritableMetr
         );
         for (const { series } of unknown) knownSeries.add(series);
       }
-      for (const { series, value } of all) {
-        const bucket = { series, at: minute, low: value, high: value, total: value, count: 1 };
+      for (const { series, metric, value } of all) {
+        const bucket = { series, metric, at: minute, low: value, high: value, total: value, count: 1 };
         const key = `${series} ${minute}`;
         const before = collected.get(key);
         collected.set(key, before === undefined ? bucket : merge(before, bucket));
@@ -75,6 +95,7 @@ export function openMetricHistory(store: Store, now: () => number): WritableMetr
     },
     flush: () => write(() => true),
     read: (...query) => readSeries(store, now(), ...query),
+    readPeaks: (...query) => readPeaks(store, now(), ...query),
     states: async (cluster, metric, from, to) => {
       const rows = await store.all(
         `select node, at, text from words where cluster = ? and metric = ? and at < ?
@@ -121,23 +142,44 @@ export async function deleteOldMetrics(store: Store, now: number): Promise<void>
   await store.run("delete from series where not exists (select 1 from points where points.series = series.id)");
 }
 
-/** Reads the finest points that are still kept for the whole range, merged until they are at most `most`. */
+/**
+ * Reads the finest points that are still kept for the whole range, merged until they are at most `most`. With another
+ * join than `cross`, SQLite would read the points of all series.
+ */
 async function readSeries(
   store: Store,
   now: number,
   ...[cluster, metric, from, to, most]: Parameters<MetricHistory["read"]>
 ): Promise<readonly MetricSeries[]> {
-  const { spanMs } = resolutions.find(({ retentionMs }) => from >= now - retentionMs) ?? resolutions[1];
+  const spanMs = chooseSpan(metric, now - from);
   const step = Math.max(1, Math.ceil((to - from) / most / spanMs)) * spanMs;
   const rows = await store.all(
     `select node, at - at % cast(? as bigint) as since, min(low) as low, max(high) as high, sum(total) as total,
        sum(count) as count
-     from points join series on series.id = points.series
-     where cluster = ? and metric = ? and span = ? and at >= ? and at < ?
+     from series cross join points
+     where points.series = series.id and cluster = ? and metric = ? and span = ? and at >= ? and at < ?
      group by node, since order by node, since`,
     [step, cluster, metric, spanMs, from - (from % step), to],
   );
   return [...Map.groupBy(rows, nodeOf)].map(([node, points]) => ({ node, points: points.map(pointFromRow) }));
+}
+
+async function readPeaks(
+  store: Store,
+  now: number,
+  ...[cluster, metric, from, to]: Parameters<MetricHistory["readPeaks"]>
+): Promise<readonly MetricPeak[]> {
+  const spanMs = chooseSpan(metric, now - from);
+  const rows = await store.all(
+    `with peaks as materialized (
+       select id, node, (select at from points where points.series = series.id and span = ? and at >= ? and at < ?
+         order by high desc limit 1) as at
+       from series where cluster = ? and metric = ?)
+     select node, peaks.at, high from peaks cross join points
+     where points.series = peaks.id and span = ? and points.at = peaks.at order by high desc, node`,
+    [spanMs, from - (from % spanMs), to, cluster, metric, spanMs],
+  );
+  return rows.map((row) => ({ node: nodeOf(row), at: Number(row["at"]), high: Number(row["high"]) }));
 }
 
 const nodeOf = (row: Row): string | null => (row["node"] === "" ? null : String(row["node"]));
@@ -161,8 +203,9 @@ const merge = (a: Bucket, b: Bucket): Bucket => ({
 async function writeBuckets(store: Store, buckets: readonly Bucket[]): Promise<void> {
   const rows = resolutions.flatMap(({ spanMs }) => {
     const pointKey = ({ series, at }: Bucket) => `${series} ${at - (at % spanMs)}`;
+    const kept = buckets.filter(({ metric }) => listResolutions(metric).some((one) => one.spanMs === spanMs));
     // One statement can write each row only once.
-    return [...Map.groupBy(buckets, pointKey).values()].map((group) => {
+    return [...Map.groupBy(kept, pointKey).values()].map((group) => {
       const { series, at, low, high, total, count } = group.reduce(merge);
       return [series, spanMs, at - (at % spanMs), low, high, total, count];
     });

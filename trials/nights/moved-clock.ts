@@ -16,7 +16,7 @@ import { setTimeout } from "node:timers/promises";
 
 /** All nodes of the lab share a few processors, and the steps of the clock keep those busy: their pressure says nothing of a node. */
 const hidePressure = (observed: Observed<NodeLoad>): Observed<NodeLoad> =>
-  observed.known ? { known: true, value: { ...observed.value, pressure: 0 } } : observed;
+  observed.known ? { known: true, value: { ...observed.value, pressure: 0, ticks: null } } : observed;
 
 /** Nodes keep the real time. The bot would take that for a fault, so it is told that their clocks have moved with its own. */
 function adjustFacts(target: Target, offset: () => number): Target {

@@ -5,7 +5,13 @@ import type { Probe } from "../cluster/outage.ts";
  * The data of a picture, as plain JSON without secrets. It is stored in the journal and rendered as a picture or as text
  * where it is shown. Times are milliseconds since 1970; pictures show UTC.
  */
-export type Drawing = TopologyDrawing | LagDrawing | TimelineDrawing | TrafficDrawing | AvailabilityDrawing;
+export type Drawing =
+  | TopologyDrawing
+  | LagDrawing
+  | TimelineDrawing
+  | TrafficDrawing
+  | AvailabilityDrawing
+  | CapacityDrawing;
 
 /** Health of a node or role. `split`: two nodes are active where only one may be. What is unknown is never `fine`. */
 export type HealthState = "fine" | "degraded" | "split" | "unknown" | "down";
@@ -141,4 +147,25 @@ export interface AvailabilityDrawing {
     readonly availability: string;
     readonly marks: readonly AvailabilityMark[];
   }[];
+}
+
+export interface CapacityMark {
+  readonly kind: "deploy" | "scaling" | "failover";
+  readonly at: number;
+}
+
+/** The traffic of a cluster, and how much of its limit at that time each role used. Each list has a value for each of `times`. */
+export interface CapacityDrawing {
+  readonly kind: "capacity";
+  readonly cluster: string;
+  readonly isSample: boolean;
+  readonly from: number;
+  readonly to: number;
+  readonly times: readonly number[];
+  /** In a minute. */
+  readonly requests: readonly (number | null)[];
+  readonly errors: readonly (number | null)[];
+  readonly p95Ms: readonly (number | null)[];
+  readonly roles: readonly { readonly role: Role; readonly shares: readonly (number | null)[] }[];
+  readonly marks: readonly CapacityMark[];
 }

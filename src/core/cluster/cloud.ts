@@ -203,7 +203,7 @@ export interface Cloud extends StorageAccount {
   /** What was ordered for a machine since it was last booted, oldest first. `at` is in milliseconds since 1970. */
   listJobsSinceBoot(id: number, context: CloudContext): Promise<{ readonly action: string; readonly at: number }[]>;
   /** Prices are cached for ten minutes, availability is not. Throws `cloud_unknown_type` for a plan that does not exist. */
-  prices(types: readonly string[], region: string, context: CloudContext): Promise<Map<string, NodePrice>>;
+  prices(types: readonly string[] | "all", region: string, context: CloudContext): Promise<Map<string, NodePrice>>;
   readonly extraIpv4MonthlyUsd: number | null;
   /** Cached for ten minutes. */
   regions(context: CloudContext): Promise<CloudRegion[]>;

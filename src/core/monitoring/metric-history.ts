@@ -1,6 +1,6 @@
 import type { PairRole } from "../cluster/cluster.ts";
 
-/** A measured number of a node, or of the whole cluster if `node` is `null`. */
+/** A measured number of the node, role, site or database that `node` names, or of the whole cluster if it is `null`. */
 export interface MetricSample {
   readonly node: string | null;
   /** With its unit: `replication lag s`. */
@@ -35,7 +35,28 @@ export const metrics = {
   outOfSync: "out of sync KiB",
   votes: "votes",
   roundTrip: "round trip ms",
+  diskUse: (path: string): string => `disk used % ${path}`,
+  requests: "requests a minute",
+  errors: "errors a minute",
+  responseTime: "p95 ms",
+  /** Of each role. */
+  processors: "busy processors",
+  scarcestShare: "share of scarcest resource",
 } as const;
+
+/** Metrics of which only the peak or the last value is asked for. They have fewer points, because each site has its own. */
+export const coarseMetrics = {
+  workers: "busy workers",
+  siteRequests: "site requests a minute",
+  siteMemory: "site memory MB",
+  databaseSize: "database bytes",
+  /** Of each role. */
+  memory: "used memory MB",
+  slowQueries: "slow queries a minute",
+} as const;
+
+/** The highest sample of a series, and when its interval began. */
+export type MetricPeak = Pick<MetricSeries, "node"> & Pick<MetricPoint, "at" | "high">;
 
 /** Names of the states that monitoring stores. */
 export const stateMetrics = {
@@ -51,6 +72,8 @@ export const stateMetrics = {
 export interface MetricHistory {
   /** One series per node, aggregated to at most `maxPoints` points each. */
   read(cluster: string, metric: string, from: number, to: number, maxPoints: number): Promise<readonly MetricSeries[]>;
+  /** One for each series, the highest first. */
+  readPeaks(cluster: string, metric: string, from: number, to: number): Promise<readonly MetricPeak[]>;
   /** State changes with their times. The first is the state that was current at `from`. */
   states(
     cluster: string,

@@ -10,6 +10,7 @@ import {
   type NoticeUpdate,
   type Severity,
 } from "./notice.ts";
+import type { ResourceUse } from "./capacity.ts";
 import type { SiteHealth } from "./site-health.ts";
 import type { StateSample } from "./metric-history.ts";
 
@@ -93,6 +94,8 @@ export interface LoadSummary {
   readonly needsServer: boolean;
   /** Since when one server fewer would have been enough, with nothing wrong. */
   readonly quietSince: number | null;
+  /** The resources for which visitors wait; earlier versions stored none. */
+  readonly saturated?: readonly ResourceUse[];
 }
 
 /** The result of the latest monitoring checks of a cluster. Times are milliseconds since 1970. */

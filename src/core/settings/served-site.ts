@@ -100,7 +100,7 @@ export function countWorkers({ phpWorkers }: Pick<HostedSite, "phpWorkers">, pla
 }
 
 /** 0 for a Nanode, and for a plan whose name does not tell. */
-function countPlanCpus(plan: string): number {
+export function countPlanCpus(plan: string): number {
   if (plan.includes("nanode")) return 0;
   return Number(/-(\d+)$/.exec(plan)?.[1] ?? 0);
 }

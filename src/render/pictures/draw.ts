@@ -1,4 +1,5 @@
 import { availabilityAltText, availabilitySvg } from "./availability.ts";
+import { describeCapacity, renderCapacity } from "./capacity.ts";
 import { trafficSvg, trafficAltText } from "./traffic.ts";
 import { renderAsync } from "@resvg/resvg-js";
 import type { Card } from "../../core/cards/card.ts";
@@ -29,6 +30,8 @@ export function renderSvg(drawing: Drawing, theme: ThemeName = "light"): string 
       return trafficSvg(drawing, themes[theme]);
     case "availability":
       return availabilitySvg(drawing, themes[theme]);
+    case "capacity":
+      return renderCapacity(drawing, themes[theme]);
   }
 }
 
@@ -59,6 +62,8 @@ function describeDrawing(drawing: Drawing): string[] {
       return trafficAltText(drawing);
     case "availability":
       return availabilityAltText(drawing);
+    case "capacity":
+      return describeCapacity(drawing);
   }
 }
 

@@ -85,6 +85,30 @@ async function breakAndRepair(visitor: Visitor, [button, shows]: Fault): Promise
   await checkLayout(visitor, `${button} clear`);
 }
 
+/** A run for later must not switch the buttons of the faults off. */
+async function bookFailover({ chat }: Visitor): Promise<void> {
+  const box = chat.getByRole("textbox", { name: "Message" });
+  await box.fill("/failover lb prod in 20 hours");
+  await box.press("Enter");
+  const approve = chat.getByRole("button", { name: /^Approve/ });
+  await approve.click();
+  await approve.waitFor({ state: "detached" });
+}
+
+async function sendRush(visitor: Visitor): Promise<void> {
+  await visitor.page.getByRole("button", { name: "Send a rush of visitors" }).click();
+  await visitor.reach("repair");
+  await visitor.findAlerts().first().waitFor();
+  await checkLayout(visitor, "rush alert");
+  const card = await visitor.run(await visitor.page.locator(".command").innerText());
+  await card.locator("img").first().waitFor();
+  await checkLayout(visitor, "rush capacity");
+  const advice = card.getByRole("button", { name: /\$\d+/ });
+  await expectState(await visitor.follow("/cluster scale", () => advice.click()), "✓");
+  await visitor.findAlerts().first().waitFor({ state: "detached" });
+  await visitor.reach("explore");
+}
+
 test.skipIf(browserPath === undefined).concurrent.for(walks)(
   "at $viewport.width pixels, each fault leads to the all-clear, and the commands of the README end well",
   { timeout: 900_000 },
@@ -108,6 +132,8 @@ test.skipIf(browserPath === undefined).concurrent.for(walks)(
         await takeTurns();
         await breakAndRepair(visitor, fault);
       }
+      await bookFailover(visitor);
+      await sendRush(visitor);
       for (const [at, line] of commands.entries()) {
         // Each turn loads the whole channel.
         if (at % 3 === 0) await takeTurns();

@@ -34,6 +34,9 @@ onBothStores((store) => {
         ],
       },
     ]);
+    expect(await state.metricHistory.readPeaks("demo", "load", from, from + hour)).toEqual([
+      { node: "db1", at: from + 600_000, high: 19 },
+    ]);
     await deleteOldMetrics(state.store, from + 31 * 24 * hour);
     expect(await state.metricHistory.read("demo", "load", from, from + hour, 60)).toEqual([]);
   });

@@ -62,6 +62,7 @@ function tellLoad({ world: { load, clock }, cluster, node }: Asked): NodeLoad {
   return {
     ...{ pressure: Math.min(100, load.pressure * share), memoryMb: { total: 1024, available: load.freeMb } },
     ...{ busy: { shop: load.busy * share }, usedMb: { shop: 200 } },
+    ticks: null,
     slowQueries: node.role === "db" ? slowQueries : null,
   };
 }

@@ -11,6 +11,7 @@ import {
   stopReplication,
   takeOver,
 } from "../../../../src/sim/faults.ts";
+import { beginRush, countRequests } from "../../../../src/sim/traffic.ts";
 import { writeTransactions } from "../../../../src/sim/transactions.ts";
 import { clusterName } from "./settings.ts";
 
@@ -35,7 +36,8 @@ export interface Fault {
   readonly alert: (node: string) => string;
   /** The commands that show it, and that end it. */
   readonly inspect: (node: string) => string;
-  readonly repair: (node: string) => string;
+  /** Missing where only the card of the inspection knows it. */
+  readonly repair?: (node: string) => string;
 }
 
 function findDatabase({ simulated }: World, which: "active" | "standby"): Node {
@@ -92,5 +94,15 @@ export const faults: readonly Fault[] = [
     alert: (node) => `disk ${node}`,
     inspect: (node) => `/inspect disk ${clusterName} ${node}`,
     repair: (node) => `/repair disk ${clusterName} ${node}`,
+  },
+  {
+    id: "rush",
+    label: "Send a rush of visitors",
+    short: "Send a rush",
+    mark: "overloaded",
+    inflict: ({ simulated }) => beginRush(simulated),
+    isOn: ({ simulated }, { role }) => role === "web" && countRequests(simulated, Date.now()).turnedAway > 0,
+    alert: () => "load",
+    inspect: () => `/cluster capacity ${clusterName}`,
   },
 ];

@@ -7,7 +7,12 @@ import { addHistory, historyOf } from "../../../../src/sim/history.ts";
 import { writeTransactions } from "../../../../src/sim/transactions.ts";
 import { addPastAlert } from "../../../../src/store/availability.ts";
 import type { Sql } from "../../../../src/store/sql/store.ts";
+import type { State } from "../../../../src/store/state.ts";
+import { addSampleHistory } from "../sample-history.ts";
 import { siteName } from "./settings.ts";
+
+/** At the peak of the week, they take just over half of the workers. */
+const requestsPerMinute = 3000;
 
 /** Covers all of last month, on any day. */
 const measuredDays = 63;
@@ -51,7 +56,7 @@ export function ensurePast(simulated: SimulatedCluster): void {
   const releases = [71, 28, 5].map((hours, at) => ({ release: nameRelease(now - hours * hourMs), ref: `v1.${at}` }));
   addHistory(
     simulated,
-    { since: now - 72 * hourMs, site: siteName, requestsPerMinute: 240, spans: listPastSpans(now) },
+    { since: now - 72 * hourMs, site: siteName, requestsPerMinute, spans: listPastSpans(now) },
     releases,
   );
   writeTransactions(simulated, 48_211);
@@ -65,4 +70,13 @@ export async function recordPastAlerts(sql: Sql, simulated: SimulatedCluster): P
     const alert = { key, title: "db1 ran out of memory (sample data)", raisedAt: from, resolvedAt: to };
     await addPastAlert(sql, simulated.cluster.blueprint.name, alert);
   }
+}
+
+/** Gives a new cluster its past, both on its nodes and in the bot's store. */
+export async function addPast({ store, metricHistory }: State, simulated: SimulatedCluster): Promise<void> {
+  if (historyOf(simulated) !== undefined) return;
+  ensurePast(simulated);
+  await recordPastAlerts(store, simulated);
+  const week = { days: 7, everyMs: 20 * minuteMs, requestsPerMinute };
+  await addSampleHistory(metricHistory, simulated.cluster.blueprint, week);
 }

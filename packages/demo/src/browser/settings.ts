@@ -13,6 +13,9 @@ import { channel, visitor, type DemoChats } from "./chats.ts";
 export const clusterName = "prod";
 export const siteName = "shop";
 
+/** By the name of each periodic check that finds a fault of the demo. */
+const checkSeconds = { firewall: 2, disks: 3, sites: 3 };
+
 /** Everything that the commands of the README need. */
 const describeCluster = (operator: string) => ({
   name: clusterName,
@@ -41,7 +44,6 @@ export async function configureDemo(
     people: [{ ...visitor, console: machineOwner, roles: ["admin"] }],
     channels: [channel],
     notify: [{ channel: channel.name, on: ["watch"], severity: "warning" }],
-    watch: { every: { firewall: 2, disks: 3 } },
   };
   await writeFile(file, stringify(content));
   const variables = {
@@ -55,7 +57,7 @@ export async function configureDemo(
   return {
     ...{ ...config, ...demoConfigFor(environment), clusters: config.clusters },
     // Less than the file allows, which protects real nodes. A round includes only one of the rarer checks.
-    watch: { ...config.watch, interval: 0.5 },
+    watch: { ...config.watch, interval: 0.5, every: checkSeconds },
     web: { url: null, host: "127.0.0.1", port: await choosePort("console"), channel: null },
   };
 }

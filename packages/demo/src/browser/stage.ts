@@ -3,7 +3,7 @@ import { consoleCaller } from "../../../../src/core/command/caller.ts";
 import type { Cloud } from "../../../../src/core/cluster/cloud.ts";
 import { joinInventory, plannedNodes, type NodePlan } from "../../../../src/core/cluster/cluster.ts";
 import type { ActiveAlert } from "../../../../src/core/monitoring/monitoring.ts";
-import type { RunView } from "../../../../src/core/run/run-events.ts";
+import { isScheduled, type RunView } from "../../../../src/core/run/run-events.ts";
 import { openBot, type Bot, type NodeAccess } from "../../../../src/bot/bot.ts";
 import type { Config } from "../../../../src/config/config.ts";
 import { liveConfig } from "../../../../src/config/reload.ts";
@@ -11,7 +11,7 @@ import { machineOwner } from "../../../../src/config/state-dir.ts";
 import { createMachines, findSimulatedCluster, simulateNodes } from "../simulated-access.ts";
 import type { World } from "./faults.ts";
 import { acceptOtherName } from "./other-name.ts";
-import { ensurePast } from "./past.ts";
+import { addPast } from "./past.ts";
 import { clusterName } from "./settings.ts";
 
 /** The visitor, where the page acts for them. */
@@ -24,7 +24,7 @@ export interface Scene {
   readonly created: readonly string[];
   /** `null` before a build has come to its end. */
   readonly world: World | null;
-  /** Unfinished, oldest first. */
+  /** Unfinished, oldest first; without those that are booked for later. */
   readonly runs: readonly RunView[];
   readonly ended: readonly RunView[];
   readonly alerts: readonly ActiveAlert[];
@@ -53,7 +53,8 @@ export async function openStage(config: Config): Promise<Stage> {
   let isBuilt = false;
 
   async function look(): Promise<Scene> {
-    const { runs, ended } = await bot.api.getOverview(caller);
+    const { runs: unfinished, ended } = await bot.api.getOverview(caller);
+    const runs = unfinished.filter((run) => !isScheduled(run));
     const [blueprint, inventory] = [await clusters.blueprint(clusterName), await clusters.inventory(clusterName)];
     const round = await monitor.round(clusterName);
     const created = Object.keys(inventory?.nodes ?? {});
@@ -61,7 +62,9 @@ export async function openStage(config: Config): Promise<Stage> {
     if (created.length === 0) isBuilt = false;
     else if (isComplete && runs.length === 0 && ended[0]?.result?.ok === true) isBuilt = true;
     const simulated = isBuilt ? await findSimulatedCluster(clusters, machines, clusterName) : undefined;
-    if (simulated !== undefined && runs.length === 0) ensurePast(simulated);
+    if (simulated !== undefined && runs.length === 0) await addPast(state, simulated);
+    // Nobody waits a minute for a chart here.
+    await state.metricHistory.flush();
     const lastChange = Date.parse(ended.find(({ approval }) => approval !== null)?.finishedAt ?? "") || 0;
     return {
       ...{ planned: blueprint === undefined ? [] : plannedNodes(blueprint), created, runs, ended },

@@ -91,10 +91,11 @@ function advise(scene: Scene): Advice {
   );
   if (broken !== undefined) {
     const { fault, node } = broken;
-    const commands = [fault.inspect(node), fault.repair(node)];
-    return alerts.some(({ key }) => matchesKeyPrefix(fault.alert(node), key))
-      ? say("repair", "An alert! See what differs, then repair it:", ...commands)
-      : say("notice", `You broke ${node}, and nobody has told Nonet. Watch the channel.`);
+    if (!alerts.some(({ key }) => matchesKeyPrefix(fault.alert(node), key)))
+      return say("notice", `${node} is in trouble, and nobody has told Nonet. Watch the channel.`);
+    return fault.repair === undefined
+      ? say("repair", "An alert! See what runs out, then click the button of that card:", fault.inspect(node))
+      : say("repair", "An alert! See what differs, then repair it:", fault.inspect(node), fault.repair(node));
   }
   if (alerts.length > 0) return say("clear", "The all-clear comes when monitoring has checked again.");
   const tried = ended.map((run) => commandLineOf(run).split(" ", 2).join(" "));

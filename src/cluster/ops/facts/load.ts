@@ -2,8 +2,15 @@ import { completeLines, unreadableFactError } from "./unreadable-fact.ts";
 import { sh } from "../../../core/cluster/shell.ts";
 import type { Fact } from "../../../core/cluster/fact.ts";
 
-/** How busy a web server or a database is. */
+/** The time of all processors since the boot. Work of low priority gives way to visitors, and does not count as busy. */
+export interface ProcessorTicks {
+  readonly busy: number;
+  readonly total: number;
+}
+
+/** How busy a node is. */
 export interface NodeLoad {
+  readonly ticks: ProcessorTicks | null;
   /** Percent of the last minute in which something waited for a processor; `null` where the kernel does not count that. */
   readonly pressure: number | null;
   readonly memoryMb: { readonly total: number; readonly available: number };
@@ -20,7 +27,7 @@ const counts = 5;
 
 export const nodeLoad: Fact<NodeLoad> = {
   name: "load",
-  script: sh`grep -hE '^(some|MemTotal|MemAvailable)' /proc/pressure/cpu /proc/meminfo 2>/dev/null
+  script: sh`grep -hE '^(cpu |some|MemTotal|MemAvailable)' /proc/stat /proc/pressure/cpu /proc/meminfo 2>/dev/null
 [ ! -S /run/mysqld/mysqld.sock ] || mariadb --skip-ssl -Ne "SHOW GLOBAL STATUS LIKE 'Slow_queries'" 2>/dev/null
 if [ -d /run/sites ]; then
   grep -H . /sys/fs/cgroup/sites.slice/sites-*.slice/memory.current 2>/dev/null
@@ -39,6 +46,7 @@ echo complete`,
     const sockets = [...text.matchAll(/ 0001 0[23] +\d+ \/run\/sites\/(\w+)\.sock$/gm)].map(([, name = ""]) => name);
     const slices = [...text.matchAll(/sites-(\w+)\.slice\/memory\.current:(\d+)$/gm)];
     return {
+      ticks: parseTicks(text),
       pressure: read(/^some .*avg60=([\d.]+)/m),
       memoryMb: { total: total / 1024, available: available / 1024 },
       busy: Object.fromEntries(
@@ -48,8 +56,15 @@ echo complete`,
       slowQueries: read(/^Slow_queries\t(\d+)/m),
     };
   },
-  simulate: () => "some avg10=0.00 avg60=0.00\nMemTotal: 1048576 kB\nMemAvailable: 524288 kB\ncomplete\n",
 };
+
+function parseTicks(text: string): ProcessorTicks | null {
+  const columns = /^cpu +([\d ]+)$/m.exec(text)?.[1]?.split(" ").map(Number);
+  if (columns === undefined) return null;
+  const [user = 0, nice = 0, system = 0, idle = 0, iowait = 0, irq = 0, softirq = 0, steal = 0] = columns;
+  const busy = user + system + irq + softirq + steal;
+  return { busy, total: busy + nice + idle + iowait };
+}
 
 /** Terminals on which somebody works. Nonet uses none. */
 export const openTerminals: Fact<readonly string[]> = {

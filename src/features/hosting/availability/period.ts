@@ -12,7 +12,7 @@ export interface NamedPeriod extends Period {
   readonly name: string | null;
 }
 
-const examples =
+const usualExamples =
   "Use a period such as last month, november, 2026-11, 2026, yesterday, 30d, or 2026-11-03 to 2026-11-09 18:00.";
 
 const monthNames = "January February March April May June July August September October November December".split(" ");
@@ -21,16 +21,16 @@ const monthNames = "January February March April May June July August September 
  * The period that people mean, in a time zone. It ends now at the latest. A single moment means the time since then.
  * @throws OpsError `bad_time`
  */
-export function findPeriod(typed: string, now: number, zone: string): NamedPeriod {
+export function findPeriod(typed: string, now: number, zone: string, examples = usualExamples): NamedPeriod {
   // The parser of commands drops a last word “now”.
   const text = typed.trim().replace(/\s(?:to|until)$/i, "$& now");
   const [first = "", last, ...more] = text.split(/\s+(?:to|until)\s+|\s*\.\.\s*/i);
   if (more.length > 0) throw badTime(`“${typed}” is not a valid period.`, examples);
 
-  const start = readPart(first.replace(/^(?:from|since)\s+/i, ""), now, zone);
+  const start = readPart(first.replace(/^(?:from|since)\s+/i, ""), now, zone, examples);
   const isOpen = start.name === null || /^since\s/i.test(first);
   const ownEnd = isOpen ? now : start.to;
-  const to = Math.min(now, last === undefined ? ownEnd : readPart(last, now, zone).to);
+  const to = Math.min(now, last === undefined ? ownEnd : readPart(last, now, zone, examples).to);
   if (start.from > now) throw badTime(`“${typed}” is in the future.`, examples);
   if (start.from > to || (start.from === to && last !== undefined)) {
     throw badTime(`“${typed}” does not end after it begins.`, examples);
@@ -39,17 +39,17 @@ export function findPeriod(typed: string, now: number, zone: string): NamedPerio
 }
 
 /** A unit of the calendar, or a moment, which is a period without length. */
-function readPart(typed: string, now: number, zone: string): NamedPeriod {
+function readPart(typed: string, now: number, zone: string, examples: string): NamedPeriod {
   const text = typed.toLowerCase().replaceAll(/\s+/g, " ");
   const unit = attempt(() => findCalendarUnit(text, toZoned(now, zone).toPlainDate()));
   if (unit !== undefined) return toPeriod(unit, zone);
 
   const agoMs = text === "now" ? 0 : Duration.safeParse(text).data;
-  const at = agoMs === undefined ? readMoment(typed, now, zone) : now - agoMs;
+  const at = agoMs === undefined ? readMoment(typed, now, zone, examples) : now - agoMs;
   return { from: at, to: at, name: null };
 }
 
-function readMoment(typed: string, now: number, zone: string): number {
+function readMoment(typed: string, now: number, zone: string, examples: string): number {
   const said = attempt(() => readSaidMoment(typed));
   if (said === undefined || said.kind === "release") throw badTime(`“${typed}” is not a valid period.`, examples);
   return findMoment(said, now, zone).at;

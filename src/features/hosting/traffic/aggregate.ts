@@ -15,3 +15,7 @@ export function mergeBy<T>(
 export const sumCounts = (group: readonly { readonly count: number }[]) => ({
   count: sumOf(group, ({ count }) => count),
 });
+
+/** The lower one of two in the middle; 0 without values. */
+export const findMedian = (values: readonly number[]): number =>
+  values.toSorted((a, b) => a - b)[Math.floor((values.length - 1) / 2)] ?? 0;

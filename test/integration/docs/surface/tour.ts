@@ -17,6 +17,7 @@ const build = `
 /cluster export demo
 /cluster status demo
 /cluster report demo
+/cluster capacity demo
 /inspect all demo
 /inspect cpu demo
 /inspect disk demo

@@ -15,10 +15,14 @@ import type { SiteHealth } from "../../../../core/monitoring/site-health.ts";
 import { siteTraffic, type Traffic } from "../../traffic/ops/facts/site-logs.ts";
 import { minuteMs } from "../../../../core/util/time-units.ts";
 import { listServedSites, type ServedSite } from "../../../../core/settings/served-site.ts";
-import { nodesWith, type Blueprint, type Cluster, type Node } from "../../../../core/cluster/cluster.ts";
+import { estimateDemand, type RecentUses } from "../../capacity/demand.ts";
+import { keepCounters, measureUses, type LoadCounters, type MeasuredNode } from "../../capacity/measure.ts";
+import { isSaturated } from "../../capacity/resources.ts";
+import { listCapacitySamples, trafficMinutes } from "../../capacity/samples.ts";
+import { isInService, nodesWith, type Blueprint, type Cluster, type Node } from "../../../../core/cluster/cluster.ts";
 
 const checkName = "sites";
-const trafficWindowMs = 10 * minuteMs;
+const trafficWindowMs = trafficMinutes * minuteMs;
 
 type SiteFigures = Omit<SiteSummary, "state" | "backedUpAt">;
 
@@ -26,6 +30,8 @@ type SiteFigures = Omit<SiteSummary, "state" | "backedUpAt">;
 interface SitesCheckState {
   readonly sites: readonly SiteFigures[];
   readonly load?: LoadState;
+  readonly counters?: LoadCounters;
+  readonly recent?: RecentUses;
 }
 
 /** Inputs of the check that do not come from nodes. */
@@ -34,6 +40,7 @@ interface ExternalInputs {
   /** Whether an open alert keeps Nonet from acting unattended. */
   readonly hasProblem: boolean;
   readonly turnsVisitorsAway: boolean;
+  readonly siteHealth: readonly SiteHealth[];
   /** Price of a web server; fetched only when another one may soon be needed. */
   readonly monthlyUsd: number | null;
 }
@@ -43,6 +50,7 @@ const unknownInputs: ExternalInputs = {
   certificates: new Map(),
   hasProblem: true,
   turnsVisitorsAway: false,
+  siteHealth: [],
   monthlyUsd: null,
 };
 
@@ -56,7 +64,7 @@ export const sitesCheck = periodicCheck({
   facts: (cluster, node, now) => Object.values<Fact<unknown>>(listFacts(cluster, node, now)),
   evaluate(readings, { cluster, now, before, external }) {
     const { blueprint } = cluster;
-    const { certificates, ...circumstances } = valueIfKnown(external) ?? unknownInputs;
+    const { certificates, siteHealth, ...circumstances } = valueIfKnown(external) ?? unknownInputs;
     const read = <K extends keyof SiteFacts>(fact: K) => collectValues(cluster, readings, fact);
 
     const traffic = mergeTrafficBySite(blueprint, read("traffic"));
@@ -68,9 +76,12 @@ export const sitesCheck = periodicCheck({
       certificateUntil: findCertificate(blueprint, certificates, site)?.until ?? null,
     }));
 
-    const reading = { cluster, now, webs: read("web"), databases: read("database"), traffic, ...circumstances };
-    const previousLoad = (before as SitesCheckState | null)?.load ?? null;
-    const load = checkLoad(reading, previousLoad);
+    const last = before as SitesCheckState | null;
+    const measured = { at: now, nodes: listMeasuredNodes(cluster, readings) };
+    const uses = measureUses(blueprint, measured, last?.counters);
+    const webs = measured.nodes.filter(({ role }) => role === "web");
+    const load = checkLoad({ cluster, now, webs, uses, traffic, ...circumstances }, last?.load ?? null);
+    const { demand, recent } = estimateDemand(uses, siteHealth, last?.recent ?? []);
 
     const queues = read("mail");
     const mailAlerts = checkMail(blueprint, queues, now);
@@ -79,7 +90,13 @@ export const sitesCheck = periodicCheck({
 
     return {
       results: [{ alerts: [...mailAlerts, ...load.alerts], unknown: isMailUnknown ? ["mail"] : [] }],
-      keep: { sites, load: load.state } satisfies SitesCheckState,
+      samples: listCapacitySamples(blueprint, measured, demand, traffic),
+      keep: {
+        sites,
+        load: { ...load.state, saturated: demand.filter(isSaturated) },
+        counters: keepCounters(measured),
+        recent,
+      } satisfies SitesCheckState,
     };
   },
 });
@@ -101,6 +118,7 @@ async function readExternalInputs(
     certificates,
     hasProblem: findConcerns(round?.open ?? []).length > 0,
     turnsVisitorsAway,
+    siteHealth: round?.siteHealth ?? [],
     monthlyUsd: prices?.get(type)?.monthlyUsd ?? null,
   };
 }
@@ -111,11 +129,10 @@ function listFacts({ blueprint }: Cluster, { role }: Node, now: number) {
   const hasSites = keys.length > 0;
   const isLb = hasSites && role === "lb";
   const isWeb = hasSites && role === "web";
-  const isDb = hasSites && role === "db";
   return {
     ...(isLb && { traffic: siteTraffic(keys, { from: now - trafficWindowMs, to: now }, "sums") }),
-    ...(isWeb && { releases: servedReleases, web: nodeLoad }),
-    ...(isDb && { database: nodeLoad }),
+    ...(isWeb && { releases: servedReleases }),
+    ...(hasSites && role !== "admin" && { load: nodeLoad }),
     ...(isWeb && blueprint.mail !== undefined && { mail: mailQueue }),
   };
 }
@@ -136,6 +153,15 @@ function collectValues<K extends keyof SiteFacts>(
     return observation?.known ? [observation.value] : [];
   });
 }
+
+/** A drained node is idle, but has no room to offer. */
+const listMeasuredNodes = (cluster: Cluster, readings: readonly CheckReading[]): MeasuredNode[] =>
+  readings
+    .filter(({ node }) => isInService(node))
+    .flatMap((reading) => {
+      const { name, role } = reading.node;
+      return collectValues(cluster, [reading], "load").map((load) => ({ ...load, name, role }));
+    });
 
 /** Traffic of each site over all load balancers; `null` if none of them reported. */
 function mergeTrafficBySite(blueprint: Blueprint, logs: readonly FactValue<"traffic">[]): Map<string, Traffic> | null {
@@ -167,8 +193,8 @@ const readStoredState = (states: CheckStates) => states[checkName]?.keep as Site
 export function findLoadSummary(states: CheckStates): LoadSummary | null {
   const load = readStoredState(states)?.load;
   if (load === undefined) return null;
-  const { at, tightMinutes, needsServer, quietSince } = load;
-  return { at, tightMinutes, needsServer, quietSince };
+  const { at, tightMinutes, needsServer, quietSince, saturated = [] } = load;
+  return { at, tightMinutes, needsServer, quietSince, saturated };
 }
 
 const summaryStates = {

@@ -1,14 +1,13 @@
 import type { Alert } from "../../../../cluster/checks/alerts/alert.ts";
 import { identifyAlert } from "../../../../core/monitoring/alert-kinds.ts";
-import type { NodeLoad } from "../../../../cluster/ops/facts/load.ts";
 import type { SuggestedCommand } from "../../../../core/command/action.ts";
 import { countWorkers, listServedSites, type ServedSite } from "../../../../core/settings/served-site.ts";
-import { isSaturated, type LoadReading, type LoadSample } from "./load-sample.ts";
+import { countFittingWorkers } from "../../capacity/resources.ts";
+import { hasBottleneck, type LoadReading, type LoadSample } from "./load-sample.ts";
 import { describeHeavyClient, findHeavyClient, totalTraffic, type HeavyClient } from "./traffic.ts";
 
 /** Limit for a cluster without `nodes.web.max`. */
 const maxWebServers = 20;
-const maxWorkers = 200;
 
 /** Resources that were saturated in at least half of the saturated samples. */
 interface Bottlenecks {
@@ -42,11 +41,14 @@ export function describeOverload(
   const { text, commands, needsServer } =
     heavy === null ? adviseOnBottlenecks(reading, bottlenecks, site) : adviseOnHeavyClient(reading, heavy, site);
   const [next = null, ...more] = commands;
+  const effect = reading.turnsVisitorsAway
+    ? "Visitors get status 503, and are asked to try again"
+    : "Visitors wait, or will soon";
   const alert: Alert = {
     ...identifyAlert("load", {}),
     severity: "warning",
     title,
-    text: `${reading.turnsVisitorsAway ? "Visitors get status 503, and are asked to try again" : "Visitors wait, or will soon"}. ${text}`,
+    text: `${effect}. ${text} /cluster capacity ${blueprint.name} has the figures.`,
     cause: `${heavy === null ? title : "one client"}, ${blueprint.nodes.web.count} web servers`,
     next,
     more,
@@ -55,7 +57,7 @@ export function describeOverload(
 }
 
 function findBottlenecks({ cluster }: LoadReading, samples: readonly LoadSample[]): Bottlenecks {
-  const threshold = samples.filter(isSaturated).length / 2;
+  const threshold = samples.filter(hasBottleneck).length / 2;
   const isFrequent = (test: (sample: LoadSample) => boolean) => samples.filter(test).length >= threshold;
   return {
     database: isFrequent(({ database }) => database),
@@ -131,19 +133,11 @@ function suggestWorkers({ cluster: { blueprint }, webs }: LoadReading, key: stri
   if (site === undefined) return [];
 
   const workers = countWorkers(site, blueprint.nodes.web.type);
-  const fitting = webs.map((web) => countFittingWorkers(web, key, workers));
-  const count = Math.min(2 * workers, maxWorkers, ...fitting);
+  const fitting = webs.map(({ memoryMb, usedMb }) => countFittingWorkers(memoryMb, workers, usedMb[key]));
+  const count = Math.min(2 * workers, ...fitting);
   if (count < workers * 1.25) return [];
 
   return [{ command: `/site workers ${blueprint.name} ${key} ${count}`, label: `Give it ${count} workers` }];
-}
-
-/** Workers that fit on a web server while a tenth of its memory stays free and the site uses at most 60 % of it. */
-function countFittingWorkers({ memoryMb, usedMb }: NodeLoad, key: string, workers: number): number {
-  const siteMb = usedMb[key] ?? 60 * workers;
-  const workerMb = Math.max(10, siteMb / workers);
-  const spareMb = Math.min(memoryMb.available - memoryMb.total / 10, memoryMb.total * 0.6 - siteMb);
-  return workers + Math.floor(spareMb / workerMb);
 }
 
 function suggestServer({ cluster: { blueprint }, monthlyUsd }: LoadReading): SuggestedCommand {

@@ -1,16 +1,17 @@
 import type { NodeLoad } from "../../../../cluster/ops/facts/load.ts";
 import type { Cluster } from "../../../../core/cluster/cluster.ts";
-import { countWorkers, listServedSites } from "../../../../core/settings/served-site.ts";
-import { sumOf } from "../aggregate.ts";
+import type { ResourceUse } from "../../../../core/monitoring/capacity.ts";
+import { listServedSites } from "../../../../core/settings/served-site.ts";
+import { isSaturated } from "../../capacity/resources.ts";
 import type { Traffic } from "../ops/facts/site-logs.ts";
 
 /** Measurements of one check. */
 export interface LoadReading {
   readonly cluster: Cluster;
   readonly now: number;
-  /** Only the nodes that answered. */
+  /** Only those in service that answered. */
   readonly webs: readonly NodeLoad[];
-  readonly databases: readonly NodeLoad[];
+  readonly uses: readonly ResourceUse[];
   /** Traffic of the last ten minutes by site key; `null` when no balancer reported it. */
   readonly traffic: ReadonlyMap<string, Traffic> | null;
   /** Price of one more web server. */
@@ -28,33 +29,23 @@ export interface LoadSample {
   readonly database: boolean;
   /** Keys of the sites that used most of their workers. */
   readonly workers: readonly string[];
+  /** How many the cluster had; earlier versions stored none. */
+  readonly webServers?: number;
 }
 
-export function takeSample(reading: LoadReading, hasManySlowQueries: boolean): LoadSample {
-  const { cluster, now, webs, databases } = reading;
-  const siteKeys = listServedSites(cluster.blueprint).map(({ key }) => key);
+export function takeSample({ cluster, now, uses }: LoadReading): LoadSample {
+  const saturated = uses.filter(isSaturated);
+  const fullSites = listServedSites(cluster.blueprint).filter(({ name }) =>
+    saturated.some(({ site }) => site === name),
+  );
   return {
     at: now,
-    processors: webs.length > 0 && webs.every(isUnderPressure),
-    database: databases.some(isUnderPressure) || hasManySlowQueries,
-    workers: siteKeys.filter((key) => measureUtilization(reading, key) >= 0.8),
+    processors: saturated.some(({ role, kind }) => role === "web" && kind === "processors"),
+    database: saturated.some(({ role }) => role === "db"),
+    workers: fullSites.map(({ key }) => key),
+    webServers: cluster.blueprint.nodes.web.count,
   };
 }
 
-const isUnderPressure = ({ pressure }: NodeLoad): boolean => (pressure ?? 0) > 50;
-
-export const isSaturated = ({ processors, database, workers }: LoadSample): boolean =>
+export const hasBottleneck = ({ processors, database, workers }: LoadSample): boolean =>
   processors || database || workers.length > 0;
-
-/** Share of a site's workers that are busy, over all web servers; more than 1 when requests wait. */
-export function measureUtilization({ cluster: { blueprint }, webs }: LoadReading, key: string): number {
-  const site = blueprint.sites.find(({ name }) => name === key);
-  const countWorkersOn = ({ memoryMb }: NodeLoad) => {
-    if (site !== undefined) return countWorkers(site, blueprint.nodes.web.type);
-    // The single site of a cluster without `sites` has a third of the memory.
-    return Math.max(5, Math.floor(memoryMb.total / 180));
-  };
-
-  const busyWorkers = sumOf(webs, ({ busy }) => busy[key.replace("-", "_")] ?? 0);
-  return busyWorkers / Math.max(1, sumOf(webs, countWorkersOn));
-}

@@ -3,10 +3,10 @@ import { parseAlertKey, type AlertKind } from "../../../../core/monitoring/alert
 import { nodesWith } from "../../../../core/cluster/cluster.ts";
 import type { LoadSummary } from "../../../../core/monitoring/monitoring.ts";
 import { minuteMs } from "../../../../core/util/time-units.ts";
-import { sumOf } from "../aggregate.ts";
+import { computeShare, saturatedShare } from "../../capacity/resources.ts";
 import type { Traffic } from "../ops/facts/site-logs.ts";
 import { describeOverload } from "./load-alert.ts";
-import { isSaturated, measureUtilization, takeSample, type LoadReading, type LoadSample } from "./load-sample.ts";
+import { hasBottleneck, takeSample, type LoadReading, type LoadSample } from "./load-sample.ts";
 import { totalTraffic } from "./traffic.ts";
 
 /** Longest gap between two checks; after a longer one, nobody knows what was true in between. */
@@ -23,8 +23,6 @@ export interface LoadState extends LoadSummary {
   readonly isFull: boolean;
   /** Number of web servers. The quiet period starts again when it changes. */
   readonly webServers: number;
-  /** Slow queries of both databases since they started. */
-  readonly slowQueries: number | null;
 }
 
 /** Alerts when eight of the last ten minutes were saturated, or at once while visitors are turned away, until at most two are. */
@@ -35,45 +33,32 @@ export function checkLoad(
   const { cluster, now, webs } = reading;
   const recent = before !== null && now - before.at < longestGapMs ? before : null;
 
-  const slowQueries = countSlowQueries(reading);
-  const sample = takeSample(reading, hasManySlowQueries(slowQueries, recent, now));
-  const earlier = (before?.marks ?? []).filter(({ at }) => now - at < windowMs + longestGapMs);
+  const sample = takeSample(reading);
+  const webServers = cluster.blueprint.nodes.web.count;
+  // Once more web servers have helped, the all-clear need not wait.
+  const isCured = (old: LoadSample) => (old.webServers ?? webServers) < webs.length && !hasBottleneck(sample);
+  const earlier = (before?.marks ?? []).filter((old) => now - old.at < windowMs + longestGapMs && !isCured(old));
   // Web servers that are too busy to answer must not count as idle.
-  const isInconclusive = webs.length === 0 && !isSaturated(sample);
+  const isInconclusive = webs.length === 0 && !hasBottleneck(sample);
   const samples = isInconclusive ? earlier : [...earlier, sample];
 
   const windowEnd = Math.max(samples.at(-1)?.at ?? 0, now - longestGapMs);
   const tightMinutes = countSaturatedMinutes(samples, windowEnd);
-  const saturatedSince = samples.find(isSaturated)?.at ?? now;
+  const saturatedSince = samples.find(hasBottleneck)?.at ?? now;
   const becomesFull = tightMinutes >= raiseAtMinutes && now - saturatedSince >= raiseAtMinutes * minuteMs;
-  const staysFull = before?.isFull === true && (tightMinutes > resolveAtMinutes || isSaturated(sample));
-  const isFull = becomesFull || staysFull || (reading.turnsVisitorsAway && isSaturated(sample));
+  const staysFull = before?.isFull === true && (tightMinutes > resolveAtMinutes || hasBottleneck(sample));
+  const isFull = becomesFull || staysFull || (reading.turnsVisitorsAway && hasBottleneck(sample));
 
   const overload = isFull ? describeOverload(reading, samples) : null;
   const needsServer = overload?.needsServer === true && tightMinutes >= raiseAtMinutes;
 
-  const webServers = cluster.blueprint.nodes.web.count;
   const quietBefore = recent?.webServers === webServers ? recent.quietSince : null;
   const quietSince = canSpareServer(reading) && !isFull ? (quietBefore ?? now) : null;
 
   return {
     alerts: overload === null ? [] : [overload.alert],
-    state: { at: now, tightMinutes, needsServer, quietSince, marks: samples, isFull, slowQueries, webServers },
+    state: { at: now, tightMinutes, needsServer, quietSince, marks: samples, isFull, webServers },
   };
-}
-
-/** `null` unless both databases reported their counter. */
-function countSlowQueries({ databases }: LoadReading): number | null {
-  const counters = databases.flatMap(({ slowQueries }) => slowQueries ?? []);
-  return counters.length === 2 ? sumOf(counters, (count) => count) : null;
-}
-
-/** Whether there were 30 or more a minute since the last check. */
-function hasManySlowQueries(total: number | null, last: LoadState | null, now: number): boolean {
-  if (total === null || last?.slowQueries == null) return false;
-
-  const minutes = Math.max(1, (now - last.at) / minuteMs);
-  return total - last.slowQueries >= 30 * minutes;
 }
 
 /**
@@ -88,22 +73,21 @@ function countSaturatedMinutes(samples: readonly LoadSample[], windowEnd: number
 
     const intervalStart = Math.max(previous.at, windowEnd - windowMs);
     const intervalMs = Math.max(0, sample.at - intervalStart);
-    const saturatedEnds = [previous, sample].filter(isSaturated).length;
+    const saturatedEnds = [previous, sample].filter(hasBottleneck).length;
     saturatedMs += (intervalMs * saturatedEnds) / 2;
   }
   return Math.round(saturatedMs / minuteMs);
 }
 
 /** Whether the load would stay below half of saturation with one web server fewer. */
-function canSpareServer(reading: LoadReading): boolean {
-  const { cluster, webs, traffic, hasProblem } = reading;
+function canSpareServer({ cluster, webs, uses, traffic, hasProblem }: LoadReading): boolean {
   // Servers that seem idle may only be cut off from visitors.
   if (traffic === null || hasProblem || webs.length < nodesWith(cluster, "web").length) return false;
 
   const growth = webs.length / (webs.length - 1);
-  const hasSpareProcessors = webs.every(({ pressure }) => pressure !== null && pressure * growth < 25);
-  const hasSpareWorkers = [...traffic.keys()].every((key) => measureUtilization(reading, key) * growth < 0.4);
-  return hasSpareProcessors && hasSpareWorkers && [...traffic.values()].every(isServedWell);
+  const waitsLittle = webs.every(({ pressure }) => pressure !== null && pressure * growth < 25);
+  const usesLittle = uses.every((use) => use.role !== "web" || computeShare(use) * growth < saturatedShare / 2);
+  return waitsLittle && usesLittle && [...traffic.values()].every(isServedWell);
 }
 
 /** Nobody turned away, at most 5 % errors, and 95 % of the requests within two seconds, unless there are too few to tell. */

@@ -41,7 +41,6 @@ export const visitorErrors = (keys: readonly string[]): Fact<AnswerSample> => ({
     const { busy = [], errors = [] } = Object.groupBy(lines, (line) => (/^\S+ busy /.test(line) ? "busy" : "errors"));
     return { errors: errors.map(parseErrors), turnedAway: busy.map(parseTurnedAway) };
   },
-  simulate: () => "",
 });
 
 /** What visitors of a site got from a balancer in the last 30 s. */

@@ -1,19 +1,36 @@
 import { describe, expect, test } from "vitest";
 import { checkLoad, type LoadState } from "../../../../../../src/features/hosting/traffic/checks/load.ts";
+import { measureUses, type NodeReadings } from "../../../../../../src/features/hosting/capacity/measure.ts";
 import { aCluster } from "../../../../../../harness/fixtures/cluster.ts";
 
 const cluster = aCluster();
-const idle = { pressure: 0, busy: {}, usedMb: {}, memoryMb: { total: 1000, available: 500 }, slowQueries: null };
+const idle = {
+  ticks: null,
+  pressure: 0,
+  busy: {},
+  usedMb: {},
+  memoryMb: { total: 1000, available: 500 },
+  slowQueries: null,
+};
 
 /** Checks at these seconds, and returns those at which there is an alert. With `null`, no web server answers. */
 function listAlerted(seconds: readonly number[], isTight: (second: number) => boolean | null, slowPerMinute = 0) {
   let before: LoadState | null = null;
+  let last: NodeReadings | undefined;
   return seconds.filter((second) => {
-    const web = { ...idle, pressure: isTight(second) ? 90 : 0 };
+    const web = { ...idle, name: "web1", role: "web" as const, pressure: isTight(second) ? 90 : 0 };
     const webs = isTight(second) === null ? [] : [web, web];
-    const databases = [Math.floor((second / 60) * slowPerMinute), 0].map((slowQueries) => ({ ...idle, slowQueries }));
+    const database = {
+      ...idle,
+      name: "db1",
+      role: "db" as const,
+      slowQueries: Math.floor((second / 60) * slowPerMinute),
+    };
+    const measured = { at: second * 1000, nodes: [...webs, database] };
+    const uses = measureUses(cluster.blueprint, measured, last);
+    last = measured;
     const rest = { traffic: null, monthlyUsd: null, hasProblem: false, turnsVisitorsAway: false };
-    const { alerts, state } = checkLoad({ cluster, now: second * 1000, webs, databases, ...rest }, before);
+    const { alerts, state } = checkLoad({ cluster, now: second * 1000, webs, uses, ...rest }, before);
     before = state;
     return alerts.length > 0;
   });

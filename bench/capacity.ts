@@ -1,0 +1,77 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { openQuickEnvironment } from "../harness/quick-environment.ts";
+import { openBotIn, type SimulatedBot } from "../harness/simulated-bot.ts";
+import { addSampleHistory } from "../packages/demo/src/sample-history.ts";
+import { createMachines, simulateNodes } from "../packages/demo/src/simulated-access.ts";
+import type { Capacity } from "../src/core/monitoring/capacity.ts";
+import { coarseMetrics } from "../src/core/monitoring/metric-history.ts";
+import { minuteMs } from "../src/core/util/time-units.ts";
+import { deleteOldMetrics } from "../src/store/metric-history.ts";
+import { openState } from "../src/store/state.ts";
+import { median, timed } from "./timed.ts";
+
+const days = 30;
+const times = 21;
+const roundTripMs = 20;
+const sites = Array.from({ length: 50 }, (_, at) => ({
+  name: `site${at + 1}`,
+  domains: [`site${at + 1}.example.org`],
+}));
+
+/** `/cluster capacity` of 30 days with 50 sites, beside `/cluster status` of the same simulated cluster. */
+export async function* capacity(): AsyncGenerator<object> {
+  await using owner = new AsyncDisposableStack();
+  const stateDir = await mkdtemp(join(tmpdir(), "nonet-capacity-"));
+  owner.defer(() => rm(stateDir, { recursive: true, force: true }));
+  const environment = owner.adopt(await openQuickEnvironment(), (opened) => opened.remove());
+  const machines = createMachines();
+  const open = (delayMs: number) =>
+    openBotIn({ ...environment, access: simulateNodes(delayMs, machines) }, stateDir, { sites });
+
+  const builder = await open(0);
+  await builder.type("/cluster build demo").finally(builder.close);
+  const sizes = await addMonth(stateDir);
+  const bot = owner.adopt(await open(roundTripMs), ({ close }) => close());
+  yield { bench: "capacity", sites: sites.length, days, ...sizes, ...(await compare(bot)) };
+}
+
+/** Returns how much room the history of a site takes. */
+async function addMonth(stateDir: string) {
+  const state = await openState({ stateDir, databaseUrl: null }, process.env);
+  const blueprint = await state.clusters.applied("demo");
+  if (blueprint === undefined) throw new Error("The cluster was not built.");
+  for (const size of [
+    { days, everyMs: 10 * minuteMs },
+    { days: 0.25, everyMs: minuteMs },
+  ])
+    await addSampleHistory(state.metricHistory, blueprint, { ...size, requestsPerMinute: 700 });
+  await deleteOldMetrics(state.store, Date.now());
+  const names = Object.values(coarseMetrics);
+  const row = await state.store.get(
+    `select (select sum(pgsize) from dbstat where name like 'points%') * 1.0 / (select count(*) from points) as bytes,
+       count(*) as points from points join series on id = series where metric in (${names.map(() => "?").join()})`,
+    names,
+  );
+  await state.close();
+  return { kb_per_site: Math.round((Number(row?.["bytes"]) * Number(row?.["points"])) / sites.length / 1000) };
+}
+
+/** The two commands take turns, so that both meet the same load. */
+async function compare({ type }: SimulatedBot) {
+  const command = `/cluster capacity demo ${days}d`;
+  const found = (await type(command)).data as Capacity;
+  if (found.factor === null || found.sites.length !== sites.length) throw new Error("The history was not read.");
+  const statusMs: number[] = [];
+  const capacityMs: number[] = [];
+  for (let time = 0; time < times; time += 1) {
+    statusMs.push(await timed(() => type("/cluster status demo")));
+    capacityMs.push(await timed(() => type(command)));
+  }
+  return {
+    status_ms: Math.round(median(statusMs)),
+    capacity_ms: Math.round(median(capacityMs)),
+    ratio: Number((median(capacityMs) / median(statusMs)).toFixed(2)),
+  };
+}

@@ -1,0 +1,144 @@
+import type { CapacityDrawing } from "../../../src/core/cards/drawing.ts";
+import type { Table } from "../../../src/core/cards/table.ts";
+import { roles, type Blueprint } from "../../../src/core/cluster/blueprint.ts";
+import type { SuggestedCommand } from "../../../src/core/command/action.ts";
+import type { Capacity, DiskForecast } from "../../../src/core/monitoring/capacity.ts";
+import type { HelpfulResult } from "../../../src/core/run/playbook.ts";
+import { listSiteNames } from "../../../src/core/settings/served-site.ts";
+import { formatDuration, formatSize, pluralize } from "../../../src/core/util/format.ts";
+import { ownZone } from "../../../src/core/util/moment.ts";
+import { dayMs } from "../../../src/core/util/time-units.ts";
+import { comfortableShare, type Advice } from "../../../src/features/hosting/capacity/advice.ts";
+import { leastRequests } from "../../../src/features/hosting/capacity/capacity.ts";
+import { describeUse, formatShare } from "../../../src/features/hosting/capacity/resources.ts";
+
+interface CapacityInput {
+  readonly blueprint: Blueprint;
+  readonly capacity: Capacity;
+  readonly advice: Advice | null;
+  readonly drawing: CapacityDrawing;
+  readonly now: number;
+}
+
+/** Beyond it, something that was too small to measure may run out first. */
+const highestFactor = 10;
+const urgentDiskDays = 30;
+const namedCount = 3;
+
+/** A past peak is no problem of the present, so the result is always ok. */
+export function createCapacityResult(input: CapacityInput): HelpfulResult {
+  const { capacity, advice, drawing } = input;
+  const period = { from: new Date(drawing.from).toISOString(), to: new Date(drawing.to).toISOString() };
+  const notes = listNotes(input);
+  return {
+    ok: true,
+    verdict: [describePeak(input), ...listWarnings(input)].join(" "),
+    table: createTable(input),
+    ...(notes.length > 0 && { text: notes.join("\n") }),
+    ...(drawing.times.length > 1 && { drawing }),
+    next: suggestCommand(input),
+    data: { ...period, ...capacity, advice, isSample: drawing.isSample },
+  };
+}
+
+const formatFactor = (factor: number): string =>
+  factor > highestFactor ? `over ${highestFactor} times` : `about ${factor} times`;
+
+function describePeak({ blueprint, capacity: { basis, measuredMs, factor, peaks }, now }: CapacityInput): string {
+  const [peak] = peaks;
+  if (listSiteNames(blueprint).length === 0) return `${blueprint.name} has no site yet, so no traffic is measured.`;
+  if (basis === "little_traffic")
+    return `There was too little traffic to tell what runs out first: that needs ${leastRequests} requests in a minute.`;
+  if (basis === "little_history" || peak === undefined) {
+    const measured = measuredMs === 0 ? "none" : `only ${formatDuration(measuredMs)}`;
+    return `There is too little history to tell what runs out first: monitoring has measured ${measured} of this period.`;
+  }
+  const use = `At ${namePeak(Date.parse(peak.at), now)}, ${describeUse(peak)}`;
+  if (factor === null) return `${use}.`;
+  if (factor < 1) return `${use}; they are enough for about ${formatShare(factor)} of that traffic.`;
+  return `${use}; they run out first, at ${formatFactor(factor)} that traffic.`;
+}
+
+function namePeak(at: number, now: number): string {
+  const timeZone = ownZone();
+  const formatDate = (time: number) =>
+    new Date(time).toLocaleDateString("en-GB", { timeZone, day: "numeric", month: "long" });
+  if (now - at > 6 * dayMs) return `the peak of ${formatDate(at)}`;
+  if (formatDate(at) === formatDate(now)) return "today's peak";
+  return `${new Date(at).toLocaleDateString("en-GB", { timeZone, weekday: "long" })}'s peak`;
+}
+
+const countDaysLeft = ({ fullAt }: DiskForecast, now: number): number =>
+  fullAt === null ? Infinity : Math.ceil((Date.parse(fullAt) - now) / dayMs);
+
+const findUrgentDisk = ({ capacity, now }: CapacityInput): DiskForecast | undefined =>
+  capacity.disks.find((disk) => countDaysLeft(disk, now) <= urgentDiskDays);
+
+function listWarnings(input: CapacityInput): string[] {
+  const { capacity, advice, now } = input;
+  const warnings = [];
+  if (capacity.survivesWebLoss === false && (capacity.factor ?? 1) >= 1)
+    warnings.push("That peak would not survive the loss of one web server.");
+  if (advice?.direction === "smaller") warnings.push("A smaller cluster would do.");
+  const disk = findUrgentDisk(input);
+  if (disk !== undefined) {
+    const subject = disk.path === "/" ? `The disk of ${disk.node}` : "The storage";
+    warnings.push(`${subject} will be full in ${pluralize(countDaysLeft(disk, now), "day")}.`);
+  }
+  return warnings;
+}
+
+const shortKinds = { processors: "CPU", workers: "workers", "slow queries": "queries" } as const;
+
+/** Narrow enough for a phone. */
+function createTable({ capacity: { peaks, disks }, now }: CapacityInput): Table {
+  const describeDisk = (disk: DiskForecast | undefined) => {
+    if (disk?.growthPerDay == null) return "unknown";
+    return disk.fullAt === null ? "> 1 year" : pluralize(countDaysLeft(disk, now), "day");
+  };
+  const rows = roles.map((role) => {
+    const peak = peaks.find((one) => one.role === role);
+    const use = peak === undefined ? ["–", "–"] : [shortKinds[peak.kind], formatShare(peak.share)];
+    return [role, ...use, describeDisk(disks.find((one) => one.role === role))];
+  });
+  return { columns: ["role", "scarcest", "peak", "disk full"], rows };
+}
+
+function listNotes({ capacity, advice, drawing }: CapacityInput): string[] {
+  const { basis, measuredMs, factor } = capacity;
+  const sites = capacity.sites
+    .filter(({ peakRequestsPerMinute }) => peakRequestsPerMinute > 0)
+    .map(({ site, peakRequestsPerMinute }) => `${site} ${peakRequestsPerMinute.toLocaleString("en")}`);
+  const databases = capacity.databases.map(({ database, bytes }) => `${database} ${formatSize(bytes)}`);
+  const notes = [];
+  if (advice !== null)
+    notes.push(`With ${advice.size}, there is room for ${formatFactor(advice.factor)} that traffic.`);
+  else if (factor !== null && factor < 1 / comfortableShare)
+    notes.push("Linode names no larger plan of this kind at the moment.");
+  if (sites.length > 0) notes.push(`Busiest sites: ${sites.slice(0, namedCount).join(", ")} requests a minute.`);
+  if (databases.length > 0) notes.push(`Largest databases: ${databases.slice(0, namedCount).join(", ")}.`);
+  if (basis === "measured" && measuredMs < 0.75 * (drawing.to - drawing.from))
+    notes.push(`Only ${formatDuration(measuredMs)} of this period were measured.`);
+  if (drawing.isSample) notes.push("This is sample data: the nodes are simulated.");
+  return notes;
+}
+
+function describeCost(monthlyUsd: number | null): string {
+  if (monthlyUsd === null) return "price unknown";
+  if (monthlyUsd === 0) return "free";
+  const amount = Math.abs(monthlyUsd).toFixed(Number.isInteger(monthlyUsd) ? 0 : 2);
+  return `${monthlyUsd > 0 ? "+" : "−"}$${amount} a month`;
+}
+
+function suggestCommand(input: CapacityInput): SuggestedCommand[] {
+  const { blueprint, capacity, advice } = input;
+  const disk = findUrgentDisk(input);
+  if (advice !== null && (advice.direction === "larger" || disk === undefined))
+    return [{ command: advice.command, label: `${advice.size}: ${describeCost(advice.monthlyUsd)}` }];
+  const [busiest] = capacity.sites;
+  if (capacity.peaks[0]?.kind === "slow queries" && busiest !== undefined)
+    return [{ command: `/site logs ${blueprint.name} ${busiest.site} database`, label: "Show the slow queries" }];
+  return disk === undefined
+    ? []
+    : [{ command: `/inspect disk ${blueprint.name} ${disk.node}`, label: "What fills it?" }];
+}

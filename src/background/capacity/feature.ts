@@ -1,0 +1,29 @@
+import { minuteMs } from "../../core/util/time-units.ts";
+import { computeCapacity, defaultPeriodMs } from "../../features/hosting/capacity/capacity.ts";
+import { forBuiltClusters, type Feature } from "../feature.ts";
+
+const renewEveryMs = 5 * minuteMs;
+/** Between two clusters, so that chats and monitoring get their turn at the store. */
+const pauseMs = 200;
+
+/** Keeps the figures of `/cluster capacity` in the metrics. The check of the sites measures them. */
+export const capacity: Feature = {
+  createBackgroundJob(context) {
+    const { services, publishCapacity } = context;
+    const renewedAt = new Map<string, number>();
+    let nextTurn = 0;
+    return {
+      failure: "The metrics of capacity could not be computed.",
+      visit: forBuiltClusters(context, async (cluster) => {
+        const { name } = cluster.blueprint;
+        const now = services.clock.now();
+        if (now - (renewedAt.get(name) ?? 0) < renewEveryMs) return;
+        renewedAt.set(name, now);
+        const turn = Math.max(now, nextTurn);
+        nextTurn = turn + pauseMs;
+        if (turn > now) await services.clock.sleep(turn - now, context.signal);
+        publishCapacity(name, await computeCapacity(services, cluster, { from: now - defaultPeriodMs, to: now }));
+      }),
+    };
+  },
+};

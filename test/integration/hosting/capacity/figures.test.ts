@@ -1,0 +1,202 @@
+import { describe, expect, onTestFinished, test } from "vitest";
+import { freshDir } from "../../../../harness/engine.ts";
+import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
+import { mountPoint } from "../../../../src/cluster/desired/replicated-disk.ts";
+import { nodeLoad, type NodeLoad } from "../../../../src/cluster/ops/facts/load.ts";
+import { withWebCount, type Role } from "../../../../src/core/cluster/cluster.ts";
+import { coarseMetrics, metrics } from "../../../../src/core/monitoring/metric-history.ts";
+import type { SiteHealth } from "../../../../src/core/monitoring/site-health.ts";
+import { dayMs, hourMs, minuteMs } from "../../../../src/core/util/time-units.ts";
+import { findAdvice, type AdviceInput } from "../../../../src/features/hosting/capacity/advice.ts";
+import { computeCapacity } from "../../../../src/features/hosting/capacity/capacity.ts";
+import { estimateDemand, type RecentUses } from "../../../../src/features/hosting/capacity/demand.ts";
+import { measureUses, type NodeReadings } from "../../../../src/features/hosting/capacity/measure.ts";
+import { nameResource } from "../../../../src/features/hosting/capacity/resources.ts";
+import { listCapacitySamples } from "../../../../src/features/hosting/capacity/samples.ts";
+import { noTraffic } from "../../../../src/features/hosting/traffic/ops/facts/site-logs.ts";
+import { deleteOldMetrics, openMetricHistory } from "../../../../src/store/metric-history.ts";
+import { openState } from "../../../../src/store/state.ts";
+
+const cluster = aCluster({ sites: [aSite("shop"), aSite("blog")] });
+const { blueprint } = cluster;
+const { name } = blueprint;
+const monthlyUsd = {
+  "g6-nanode-1": 5,
+  "g6-standard-1": 12,
+  "g6-standard-2": 24,
+  "g6-standard-4": 48,
+  "g6-dedicated-2": 1,
+};
+const plan = { hourlyUsd: null, label: "", diskMb: 0, memoryMb: 0, vcpus: 0, inStock: true };
+const prices = new Map(Object.entries(monthlyUsd).map(([id, usd]) => [id, { ...plan, monthlyUsd: usd }]));
+
+/** Shares of each role's processors, and busy workers of shop, which has 20. */
+type Load = Partial<Record<Role | "workers" | "requests" | "slowQueries", number>> & {
+  readonly health?: Pick<SiteHealth, "state" | "overload">;
+};
+
+async function openHistory() {
+  const state = await openState({ stateDir: freshDir(), databaseUrl: null }, process.env);
+  onTestFinished(() => state.close());
+  let now = Date.UTC(2026, 10, 2);
+  let last: NodeReadings | undefined;
+  let recent: RecentUses = [];
+  const metricHistory = openMetricHistory(state.store, () => now);
+
+  function readNode(node: string, role: Role, load: Load): NodeLoad {
+    const before = last?.nodes.find((one) => one.name === node);
+    const { busy = 0, total = 0 } = before?.ticks ?? {};
+    return {
+      ticks: { busy: busy + 1000 * (load[role] ?? 0.02), total: total + 1000 },
+      pressure: 0,
+      memoryMb: { total: 980, available: 400 },
+      busy: { shop: (load.workers ?? 1) / 2 },
+      usedMb: {},
+      slowQueries: node === "db1" ? (before?.slowQueries ?? 0) + (load.slowQueries ?? 0) : null,
+    };
+  }
+
+  /** So many checks find this load. */
+  async function pass(checks: number, load: Load = {}, everyMs = minuteMs) {
+    for (let check = 0; check < checks; check += 1) {
+      const nodes = cluster.nodes.map(({ name: node, role }) => ({ name: node, role, ...readNode(node, role, load) }));
+      const readings = { at: now, nodes };
+      const health = load.health === undefined ? [] : [{ site: "shop", ...load.health }];
+      const estimate = estimateDemand(measureUses(blueprint, readings, last), health, recent);
+      const { requests = 600 } = load;
+      const minutes = [{ at: now - minuteMs, requests, errors: 0, steps: { 25: requests } }];
+      const traffic = new Map([["shop", { ...noTraffic, minutes }]]);
+      await metricHistory.add(name, listCapacitySamples(blueprint, readings, estimate.demand, traffic), now);
+      [last, recent, now] = [readings, estimate.recent, now + everyMs];
+    }
+  }
+
+  async function judge(more: Partial<AdviceInput> = {}) {
+    await metricHistory.flush();
+    const sources = { ...state, metricHistory, clock: { now: () => now, sleep: () => Promise.resolve() } };
+    const today = { ...cluster, blueprint: more.blueprint ?? blueprint };
+    const capacity = await computeCapacity(sources, today, { from: now - 7 * dayMs, to: now });
+    const advice = findAdvice({ blueprint, capacity, prices, memoryMb: { web: 900, site: 500 }, ...more });
+    return { ...capacity, scarcest: capacity.peaks[0] && nameResource(capacity.peaks[0]), advice };
+  }
+
+  /** A value for each of the last days, the oldest first. */
+  async function addDays(node: string, metric: string, values: readonly number[]) {
+    for (const [index, value] of values.entries())
+      await metricHistory.add(name, [{ node, metric, value }], now - hourMs - (values.length - 1 - index) * dayMs);
+  }
+  return { pass, judge, addDays, prune: () => deleteOldMetrics(state.store, now), store: state.store };
+}
+
+async function openAfterPeak(load: Load, checks = 6) {
+  const history = await openHistory();
+  await history.pass(8, {}, hourMs);
+  await history.pass(checks, load);
+  await history.pass(5);
+  return history;
+}
+
+describe("a peak", () => {
+  const turnsAway = { state: "overloaded", overload: { share: 0.5, isLasting: true } } as const;
+  test.for<[Load, string, number, string, number]>([
+    [{ workers: 17, web: 0.3 }, "web workers shop", 1.2, "web 4", 10],
+    [{ workers: 4, web: 0.625 }, "web processors", 1.6, "web 3", 5],
+    [{ workers: 4, db: 0.625 }, "db processors", 1.6, "db g6-standard-2", 24],
+    [{ lb: 0.625 }, "lb processors", 1.6, "lb g6-standard-2", 38],
+    // The workers only wait.
+    [{ workers: 20, db: 0.9 }, "db processors", 1.1, "db g6-standard-2", 24],
+    [{ workers: 20, web: 0.3, health: turnsAway }, "web workers shop", 0.5, "web 8", 30],
+  ])("of %j names %s", async ([load, scarcest, factor, size, usd]) => {
+    const advice = { command: `/cluster scale ${name} ${size}`, monthlyUsd: usd };
+    const survivesWebLoss = !scarcest.startsWith("web");
+    expect(await (await openAfterPeak(load)).judge()).toMatchObject({ scarcest, factor, advice, survivesWebLoss });
+  });
+
+  test("gets workers for nothing, unless memory or processors lack", async () => {
+    const memoryMb = { web: 400, site: 170 };
+    expect((await (await openAfterPeak({ workers: 17 })).judge({ memoryMb })).advice).toMatchObject({
+      command: `/site workers ${name} shop 17`,
+      monthlyUsd: 0,
+    });
+    const busy = await openAfterPeak({ workers: 17, web: 0.7 });
+    expect((await busy.judge({ memoryMb })).advice?.command).toBe(`/cluster scale ${name} web 4`);
+    expect((await busy.judge({ prices: new Map() })).advice).toMatchObject({ size: "4 web servers", monthlyUsd: null });
+  });
+
+  test("is judged by the size and the sites of today", async () => {
+    const { judge } = await openAfterPeak({ workers: 17 });
+    const scaled = await judge({ blueprint: withWebCount(blueprint, 4) });
+    expect(scaled).toMatchObject({ factor: 2.4, survivesWebLoss: true, advice: null });
+    const withoutShop = await judge({ blueprint: { ...blueprint, sites: blueprint.sites.slice(1) } });
+    expect(withoutShop).toMatchObject({ factor: 50, sites: [{ site: "blog" }] });
+  });
+
+  test("of slow queries has no factor, and buys nothing", async () => {
+    const { judge } = await openAfterPeak({ workers: 20, slowQueries: 60 });
+    expect(await judge()).toMatchObject({ scarcest: "db slow queries", factor: null, advice: null });
+  });
+});
+
+test("a short spike, an outage and a backup at night are no peaks", async () => {
+  const { pass, judge } = await openAfterPeak({ workers: 20, web: 0.7 }, 2);
+  await pass(10, { workers: 20, health: { state: "down" } });
+  for (const db of [0.02, 0.7, 0.02]) await pass(6, { db, requests: 20 }, 20 * minuteMs);
+  expect(await judge()).toMatchObject({ factor: 20 });
+});
+
+test("too little history or traffic gives no factor", async () => {
+  const { pass, judge } = await openHistory();
+  const undecided = { factor: null, survivesWebLoss: null, advice: null };
+  expect(await judge()).toMatchObject({ ...undecided, basis: "little_history", measuredMs: 0 });
+  await pass(11, { requests: 30 });
+  expect(await judge()).toMatchObject({ ...undecided, basis: "little_history", measuredMs: 10 * minuteMs });
+  await pass(6, { requests: 30, db: 0.9 }, hourMs);
+  expect(await judge()).toMatchObject({ ...undecided, basis: "little_traffic" });
+});
+
+test("fewer web servers are proposed only after a whole week", async () => {
+  const { pass, judge } = await openHistory();
+  const large = { blueprint: withWebCount(blueprint, 6) };
+  await pass(20, { workers: 11 }, 4 * hourMs);
+  expect((await judge(large)).advice).toBeNull();
+  await pass(22, {}, 4 * hourMs);
+  expect((await judge(large)).advice).toMatchObject({ direction: "smaller", size: "3 web servers", monthlyUsd: -15 });
+  expect((await judge({ blueprint: withWebCount(blueprint, 3) })).advice).toBeNull();
+});
+
+test("disks follow their steady growth, but no import, and begin anew once enlarged", async () => {
+  const { addDays, judge } = await openHistory();
+  await addDays("db1", metrics.diskUse("/"), [68, 70, 72, 74, 76, 78, 80]);
+  await addDays("web1", metrics.diskUse("/"), [10, 10, 10, 60, 60, 60, 60]);
+  await addDays("web2", metrics.diskUse("/"), [60, 70, 80, 90, 95, 40, 41]);
+  await addDays("web9", metrics.diskUse("/"), [93, 94, 95, 96, 97, 98, 99]);
+  await addDays("nfs2", metrics.diskUse(mountPoint), [44, 45, 46, 47, 48, 49, 50]);
+  const { disks } = await judge();
+  expect(disks.map(({ node, growthPerDay, fullAt }) => [node, growthPerDay, fullAt?.slice(0, 7)])).toEqual([
+    ["db1", 0.02, "2026-11"],
+    ["nfs2", 0.01, "2026-12"],
+    ["web1", 0, undefined],
+    ["web2", null, undefined],
+  ]);
+});
+
+test("a site keeps one point an hour, for 30 days", async () => {
+  const { addDays, judge, prune, store } = await openHistory();
+  await addDays(
+    "site_shop",
+    coarseMetrics.databaseSize,
+    Array.from({ length: 40 }, (_, day) => 100 - day),
+  );
+  await addDays("mysql", coarseMetrics.databaseSize, [1000]);
+  expect((await judge()).databases).toEqual([{ database: "site_shop", bytes: 61 }]);
+  await prune();
+  expect(await store.all("select span, count(*) as points from points group by span order by span")).toEqual([
+    { span: 2 * minuteMs, points: 2 },
+    { span: hourMs, points: 31 },
+  ]);
+});
+
+test("stolen time counts as busy; work of low priority and waiting for the disk do not", () => {
+  const { ticks } = nodeLoad.parse("cpu  1 2 4 8 16 32 64 128 1 0\nMemTotal: 1 kB\nMemAvailable: 1 kB\ncomplete\n");
+  expect(ticks).toEqual({ busy: 229, total: 255 });
+});
