@@ -3,13 +3,13 @@ import { buildWithRelease } from "../harness/lab/built-by-release.ts";
 import { openLabInUse } from "../harness/lab/in-use/lab-in-use.ts";
 import { runParts } from "../harness/lab/open-lab.ts";
 import { moveBalancer, orderDuring } from "./busy-site/failovers.ts";
-import { hangNeighbour, sendBurst, sendRush, useUp } from "./busy-site/overload.ts";
+import { hangNeighbour, sendBurst, sendRush, useUp, useUpInodes } from "./busy-site/overload.ts";
 import { breakSite, sickenServer, sicknesses } from "./busy-site/sick-server.ts";
 import { addPages, agent } from "./busy-site/visitors.ts";
 
 /**
  * `npm run trial -- busy-site [--from COMMIT] [PART…]`: overload, a sick web server, and failovers at a peak. With `--from`, that version
- * builds the cluster in an empty lab, and the part `update` moves it over. The parts `storage` and `memory` need nine machines.
+ * builds the cluster in an empty lab, and the part `update` moves it over. The parts `storage`, `memory` and `inodes` need nine machines.
  */
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { from: { type: "string" } } });
 if (values.from !== undefined) buildWithRelease(values.from);
@@ -32,7 +32,11 @@ const inSmallLab = {
   failing: () => sickenServer(lab, sicknesses.failing),
   off: () => sickenServer(lab, sicknesses.off),
 };
-const onMachines = { storage: () => orderDuring(lab, "/failover nfs demo", 2), memory: () => useUp(lab, "memory") };
+const onMachines = {
+  storage: () => orderDuring(lab, "/failover nfs demo", 2),
+  memory: () => useUp(lab, "memory"),
+  inodes: () => useUpInodes(lab),
+};
 await runParts("busy-site", lab.harness.lab.isSmall ? inSmallLab : onMachines, positionals);
 agent.destroy();
 await lab.finish();

@@ -1,3 +1,4 @@
+import { constants } from "node:os";
 import { setTimeout } from "node:timers/promises";
 import { z } from "zod";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
@@ -6,13 +7,15 @@ import { waitUntil } from "../../harness/lab/open-lab.ts";
 import { countStatuses, sendLoadDuring, sendLoadFor } from "../../harness/serving/load.ts";
 import { parseAlertKey } from "../../src/core/monitoring/alert-kinds.ts";
 import { ownFiles } from "../../src/features/hosting/sites/ops/site-folders.ts";
+import { findConcerns } from "../../src/features/hosting/traffic/checks/load.ts";
+import { mayLackNodes } from "../../src/features/nights/checks/proofs.ts";
 import { areAllServed, countServed, findLongestMs, placeOrder, visit } from "./visitors.ts";
 
 /** Two web servers with ten workers each serve a page of two seconds so often in a second. */
 const capacity = 10;
 const slowPath = "/slow.php?ms=2000";
 
-const Alert = z.object({ key: z.string(), title: z.string() });
+const Alert = z.object({ key: z.string(), title: z.string(), severity: z.enum(["info", "warning", "critical"]) });
 const Rounds = z.object({ rounds: z.array(z.object({ open: z.array(Alert) })) });
 
 export const listOpenAlerts = async ({ harness }: LabInUse) =>
@@ -32,18 +35,20 @@ export async function sendRush(lab: LabInUse) {
   };
   const rush = () => Promise.all([waitForAlert(), setTimeout(30_000)]);
   const answers = await sendLoadDuring(rush, 5 * capacity, () => visit(lab, "store", slowPath));
-  // The last of them has waited two seconds.
-  await setTimeout(3000);
+  await setTimeout(Math.max(0, (answers.at(-1)?.at ?? 0) + 5000 - performance.now()));
   const afterwards = await sendLoadFor(2, 5, () => visit(lab, "store", "/"));
   const ofCapacity = countServed(answers) / (answers.length / 5);
   const isTold = answers.every(({ status, headers }) => status === 200 || (status === 503 && "retry-after" in headers));
+  const mayGrowAtNight = findConcerns(alerts).every(({ key }) => mayLackNodes(parseAlertKey(key), true));
   return {
     ok:
       ofCapacity >= 0.9 &&
       isTold &&
       areAllServed(afterwards) &&
       findLongestMs(afterwards) < 1000 &&
-      alertSeconds !== null,
+      alertSeconds !== null &&
+      mayGrowAtNight,
+    mayGrowAtNight,
     ofCapacity,
     statuses: countStatuses(answers),
     afterwardsMs: findLongestMs(afterwards),
@@ -106,5 +111,22 @@ export async function useUp(lab: LabInUse, resource: keyof typeof greedyPages) {
     greedy: countStatuses(greedy),
     neighbour: countStatuses(neighbour),
     neighbourMs: findLongestMs(neighbour),
+  };
+}
+
+/** One site's sessions take all inodes that it can get. They are made on the storage node: over emulated NFS that takes an hour. */
+export async function useUpInodes(lab: LabInUse) {
+  const { harness } = lab;
+  const storage = (await harness.active("nfs")).name;
+  const enter = `cd "$(findmnt -fno TARGET /dev/drbd0)"; cd "$(find . -maxdepth 4 -path '*/${usualSites[1].name}/sessions')"`;
+  const fill = "mkdir flood; cd flood; perl -e '1 while open my $file, q(>), ++$n; print $! + 0'";
+  const asSite = "setpriv --reuid=$(stat -c %u .) --regid=$(stat -c %g .) --clear-groups sh -e";
+  const errno = Number(await harness.run(storage, `systemctl start nonet-limit-sites; ${enter}; ${asSite}`, fill));
+  const neighbour = await sendLoadFor(10, 2, () => placeOrder(lab));
+  await harness.run(storage, `${enter}; rm -r flood`);
+  return {
+    ok: errno === constants.errno.EDQUOT && areAllServed(neighbour),
+    errno,
+    neighbour: countStatuses(neighbour),
   };
 }

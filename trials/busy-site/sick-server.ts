@@ -75,23 +75,26 @@ export async function sickenServer(lab: LabInUse, sicken: Sickness) {
   };
 }
 
-/** A page that fails everywhere keeps no web server out, and has its alert within 30 s. */
+/** A page that fails everywhere takes no web server out, and has its alert within 30 s. */
 export async function breakSite(lab: LabInUse) {
   const { harness } = lab;
   const page = `${ownFiles(usualSites[0])}/index.php`;
   const isReported = async () => (await listOpenAlerts(lab)).some(({ key }) => parseAlertKey(key).kind === "site down");
-  const found = { alertSeconds: null as number | null, ejections: "" };
+  const balancer = (await harness.active("lb")).name;
+  const countEjections = async () =>
+    Number(await harness.run(balancer, "grep -ac 'is ejected for store' /var/log/nginx/error.log || true"));
+  const before = await countEjections();
+  const found = { alertSeconds: null as number | null, ejections: 0 };
   const play = async () => {
-    await harness.runOnWeb(`echo '<?php http_response_code(500);' >${page}`);
+    // Web servers notice a changed file some seconds apart, and for so long one really is worse. So the page waits for all.
+    const failsAt = Date.now() + 6000;
+    await harness.runOnWeb(`echo '<?php if (1000 * microtime(true) > ${failsAt}) http_response_code(500);' >${page}`);
+    await setTimeout(failsAt - Date.now());
     found.alertSeconds = await waitUntil(60, isReported);
-    // PHP notices a changed file up to two seconds apart, and for so long one web server really is worse.
-    await waitUntil(10, async () => {
-      found.ejections = await harness.run((await harness.active("lb")).name, "curl -sf 127.0.0.1:8080/ejections");
-      return found.ejections === "";
-    });
+    found.ejections = (await countEjections()) - before;
     await fillSites(harness);
     await waitUntil(60, async () => !(await isReported()));
   };
   await sendLoadDuring(play, 4, () => visit(lab, "store", "/"));
-  return { ok: (found.alertSeconds ?? Infinity) <= 30 && found.ejections === "", ...found };
+  return { ok: (found.alertSeconds ?? Infinity) <= 30 && found.ejections === 0, ...found };
 }

@@ -157,7 +157,7 @@ async function findOtherProblem(
 }
 
 /** Whether too few nodes may be the cause of an alert. */
-function mayLackNodes(alert: AlertSubject, isOverloaded: boolean): boolean {
+export function mayLackNodes(alert: AlertSubject, isOverloaded: boolean): boolean {
   const { kind, role } = alert;
   if (kind === "site overloaded" || kind === "site errors" || kind === "pages") return true;
   const lacksMemory = role === "web" && (kind === "memory" || kind === "oom");
