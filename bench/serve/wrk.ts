@@ -29,7 +29,8 @@ export async function runWrk(url: string, { connections, seconds }: WrkLoad, pag
     "--timeout=30",
     `--script=${file}`,
   ];
-  const { stdout } = await promisify(execFile)("wrk", [...options, ...headers, url]);
+  // Linux shares processors among sessions first. In this one's, wrk would halve the share of a server that is here too.
+  const { stdout } = await promisify(execFile)("setsid", ["--wait", "wrk", ...options, ...headers, url]);
   const [requests = 0, bytes = 0, errors = 0, durationUs = 0, p99Us = 0] =
     /^result\t(.*)/m.exec(stdout)?.[1]?.split("\t").map(Number) ?? [];
   if (requests === 0 || errors > 0 || bytes < requests * pageBytes)

@@ -202,7 +202,6 @@ export function webConf(cluster: Cluster, node: Node): string {
   ssl_certificate ${webCertificateFile};
   ssl_certificate_key ${webCertificateFile};
   ssl_session_cache shared:tls:1m;
-  keepalive_requests 10000;
 ${visitorMaps}${folderMaps}${sites.length === 0 ? "" : releaseMap + versionMaps}  server {
     listen 80 default_server;
     listen 443 ssl default_server backlog=4096;

@@ -51,6 +51,9 @@ http {
   access_log ${accessLog};
   error_log ${errorLog};
   client_max_body_size ${uploadMb}m;
+  keepalive_requests 10000;
+  # One allocation has room for the headers and variables of a request.
+  request_pool_size 16k;
 `;
 }
 

@@ -94,7 +94,7 @@ function createHostedPool(site: HostedSite, ownSettings: string): PhpPool {
     user: siteUser(site).name,
     storage: siteStorage(site),
     serviceLines: `BindPaths=${siteDisk(site)}\nEnvironmentFile=/etc/nonet/sites/${site.name}\n`,
-    settings: `${ownSettings}pm.max_requests = 1000
+    settings: `${ownSettings}pm.max_requests = 5000
 php_value[session.save_path] = ${siteStorage(site)}/sessions
 ; Debian's own timer does not know that folder.
 php_value[session.gc_probability] = 1

@@ -33,6 +33,8 @@ local RELAPSE_SECONDS = 30
 local TOLERANCE_SECONDS = 60
 -- A check costs the site a page, so doubts get three at once, and then one in 20 seconds.
 local MOST_CHECKS, CHECKS_PER_ROUND = 3, 1 / 40
+-- So many more requests wait at a web server whose workers have got stuck one by one.
+local PILE_UP = 10
 
 ---@param key string
 ---@return Site
@@ -142,16 +144,28 @@ function Site:review(server, ejection)
   elseif is_only_slow then
     self.needed_at = ngx.now()
   end
-  self.ejections[server] = nil
+  self.ejections[server], self.spare_checks = nil, MOST_CHECKS
   ngx.shared.ejections:delete(report_key)
   ngx.log(ngx.ERR, server.name, " is back for ", self.key)
   self:regroup()
+end
+
+--- A pile-up gets its check even if earlier doubts have used them up.
+function Site:doubt_pile_ups()
+  for _, server in ipairs(self.serving) do
+    local peer = self:find_peer(server)
+    if peer and self.pending[server] >= PILE_UP + 3 * self.pending[peer] then
+      self.spare_checks = math.max(1, self.spare_checks)
+      self:doubt(server)
+    end
+  end
 end
 
 --- Called twice a second.
 function Site:judge()
   self:follow_web_servers()
   self:eject_outlier()
+  self:doubt_pile_ups()
   for server, ejection in pairs(self.ejections) do self:review(server, ejection) end
   tally.fade(self.tallies)
   self.spare_checks = math.min(MOST_CHECKS, self.spare_checks + CHECKS_PER_ROUND)

@@ -17,12 +17,12 @@ local IDLE_SECONDS = 10
 --- Gives back the workers that a killed process of nginx had taken.
 function Pool.release_orphans()
   for _, key in ipairs(shared:get_keys(0)) do
-    local pid, file = key:match("^(%d+) (.+)")
+    local pid, id = key:match("^(%d+) (.+)")
     local process = pid and io.open("/proc/" .. pid .. "/stat")
     if process then
       process:close()
     elseif pid and shared:add("released " .. key, true, 10) then
-      shared:incr("busy " .. file, -(shared:get(key) or 0))
+      shared:incr("busy " .. id, -(shared:get(key) or 0))
       shared:delete(key)
     end
   end
@@ -31,9 +31,11 @@ end
 ---@param file string
 ---@return Pool
 function Pool.new(file)
-  local keys = { own = ngx.worker.pid() .. " " .. file }
+  -- Short, because nginx hashes a key at each use.
+  local id = ngx.md5(file):sub(1, 10)
+  local keys = { own = ngx.worker.pid() .. " " .. id }
   for _, name in ipairs({ "busy", "arrived", "finished", "oldest", "overloaded", "peak", "growing", "usual" }) do
-    keys[name] = name .. " " .. file
+    keys[name] = name .. " " .. id
   end
   return setmetatable({ file = file, keys = keys, workers = 0, read_at = 0, finished_before = 0 }, Pool)
 end
@@ -111,9 +113,9 @@ function Pool:release_worker()
   shared:incr(self.keys.finished, 1, 0)
 end
 
---- It counts as overloaded until two seconds after the last refusal.
+--- It counts as overloaded until three seconds after the last refusal.
 function Pool:mark_overloaded()
-  shared:set(self.keys.overloaded, true, 2)
+  shared:set(self.keys.overloaded, true, 3)
 end
 
 ---@return boolean

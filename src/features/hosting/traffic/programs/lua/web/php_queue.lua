@@ -7,8 +7,10 @@ local storage = require("storage")
 local php_queue = {}
 
 -- All in seconds.
-local FIRST_WAIT = 3
-local OVERLOAD_WAIT = 0.5
+local FIRST_WAIT = 2.7
+local SHORTEST_WAIT = 0.5
+-- For waiting and the page together, under overload: many visitors leave after five seconds.
+local VISITOR_PATIENCE = 4.7
 local LONGEST_WAIT = 58
 local LONGEST_DRAIN = 30
 local STORAGE_PATIENCE = 60
@@ -29,6 +31,7 @@ local RETRY_AFTER = 5
 ---@field last integer
 ---@field patient_until number?
 ---@field judged_at number
+---@field page_seconds number how long PHP has lately taken, while others waited
 
 ---@type table<string, Queue>
 local queues = {}
@@ -72,12 +75,21 @@ local function is_standing(queue, head)
   return arriving > 0 and waiting > pool.workers + math.max(0, finishing - arriving) * LONGEST_DRAIN
 end
 
+--- Whether an overloaded site refuses it. The oldest go first (head drop), so the greater the rush, the shorter the wait.
+---@param queue Queue
+---@param waited number
+---@return boolean
+local function is_surplus(queue, waited)
+  local longest = math.max(SHORTEST_WAIT, math.min(FIRST_WAIT, VISITOR_PATIENCE - queue.page_seconds))
+  return waited > longest or queue.last - queue.first >= 2 * queue.pool.workers
+end
+
 ---@param queue Queue
 ---@param head Waiter
 ---@return boolean? is_admitted nil if it has to wait on
 local function decide(queue, head)
   local pool, waited = queue.pool, ngx.now() - head.arrived_at
-  if waited > OVERLOAD_WAIT and (pool:is_overloaded() or is_standing(queue, head)) then
+  if (pool:is_overloaded() or is_standing(queue, head)) and is_surplus(queue, waited) then
     pool:mark_overloaded()
     return false
   end
@@ -107,10 +119,6 @@ local function wait_for_worker(queue)
   local pool, length = queue.pool, queue.last - queue.first + 1
   pool:refresh(length > 0)
   if length == 0 and pool:take_worker(ngx.now()) then return true end
-  if length >= 2 * pool.workers and pool:is_overloaded() then
-    pool:mark_overloaded()
-    return false
-  end
 
   ---@type Waiter
   local waiter = {
@@ -139,7 +147,8 @@ end
 function php_queue.enter()
   if ngx.var.held_pool ~= "" then return end
   local file = ngx.var.php_pool
-  queues[file] = queues[file] or { pool = Pool.new(file), waiters = {}, first = 1, last = 0, judged_at = 0 }
+  queues[file] = queues[file]
+    or { pool = Pool.new(file), waiters = {}, first = 1, last = 0, judged_at = 0, page_seconds = 0 }
   -- An upload that is still under way needs no worker.
   ngx.req.read_body()
   if wait_for_worker(queues[file]) then
@@ -158,6 +167,8 @@ function php_queue.leave()
   if not queue then return end
   ngx.var.held_pool = ""
   queue.pool:release_worker()
+  local seconds = queue.first <= queue.last and tonumber(ngx.var.upstream_response_time)
+  if seconds then queue.page_seconds = (queue.page_seconds + seconds) / 2 end
   advance(queue)
 end
 

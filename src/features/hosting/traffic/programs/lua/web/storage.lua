@@ -3,7 +3,7 @@ local storage = {}
 
 local STALL_SECONDS = 1
 -- nginx itself stops at the first file on such a storage. Its requests all arrive once it goes on.
-local BLOCKED_SECONDS = 3
+local BLOCKED_SECONDS = 2.5
 local AFTERMATH_SECONDS = 10
 
 local probe_file = ""
