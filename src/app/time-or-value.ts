@@ -2,7 +2,7 @@
 import type { Caller } from "../core/command/caller.ts";
 import type { Command } from "../core/command/command.ts";
 import { MistakeError } from "../core/command/mistake-error.ts";
-import { optionsOf, takesSeveralWords } from "../core/command/option.ts";
+import { endsWithDuration, optionsOf, takesSeveralWords } from "../core/command/option.ts";
 import {
   acceptsWord,
   formatCommand,
@@ -42,6 +42,28 @@ interface SplitLine {
 export async function splitStartTime(line: Line): Promise<SplitLine> {
   const { command, rest } = line;
   if (!canRunLater(command)) return { rest };
+  return endsWithDuration(command.input) ? splitAroundDuration(line) : splitTime(line);
+}
+
+/** The start may stand before the duration or after it: `from friday 08:00 for 3d`, `for 3d from friday 08:00`. */
+async function splitAroundDuration(line: Line): Promise<SplitLine> {
+  const split = async (text: string): Promise<SplitLine> => {
+    const now = /\s(?:right )?now$/i.exec(text);
+    const found = await splitTime({ ...line, rest: text });
+    const { rest, time } =
+      now === null || found.time !== undefined ? found : { rest: text.slice(0, now.index), time: "now" };
+    return time === undefined ? { rest } : { rest: rest.replace(/\s(?:from|starting)$/i, ""), time };
+  };
+  const index = line.rest.search(/\s(?:--)?for[\s=]/i);
+  if (index === -1) return splitTime(line);
+  const before = await split(line.rest.slice(0, index).trimEnd());
+  return before.time === undefined
+    ? split(line.rest.trimEnd())
+    : { ...before, rest: before.rest + line.rest.slice(index) };
+}
+
+async function splitTime(line: Line): Promise<SplitLine> {
+  const { command, rest } = line;
   const named = takeNamedTime(command, rest);
   if (named !== undefined) return named;
   // The last words of a restore are a moment of its own.

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { ClusterName } from "../cluster/cluster.ts";
 import { describeHiddenCharacter } from "../util/hidden-character.ts";
+import { LimitedDuration } from "../util/duration.ts";
 import { SiteName } from "../settings/hosted-site.ts";
 import { namesListed } from "./listed.ts";
 import type { Risk } from "../run/plan.ts";
@@ -31,6 +32,12 @@ export const takesSeveralEntries = (schema: z.ZodType): boolean =>
 export const secretUrl = { secret: "url" } as const;
 export const takesSecretUrl = (schema: z.ZodType): boolean =>
   unwrapOptional(schema).meta()?.["secret"] === secretUrl.secret;
+
+/** Whether the last option is a duration, which takes all words after `for`: `web 6 for 3 days`. */
+export function endsWithDuration({ shape }: Declaration["input"]): boolean {
+  const last = Object.entries(shape).at(-1);
+  return last?.[0] === "for" && unwrapOptional(last[1]) === LimitedDuration;
+}
 
 /** An option that names an entry of `/runs list` or another list. */
 const listedId = (kind: "run" | "notice" | "review") =>

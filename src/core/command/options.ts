@@ -4,6 +4,7 @@ import { OpsError } from "../util/errors.ts";
 import { joinWithAnd, joinWithOr, toSingleLine } from "../util/format.ts";
 import {
   currentOptionName,
+  endsWithDuration,
   exampleValueOf,
   freeText,
   optionsOf,
@@ -20,6 +21,7 @@ export type OptionValues = Readonly<Record<string, string>>;
 export function usage(command: Command): string {
   const options = optionsOf(command).map(({ name, required, choices, about }) => {
     if (isKeyword(name, name) && choices !== null) return `[to ${choices.join("|")}]`;
+    if (name === "for" && endsWithDuration(command.input)) return "[for DURATION]";
     const schema = command.input.shape[name];
     const more = about === "prose" || (schema !== undefined && takesSeveralWords(schema)) ? "…" : "";
     return required ? `${name.toUpperCase()}${more}` : `[${name}${more}]`;
@@ -166,6 +168,7 @@ export function formatCommand(
     const value = values[option];
     isInOrder &&= value !== undefined;
     if (value === undefined) return [];
+    if (isInOrder && option === "for" && endsWithDuration(input) && /^[\w ]+$/.test(value)) return `for ${value}`;
     const plain = takesSeveralWords(schema) ? /^[^"'\\=]+$/ : /^[^\s"'\\=]+$/;
     const isPlain = unwrapOptional(schema) === freeText || plain.test(value);
     return `${isInOrder ? "" : `${option}=`}${isPlain ? value : JSON.stringify(value)}`;

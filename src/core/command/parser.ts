@@ -4,7 +4,14 @@ import { cleanWord } from "./words.ts";
 import type { Command } from "./command.ts";
 import { attempt } from "../util/attempt.ts";
 import { OpsError } from "../util/errors.ts";
-import { currentOptionName, freeText, optionsOf, takesSeveralWords, unwrapOptional } from "./option.ts";
+import {
+  currentOptionName,
+  endsWithDuration,
+  freeText,
+  optionsOf,
+  takesSeveralWords,
+  unwrapOptional,
+} from "./option.ts";
 import { aliases } from "./aliases.ts";
 import { findBuiltIn, qualifyName } from "./built-in-names.ts";
 
@@ -166,7 +173,11 @@ function readInOrder({ command, rest: typed }: ParsedCommand, clusters: readonly
   let left = typed.trim();
   while (left !== "") {
     const isBegun = Object.keys(options).length > 0;
-    const next = findNextOption(command, Object.keys(shape).filter(isOpen), left, clusters, isBegun);
+    const due = findNextOption(command, Object.keys(shape).filter(isOpen), left, clusters, isBegun);
+    // A closing duration begins with `for` or a number; any other word there is one too many.
+    const isClosing = due === "for" && endsWithDuration(command.input);
+    if (isClosing) left = left.replace(/^for(?=\s|$)/i, "--for");
+    const next = isClosing && !/^["']?[-+]?\d/.test(left) ? undefined : due;
     const spelled = /^(?:--)?([a-z][a-zA-Z]*)=|^--([a-z][a-zA-Z]*)(?:\s+|$)/.exec(left);
     const name = spelled?.[1] ?? spelled?.[2];
     const free = isOpen(name) ? name : next;
@@ -190,8 +201,7 @@ function readInOrder({ command, rest: typed }: ParsedCommand, clusters: readonly
     if (key in options) throw problem(`The option “${key}” is given twice.`);
     const value = named === null || named[2] !== undefined ? { word: named?.[2] ?? word, rest } : firstWord(rest);
     if (value === undefined) throw problem(`The option “${key}” needs a value.`);
-    const schema = shape[key];
-    const whole = schema !== undefined && takesSeveralWords(schema) ? takeWords(command, key, value) : value;
+    const whole = takeValue(command, key, value);
     options[key] = whole.word;
     left = whole.rest.trimStart();
   }
@@ -214,6 +224,20 @@ function leadsToValue(
   if (!linkingWords.has(link) || clusters.includes(link)) return false;
   return clusters.includes(following) || (next !== undefined && !acceptsWord(command, next, word));
 }
+
+/** The value of an option that begins with this word. Before other options, a duration takes only its unit: `2 hours new disk`. */
+function takeValue(command: Command, key: string, first: NonNullable<ReturnType<typeof firstWord>>) {
+  const schema = command.input.shape[key];
+  if (schema !== undefined && takesSeveralWords(schema)) return takeWords(command, key, first);
+  if (key !== "for") return first;
+  if (endsWithDuration(command.input)) return takeWords(command, key, first);
+  const [units] = followingUnits.exec(first.rest) ?? [];
+  if (units === undefined || acceptsWord(command, key, first.word)) return first;
+  return { word: first.word + units.replaceAll(/\s+/g, " "), rest: first.rest.slice(units.length) };
+}
+
+const unit = String.raw`\s+(?:days?|hours?|minutes?)(?!\S)`;
+const followingUnits = new RegExp(String.raw`^${unit}(?:\s+\d+${unit})*`, "i");
 
 /** The words of one value, up to what belongs to another option. */
 function takeWords(command: Command, key: string, { word, rest }: NonNullable<ReturnType<typeof firstWord>>) {
