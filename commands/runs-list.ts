@@ -1,35 +1,60 @@
 import { z } from "zod";
 import { ClusterName } from "../src/core/cluster/cluster.ts";
-import { respond, command } from "../src/core/command/command.ts";
+import { respond, command, type CommandContext } from "../src/core/command/command.ts";
+import { SinceText } from "../src/core/command/since.ts";
+import { formatStartTime } from "../src/core/command/start-time.ts";
+import type { Result } from "../src/core/run/playbook.ts";
 import { isFinished, type RunView } from "../src/core/run/run-events.ts";
 import { shortId } from "../src/core/cards/run-summary.ts";
-import { commandLineOf } from "../src/core/cards/run-queue-position.ts";
+import { commandLineOf, formatFullCommand } from "../src/core/cards/run-queue-position.ts";
 import { runCard } from "../src/core/cards/run-card.ts";
 import { formatAgo, pluralize } from "../src/core/util/format.ts";
 import { selectColumns, type Table } from "../src/core/cards/table.ts";
 
 export default command({
   name: "runs list",
-  summary: "List unfinished runs (up to 30) and the last 20 finished ones",
+  summary: "List unfinished runs and the last 20 finished ones, or who changed what since a time",
   access: "viewer",
-  input: z.object({ cluster: ClusterName.optional() }),
-  async run(context, { cluster }) {
-    const all = await context.runs.latest(null);
-    const { runs, more } = cluster === undefined ? all : await context.runs.latest(cluster);
-    const numberOf = ({ id }: RunView) => String(all.runs.findIndex((run) => run.id === id) + 1 || "");
-    const now = context.services.clock.now();
-    const open = runs.filter((run) => !isFinished(run)).length;
-    const count = open + more === 0 ? "No unfinished runs" : pluralize(open + more, "unfinished run");
-    return respond({
-      ok: true,
-      verdict: `${count}${unlisted(more)}; the last ${runs.length - open} finished ones are listed.`,
-      table: toTable(runs.map((run) => row(run, now, numberOf(run)))),
-      data: {
-        runs: runs.map(({ id, playbook, cluster: of, actor, state }) => ({ id, playbook, cluster: of, actor, state })),
-      },
-    });
-  },
+  input: z.object({
+    cluster: ClusterName.optional(),
+    since: SinceText.optional().describe("list only changes, from this time on: yesterday, monday 9:00, 7d"),
+  }),
+  run: async (context, { cluster = null, since }) =>
+    respond(await (since === undefined ? listLatest(context, cluster) : listChanges(context, cluster, since))),
 });
+
+async function listLatest(context: CommandContext, cluster: string | null): Promise<Result> {
+  const all = await context.runs.latest(null);
+  const { runs, more } = cluster === null ? all : await context.runs.latest(cluster);
+  const now = context.services.clock.now();
+  const open = runs.filter((run) => !isFinished(run)).length;
+  const count = open + more === 0 ? "No unfinished runs" : pluralize(open + more, "unfinished run");
+  return {
+    ok: true,
+    verdict: `${count}${unlisted(more)}; the last ${runs.length - open} finished ones are listed.`,
+    table: toTable(runs.map((run) => toRow(run, commandLineOf(run), now, all.runs))),
+    data: { runs: runs.map(toJson) },
+  };
+}
+
+async function listChanges(context: CommandContext, cluster: string | null, time: string): Promise<Result> {
+  const { runs, more, since } = await context.runs.history(cluster, time);
+  const all = await context.runs.latest(null);
+  const now = context.services.clock.now();
+  const count = runs.length === 0 ? "No changes" : pluralize(runs.length + more, "change");
+  const table = toTable(runs.map((run) => toRow(run, formatFullCommand(run), now, all.runs)));
+  return {
+    ok: true,
+    verdict: `${count}${cluster === null ? "" : ` of ${cluster}`} since ${formatStartTime(since)}${unlisted(more)}.`,
+    table: { ...table, card: selectColumns(table, ["command", "by", "since", "state", "run"]) },
+    data: { runs: runs.map(toJson), since: new Date(since.at).toISOString(), more },
+  };
+}
+
+function toJson(run: RunView) {
+  const { id, playbook, cluster, actor, state, finishedAt } = run;
+  return { id, playbook, cluster, actor, state, command: formatFullCommand(run), finishedAt };
+}
 
 const unlisted = (more: number): string => (more === 0 ? "" : ` (${more} of them not listed)`);
 
@@ -40,8 +65,10 @@ function toTable(rows: Table["rows"]): Table {
   return { ...table, card: stateFirst, secondLayout: stateFirst };
 }
 
-function row(run: RunView, now: number, number: string): string[] {
+/** @param numbered the runs that other commands find by their number */
+function toRow(run: RunView, line: string, now: number, numbered: readonly RunView[]): string[] {
+  const number = String(numbered.findIndex(({ id }) => id === run.id) + 1 || "");
   const age = formatAgo(now - Date.parse(run.finishedAt ?? run.queuedAt));
   const { verdict, question } = runCard(run);
-  return [shortId(run.id), commandLineOf(run), run.actor, run.state, age, question?.text ?? verdict, number];
+  return [shortId(run.id), line, run.actor, run.state, age, question?.text ?? verdict, number];
 }

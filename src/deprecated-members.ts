@@ -98,12 +98,12 @@ export interface AliasedPlaybook<I extends object = object> extends Playbook<I> 
   run(run: AliasedRun, input: I): Promise<Result>;
 }
 
-export interface AliasedRunActions extends RunActions {
+export interface AliasedRunActions extends AddedLater<RunActions, "history"> {
   /** @deprecated Use `repeat`. */
   readonly again: RunActions["repeat"];
 }
 
-export interface AliasedCommandContext extends Omit<AddedLater<CommandContext, "release">, "commands"> {
+export interface AliasedCommandContext extends Omit<AddedLater<CommandContext, "release">, "commands" | "runs"> {
   readonly services: AliasedServices;
   readonly runs: AliasedRunActions;
   /** Each has a `run`, also those that only start a playbook. */

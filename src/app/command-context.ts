@@ -8,6 +8,8 @@ import { channelRefOf, type ChannelRef } from "../core/run/notifier.ts";
 import type { Playbook } from "../core/run/playbook.ts";
 import { hideConfidential, type StartTime, isFinished, type RunView } from "../core/run/run-events.ts";
 import { requireOneMatch, type BotApiContext } from "./context.ts";
+import { parseSince } from "../core/command/since.ts";
+import { findZoneOf } from "./start-time.ts";
 import { listPeople } from "./people.ts";
 import { createNoticeActions, createReviewActions } from "./notice-actions.ts";
 import { docsPath } from "../core/command/command-line.ts";
@@ -60,18 +62,18 @@ export function getOwnChannels(caller: Caller): readonly ChannelRef[] {
   return channelRef === null ? [] : [channelRef];
 }
 
-function createRunActions(
-  { authorizer, commands, engine, allow, may }: BotApiContext,
-  command: Command,
-  caller: Caller,
-  actor: string,
-): RunActions {
+function createRunActions(context: BotApiContext, command: Command, caller: Caller, actor: string): RunActions {
+  const { authorizer, commands, engine, services, allow, may } = context;
   const actionFor = (run: RunView, purpose: "see" | "stop" | "repeat"): RequestedAction => {
     if (purpose === "repeat") return getRepeatAction(run, commands);
     return purpose === "see" ? { kind: "see", command, run } : { kind: "stop", run };
   };
   return {
     latest: (cluster) => engine.latest(cluster),
+    history: async (cluster, text) => {
+      const since = parseSince(text, await findZoneOf(context, actor, cluster), services.clock.now());
+      return { ...(await engine.history(cluster, since.at)), since };
+    },
     find: async (id, purpose) => {
       const describe = (match: RunView) => `${commandLineOf(match)} by ${match.actor}`;
       const named = await findNamedRuns(engine, id, purpose);

@@ -8,7 +8,7 @@ import type { Drawing, TimelineDrawing, TimelineStep } from "./drawing.ts";
 import { nextStepOfRun } from "./next-step.ts";
 import { formatPrice } from "./plan-lines.ts";
 import { describeRunState, shortId } from "./run-summary.ts";
-import { commandLineOf } from "./run-queue-position.ts";
+import { commandLineOf, formatFullCommand } from "./run-queue-position.ts";
 import { createQuestion, splitSentence } from "./run-question.ts";
 import { runActions, visibleDiff } from "./run-actions.ts";
 import { joinWithAnd, pluralize } from "../util/format.ts";
@@ -19,7 +19,7 @@ export function runCard(view: RunView): Card {
   const ended = view.finishedAt === null ? null : Date.parse(view.finishedAt);
   const evidence = view.state === "waiting" ? view.approval?.question?.evidence : undefined;
   return {
-    title: view.commandLine ?? commandLineOf(view),
+    title: formatFullCommand(view),
     state: stateOf(view),
     verdict: verdictOf(view),
     nextStep: nextStepOfRun(view),

@@ -1,4 +1,5 @@
 import { formatUtcTime, formatDateTime } from "../util/format.ts";
+import { findManualCommand } from "../run/unattended-runs.ts";
 import type { Json } from "../util/json.ts";
 
 /** The fields of a run that make up its command line. */
@@ -59,6 +60,10 @@ export function commandLineOf(run: RunSubject): string {
   const words = ["/" + command, cluster, named["node"], named["site"], mode];
   return words.filter((word) => typeof word === "string").join(" ");
 }
+
+/** The same with all options: `/cluster scale prod web 4`. Those of an unattended run say nothing to people. */
+export const formatFullCommand = (run: Required<RunSubject> & { readonly commandLine?: string }): string =>
+  (findManualCommand(run) === undefined ? run.commandLine : undefined) ?? commandLineOf(run);
 
 const suffixes = { zero: "th", one: "st", two: "nd", few: "rd", many: "th", other: "th" };
 const rules = new Intl.PluralRules("en", { type: "ordinal" });

@@ -1,6 +1,6 @@
 import type { z } from "zod";
 import type { Audit } from "../run/audit.ts";
-import type { LatestRuns, RunView } from "../run/run-events.ts";
+import type { LatestRuns, RunHistory, RunView } from "../run/run-events.ts";
 import type { Lock } from "../cards/run-queue-position.ts";
 import type { Notice } from "../monitoring/notice.ts";
 import type { PersonAccess } from "./person.ts";
@@ -10,6 +10,7 @@ import type { Services } from "../run/services.ts";
 import type { BreakGlassReview } from "../run/approval.ts";
 import type { Mute } from "../monitoring/monitoring.ts";
 import type { AddedLater } from "../util/added-later.ts";
+import type { Moment } from "../util/moment.ts";
 import type { Release } from "./release.ts";
 
 export type { Access };
@@ -56,6 +57,8 @@ export interface CommandContext {
 export interface RunActions {
   /** Of all clusters for `null`. */
   latest(cluster: string | null): Promise<LatestRuns>;
+  /** See `BotEngine.history`. `since` is read in the person's time zone. @throws OpsError `bad_time` */
+  history(cluster: string | null, since: string): Promise<RunHistory & { readonly since: Moment }>;
   /**
    * Finds a run by the beginning of its id.
    * @throws OpsError `no_such_run`, `ambiguous_run`, or a denial if the person has no right to this purpose.
@@ -121,12 +124,17 @@ interface CommandText {
   readonly access: Access;
 }
 
+/** Extensions may build a context by hand, without what it got later. */
+type ReleasedContext = Omit<AddedLater<CommandContext, "release">, "runs"> & {
+  readonly runs: AddedLater<RunActions, "history">;
+};
+
 /** What a command does: start a playbook with its options as input, or run code of its own. */
 type CommandAction =
   | { readonly playbook: Playbook; readonly run?: undefined }
   | {
       readonly playbook?: undefined;
-      run(context: AddedLater<CommandContext, "release">, input: object): Promise<CommandResult>;
+      run(context: ReleasedContext, input: object): Promise<CommandResult>;
     };
 
 /**

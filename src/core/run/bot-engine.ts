@@ -7,7 +7,7 @@ import type { OneTimeCodes } from "../command/command.ts";
 import type { Mutes } from "../monitoring/monitoring.ts";
 import type { Notices } from "../monitoring/notice.ts";
 import type { Playbook } from "./playbook.ts";
-import { type StartTime, type LatestRuns, type RunEvent, type RunView } from "./run-events.ts";
+import { type StartTime, type LatestRuns, type RunEvent, type RunHistory, type RunView } from "./run-events.ts";
 import type { SignIns } from "../command/sign-in.ts";
 
 /** `joined` when an unfinished run of the same playbook with the same input exists: that one is returned. */
@@ -39,6 +39,11 @@ export interface BotEngine {
   view(runId: string): Promise<RunView | undefined>;
   /** Of all clusters for `null`. */
   latest(cluster: string | null): Promise<LatestRuns>;
+  /**
+   * The changes that are under way or have ended since then, in milliseconds since 1970; of all clusters for `null`. Failed ones count,
+   * because a step can fail half-way.
+   */
+  history(cluster: string | null, since: number): Promise<RunHistory>;
   /** At most five runs whose id begins with this. */
   beginning(id: string): Promise<RunView[]>;
   /** Takes a response to an approval. @throws OpsError when it cannot count. */

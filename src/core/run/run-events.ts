@@ -137,6 +137,14 @@ export interface LatestRuns {
   readonly more: number;
 }
 
+/** The changes of a period. */
+export interface RunHistory {
+  /** Newest first. */
+  readonly runs: readonly RunView[];
+  /** Number of older ones that are not listed. */
+  readonly more: number;
+}
+
 /** Applies an event to the state of a run; repeated events are ignored. @throws TypeError when the first is not `run.queued`. */
 export function applyRunEvent(view: RunView | undefined, event: RunEvent): RunView {
   if (event.kind === "run.queued") return view ?? queued(event);

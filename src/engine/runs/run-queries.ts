@@ -1,4 +1,5 @@
 import type { BotEngine } from "../../core/run/bot-engine.ts";
+import type { ChannelRef } from "../../core/command/channel-ref.ts";
 import type { RunView } from "../../core/run/run-events.ts";
 import { withTimeout } from "../../core/util/with-timeout.ts";
 import type { Journal } from "../journal/journal.ts";
@@ -7,8 +8,13 @@ import type { Store } from "../../store/sql/store.ts";
 /** How many unfinished and finished runs `latest` lists. */
 const maxUnfinished = 30;
 const maxFinished = 20;
+const maxHistory = 50;
 
-export interface RunQueries extends Pick<BotEngine, "view" | "latest" | "beginning"> {
+const lastEventAt = "(select at from events where run_id = runs.id order by seq desc limit 1)";
+
+export interface RunQueries extends Pick<BotEngine, "view" | "latest" | "history" | "beginning"> {
+  /** The channels that show the card of a run. */
+  listChannels(runId: string): Promise<ChannelRef[]>;
   /** The runs that have changed a cluster and ended after this time, in milliseconds since 1970; of its last 100 changes. */
   listChangesSince(cluster: string, since: number): Promise<readonly RunView[]>;
   /** Oldest first. */
@@ -43,10 +49,22 @@ export function createRunQueries(store: Store, journal: Journal): RunQueries {
         more: Math.max(0, unfinished.length - maxUnfinished),
       };
     },
+    history: async (cluster, since) => {
+      const [ofCluster, params] = cluster === null ? ["", []] : ["and cluster = ?", [cluster]];
+      const isUnderWay = "outcome is null and begun_at is not null";
+      const hasEnded = `(changed > 0 or outcome in ('done', 'failed')) and ${lastEventAt} >= ?`;
+      const ids = await idsWhere(
+        `risk <> 'read' ${ofCluster} and ((${isUnderWay}) or (${hasEnded})) order by ${lastEventAt} desc, place desc`,
+        [...params, new Date(since).toISOString()],
+      );
+      return { runs: await viewsOf(ids.slice(0, maxHistory)), more: Math.max(0, ids.length - maxHistory) };
+    },
+    listChannels: async (runId) =>
+      (await store.all("select place from run_places where run_id = ?", [runId])).map((row) => String(row["place"])),
     listChangesSince: async (cluster, since) => {
       const last =
         "select id from runs where outcome is not null and cluster = ? and changed > 0 order by created_at desc limit 100";
-      const hasEndedSince = "(select at from events where run_id = runs.id order by seq desc limit 1) > ?";
+      const hasEndedSince = `${lastEventAt} > ?`;
       return viewsOf(await idsWhere(`id in (${last}) and ${hasEndedSince}`, [cluster, new Date(since).toISOString()]));
     },
     beginning: async (id) => viewsOf(await idsWhere("id >= ? and id < ? order by id limit 5", [id, `${id}g`])),

@@ -59,7 +59,7 @@ describe("what cannot be done is answered to the one who typed it", () => {
   it.each([
     [
       "/cluster scale demo web three",
-      "count is 2 to 20 web servers, a Linode plan such as g6-standard-4, or a storage size such as 100GB, not “three”. Usage: /cluster scale [cluster] ROLE COUNT",
+      "count is 2 to 20 web servers, a Linode plan such as g6-standard-4, or a storage size such as 100GB, not “three”. Usage: /cluster scale [cluster] ROLE COUNT [for DURATION]",
     ],
     ["/cluster scale", "/cluster scale is incomplete. Add a role and a count: /cluster scale demo web 4"],
     ["/node reboot", "/node reboot is incomplete. Add a node: /node reboot demo NODE"],
@@ -89,7 +89,7 @@ describe("help is whole", () => {
 
   it.each(["/help runs", "/runs help", "/runs --help", "/HELP Runs"])("%s explains a group", async (text) => {
     const all = await usages(text);
-    expect(all).toEqual(expect.arrayContaining(["/runs cancel ID", "/runs list [cluster]", "/runs show ID"]));
+    expect(all).toEqual(expect.arrayContaining(["/runs cancel ID", "/runs list [cluster] [since…]", "/runs show ID"]));
     expect(all?.filter((usage) => usage?.startsWith("/runs ") !== true)).toEqual([]);
   });
 
@@ -97,7 +97,7 @@ describe("help is whole", () => {
     "%s explains one",
     async (text) => {
       const { result } = await harness.ask(text);
-      expect(result.verdict).toMatch(/^\/cluster scale \[cluster\] ROLE COUNT: /);
+      expect(result.verdict).toMatch(/^\/cluster scale \[cluster\] ROLE COUNT \[for DURATION\]: /);
       expect(await usages(text)).toEqual(["cluster", "role", "count"]);
     },
   );
