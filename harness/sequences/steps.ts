@@ -35,7 +35,12 @@ const clusterCommands = [
   ...["web 3", "web 2", "web g6-standard-2", "db g6-standard-2", "nfs 1GB"].map((to) => `/cluster scale demo ${to}`),
   ...["lb", "db", "nfs"].map((role) => `/failover ${role} demo`),
   ...["php", "nginx", "mariadb"].map((service) => `/service restart demo ${service}`),
-  ...["/cluster grow demo 3", "/repair firewall demo", "/site add demo blog blog.example.org"],
+  ...[
+    "/cluster grow demo 3",
+    "/cluster scale demo web 4 for 3d",
+    "/repair firewall demo",
+    "/site add demo blog blog.example.org",
+  ],
   ...["/firewall block demo 203.0.113.7 1d guessing", "/firewall open demo 9104 db 198.51.100.0/24 metrics"],
 ];
 

@@ -1,18 +1,20 @@
-import { addedServers } from "../../src/features/nights/records.ts";
+import { makeServersPermanent } from "../../src/features/nights/temporary-servers.ts";
+import { Duration, LimitedDuration } from "../../src/core/util/duration.ts";
 import { z } from "zod";
 import { ClusterName, roles } from "../../src/core/cluster/cluster.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
 import { findSizeProblem, storageMbOf, WantedSize } from "../../src/core/cluster/wanted-size.ts";
 import { checkPlanName } from "../steps/machines/check-plan-name.ts";
 import { planResize, resizeRole } from "../steps/machines/resize-role.ts";
-import { planScale } from "./steps/plan-scale.ts";
+import { planPermanentScaling, planTimedScaling } from "./steps/plan-timed-scaling.ts";
+import { requireGrowth, scaleForTime } from "./steps/timed-scaling.ts";
 import { scaleWebs } from "./steps/scale-webs.ts";
 
 /** Changes the number of web servers, or gives the nodes of a role another Linode plan or more storage, one after the other. */
 export const scale = playbook({
   name: "scale",
   command: "cluster scale",
-  summary: "Change the number of web servers, the Linode plan of a role, or the storage",
+  summary: "Change the number of web servers (also for a time), the Linode plan of a role, or the storage",
   access: "operator",
   version: 3,
   input: z
@@ -23,23 +25,35 @@ export const scale = playbook({
         .describe("the role to scale")
         .meta({ examples: ["web"] }),
       count: WantedSize,
+      for: LimitedDuration.optional().describe(
+        "how long the additional web servers stay, such as 3d; without it, for good",
+      ),
     })
-    .superRefine(({ role, count }, context) => {
+    .superRefine(({ role, count, for: duration }, context) => {
       const message = findSizeProblem(role, count);
       if (message !== null) context.addIssue({ code: "custom", path: ["count"], message });
+      if (duration !== undefined && typeof count === "string")
+        context.addIssue({
+          code: "custom",
+          path: ["for"],
+          message: "only a number of web servers can have a duration",
+        });
     }),
   risk: "outage",
-  async checkInput(services, { cluster, role, count }) {
+  async checkInput(services, { cluster, role, count, for: duration }) {
+    if (typeof count === "number" && duration !== undefined) await requireGrowth(services, cluster, count);
     if (typeof count === "string" && storageMbOf(count) === null) await checkPlanName(services, cluster, role, count);
   },
-  plan: (context, { cluster, role, count }) =>
-    typeof count === "number"
-      ? planScale(context, cluster, count)
-      : planResize(context, { name: cluster, role, size: count }),
-  async run(run, { cluster, role, count }) {
-    if (typeof count !== "number") return resizeRole(run, { name: cluster, role, size: count });
-    // Who names a number wants it to stay.
-    await addedServers.write(run.services.snapshots, cluster, []);
-    return scaleWebs(run, cluster, count);
+  plan(context, { cluster: name, role, count, for: duration }) {
+    if (typeof count !== "number") return planResize(context, { name, role, size: count });
+    if (duration === undefined) return planPermanentScaling(context, name, count);
+    return planTimedScaling(context, { name, count, durationMs: Duration.parse(duration) });
+  },
+  async run(run, { cluster: name, role, count, for: duration }) {
+    if (typeof count !== "number") return resizeRole(run, { name, role, size: count });
+    if (duration !== undefined) return scaleForTime(run, { name, count, durationMs: Duration.parse(duration) });
+    // Who names a number alone wants it to stay.
+    await makeServersPermanent(run.services, name);
+    return scaleWebs(run, name, count);
   },
 });

@@ -13,7 +13,8 @@ import { nameSome, endSentence, formatDateTime, joinWithAnd } from "../../src/co
 import { minuteMs } from "../../src/core/util/time-units.ts";
 import { findConsent, type Consent } from "../../src/features/nights/consent.ts";
 import { unattendedActor, permitCheck } from "../../src/features/nights/records.ts";
-import { allNodes, type NightTask } from "../../src/core/run/unattended-runs.ts";
+import { forgetBookings } from "../../src/features/nights/temporary-servers.ts";
+import { allNodes, isRemoval, type NightTask } from "../../src/core/run/unattended-runs.ts";
 import {
   type Run,
   type HelpfulResult,
@@ -45,12 +46,24 @@ export const nightsGrow = defineUnattendedPlaybook("grow", async (run, name, web
   return { ...result, verdict: joinSentences(endSentence(result.verdict), price) };
 });
 
-export const nightsShrink = defineUnattendedPlaybook("shrink", async (run, name, web) => {
-  await adoptScalingPlan(run, name, parseWebIndex(web) - 1);
-  return scaleWebs(run, name, parseWebIndex(web) - 1);
+export const nightsShrink = defineUnattendedPlaybook("shrink", removeServer);
+
+export const nightsScaleBack = defineUnattendedPlaybook("scale-back", async (run, name, web) => {
+  const result = await removeServer(run, name, web);
+  await run.step({ name: "end booking", title: "End its booking" }, async ({ services }) => {
+    const isLeft = (await services.clusters.inventory(name))?.nodes[web] !== undefined;
+    if (!isLeft) await forgetBookings(services, name, [web]);
+    return { sentence: isLeft ? `${web} is still there.` : `${web} costs nothing any more.` };
+  });
+  return { ...result, verdict: `The time booked for ${web} is over. ${result.verdict}` };
 });
 
 export const nightsUpgrade = defineUnattendedPlaybook("upgrade", (run, name) => installPendingUpdates(run, name, true));
+
+async function removeServer(run: Run, name: string, web: string): Promise<HelpfulResult> {
+  await adoptScalingPlan(run, name, parseWebIndex(web) - 1);
+  return scaleWebs(run, name, parseWebIndex(web) - 1);
+}
 
 /** Limits the run to the scaling that people have allowed. */
 const adoptScalingPlan = (run: Run, name: string, count: number): Promise<void> =>
@@ -106,7 +119,7 @@ async function proveAgain(
   const allowed = await findConsent(services, cluster, { task, node });
   if (!allowed.isGiven) return drop(allowed.why);
 
-  const approval = task === "shrink" ? null : await permitCheck.read(services.snapshots, name);
+  const approval = isRemoval(task) ? null : await permitCheck.read(services.snapshots, name);
   const consent = describeConsent(allowed.consent, approval?.agreed ?? []);
   return { sentence: joinSentences(consent, ...proof.evidence), value: null };
 }

@@ -1,12 +1,15 @@
 import { quietMs } from "./prove-task.ts";
 import { formatDuration } from "../../../src/core/util/format.ts";
 import { addedServers } from "../../../src/features/nights/records.ts";
+import { forgetBookings } from "../../../src/features/nights/temporary-servers.ts";
 import { scaleWebs } from "../../cluster/steps/scale-webs.ts";
 import type { Run, HelpfulResult } from "../../../src/core/run/playbook.ts";
 
 /** Adds one web server, and records that Nonet may remove it once it is no longer needed. */
 export async function addServerForLoad(run: Run, name: string, count: number): Promise<HelpfulResult> {
   const { clusters, snapshots, clock } = run.services;
+  // An earlier server of this name may have been booked.
+  await forgetBookings(run.services, name, [`web${count}`]);
   const result = await scaleWebs(run, name, count);
 
   await run.step({ name: "note", title: "Note that it may leave again" }, async () => {

@@ -15,6 +15,7 @@ import {
   proveOff,
   type TaskEvidence,
 } from "../../../src/features/nights/checks/proofs.ts";
+import { findReasonToKeep, spareMs } from "../../../src/features/nights/checks/spare-server.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import type { Task } from "../../../src/features/nights/records.ts";
 import { matchesKeyPrefix, type CheckRound } from "../../../src/core/monitoring/monitoring.ts";
@@ -63,6 +64,8 @@ function findScalingTasks({ blueprint }: Cluster, { load }: CheckRound, now: num
 export async function proveTask(context: PlanContext, cluster: Cluster, { task, node }: Task): Promise<TaskEvidence> {
   const { monitor, clock } = context.services;
   const round = await monitor.round(cluster.blueprint.name);
+  if (task === "scale-back") return proveScaleBack(context, cluster, node, round);
+
   const isNeeded = findTasks(cluster, round, clock.now()).some((one) => one.task === task && one.node === node);
   if (!isNeeded) return inDoubt("it is not needed any more");
 
@@ -115,6 +118,21 @@ async function proveShrink(context: PlanContext, cluster: Cluster, node: string)
   if (!scaling.isProven) return scaling;
 
   return proven(...scaling.evidence, `One web server fewer would have been enough for ${formatDuration(quietMs)}.`);
+}
+
+async function proveScaleBack(
+  context: PlanContext,
+  cluster: Cluster,
+  node: string,
+  round: CheckRound | undefined,
+): Promise<TaskEvidence> {
+  const reason = findReasonToKeep(cluster, node, round, context.services.clock.now());
+  if (reason !== null) return inDoubt(reason.why);
+
+  const scaling = await proveScaling(context, cluster, node, cluster.blueprint.nodes.web.count - 1);
+  if (!scaling.isProven) return scaling;
+
+  return proven(...scaling.evidence, `One web server fewer would have been enough for ${formatDuration(spareMs)}.`);
 }
 
 /** Proves that the cluster is healthy, and that scaling to `count` web servers creates or deletes only `node`. */

@@ -7,7 +7,16 @@ export interface NightDependencies {
   readonly services: Services;
   readonly engine: Pick<
     Engine,
-    "start" | "getBuiltInName" | "view" | "latest" | "listChangesSince" | "cancel" | "notices" | "mutes" | "audit"
+    | "start"
+    | "getBuiltInName"
+    | "view"
+    | "latest"
+    | "listChangesSince"
+    | "listChannels"
+    | "cancel"
+    | "notices"
+    | "mutes"
+    | "audit"
   >;
   /** Access rules, which follow the configuration at the time of each call. */
   readonly rules: Pick<ApprovalRules, "mayApprove" | "mayRequest">;

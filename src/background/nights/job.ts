@@ -9,6 +9,7 @@ import type { NightDependencies } from "./dependencies.ts";
 import { announcementWithdrawn, writeReport } from "./messages.ts";
 import { checkPermit } from "./permit.ts";
 import { followRuns } from "./runs.ts";
+import { pursueReturn } from "./scale-back.ts";
 import { pursueTasks, type RunExclusively } from "./tasks.ts";
 
 /**
@@ -54,6 +55,8 @@ async function visitCluster(
   if (hasAnnouncement(stored) && !hasAnnouncement(log)) {
     await dependencies.engine.notices.resolve(announcementKey(name), announcementWithdrawn);
   }
+
+  if (!isBusy) log = await pursueReturn(dependencies, cluster, log, round, runExclusively);
 
   const mayReport = !isBusy && !isWithin(nightHoursOf(blueprint), clock.now());
   if (mayReport) log = await sendReport(dependencies, cluster, log, round);

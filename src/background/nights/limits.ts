@@ -1,7 +1,13 @@
 import { backupClean } from "../../../playbooks/backups/backup-clean.ts";
 import { weeklyBackupTest } from "../../../playbooks/backups/backup-test.ts";
 import { installCertificate } from "../../../playbooks/sites/install-certificate.ts";
-import { nightsUpgrade, nightsGrow, nightsRejoin, nightsShrink } from "../../../playbooks/nights/nights-own-runs.ts";
+import {
+  nightsUpgrade,
+  nightsGrow,
+  nightsRejoin,
+  nightsScaleBack,
+  nightsShrink,
+} from "../../../playbooks/nights/nights-own-runs.ts";
 import { sitePush } from "../../../playbooks/sites/site-push.ts";
 import { commandLineOf } from "../../core/cards/run-queue-position.ts";
 import { isScheduled, type RunView, isFinished } from "../../core/run/run-events.ts";
@@ -20,6 +26,7 @@ const unattendedPlaybooks = [
   nightsRejoin,
   nightsGrow,
   nightsShrink,
+  nightsScaleBack,
   nightsUpgrade,
   backupClean,
   weeklyBackupTest,
@@ -40,7 +47,7 @@ export async function findLimit(
   const rateLimit = findRateLimit(cluster, log, task, now);
   if (rateLimit !== null) return rateLimit;
   if (await isAlertMuted(dependencies, name, task)) return "its alert is muted";
-  return findOtherChange(dependencies, name, now);
+  return findOtherChange(dependencies, name, now - hourMs, "the last hour");
 }
 
 function findRateLimit(cluster: Cluster, log: NightLog, { task, node }: Task, now: number): string | null {
@@ -64,8 +71,9 @@ export function countRunsLeft({ blueprint }: Cluster, log: NightLog, now: number
   return maxRunsPerNight - tonight.length;
 }
 
-/** Dropped runs did nothing, so they count toward no limit. */
-const listEffectiveRuns = ({ runs }: NightLog): UnattendedRun[] => runs.filter(({ outcome }) => outcome !== "dropped");
+/** Dropped runs did nothing, and people have booked a scale-back, so these count toward no limit. */
+const listEffectiveRuns = ({ runs }: NightLog): UnattendedRun[] =>
+  runs.filter(({ task, outcome }) => outcome !== "dropped" && task !== "scale-back");
 
 async function isAlertMuted({ engine }: NightDependencies, cluster: string, { task, node }: Task): Promise<boolean> {
   const mutes = await engine.mutes.list(cluster);
@@ -73,15 +81,20 @@ async function isAlertMuted({ engine }: NightDependencies, cluster: string, { ta
   return isMuted(mutes, task === "rejoin" ? `node ${node} gone` : task === "upgrade" ? "updates" : "load");
 }
 
-/** A change that is under way, or that a person made within the last hour; `null` if there is none. */
-async function findOtherChange({ engine }: NightDependencies, cluster: string, now: number): Promise<string | null> {
+/** A change that is under way, or that a person made since then, within the `period`; `null` if there is none. */
+export async function findOtherChange(
+  { engine }: NightDependencies,
+  cluster: string,
+  since: number,
+  period: string,
+): Promise<string | null> {
   const { runs } = await engine.latest(cluster);
   const active = runs.find((run) => isChange(run) && !isFinished(run) && !isScheduled(run));
   if (active !== undefined) return `${commandLineOf(active)} is under way`;
 
-  const lastHour = await engine.listChangesSince(cluster, now - hourMs);
-  const manual = lastHour.find((run) => isChange(run) && !isUnattended(run));
-  if (manual !== undefined) return `${manual.actor} has changed the cluster within the last hour`;
+  const recent = await engine.listChangesSince(cluster, since);
+  const manual = recent.find((run) => isChange(run) && !isUnattended(run));
+  if (manual !== undefined) return `${manual.actor} has changed the cluster within ${period}`;
   return null;
 }
 

@@ -5,13 +5,19 @@ import type { NoticeInput } from "../../core/monitoring/notice.ts";
 import type { Cluster } from "../../core/cluster/cluster.ts";
 import type { SuggestedCommand } from "../../core/command/action.ts";
 import { nightHoursOf, type NightLog, type UnattendedRun, type Task } from "../../features/nights/records.ts";
-import { allNodes, announcementKey } from "../../core/run/unattended-runs.ts";
+import { allNodes, announcementKey, isRemoval } from "../../core/run/unattended-runs.ts";
 
 type Note = NightLog["notes"][string];
 
 export const announcementWithdrawn = "Withdrawn: Nonet has not started this.";
 
-const taskVerbs = { rejoin: "boots", grow: "adds", shrink: "deletes", upgrade: "installs updates on" };
+const taskVerbs = {
+  rejoin: "boots",
+  grow: "adds",
+  shrink: "deletes",
+  "scale-back": "deletes",
+  upgrade: "installs updates on",
+};
 const outcomeLabels = { proven: "done", failed: "failed", dropped: "dropped", open: "under way" };
 
 /** The command with which people do a task themselves. */
@@ -52,7 +58,7 @@ export function announceTask(
 
 /** Key of a task's note in the log: the name of the lost node, `updates` or `load`. */
 export const noteKeyOf = ({ task, node }: Task): string =>
-  ({ rejoin: node, upgrade: "updates", grow: "load", shrink: "load" })[task];
+  ({ rejoin: node, upgrade: "updates", grow: "load", shrink: "load", "scale-back": "load" })[task];
 
 /** Entry of the morning report about a task that Nonet left alone. */
 export function writeNote(
@@ -77,7 +83,7 @@ export function writeNote(
 export function writeReport({ blueprint }: Cluster, log: NightLog, round: CheckRound | undefined): NoticeInput | null {
   if (blueprint.nights === undefined) return null;
 
-  const runs = log.runs.filter(({ at, task }) => at > log.reportedAt && task !== "shrink");
+  const runs = log.runs.filter(({ at, task }) => at > log.reportedAt && !isRemoval(task));
   const notes = Object.entries(log.notes);
   if (runs.length === 0 && notes.length === 0) return null;
 

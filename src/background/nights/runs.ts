@@ -17,13 +17,26 @@ import {
   nightStop,
   allClusters,
 } from "../../features/nights/records.ts";
-import { announcementKey } from "../../core/run/unattended-runs.ts";
+import type { ChannelRef } from "../../core/command/channel-ref.ts";
+import { announcementKey, isRemoval } from "../../core/run/unattended-runs.ts";
 import type { Cluster } from "../../core/cluster/cluster.ts";
 import type { NightDependencies } from "./dependencies.ts";
-import { nightsUpgrade, nightsRejoin, nightsGrow, nightsShrink } from "../../../playbooks/nights/nights-own-runs.ts";
+import {
+  nightsUpgrade,
+  nightsRejoin,
+  nightsGrow,
+  nightsScaleBack,
+  nightsShrink,
+} from "../../../playbooks/nights/nights-own-runs.ts";
 import { unqualifyName } from "../../core/command/built-in-names.ts";
 
-const playbooks = { rejoin: nightsRejoin, grow: nightsGrow, shrink: nightsShrink, upgrade: nightsUpgrade };
+const playbooks = {
+  rejoin: nightsRejoin,
+  grow: nightsGrow,
+  shrink: nightsShrink,
+  "scale-back": nightsScaleBack,
+  upgrade: nightsUpgrade,
+};
 
 /** How long a finished run stays in the log. */
 const retentionMs = 2 * dayMs;
@@ -34,6 +47,8 @@ const DroppedResult = z.object({ dropped: z.literal(true) });
 export interface JustifiedTask extends Task {
   readonly proofs: readonly string[];
   readonly consent: Consent;
+  /** Where its card is shown, if it has no announcement. */
+  readonly channelRefs?: readonly ChannelRef[];
 }
 
 /**
@@ -60,7 +75,7 @@ export async function startRun(
     runsLeft: countRunsLeft(cluster, counted, at),
   });
 
-  const channelRefs = await engine.notices.listShowingChannels(announcementKey(name));
+  const channelRefs = justified.channelRefs ?? (await engine.notices.listShowingChannels(announcementKey(name)));
   await engine.notices.resolve(announcementKey(name), "Started; the run has a card of its own.");
   const { runId } = await engine.start(playbooks[task], { cluster: name, node, at }, unattendedActor, channelRefs);
   return { ...counted, runs: [...log.runs, { ...run, runId }] };
@@ -73,7 +88,7 @@ async function auditStart(
   { task, node, proofs, consent }: JustifiedTask,
   { provenSince, runsLeft }: { readonly provenSince: number; readonly runsLeft: number },
 ): Promise<void> {
-  const approval = task === "shrink" ? null : await permitCheck.read(services.snapshots, cluster);
+  const approval = isRemoval(task) ? null : await permitCheck.read(services.snapshots, cluster);
   const allowed = {
     by: consent.by,
     at: new Date(consent.at).toISOString(),

@@ -74,6 +74,7 @@ const forCluster: Readonly<Record<string, Describe>> = {
   "node death": (_change, { node, key }) => `Stop ${node} from waiting for ${key}`,
   nights: (change) => `Nonet ${change.field}: ${change.want} (now: ${change.have})`,
   "temporary rule": ({ want }) => want,
+  "temporary servers": ({ field, want }) => `Keep ${field} ${want}`,
   "service state": ({ want }, { node }) => `${node} is ${want}`,
   "database session": ({ have }, { node, key }) => `End session ${key} on ${node}: ${have}`,
   DNS: ({ field, want }) => `Add the TXT record ${field}: ${want}`,

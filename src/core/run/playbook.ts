@@ -4,6 +4,7 @@ import type { ApprovalQuestion, ApprovalOutcome } from "./approval.ts";
 import type { Drawing } from "../cards/drawing.ts";
 import { OpsError, toFailure, type Failure } from "../util/errors.ts";
 import type { Json } from "../util/json.ts";
+import type { Moment } from "../util/moment.ts";
 import type { Outage } from "../cluster/outage.ts";
 import { completePlan, type Plan, type PlanDetails, type Risk } from "./plan.ts";
 import type { PlanCoverage } from "./plan-coverage.ts";
@@ -109,6 +110,8 @@ export interface PlanContext extends StepContext {
   readonly isAgain?: boolean;
   /** The plan that was approved for later, once its time has come. Any other plan cancels the run. */
   readonly scheduledPlan?: Plan | undefined;
+  /** Given to the plan of a run for later. */
+  readonly startTime?: Moment | undefined;
 }
 
 /** Identifies a step; a step whose value is used also declares the schema of it. */
@@ -149,6 +152,8 @@ export interface Run {
   readonly coverage?: PlanCoverage | undefined;
   /** Whether it was approved for later, so that nobody may be there to answer a question. */
   readonly isScheduled?: boolean;
+  /** The time for which it was approved then. */
+  readonly startTime?: Moment | undefined;
   /**
    * Executes `work` once and stores its outcome; a replay returns the stored value. A step that a crash interrupted is
    * executed again, so `work` must be idempotent.

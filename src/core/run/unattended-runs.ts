@@ -5,8 +5,11 @@ import type { Json } from "../util/json.ts";
 // Stored names by which cards recognize runs that no person started, also those of earlier versions.
 
 /** Each is the playbook `nights TASK`. */
-export const nightTasks = ["rejoin", "grow", "shrink", "upgrade"] as const;
+export const nightTasks = ["rejoin", "grow", "shrink", "scale-back", "upgrade"] as const;
 export type NightTask = (typeof nightTasks)[number];
+
+/** Whether it deletes a temporary web server: one that is idle, or whose time is over. Who added it has allowed that. */
+export const isRemoval = (task: NightTask): boolean => task === "shrink" || task === "scale-back";
 
 /** Stands for the node of a task that is about all of them. */
 export const allNodes = "all";
@@ -28,6 +31,6 @@ export function findManualCommand(run: { readonly playbook: string; readonly inp
   if (task === "upgrade") return `/cluster upgrade ${cluster}`;
 
   const index = Number(node.slice("web".length));
-  const webServers = task === "shrink" ? index - 1 : index;
+  const webServers = isRemoval(task) ? index - 1 : index;
   return `/cluster scale ${cluster} web ${webServers}`;
 }

@@ -99,6 +99,8 @@ const isRejected = ({ outcome }: FinishedEvent): boolean => outcome === "rejecte
 /** Errors about a typed value that only a node or the backups can check. They concern nobody but who typed it. */
 const mistakes: ReadonlySet<string> = new Set([
   "bad_time",
+  "booked_already",
+  "no_growth",
   "no_heavy_client",
   "no_such_release",
   "same_size",

@@ -210,7 +210,7 @@ function makePlan(
       });
     }
     const plan = await playbook
-      .plan({ ...context, isAgain: round > 1, scheduledPlan }, input)
+      .plan({ ...context, isAgain: round > 1, scheduledPlan, startTime: record.startTime }, input)
       .catch(rethrowAsUnchanged);
     // What a playbook expects holds for real machines.
     const expected = context.services.isSimulated === true ? null : plan.usualSeconds;

@@ -33,6 +33,7 @@ export class DurableRun implements Run {
   readonly services: Services;
   readonly coverage: Run["coverage"];
   readonly isScheduled: boolean;
+  readonly startTime: Run["startTime"];
   /** A failure of the engine itself, as opposed to one of a step. */
   fault: unknown;
   /** Resolves once the run has nothing to do but to wait, with the signal for OpenWorkflow to suspend it. */
@@ -54,6 +55,7 @@ export class DurableRun implements Run {
     [this.id, this.actor, this.services] = [id, actor, services];
     this.coverage = dependencies.coverage;
     this.isScheduled = view.startTime !== undefined;
+    this.startTime = view.startTime;
     this.#dependencies = dependencies;
     this.#clock = services.clock;
     const { promise, resolve } = Promise.withResolvers<unknown>();

@@ -4,6 +4,7 @@ import type { Services } from "../../core/run/services.ts";
 import { isWithin } from "../../core/util/hours.ts";
 import { addedServers, allClusters, nightHoursOf, nightSkip, nightStop, readPermit } from "./records.ts";
 import type { PermitState, Task } from "./records.ts";
+import { nameWeb, readBookedServers } from "./temporary-servers.ts";
 
 /** Who allowed a task, and when. */
 export interface Consent {
@@ -46,6 +47,7 @@ const consentFinders = {
   rejoin: findConsentToRejoin,
   grow: findConsentToGrow,
   shrink: findConsentToShrink,
+  "scale-back": findConsentToScaleBack,
   upgrade: (query: ConsentQuery) => findConsentInPermit(query, "updates"),
 };
 
@@ -72,10 +74,22 @@ async function findConsentToShrink({ services, cluster, now }: ConsentQuery, nod
   const added = servers?.find((server) => server.linodeId === linodeId);
 
   if (added === undefined) return refuse(`${node} was not added for load`);
+  if ((await findBooking(services, cluster, node)) !== undefined) return refuse(`${node} is booked until a time`);
   if (blueprint.nodes.web.max === undefined) return refuse("nonet.yaml has no “nodes.web.max” any more");
   if (isWithin(nightHoursOf(blueprint), now)) return refuse("it is night");
   return { isGiven: true, consent: added };
 }
+
+/** Needs neither a permit nor daytime: the end was part of the approved plan. */
+async function findConsentToScaleBack({ services, cluster, now }: ConsentQuery, node: string): Promise<ConsentResult> {
+  const booking = await findBooking(services, cluster, node);
+  if (booking === undefined) return refuse(`${node} is not booked until a time`);
+  if (now < booking.until.at) return refuse(`the time of ${node} is not over`);
+  return { isGiven: true, consent: booking };
+}
+
+const findBooking = async (services: ConsentQuery["services"], { blueprint }: Cluster, node: string) =>
+  (await readBookedServers(services, blueprint.name)).booked.find((server) => nameWeb(server) === node);
 
 /** The stop, skip or lock that overrides a consent; `null` if there is none. */
 async function findVeto({ services, cluster, permit, now }: ConsentQuery, consent: Consent): Promise<string | null> {

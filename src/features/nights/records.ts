@@ -54,6 +54,31 @@ export const addedServers = defineSnapshot(
   z.array(z.object({ linodeId: z.int(), at: z.number(), by: z.string() })),
 );
 
+/**
+ * A web server that stays until a time. By its number, because it is booked before it has a machine, and a build may give it another.
+ * Whatever else decides about that number ends the booking.
+ */
+export const BookedServer = z.object({
+  index: z.int(),
+  until: z.object({ at: z.number(), zone: z.string() }),
+  at: z.number(),
+  by: z.string(),
+  runId: z.string(),
+  /** `nodes.web.count` of nonet.yaml at that time. */
+  configured: z.int().nullable(),
+});
+export type BookedServer = z.infer<typeof BookedServer>;
+export const bookedServers = defineSnapshot("booked web servers", z.array(BookedServer));
+
+/** Why booked servers are still there after their time. `why` completes “…, because”. */
+export const ReturnDelay = z.object({
+  code: z.enum(["no_consent", "busy", "not_last", "unknown_load", "unwell", "needed", "in_doubt"]),
+  why: z.string(),
+});
+export type ReturnDelay = z.infer<typeof ReturnDelay>;
+/** `reported` is the code of the notice about it, if there is one. */
+export const returnDelay = defineSnapshot("return delay", ReturnDelay.extend({ reported: z.string().nullable() }));
+
 /** A run that Nonet has started by itself. It is stored before the run starts, so no restart forgets it. */
 const UnattendedRun = z.object({
   task: z.enum(nightTasks),

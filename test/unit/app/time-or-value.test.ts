@@ -201,3 +201,43 @@ test("no repository is asked for somebody without the right", async () => {
 test("the correction of a name keeps a ref that is a day", async () => {
   expect(await submit("/site deploy demo shpo friday")).toEqual({ buttons: ["/site deploy demo shop friday"] });
 });
+
+const sunday = "2027-03-28T08:00";
+
+test.each([
+  ["demo web 6 for 3d", "3d", undefined],
+  ["web to 6 for 3 days please", "3 days", undefined],
+  ["demo web 6 3d", "3d", undefined],
+  ["demo web 6 now for 1 day 12 hours", "1 day 12 hours", undefined],
+  ["demo web 6 for 3d from now", "3d", undefined],
+  ["demo web 6 for 3 days sunday 08:00", "3 days", sunday],
+  ["demo web 6 for 3 Days starting sunday at 08:00", "3 days", sunday],
+  ["demo web 6 sunday 08:00 for 3 days", "3 days", sunday],
+  ["web 6 from sunday 08:00 for 3d", "3d", sunday],
+  ["demo web 6 at=sunday 08:00 for=3d", "3d", sunday],
+  ["demo web 6 in 2 hours for 2 hours", "2 hours", "2027-03-26T18:00"],
+  ["demo web 6 sunday 08:00", undefined, sunday],
+])("/cluster scale %s lasts %s, from %s", async (words, duration, at) => {
+  const input = { cluster: "demo", role: "web", count: 6, for: duration };
+  expect(await submit(`/cluster scale ${words}`)).toEqual({ input, at });
+});
+
+test.each([
+  ...["for", "for 3", "for 0d", "for -1d", "for 3 weeks", "for 91 days", "for ever", "until monday 08:00"].map(
+    (words) => [`web 6 ${words}`, "bad_input"],
+  ),
+  ["db g6-standard-4 for 3d", "bad_input"],
+  ["web 6 tonight for 3d sunday 08:00", "bad_input"],
+  ["web 6 sunday for 3d", "bad_time"],
+  ["web 6 for 3d sunday 25:00", "bad_time"],
+  ["web 6 today 08:00 for 3d", "bad_time"],
+])("/cluster scale demo %s starts nothing: %s", async (words, code) => {
+  expect(await submit(`/cluster scale demo ${words}`)).toMatchObject({ code });
+});
+
+test.each([
+  ["for 2 hours new disk", "2 hours", "new disk"],
+  ["2h 30 minutes of work", "2h", "30 minutes of work"],
+])("a drain takes a duration in words, too: %s", async (words, duration, reason) => {
+  expect(await submit(`/node drain demo web2 ${words}`)).toMatchObject({ input: { for: duration, reason } });
+});

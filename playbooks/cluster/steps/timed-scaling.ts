@@ -1,0 +1,91 @@
+/** More web servers for a time: `/cluster scale prod web 6 for 3d`. The background job of the nights deletes them again. */
+import { z } from "zod";
+import type { Blueprint } from "../../../src/core/cluster/blueprint.ts";
+import { MistakeError } from "../../../src/core/command/mistake-error.ts";
+import type { HelpfulResult, PlanContext, Run } from "../../../src/core/run/playbook.ts";
+import type { Services } from "../../../src/core/run/services.ts";
+import { endSentence, joinWithAnd } from "../../../src/core/util/format.ts";
+import type { Moment } from "../../../src/core/util/moment.ts";
+import { nightHoursOf, type BookedServer } from "../../../src/features/nights/records.ts";
+import {
+  countPermanentServers,
+  describeReturn,
+  groupReturns,
+  readBookedServers,
+  readConfiguredCount,
+  saveBookings,
+} from "../../../src/features/nights/temporary-servers.ts";
+import { joinSentences } from "../../steps/join-text.ts";
+import { loadAppliedBlueprint, loadBlueprint } from "../../steps/load-cluster.ts";
+import { scaleWebs } from "./scale-webs.ts";
+
+/** At least `count` web servers for so long. */
+export interface TimedRequest {
+  readonly name: string;
+  readonly count: number;
+  readonly durationMs: number;
+}
+
+export interface TimedScaling {
+  readonly blueprint: Blueprint;
+  readonly start: Moment;
+  readonly until: Moment;
+  /** Number of web servers meanwhile; more than were asked for if there are more already. */
+  readonly size: number;
+  /** The servers that get this end. One that is booked for longer keeps its own. */
+  readonly servers: readonly Pick<BookedServer, "index" | "until">[];
+  readonly earlier: readonly BookedServer[];
+}
+
+/** Returns the number of permanent web servers. @throws MistakeError `no_growth` unless `count` is larger */
+export async function requireGrowth(services: Services, name: string, count: number): Promise<number> {
+  const permanent = await countPermanentServers(services, await loadAppliedBlueprint(services, name));
+  if (count > permanent) return permanent;
+  throw new MistakeError({
+    code: "no_growth",
+    message: `${name} has ${permanent} permanent web servers, and a duration is only for additional ones.`,
+    state: "Nothing was changed.",
+    hint: `Name more than ${permanent}, or leave the duration out.`,
+    next: [],
+  });
+}
+
+/** @throws MistakeError `no_growth` */
+export async function findTimedScaling(
+  { services, startTime }: Pick<PlanContext, "services" | "startTime">,
+  { name, count, durationMs }: TimedRequest,
+): Promise<TimedScaling> {
+  const blueprint = await loadAppliedBlueprint(services, name);
+  const permanent = await requireGrowth(services, name, count);
+  const { timezone } = nightHoursOf(await loadBlueprint({ services }, name));
+  const start = startTime ?? { at: services.clock.now(), zone: timezone };
+  const until = { at: start.at + durationMs, zone: start.zone };
+
+  const { booked: earlier } = await readBookedServers(services, name);
+  const servers = Array.from({ length: count - permanent }, (_, offset) => ({
+    index: permanent + 1 + offset,
+    until,
+  })).filter(({ index }) => !earlier.some((server) => server.index === index && server.until.at > until.at));
+  return { blueprint, start, until, size: Math.max(count, blueprint.nodes.web.count), servers, earlier };
+}
+
+const Booking = z.object({ size: z.int(), sentence: z.string() });
+
+/** Books the end first, so that no server of a run that fails or is cancelled counts as permanent. */
+export async function scaleForTime(run: Run, request: TimedRequest): Promise<HelpfulResult> {
+  const { services } = run;
+  const booking = await run.step({ name: "book", title: "Book the return", value: Booking }, async () => {
+    const { servers, size } = await findTimedScaling(run, request);
+    const configured = await readConfiguredCount(services, request.name);
+    const origin = { at: services.clock.now(), by: run.actor, runId: run.id, configured };
+    await saveBookings(
+      services,
+      request.name,
+      servers.map((server) => ({ ...server, ...origin })),
+    );
+    const sentence = `Booked: ${joinWithAnd(groupReturns(servers).map(describeReturn))}.`;
+    return { sentence, value: { size, sentence }, changed: 1 };
+  });
+  const result = await scaleWebs(run, request.name, booking.size);
+  return { ...result, verdict: joinSentences(endSentence(result.verdict), booking.sentence) };
+}
