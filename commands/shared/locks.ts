@@ -4,6 +4,10 @@ import { MistakeError } from "../../src/core/command/mistake-error.ts";
 import { isFinished, type RunView } from "../../src/core/run/run-events.ts";
 import { shortId } from "../../src/core/cards/run-summary.ts";
 import { describeLock, commandLineOf } from "../../src/core/cards/run-queue-position.ts";
+import { bookedRunToJson, describeBookedRun } from "../../src/core/run/booked-runs.ts";
+import type { Services } from "../../src/core/run/services.ts";
+import { pluralize } from "../../src/core/util/format.ts";
+import { describeReturn, listBookedReturns } from "../../src/features/nights/temporary-servers.ts";
 
 const unlockCommand = (cluster: string | null): string => (cluster === null ? "/unfreeze" : `/unlock ${cluster}`);
 
@@ -40,13 +44,44 @@ export async function lockChanges(
   const isHeld = ({ state, approval }: RunView) =>
     state === "queued" || (state === "waiting" && approval !== null && approval.plan !== null);
   const running = runs.filter((run) => !isFinished(run) && run.risk !== "read" && !isHeld(run));
+  const { services } = context;
+  const booked = await services.runResults.listBooked(cluster, services.clock.now());
   const verdict = [
     `${cluster === null ? "All clusters are" : `${cluster} is`} locked: new changes are queued until ${unlockCommand(cluster)}.`,
+    ...(soundsLimited.test(reason)
+      ? [`The lock has no end: “${reason}” is only its reason. To end it, type ${unlockCommand(cluster)} at that time.`]
+      : []),
+    ...(booked.length === 0
+      ? []
+      : [`${pluralize(booked.length, "booked run")} will fail, unless the lock is lifted in time.`]),
     ...running.map(
       (run) => `${commandLineOf(run)} by ${run.actor} continues; /runs cancel ${shortId(run.id)} stops it.`,
     ),
   ];
-  return respond({ ok: true, verdict: verdict.join(" ") });
+  const lines = [
+    ...booked.map((run) => `Stops ${describeBookedRun(run)} (run ${shortId(run.id)}).`),
+    ...(await describeDelayedReturns(services, cluster)),
+  ];
+  return respond({
+    ok: true,
+    verdict: verdict.join(" "),
+    ...(lines.length > 0 && { text: lines.join("\n") }),
+    data: { stops: booked.map(bookedRunToJson) },
+  });
+}
+
+/** Words of a reason that read like an end. */
+const soundsLimited =
+  /\b(?:until|till?|through|today|tonight|tomorrow|weekend|(?:mon|tues|wednes|thurs|fri|satur|sun)day|\d+:\d\d|\d+ ?[mhdw]|\d*(?:min|minute|hour|day|week)s?)\b/i;
+
+async function describeDelayedReturns(services: Services, cluster: string | null): Promise<string[]> {
+  const names = cluster === null ? await services.clusters.list() : [cluster];
+  const lines = names.map(async (name) =>
+    (await listBookedReturns(services, name)).map(
+      (booked) => `Waits while ${name} is locked: ${describeReturn(booked)}.`,
+    ),
+  );
+  return (await Promise.all(lines)).flat();
 }
 
 /** Removes a lock; that of another person takes a reason. @throws OpsError `not_locked` or `needs_reason`. */

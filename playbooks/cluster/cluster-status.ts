@@ -8,6 +8,7 @@ import { findWorstState } from "../../src/core/monitoring/site-health.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
+import { bookingsToJson, describeBookings } from "./steps/read-bookings.ts";
 import { Health, readHealth } from "./steps/read-health.ts";
 
 /** Cluster health: a line per node, and in the details what Linode, Pacemaker, the nodes and the network report. */
@@ -27,7 +28,13 @@ export const status = playbook({
     const findings = health.rows.flatMap((row) => row.findings);
     const ok = isFine(findings);
     const { verdict, lines, next } = ok ? describeWell(name, health) : describeProblems(health);
-    const text = [...lines, ...remainingFindings(findings), ...health.locks, ...health.backups];
+    const text = [
+      ...lines,
+      ...remainingFindings(findings),
+      ...health.locks,
+      ...describeBookings(health.booked),
+      ...health.backups,
+    ];
     if (health.failovers !== undefined) text.push(health.failovers.sentence);
     return {
       ok,
@@ -40,6 +47,7 @@ export const status = playbook({
       data: {
         visitors: findWorstState(health.sites),
         sites: health.sites,
+        booked: bookingsToJson(health.booked),
         truth: health.rows.map(({ findings: own, ...row }) => ({
           ...row,
           verdict: summarizeFindings(own),

@@ -1,4 +1,6 @@
 import { qualifyName } from "../core/command/built-in-names.ts";
+import { formatFullCommand } from "../core/cards/run-queue-position.ts";
+import type { RunOrigin } from "../core/run/run-events.ts";
 import type { Result } from "../core/run/playbook.ts";
 import type { RunResults, StoredResult } from "../core/run/run-results.ts";
 import type { Store } from "./sql/store.ts";
@@ -16,9 +18,31 @@ const selectPage = `select id, created_at, at, json
   join events on run_id = id and json like '{"kind":"run.finished"%'
   order by created_at desc`;
 
+const selectBooked = `select id, (select json from events where run_id = runs.id order by seq limit 1) as origin,
+    (select count(*) from approvals where run_id = runs.id and verdict = 'approved') as approvals
+  from runs where outcome is null and starts_at > ?`;
+
 /** Reads the results of runs from the journal, which keeps those of changes for good. */
 export function createRunResults(store: Store): RunResults {
   return {
+    async listBooked(cluster, now) {
+      const [ofCluster, params] = cluster === null ? ["", []] : ["and cluster = ?", [cluster]];
+      const rows = await store.all(`${selectBooked} ${ofCluster} order by starts_at, place`, [
+        Math.floor(now),
+        ...params,
+      ]);
+      return rows.map((row) => {
+        const origin = JSON.parse(String(row["origin"])) as Required<RunOrigin>;
+        const { actor, startTime } = origin;
+        return {
+          id: String(row["id"]),
+          command: formatFullCommand(origin),
+          actor,
+          startTime,
+          isApproved: Number(row["approvals"]) > 0,
+        };
+      });
+    },
     async *list(cluster, playbook): AsyncGenerator<StoredResult> {
       let before = "9999";
       for (;;) {

@@ -37,11 +37,13 @@ import {
 } from "../../../src/cluster/checks/failover-proofs.ts";
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
+import { Bookings, readBookings } from "./read-bookings.ts";
 
 export const Health = z.object({
   rows: z.array(ConsistencyRow),
   verdict: z.string(),
   locks: z.array(z.string()),
+  booked: Bookings.default({ runs: [], returns: [] }),
   drawing: z.custom<TopologyDrawing>(),
   /** A run of an earlier version has none. */
   glance: Table.exactOptional(),
@@ -63,7 +65,7 @@ export type Health = z.infer<typeof Health>;
 /** Asks all nodes and Linode, and adds what monitoring knows. */
 export async function readHealth(context: PlanContext, cluster: Cluster): Promise<{ sentence: string; value: Health }> {
   const [{ services }, { name }] = [context, cluster.blueprint];
-  const [observation, backups, proofs] = await Promise.all([
+  const [observation, backups, proofs, booked] = await Promise.all([
     observeWithSites(context, cluster, ({ role }) => ({
       disks: fileSystems,
       leftOut,
@@ -72,6 +74,7 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
     })),
     observeValue(context, () => describeBackups(context, cluster)),
     findFailoverProofs(services.runResults, name),
+    readBookings(services, name),
   ]);
   const rows = [
     ...clusterConsistency(observation),
@@ -94,6 +97,7 @@ export async function readHealth(context: PlanContext, cluster: Cluster): Promis
     rows,
     verdict: summarizeFindings(all).replace(/^\w+/, (word) => `${word}${since}`),
     locks: locks.map(describeLock),
+    booked,
     drawing,
     glance: nodeTable(drawing, observation.observations),
     next: isFine(all) ? [] : chooseHelp(observation),

@@ -8,6 +8,7 @@ describe("power cuts", async () => void (await import("./suites/power-cuts.ts"))
 describe("proofs", async () => void (await import("./suites/proofs.ts")));
 describe("permits", async () => void (await import("./suites/permits.ts")));
 describe("load", async () => void (await import("./suites/load.ts")));
+describe("sales", async () => void (await import("./suites/sales.ts")));
 describe("updates", async () => void (await import("./suites/updates.ts")));
 describe("verdicts", async () => void (await import("./suites/verdicts.ts")));
 describe("cards", async () => void (await import("./suites/cards.ts")));

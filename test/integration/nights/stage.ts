@@ -93,6 +93,9 @@ export class Stage {
     this.#wake();
   }
 
+  /** Says that a run waits for its start time, which no event tells. */
+  park = (runId: string): void => void this.#unfinished.delete(runId);
+
   /** As when nonet.yaml is read: these keys beside those that all clusters here have. */
   async configure(keys: object, name = "demo"): Promise<void> {
     const sites = [{ name: "shop", domains: [`shop.${name}.example.org`] }];

@@ -53,6 +53,9 @@ const changes = `
 /node drain demo web2 new disk
 /node rejoin demo web2
 /cluster grow demo 3
+/cluster scale demo web 3 for 3d
+/cluster status demo
+/runs list demo since yesterday
 /cluster scale demo web 2
 /cluster upgrade demo
 /cluster rekey demo

@@ -1,0 +1,68 @@
+// @module-tag ci
+import { expect, test } from "vitest";
+import { never } from "../../../harness/engine.ts";
+import { book, readBooked } from "./booking.ts";
+import { awaitOwnRun, openStage, order, passQuietly } from "./harness.ts";
+
+// Each stage begins on Wednesday, 10 March 2027, at 11:00 UTC. `suites/sales.ts` has what can come in between.
+
+test("a sale is approved once, and ends at night, without `nights` and after a restart", async () => {
+  const stage = await openStage({}, "12:00");
+  const { runId, question } = await book(stage, "/cluster scale demo web 4 friday 01:00 UTC for 3 days");
+  expect(question?.effect).toMatch(/2027-03-12 01:00 UTC.*2027-03-15 01:00 UTC/);
+  // Two servers for 72 hours at $0.0075.
+  expect(new Map(question?.fields).get("Cost")).toContain("$1.08");
+  expect((await stage.view(runId)).approval?.risk).toBe("outage");
+
+  stage.world.clock.pass(Date.parse("2027-03-12T00:59Z") - stage.now());
+  await stage.pass(0.5, 10);
+  stage.world.clock.pass(30_000);
+  expect(await stage.bot.engine.finished(runId, never)).toMatchObject({ result: { ok: true } });
+  const booked = { nodes: ["web3", "web4"], web: 2, at: "2027-03-15T01:00:00.000Z", delay: null };
+  expect(await readBooked(stage)).toEqual({ runs: [], returns: [booked] });
+
+  await stage.open();
+  await passQuietly(stage, 71.9);
+  expect(stage.ownRuns).toEqual([]);
+  const { id } = await awaitOwnRun(stage, 40);
+  expect(await stage.bot.engine.listChannels(id)).toEqual(["slack:C1"]);
+  await awaitOwnRun(stage, 40);
+  await passQuietly(stage, 12);
+  expect(stage.ownRuns[0]?.at).toBeGreaterThanOrEqual(Date.parse(booked.at));
+  expect(stage.world.orders.slice(2)).toEqual(["delete demo-web4", "delete demo-web3"]);
+  expect([await readBooked(stage), stage.list("return")]).toEqual([{ runs: [], returns: [] }, []]);
+});
+
+test("status and a freeze name a booked run until it is cancelled", async () => {
+  const stage = await openStage({}, "12:00");
+  const { runId } = await book(stage, "/cluster scale demo web 4 for 3d friday 08:00 UTC");
+  const command = "/cluster scale demo web 4 for 3d";
+  const run = { id: runId, command, actor: "alice", at: "2027-03-12T08:00:00.000Z", isApproved: true };
+  const text = expect.stringContaining(command);
+  expect(await stage.type("/cluster status demo")).toMatchObject({ text, data: { booked: { runs: [run] } } });
+
+  const frozen = await stage.type("/freeze until monday");
+  expect(frozen).toMatchObject({ text, data: { stops: [run] } });
+  expect(frozen.verdict).toMatch(/no end.*\/unfreeze/);
+
+  await order(stage, `/runs cancel ${runId.slice(0, 8)}`);
+  await stage.bot.engine.finished(runId, never);
+  expect([await readBooked(stage), stage.world.orders]).toEqual([{ runs: [], returns: [] }, []]);
+});
+
+test("/runs list shows who changed what since a time", async () => {
+  const stage = await openStage({}, "12:00");
+  await stage.step(48 * 3_600_000);
+  await order(stage, "/cluster scale demo web 3 for 2h");
+  await order(stage, "/cluster status demo");
+  const list = async (words: string) =>
+    (await stage.type(`/runs list ${words}`)).table?.rows.map((row) => row.slice(1, 3));
+  const sale = ["/cluster scale demo web 3 for 2h", "alice"];
+  expect(await list("since yesterday")).toEqual([sale]);
+  expect(await list("demo since 7d")).toEqual([sale, ["/cluster build demo", "alice"]]);
+  await expect(list("since 2030-01-01")).rejects.toMatchObject({ code: "bad_time" });
+  for (const time of ["25:00", "soon"]) {
+    const refusal = { ok: false, verdict: expect.stringContaining(time) };
+    expect(await stage.type(`/runs list since ${time}`)).toMatchObject(refusal);
+  }
+});
