@@ -98,7 +98,7 @@ describe("help is whole", () => {
     async (text) => {
       const { result } = await harness.ask(text);
       expect(result.verdict).toMatch(/^\/cluster scale \[cluster\] ROLE COUNT \[for DURATION\]: /);
-      expect(await usages(text)).toEqual(["cluster", "role", "count"]);
+      expect(await usages(text)).toEqual(["cluster", "role", "count", "for"]);
     },
   );
 

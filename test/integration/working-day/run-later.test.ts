@@ -34,7 +34,10 @@ onBothStores((store) => {
     const isSuspended = "select id from runs where begun_at is null";
     await expect.poll(() => bot.state.store.get(isSuspended)).toEqual({ id: runId });
     return {
-      ...{ world, runId, engine: bot.engine },
+      world,
+      runId,
+      engine: bot.engine,
+      listBooked: (cluster: string | null) => bot.services.runResults.listBooked(cluster, clock.now()),
       /** The bot is down until so long after the time. */
       async finish(this: void, lateMs = 0) {
         await bot.close();
@@ -59,6 +62,14 @@ onBothStores((store) => {
     expect(await finishAwake()).toMatchObject({ state: "done" });
     expect((await eventOf(engine, runId, "run.finished")).seconds).toBe(0);
     expect(world.runs).toBe(1);
+  });
+
+  test("it is listed as booked before its time, and as a change afterwards", async () => {
+    const { engine, runId: id, listBooked, finishAwake } = await schedule();
+    expect([await listBooked("demo"), await listBooked("other")]).toMatchObject([[{ id, isApproved: true }], []]);
+    expect((await engine.history(null, 0)).runs).toEqual([]);
+    await finishAwake();
+    expect([await listBooked(null), (await engine.history("demo", 0)).runs]).toMatchObject([[], [{ id }]]);
   });
 
   test("it can be cancelled", async () => {
