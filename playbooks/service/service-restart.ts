@@ -43,7 +43,7 @@ const nameService = ({ node, unit }: NodeService): string => `${unit} on ${node.
 /** Restarts a service on one node after the other, by the steps in which a build restarts it. */
 export const serviceRestart = playbook({
   name: "service restart",
-  summary: "Restart a service on one node after the other, with a drain or failover where it needs one",
+  summary: "Restart a service such as nginx, PHP or MariaDB, node by node, with a drain or failover if needed",
   access: "operator",
   input: Input,
   risk: "outage",

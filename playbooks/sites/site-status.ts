@@ -28,7 +28,7 @@ import { fromOutside } from "./steps/visit-site.ts";
 /** Shows all sites with their releases and what a visitor gets, or one site with its last ten minutes. */
 export const siteStatus = inspection({
   name: "site status",
-  summary: "Visit all sites and show their releases; for one site, its requests, errors and speed",
+  summary: "Show which sites are up or down, their releases and certificates; for one, requests, errors, speed",
   access: "viewer",
   title: "Visit all sites",
   input: clusterInput.extend({ site: SiteName.optional() }),
