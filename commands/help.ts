@@ -13,6 +13,5 @@ export default command({
       .describe("a command or a topic")
       .meta({ examples: ["cluster scale"] }),
   }),
-  run: ({ commands, via }, { topic = "" }) =>
-    Promise.resolve(respond(explainCommands(commands, topic, helpCommandIn(via)))),
+  run: async ({ commands, via }, { topic = "" }) => respond(await explainCommands(commands, topic, helpCommandIn(via))),
 });

@@ -16,6 +16,8 @@ export interface TypedOutcome {
   readonly answer: string;
   /** The commands of its buttons. */
   readonly buttons: readonly string[];
+  /** The entries of the help that it lists: command and summary. */
+  readonly entries?: readonly (readonly string[])[];
 }
 
 interface Setting {
@@ -64,7 +66,8 @@ export async function typeLine(line: string, setting: Setting = {}): Promise<Typ
     const submitted = await submitText(context, line, request).catch((error: unknown) => answerMistake(error, caller));
     if (submitted.kind === "run" || submitted.shared) throw new TypeError("others see the answer");
     const buttons = submitted.card.actions.map(({ id }) => id.replace("command:", ""));
-    return { runs, answer: submitted.card.verdict, buttons };
+    const { verdict, table } = submitted.card;
+    return { runs, answer: verdict, buttons, ...(table && { entries: table.rows }) };
   } catch (error) {
     const failure = toFailure(error);
     if (error !== reached && failure.code === "internal") throw error;

@@ -70,7 +70,8 @@ Words fill the options in their order; \`key=value\` and \`--key value\` name th
 together. In the usage, an option in brackets may be left out. \`web=4\`, \`web to 4\`, \`on prod\` and a closing “please” are
 understood, too.
 
-A mistyped command, name or value starts nothing. Only you see the answer, which offers the nearest command as a button. A
+A mistyped command, name or value starts nothing. Only you see the answer. For a typo, swapped words or a synonym, it offers the
+corrected command as a button. For any other text, it searches the help and lists up to three commands that you may use. A
 question such as \`/backup check\` is never answered with a button that changes something, and no button deletes data. Roles
 name a command as its heading does, whichever alias people type; a variant is granted by its own name.
 

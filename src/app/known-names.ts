@@ -3,7 +3,7 @@ import type { Caller } from "../core/command/caller.ts";
 import { plannedNodes } from "../core/cluster/cluster.ts";
 import { asksAbout, guessCommands, isReadOnly, maxChoices } from "../core/command/guess.ts";
 import { formatCommandLine } from "../core/command/command-line.ts";
-import { describeGuesses, suggestGuesses } from "../core/command/mistake.ts";
+import { describeGuesses, suggestGuesses, suggestHelp } from "../core/command/mistake.ts";
 import { findOptionProblems, formatCommand, type OptionValues } from "../core/command/options.ts";
 import { findNearest } from "../core/command/words.ts";
 import { clusterOptions, type Command } from "../core/command/command.ts";
@@ -122,22 +122,25 @@ async function findUnknownName(context: BotApiContext, command: Command, cluster
   return undefined;
 }
 
-/** Asks what was meant: another name or, as in `/cluster status db1` and `/cluster upgrade status`, another command. */
+/** Asks what was meant: another name or, as in `/status db1`, another command. `/cluster upgrade status` gets help. */
 async function ask(context: BotApiContext, { command, caller, line }: TypedCommand, unknown: UnknownName) {
   const name = unknown.options[unknown.option];
   const known = await getMistakeContext(context, caller);
   const isQuestion = name !== undefined && !isReadOnly(command) && asksAbout(line, known, command);
   const isNear = name === undefined || findNearest(name, unknown.names).length > 0;
   const guesses = isQuestion || !isNear ? guessCommands(line, known, command) : [];
-  const explainsName = guesses.some((guess) => guess.command !== command && !guess.unused.includes(name ?? ""));
+  const explainsName = guesses.some((guess) => guess.command !== command);
   if (!isQuestion && !explainsName) {
     const answer = await askWhichNames(context, command, unknown);
     // In `/cluster scale database 4`, no other cluster makes a command of the rest.
     const needsMore = unknown.kind === "cluster" && answer.next?.length === 0 && command.playbook?.risk !== "dataloss";
     if (!needsMore || guesses.length === 0) return answer;
   }
-  const verdict = `${describeUnknown(command, unknown)}${describeGuesses(guesses, known.helpCommand)}`.trim();
-  return { ok: false, verdict, next: suggestGuesses(guesses, known) };
+  const problem = describeUnknown(command, unknown);
+  if (guesses.length > 0)
+    return { ok: false, verdict: problem + describeGuesses(guesses), next: suggestGuesses(guesses, known) };
+  const verdict = `${problem}${known.helpCommand} ${command.name} explains this command.`;
+  return { ok: false, verdict, next: suggestHelp(command, known) };
 }
 
 /** Where only one cluster can be meant, a site or node that it lacks is corrected in the same answer. */

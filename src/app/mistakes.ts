@@ -2,7 +2,7 @@ import type { SubmitResult } from "../core/command/bot-api.ts";
 import type { Caller } from "../core/command/caller.ts";
 import { guessCommands } from "../core/command/guess.ts";
 import { helpCommandIn } from "../core/command/help.ts";
-import { describeGuesses, suggestGuesses, type MistakeContext } from "../core/command/mistake.ts";
+import { describeGuesses, suggestGuesses, suggestHelp, type MistakeContext } from "../core/command/mistake.ts";
 import { clusterOptions, type Command } from "../core/command/command.ts";
 import { describeFailure, toFailure } from "../core/util/errors.ts";
 import { MistakeError } from "../core/command/mistake-error.ts";
@@ -29,12 +29,12 @@ export function correctOptions(error: unknown, line: string, command: Command, c
   const failure = toFailure(error);
   const guesses = guessCommands(line, context, command);
   // That it is incomplete, the error has said.
-  const news = guesses.filter((guess) => guess.command !== command || guess.step === "run");
-  const question = describeGuesses(news, context.helpCommand);
+  const news = guesses.filter((guess) => guess.command !== command || guess.isComplete);
+  const question = describeGuesses(news);
   return new MistakeError({
     ...failure,
     ...(question !== "" && { hint: question }),
-    next: suggestGuesses(guesses, context),
+    next: news.length > 0 ? suggestGuesses(news, context) : suggestHelp(command, context),
   });
 }
 
@@ -44,8 +44,9 @@ export function correctOptions(error: unknown, line: string, command: Command, c
  */
 export function answerMistake(error: unknown, caller: Caller): SubmitResult {
   if (!(error instanceof MistakeError) || error.next.length === 0 || caller.via === "console") throw error;
-  const verdict = describeFailure(toFailure(error));
-  return askPrivately("Nothing was started", { ok: false, verdict, next: error.next });
+  const { message, table, next } = error;
+  const answer = table === undefined ? { verdict: describeFailure(toFailure(error)) } : { verdict: message, table };
+  return askPrivately("Nothing was started", { ok: false, ...answer, next });
 }
 
 /** Asks only the caller what was meant. A next step would only repeat the commands that the question has, or offer help. */

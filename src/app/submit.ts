@@ -33,7 +33,7 @@ const readAccess: ReadonlySet<Command["access"]> = new Set(["anyone", "viewer"])
 export async function submitText(context: BotApiContext, text: string, request: ApiRequest): Promise<SubmitResult> {
   const { caller } = request;
   const parsed = attempt(() => findCommand(text, context.commands));
-  if (parsed === undefined) throw unknownCommandError(text, await getMistakeContext(context, caller));
+  if (parsed === undefined) throw await unknownCommandError(text, await getMistakeContext(context, caller));
   const { command } = parsed;
   admitCaller(context, command, request);
   const { rest, time } = await splitStartTime({ ...parsed, context, caller });

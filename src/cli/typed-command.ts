@@ -23,7 +23,7 @@ export async function isCommand(text: string): Promise<boolean> {
 /** Explains a slash command as `/help` does, without a bot. @throws OpsError `unknown_command`. */
 export async function describeCommand(text: string): Promise<string> {
   const words = text.replace(/^\//, "");
-  const card = resultCard(`/${words}`, explainCommands(await loadCommands(), words, "/help"));
+  const card = resultCard(`/${words}`, await explainCommands(await loadCommands(), words, "/help"));
   const { isTTY, columns } = terminal();
   return cardLines(card, { width: columns, color: isTTY, now: Date.now() }).join("\n");
 }

@@ -154,7 +154,8 @@ async function runCommand(session: Session, text: string): Promise<void> {
   } catch (error) {
     live.end(null);
     const message = signal.aborted ? describeLeftRun(latest) : `✗ ${describeFailure(toFailure(error))}`;
-    screen.write(`${wrap(message, screen.columns - 2).join("\n  ")}\n`);
+    const lines = message.split("\n").flatMap((line) => wrap(line, screen.columns - 2));
+    screen.write(`${lines.join("\n  ")}\n`);
   } finally {
     session.interrupt = null;
   }

@@ -11,7 +11,7 @@ export const menuAliases: Readonly<Record<string, readonly string[]>> = {
   "site status": ["site list"],
 };
 
-/** The same for where people type freely. Words that only hint at a command are in `command-phrases.ts`. */
+/** The same for where people type freely. Words that only hint at a command are in `synonyms.ts`. */
 const typedAliases: Readonly<Record<string, readonly string[]>> = {
   "backup settle": ["backup clear-alarms"],
   "backup sheet": ["backup recovery-sheet"],

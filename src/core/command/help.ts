@@ -6,7 +6,9 @@ import { examplesOf } from "./examples.ts";
 import { guessCommands } from "./guess.ts";
 import { formatExample, usage } from "./options.ts";
 import { findCommand } from "./parser.ts";
-import { fillerWords, isSynonym } from "./phrases.ts";
+import { isStopWord } from "./common-words.ts";
+import { searchHelp } from "./help-search.ts";
+import { findSynonyms } from "./synonyms.ts";
 import { cleanWord, findNearest } from "./words.ts";
 import type { Command } from "./command.ts";
 import { OpsError } from "../util/errors.ts";
@@ -56,19 +58,24 @@ const isIn = ({ name, words = [] }: (typeof topics)[number], command: Command): 
  * Explains a command, the commands of a topic or, without either, the main commands and the topics.
  * @throws OpsError `unknown_command` if nothing is near.
  */
-export function explainCommands(commands: readonly Command[], text: string, helpCommand: string): Result {
+export async function explainCommands(
+  commands: readonly Command[],
+  text: string,
+  helpCommand: string,
+): Promise<Result> {
   const words = text.split(/\s+/).map(cleanWord);
-  const [word, ...more] = words.filter((each) => each !== "" && !fillerWords.has(each));
-  if (word === undefined) return listTopics(commands, helpCommand);
   const named = attempt(() => findCommand(words.join(" "), commands).command);
   if (named !== undefined) return explainCommand(named, commands, helpCommand);
+  const [word, ...more] = words.filter((each) => !isStopWord(each));
+  if (word === undefined) return listTopics(commands, helpCommand);
   const group = findGroup(commands, word);
   if (group.length > 0 && more.length === 0) return listCommands(group, helpCommand);
-  const guesses = guessCommands(text, { commands, names: new Map() });
-  const guessed = [...new Set(guesses.map(({ command }) => command))];
-  const [only, ...others] = guessed;
-  if (only !== undefined && others.length === 0) return explainCommand(only, commands, helpCommand);
-  if (only !== undefined || group.length > 0) return listCommands(only === undefined ? group : guessed, helpCommand);
+  const vocabulary = { commands, names: new Map() };
+  const guessed = guessCommands(text, vocabulary).map(({ command }) => command);
+  const found = guessed.length > 0 ? guessed : await searchHelp(text, vocabulary);
+  const [first, ...others] = found;
+  if (first !== undefined && others.length === 0) return explainCommand(first, commands, helpCommand);
+  if (first !== undefined) return listCommands(found, helpCommand);
   const message = `There is no command or topic “${toSingleLine(text, 60)}”.`;
   throw new OpsError({ code: "unknown_command", message, hint: `${helpCommand} lists all topics.` });
 }
@@ -79,7 +86,7 @@ function findGroup(commands: readonly Command[], word: string): Command[] {
   const groups = [
     commands.filter((command) => topic !== undefined && isIn(topic, command)),
     commands.filter((command) => firstWordOf(command) === word),
-    commands.filter((command) => isSynonym(singular, firstWordOf(command))),
+    commands.filter((command) => findSynonyms(word).includes(firstWordOf(command))),
     commands.filter((command) => findNearest(word, [firstWordOf(command)]).length > 0),
   ];
   return groups.find((group) => group.length > 0) ?? [];

@@ -63,7 +63,7 @@ describe("what cannot be done is answered to the one who typed it", () => {
     ],
     ["/cluster scale", "/cluster scale is incomplete. Add a role and a count: /cluster scale demo web 4"],
     ["/node reboot", "/node reboot is incomplete. Add a node: /node reboot demo NODE"],
-    ["/cluster status demo twice", "“twice” is one word too many. Did you mean /cluster status demo?"],
+    ["/cluster status demo twice", "“twice” is one word too many. Usage: /cluster status"],
     ["/cluster scale db g6-standrad-4", "there is no plan g6-standrad-4; did you mean g6-standard-4?"],
     ["/cluster grow", "To have 3 for good, run /cluster scale demo web 3."],
     ["/site deploy blgo", "demo has no site blgo. It has no sites yet; /site add adds one."],
@@ -109,8 +109,8 @@ describe("help is whole", () => {
 
   it.each([
     ["upgrade the cluster", "There is no command /upgrade the. Did you mean /cluster upgrade demo?"],
-    ["no", "There is no command /no. Nonet cannot do that."],
-    ["ok", "There is no command /ok. Nonet cannot do that."],
+    ["no", "There is no command /no."],
+    ["ok", "There is no command /ok."],
   ])("guesses what “%s” means, or does not", async (text, message) => {
     await expect(harness.ask(text)).rejects.toMatchObject({ message });
   });

@@ -227,9 +227,9 @@ it("lists, completes and suggests only commands that the caller can use", async 
     shared: false,
     card: { actions: [{ id: "command:/cluster restart prod" }] },
   });
-  await expect(api.submit("/cluster restrat prod", slack("U4"))).rejects.toThrow(
-    /no command \/cluster restrat\. Nonet cannot do that\.$/,
-  );
+  const forViewer = JSON.stringify(await api.submit("/cluster restrat prod", slack("U4")));
+  expect(forViewer).toContain("command:/help cluster ");
+  expect(forViewer).not.toMatch(/restart|wipe/);
 });
 
 it("accepts any user of the machine at the console, whose socket only the owner can open", async () => {

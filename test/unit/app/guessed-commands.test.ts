@@ -1,146 +1,109 @@
 import { expect, it } from "vitest";
 import { typeLine } from "../../../harness/typed-commands.ts";
+import { commands } from "../../../src/config/registry/registry.ts";
+import { aliasesOf } from "../../../src/core/command/aliases.ts";
+import { examplesOf } from "../../../src/core/command/examples.ts";
 
-/**
- * What people guess on the cluster prod with the sites shop and blog, and the right command. It must run, or be a button of
- * the answer. `/help NAME` is right where options are missing, and for what deletes data.
- */
-const guesses: readonly (readonly [typed: string, right: string])[] = [
-  ["/cluster scale prod 4", "/cluster scale prod web 4"],
+// On the cluster prod with the sites shop and blog. `/help NAME` is right where options are missing, and for what deletes data.
+it.each([
   ["/cluster scale prod 4 web", "/cluster scale prod web 4"],
   ["/cluster scale database g6-standard-4", "/cluster scale prod db g6-standard-4"],
   ["/cluster scale prod storage 100 GB", "/cluster scale prod nfs 100GB"],
-  ["/cluster add-node prod", "/help cluster scale"],
-  ["/add 2 web servers", "/help cluster scale"],
-  ["/cluster status prod db1", "/inspect node prod db1"],
-  ["/cluster build prod --dry-run", "/cluster plan prod"],
   ["/cluster delete prod", "/help cluster destroy"],
   ["/cluster info prod", "/cluster status prod"],
-  ["/cluster cost prod", "/cluster plan prod"],
-  ["/cluster config prod", "/cluster export prod"],
-  ["/cluster failover db prod", "/failover db prod"],
   ["/clustr stauts", "/cluster status prod"],
   ["/cluster-status", "/cluster status prod"],
-  ["/is prod healthy?", "/cluster status prod"],
   ["/update prod", "/cluster upgrade prod"],
-  ["/rotate keys prod", "/cluster rekey prod"],
   ["/failover prod db", "/failover db prod"],
   ["/failover load balancer", "/failover lb prod"],
-  ["/failover db prod --dry-run", "/inspect failover prod db"],
-  ["/failover db from db1 to db2", "/failover db prod db2"],
-  ["/promote db2", "/failover db prod"],
-  ["/db status", "/inspect replication prod"],
-  ["/node list prod", "/cluster status prod"],
   ["/node rebuild db1", "/node replace prod db1"],
   ["/restart web1", "/node reboot prod web1"],
   ["/logs web1", "/inspect logs prod web1"],
   ["/logs shop", "/site logs prod shop"],
-  ["/inspect prod", "/inspect all prod"],
   ["/inspect db1", "/inspect node prod db1"],
-  ["/inspect machines prod", "/inspect all prod"],
-  ["/firewall diff prod", "/inspect iptables prod"],
   ["/fix firewall", "/repair firewall prod"],
   ["/status shop", "/site status prod shop"],
   ["/site create prod news news.example.org", "/site add prod news news.example.org"],
   ["/site delete prod blog", "/help site remove"],
   ["/site clone prod shop", "/site copy prod shop"],
-  ["/site maintenance prod shop off", "/site resume prod shop"],
   ["/site pause shop for 30 minutes new disks", "/site pause prod shop 30m new disks"],
   ["/site logs prod shop error", "/site logs prod shop errors"],
-  ["/site releases prod shop", "/site status prod shop"],
-  ["/deploy prod shop v1.2", "/site deploy prod shop v1.2"],
-  ["/site deploy shop --branch main", "/site deploy prod shop main"],
-  ["/site add prod wiki https://wiki.example.org wp", "/site add prod wiki wiki.example.org wordpress"],
-  ["/site domain add prod shop www.example.org", "/help site change"],
-  ["/cancel build prod", "/runs cancel prod"],
   ["/roll back shop", "/site rollback prod shop"],
-  ["/restore prod blog yesterday 18:00", "/site restore prod blog yesterday 18:00"],
-  ["/how do i restore a site?", "/help site restore"],
-  ["/backup now prod", "/backup status prod"],
   ["/backup off prod", "/backup disable prod"],
   ["/email test me@example.org", "/mail test prod me@example.org"],
-  ["/mail send prod me@example.org", "/mail test prod me@example.org"],
-  ["/backup delete prod", "/backup status prod"],
-  ["/node reboot web", "/help node reboot"],
-  ["/nights deny prod", "/nights stop prod"],
-  ["/alerts", "/notices list"],
-  ["/history", "/runs list"],
-  ["/lock all new disks", "/freeze new disks"],
-  ["/lock status", "/cluster list"],
-  // Made by models that had read only the README.
-  ["/cluster create prod please", "/cluster build prod"],
   ["/cluster biuld prod", "/cluster build prod"],
   ["/cluster prod health", "/cluster status prod"],
-  ["/scale web to 6", "/cluster scale prod web 6"],
-  ["/cluster scale prod --web=3", "/cluster scale prod web 3"],
-  ["/cluster resize prod db g6-standard-4", "/cluster scale prod db g6-standard-4"],
-  ["/cluster grow prod storage 200 GB", "/cluster scale prod nfs 200GB"],
   ["/failover prod load balancer", "/failover lb prod"],
-  ["/cluster failover prod database --to db2", "/failover db prod db2"],
   ["/switchover nfs", "/failover nfs prod"],
   ["/check everything on prod", "/inspect all prod"],
-  ["/inspect iptables db1", "/inspect iptables prod db1"],
-  ["/cluster repair prod", "/cluster build prod"],
-  ["/fix replication prod", "/help node rejoin"],
-  ["/cluster update prod", "/cluster upgrade prod"],
-  ["/node restart web1", "/node reboot prod web1"],
-  ["/node rejoin db2 prod", "/node rejoin prod db2"],
   ["/node rebuild prod web2", "/node replace prod web2"],
-  ["/site add prod wiki --domain wiki.example.org --type wordpress", "/help site add"],
   ["/site roll back shop", "/site rollback prod shop"],
-  ["/site logs blog errors last 2h", "/site logs prod blog errors last 2h"],
   ["/site maintenance prod shop on 30m", "/help site pause"],
   ["/site clone prod blog", "/site copy prod blog"],
-  ["/backup on prod", "/backup enable prod"],
-  ["/backups list shop", "/backup status prod"],
-  ["/backup restore prod shop yesterday 6pm", "/site restore prod shop yesterday 6pm"],
-  ["/nonet cancel last run", "/help runs cancel"],
-  ["/nonet approve", "/runs list"],
   ["/nonet show me the alerts please", "/notices list"],
   ["/alerts mute prod 1h", "/help notices mute"],
-  ["/status", "/cluster status prod"],
   ["/cluster prod upgarde", "/cluster upgrade prod"],
-  ["/cluster scale prod web=6", "/cluster scale prod web 6"],
   ["/cluster resize prod database to g6-standard-8", "/cluster scale prod db g6-standard-8"],
-  ["/cluster grow storage 200 GB", "/cluster scale prod nfs 200GB"],
-  ["/cluster rotate keys prod", "/cluster rekey prod"],
   ["/failover prod database", "/failover db prod"],
   ["/failover loadbalancer to lb2 please", "/failover lb prod lb2"],
-  ["/cluster failover prod nfs", "/failover nfs prod"],
-  ["/inspect firewall prod", "/inspect iptables prod"],
   ["/inspect prod replicaton", "/inspect replication prod"],
-  ["/inspect certs", "/site status prod"],
-  ["/inspect disk space on prod", "/inspect disk prod"],
-  ["/cluster fix prod iptables", "/repair firewall prod"],
-  ["/repair replication prod", "/help node rejoin"],
-  ["/nodes list prod", "/cluster status prod"],
-  ["/node restart web2", "/node reboot prod web2"],
   ["/node rebuild prod nfs2", "/node replace prod nfs2"],
   ["/node db1 status", "/inspect node prod db1"],
-  ["/sites", "/site status prod"],
   ["/site create prod wiki domain=wiki.example.org", "/site add prod wiki wiki.example.org"],
   ["/deploy shop to prod", "/site deploy prod shop"],
   ["/site roll back blog", "/site rollback prod blog"],
-  ["/site logs shop errors last 30 min", "/site logs prod shop errors last 30 min"],
-  ["/site maintenance shop on", "/help site pause"],
-  ["/site clear cache prod blog", "/help site run"],
-  ["/backups list prod shop", "/backup status prod"],
-  ["/backup restore blog to yesterday 6pm", "/site restore prod blog yesterday 6pm"],
-  ["/runs", "/runs list"],
   ["/run cancel", "/help runs cancel"],
-  ["/run log last", "/runs list"],
-  ["/alerts prod", "/notices list prod"],
   ["/alerts mute prod 2h", "/help notices mute"],
-  ["/nonet help", "/help"],
-  ["/failover --help", "/help failover"],
-];
-
-it.each(guesses)("%s leads to %s", async (typed, right) => {
-  const { runs, buttons } = await typeLine(typed);
-  expect(runs === null ? buttons : [runs]).toContain(right);
+  ['/clustr status "prod', "/cluster status prod"],
+  ["/lokc new disk", "/lock prod new disk"],
+  ['/site chnage shop cron="0 * * * * php a.php"', '/site change prod shop cron="0 * * * * php a.php"'],
+])("%s is corrected to %s", async (typed, right) => {
+  expect(await typeLine(typed)).toEqual({
+    runs: null,
+    answer: expect.stringContaining("Did you mean"),
+    buttons: [right],
+  });
 });
 
 it.each([
+  "/site deplyo staging shop",
+  "/cluster biuld staging",
+  "/cluster drill staging hard",
+  "/never reboot web1",
+  "/undo freeze",
+  "/stop failover db prod",
+  "deploy shop failed",
+  "restart web1?",
+  "look at the logs",
+  "/cluster status prod twice",
+  "/failover database db3",
+])("%s has a word that fits nowhere, and is not corrected", async (typed) => {
+  const { runs, answer, buttons } = await typeLine(typed);
+  expect(runs).toBeNull();
+  expect(answer).not.toContain("Did you mean");
+  expect(buttons.filter((line) => !line.startsWith("/help "))).toEqual([]);
+});
+
+it.each([
+  ["/cluster create prod please", "/cluster build prod"],
+  ["/scale web to 6", "/cluster scale prod web 6"],
+  ["/cluster scale prod --web=3", "/cluster scale prod web 3"],
+  ["/cluster resize prod db g6-standard-4", "/cluster scale prod db g6-standard-4"],
+  ["/inspect iptables db1", "/inspect iptables prod db1"],
+  ["/cluster repair prod", "/cluster build prod"],
+  ["/cluster update prod", "/cluster upgrade prod"],
+  ["/node restart web1", "/node reboot prod web1"],
+  ["/node rejoin db2 prod", "/node rejoin prod db2"],
+  ["/site logs blog errors last 2h", "/site logs prod blog errors last 2h"],
+  ["/backup restore prod shop yesterday 6pm", "/site restore prod shop yesterday 6pm"],
+  ["/status", "/cluster status prod"],
+  ["/cluster scale prod web=6", "/cluster scale prod web 6"],
+  ["/inspect firewall prod", "/inspect iptables prod"],
+  ["/node restart web2", "/node reboot prod web2"],
+  ["/site logs shop errors last 30 min", "/site logs prod shop errors last 30 min"],
+  ["/backup restore blog to yesterday 6pm", "/site restore prod blog yesterday 6pm"],
+  ["/nonet help", "/help"],
+  ["/failover --help", "/help failover"],
   ["/inspect firewall", "/inspect iptables prod"],
   ["/repair iptables", "/repair firewall prod"],
   ["/site list", "/site status prod"],
@@ -156,3 +119,9 @@ it.each([
   ["/site deploy shop main", "/site deploy prod shop main"],
   ["/site pause shop for 30m Back soon, thank you", "/site pause prod shop 30m Back soon, thank you"],
 ])("%s runs at once", async (typed, command) => expect((await typeLine(typed)).runs).toBe(command));
+
+it.each(commands)("/$name runs by its name and by each alias", async (command) => {
+  const [example = ""] = examplesOf(command);
+  for (const name of [command.name, ...aliasesOf(command.name)])
+    expect((await typeLine(example.replace(command.name, name))).runs).toContain(`/${command.name}`);
+});

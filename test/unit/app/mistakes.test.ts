@@ -37,12 +37,8 @@ describe("a mistake gets one private answer", () => {
       "/site pause is incomplete. Add a reason: /site pause demo blog 30m database upgrade",
       ["/help site pause"],
     ],
-    [
-      "/site deploy prod shop",
-      "There is no cluster prod. Nonet cannot do that as it was typed; the nearest is /site deploy [cluster] SITE [ref].",
-      ["/help site deploy"],
-    ],
-    ["/frobnicate", "There is no command /frobnicate. Nonet cannot do that. /nonet help lists all commands.", []],
+    ["/site deploy prod shop", "There is no cluster prod. Nonet knows demo.", []],
+    ["/frobnicate", "There is no command /frobnicate. /nonet help lists all commands.", []],
   ])("%s", async (line, answer, buttons) =>
     expect(await typeLine(line, demo)).toEqual({ runs: null, answer, buttons }),
   );
@@ -53,7 +49,7 @@ describe("a mistake gets one private answer", () => {
 
   it("offers each cluster, or the one that has the site", async () => {
     const clusters = { prod: ["shop"], staging: ["blog"] };
-    expect((await typeLine("/update", { clusters })).buttons).toContain("/cluster upgrade staging");
+    expect((await typeLine("/update cluster", { clusters })).buttons).toContain("/cluster upgrade staging");
     expect((await typeLine("/rollback blog", { clusters })).buttons).toEqual(["/site rollback staging blog"]);
   });
 

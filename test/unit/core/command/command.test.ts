@@ -97,19 +97,21 @@ describe("reading a command", () => {
     "does not take it for more: %s",
     (text) => expect(() => parse(text)).toThrow(/to: it is lb1 or lb2|one word too many/),
   );
-  const answer = (text: string, commands: readonly Command[] = all) =>
-    unknownCommandError(text, { commands, names: new Map(), helpCommand: "/help" }).message;
+  const answer = async (text: string, commands: readonly Command[] = all) =>
+    (await unknownCommandError(text, { commands, names: new Map(), helpCommand: "/help" })).message;
   it.each([
     ["/cluster lsit", "/cluster list"],
     ["/clsuter list", "/cluster list"],
     ["/lokc prod new disk", "/lock prod new disk"],
     ["list the cluster", "/cluster list"],
-  ])("guesses what was meant by %s", (text, meant) => expect(answer(text)).toContain(`Did you mean ${meant}?`));
-  it.each(["no", "ok", "yes", "n", "/frobnicate"])("does not guess wildly: %s", (text) =>
-    expect(answer(text)).toMatch(/no command \/\w+\. Nonet cannot do that\.$/),
+  ])("guesses what was meant by %s", async (text, meant) =>
+    expect(await answer(text)).toContain(`Did you mean ${meant}?`),
   );
-  it("suggests only what may be suggested", () =>
-    expect(answer("/cluster lsit", [scale])).toBe("There is no command /cluster lsit. Nonet cannot do that."));
+  it.each(["no", "ok", "yes", "n", "/frobnicate"])("does not guess wildly: %s", async (text) =>
+    expect(await answer(text)).toMatch(/no command \/\w+\.$/),
+  );
+  it("suggests only what may be suggested", async () =>
+    expect(await answer("/cluster lsit", [scale])).not.toContain("Did you mean"));
 });
 
 it("shows optional options in brackets", () => {

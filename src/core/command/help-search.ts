@@ -1,0 +1,53 @@
+import { aliasesOf } from "./aliases.ts";
+import type { Command } from "./command.ts";
+import { isStopWord } from "./common-words.ts";
+import { isReadOnly } from "./guess.ts";
+import { readSaidWords, type SaidWord, type Vocabulary } from "./said-words.ts";
+import { listOtherWords } from "./synonyms.ts";
+
+const maxEntries = 3;
+/** In a sentence, a shorter word that is near a command's is mostly another word: `black` is no `block`. */
+const minTypoLength = 6;
+/** Entries have one line, so only how rare a word is counts: neither how often an entry has it, nor how short the entry is. */
+const bm25 = { k: 0, b: 0, d: 0 };
+
+/** The commands whose entries in the help match a text best. Among equals, those that change nothing come first. */
+export async function searchHelp(text: string, vocabulary: Vocabulary): Promise<Command[]> {
+  // Loaded here, so that valid commands start without it.
+  const { default: MiniSearch } = await import("minisearch");
+  const commands = vocabulary.commands.toSorted((a, b) => Number(isReadOnly(b)) - Number(isReadOnly(a)));
+  const index = new MiniSearch({ fields: ["name", "entry"], processTerm: toStem });
+  index.addAll(commands.map((command, id) => ({ id, name: command.name, entry: listEntryWords(command).join(" ") })));
+  const terms = new Set(readSaidWords(text, vocabulary).flatMap(listTerms));
+  return index
+    .search([...terms].join(" "), { bm25 })
+    .toSorted((a, b) => b.score - a.score || a.id - b.id)
+    .slice(0, maxEntries)
+    .flatMap(({ id }) => commands[Number(id)] ?? []);
+}
+
+/** The words of its names and of its summary, with their synonyms. */
+function listEntryWords({ name, summary }: Command): string[] {
+  const words = [name, ...aliasesOf(name), summary]
+    .join(" ")
+    .toLowerCase()
+    .split(/[^\p{L}\p{N}-]+/u);
+  return [...new Set([...words, ...words.flatMap(listOtherWords)])];
+}
+
+/** The help knows no names, only their kinds. That of a cluster says nothing, since nearly all commands take one. */
+function listTerms({ word, kind, corrections }: SaidWord): string[] {
+  if (kind !== undefined) return kind === "cluster" ? [] : [kind];
+  return [word, ...(word.length < minTypoLength ? [] : corrections)];
+}
+
+/** One term for `change`, `changes`, `changed` and `changing`; `null` for numbers and for words that say nothing. */
+function toStem(term: string): string | null {
+  const word = term.toLowerCase();
+  if (isStopWord(word) || /^\d+$/.test(word)) return null;
+  return word
+    .replace(/ie[sd]$/, "y")
+    .replace(/(?<=..[^s])s$/, "")
+    .replace(/(?<=...)(?:ing|ed|est|e)$/, "")
+    .replace(/(.)\1$/, "$1");
+}

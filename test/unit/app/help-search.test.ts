@@ -1,0 +1,67 @@
+import { expect, it } from "vitest";
+import { z } from "zod";
+import { typeLine } from "../../../harness/typed-commands.ts";
+import { commands } from "../../../src/config/registry/registry.ts";
+import { command, respond } from "../../../src/core/command/command.ts";
+
+const listFound = async (...typed: Parameters<typeof typeLine>) =>
+  (await typeLine(...typed)).entries?.map(([name]) => name) ?? [];
+
+it.each([
+  ["top ips", "/site throttle"],
+  ["do I need to scale?", "/cluster scale"],
+  ["how do i restore a site?", "/site restore"],
+  ["shop is down", "/site status"],
+  ["disk full on web1", "/repair disk"],
+  ["emails are not arriving", "/mail list"],
+  ["is replicaton broken", "/inspect replication"],
+  ["restart nginx", "/service restart"],
+  ["/undo freeze", "/unfreeze"],
+  ["/abort drill", "/runs cancel"],
+])("“%s” finds %s", async (typed, name) => expect(await listFound(typed)).toContain(name));
+
+it.each([
+  "black friday is on friday, get ready",
+  "top ips",
+  "/db size prod",
+  "who deployed last",
+  "what changed since yesterday",
+  "/cdn purge shop",
+])("“%s” is neither corrected nor called impossible", async (typed) => {
+  const { answer } = await typeLine(typed);
+  expect(answer).toContain("no command");
+  expect(answer).not.toMatch(/Did you mean|cannot/);
+});
+
+it.each([
+  ["black friday is on friday, get ready", "/firewall block"],
+  ["top ips", "/inspect cpu"],
+  ["/db size prod", "/inspect replication"],
+  ["/site cache clear prod shop", "/site run"],
+])("“%s” does not lead to %s", async (typed, name) => {
+  expect(JSON.stringify(await typeLine(typed))).not.toContain(name);
+});
+
+it.each(["tell me a joke", "ok", "???", "constructor __proto__", "x ".repeat(2000)])(
+  "finds nothing for nonsense %#",
+  async (typed) => {
+    expect(await typeLine(typed)).toEqual({ runs: null, answer: expect.stringContaining("no command"), buttons: [] });
+  },
+);
+
+it("lists three entries with their summaries: in a chat with buttons that only explain, in a terminal as lines", async () => {
+  const typed = "how do i restore a site?";
+  const { entries = [], buttons } = await typeLine(typed);
+  const found = entries.flatMap(([shown]) => commands.filter(({ name }) => `/${name}` === shown));
+  expect(found).toHaveLength(3);
+  expect(entries.map(([, line]) => line)).toEqual(found.map(({ summary }) => summary));
+  expect(buttons).toEqual(found.map(({ name }) => `/help ${name}`));
+  const { answer } = await typeLine(typed, { via: "console" });
+  expect(answer.split("\n").slice(1)).toEqual(found.map(({ summary }) => expect.stringContaining(summary)));
+});
+
+it("finds the command of an extension", async () => {
+  const run = () => Promise.resolve(respond({ ok: true, verdict: "" }));
+  const own = command({ name: "billing send", summary: "Send invoices", access: "viewer", input: z.object({}), run });
+  expect(await listFound("where is my invoice", { commands: [...commands, own] })).toEqual(["/billing send"]);
+});
