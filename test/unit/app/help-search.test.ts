@@ -9,7 +9,10 @@ const listFound = async (...typed: Parameters<typeof typeLine>) =>
 
 it.each([
   ["top ips", "/site throttle"],
-  ["do I need to scale?", "/cluster scale"],
+  ["do I need to scale?", "/cluster capacity"],
+  ["/db size prod", "/cluster capacity"],
+  ["who deployed last", "/runs list"],
+  ["what changed since yesterday", "/runs list"],
   ["how do i restore a site?", "/site restore"],
   ["shop is down", "/site status"],
   ["disk full on web1", "/repair disk"],
