@@ -41,7 +41,8 @@ export async function unknownCommandError(line: string, context: MistakeContext)
     return new MistakeError({ code, message, hint, next: suggestHelp({ name: first }, context) });
   }
   const message = `${problem} ${advice ?? ""}`.trim();
-  const found = await searchHelp(line, context);
+  // Where it is known that no command does it, all that a search finds would mislead.
+  const found = advice === undefined ? await searchHelp(line, context) : [];
   if (found.length === 0) return new MistakeError({ code, message, hint, next: [] });
   const rows = found.map(({ name, summary }) => [name === "help" ? helpCommand : `/${name}`, summary]);
   return new MistakeError({

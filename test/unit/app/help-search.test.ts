@@ -41,6 +41,7 @@ it.each([
   ["top ips", "/inspect cpu"],
   ["/db size prod", "/inspect replication"],
   ["/site cache clear prod shop", "/site run"],
+  ["purge the cloudflare cache", "/cluster destroy"],
 ])("“%s” does not lead to %s", async (typed, name) => {
   expect(JSON.stringify(await typeLine(typed))).not.toContain(name);
 });
