@@ -10,9 +10,9 @@ import { playbook, type HelpfulResult, type PlanContext } from "../../src/core/r
 import { ownZone } from "../../src/core/util/moment.ts";
 import { dayMs, minuteMs } from "../../src/core/util/time-units.ts";
 import { findPeriod } from "../../src/features/hosting/availability/period.ts";
-import { findAdvice, type Advice } from "../../src/features/hosting/capacity/advice.ts";
+import { findScalingAdvice, type ScalingAdvice } from "../../src/features/hosting/capacity/advice.ts";
 import { computeCapacity } from "../../src/features/hosting/capacity/capacity.ts";
-import { addedServers } from "../../src/features/nights/records.ts";
+import { countPermanentServers } from "../../src/features/nights/temporary-servers.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { loadAppliedCluster } from "../steps/load-cluster.ts";
 import { drawCapacity } from "./steps/capacity-drawing.ts";
@@ -80,8 +80,8 @@ async function advise(
   { services }: PlanContext,
   known: { blueprint: Blueprint; capacity: Capacity; prices: ReadonlyMap<string, NodePrice> },
   { from, to }: Period,
-): Promise<Advice | null> {
-  const { name } = known.blueprint;
+): Promise<ScalingAdvice | null> {
+  const { name, nodes } = known.blueprint;
   const readPeak = async (metric: string, subject: string) =>
     (await services.metricHistory.readPeaks(name, metric, from, to)).find(({ node }) => node === subject)?.high;
   const site = known.capacity.peaks[0]?.site;
@@ -89,9 +89,9 @@ async function advise(
     web: await readPeak(coarseMetrics.memory, "web"),
     site: site == null ? undefined : await readPeak(coarseMetrics.siteMemory, site),
   };
-  const advice = findAdvice({ ...known, memoryMb });
+  const advice = findScalingAdvice({ ...known, memoryMb });
   if (advice?.direction !== "smaller") return advice;
   // Temporary servers are there for a peak that is yet to come, and a period that is over may lack the latest one.
-  const temporary = (await addedServers.read(services.snapshots, name)) ?? [];
-  return temporary.length > 0 || services.clock.now() - to > minuteMs ? null : advice;
+  const hasTemporary = (await countPermanentServers(services, known.blueprint)) < nodes.web.count;
+  return hasTemporary || services.clock.now() - to > minuteMs ? null : advice;
 }

@@ -16,6 +16,7 @@ const markedCommands: Readonly<Record<string, CapacityMark["kind"]>> = {
   "/cluster scale": "scaling",
   "/cluster grow": "scaling",
   "/nights grow": "scaling",
+  "/nights scale-back": "scaling",
   "/nights shrink": "scaling",
 };
 

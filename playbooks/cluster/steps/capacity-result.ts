@@ -8,14 +8,14 @@ import { listSiteNames } from "../../../src/core/settings/served-site.ts";
 import { formatDuration, formatSize, pluralize } from "../../../src/core/util/format.ts";
 import { ownZone } from "../../../src/core/util/moment.ts";
 import { dayMs } from "../../../src/core/util/time-units.ts";
-import { comfortableShare, type Advice } from "../../../src/features/hosting/capacity/advice.ts";
+import { comfortableShare, type ScalingAdvice } from "../../../src/features/hosting/capacity/advice.ts";
 import { leastRequests } from "../../../src/features/hosting/capacity/capacity.ts";
 import { describeUse, formatShare } from "../../../src/features/hosting/capacity/resources.ts";
 
 interface CapacityInput {
   readonly blueprint: Blueprint;
   readonly capacity: Capacity;
-  readonly advice: Advice | null;
+  readonly advice: ScalingAdvice | null;
   readonly drawing: CapacityDrawing;
   readonly now: number;
 }

@@ -23,7 +23,7 @@ export interface AdviceInput {
   readonly memoryMb: { readonly web: number | undefined; readonly site: number | undefined };
 }
 
-export type Advice = {
+export type ScalingAdvice = {
   readonly direction: "larger" | "smaller";
   readonly command: string;
   /** `4 web servers` */
@@ -34,13 +34,13 @@ export type Advice = {
   readonly factor: number;
 };
 
-interface Candidate extends Pick<Advice, "command" | "size"> {
+interface Candidate extends Pick<ScalingAdvice, "command" | "size"> {
   readonly role: Role;
   readonly blueprint: Blueprint;
 }
 
 /** The cheapest change that gives the scarcest resource room, or else the one that saves most; `null` if there is none. */
-export function findAdvice(input: AdviceInput): Advice | null {
+export function findScalingAdvice(input: AdviceInput): ScalingAdvice | null {
   const { factor, peaks } = input.capacity;
   const [scarcest] = peaks;
   if (factor === null || scarcest === undefined) return null;

@@ -7,7 +7,7 @@ import { withWebCount, type Role } from "../../../../src/core/cluster/cluster.ts
 import { coarseMetrics, metrics } from "../../../../src/core/monitoring/metric-history.ts";
 import type { SiteHealth } from "../../../../src/core/monitoring/site-health.ts";
 import { dayMs, hourMs, minuteMs } from "../../../../src/core/util/time-units.ts";
-import { findAdvice, type AdviceInput } from "../../../../src/features/hosting/capacity/advice.ts";
+import { findScalingAdvice, type AdviceInput } from "../../../../src/features/hosting/capacity/advice.ts";
 import { computeCapacity } from "../../../../src/features/hosting/capacity/capacity.ts";
 import { estimateDemand, type RecentUses } from "../../../../src/features/hosting/capacity/demand.ts";
 import { measureUses, type NodeReadings } from "../../../../src/features/hosting/capacity/measure.ts";
@@ -76,7 +76,7 @@ async function openHistory() {
     const sources = { ...state, metricHistory, clock: { now: () => now, sleep: () => Promise.resolve() } };
     const today = { ...cluster, blueprint: more.blueprint ?? blueprint };
     const capacity = await computeCapacity(sources, today, { from: now - 7 * dayMs, to: now });
-    const advice = findAdvice({ blueprint, capacity, prices, memoryMb: { web: 900, site: 500 }, ...more });
+    const advice = findScalingAdvice({ blueprint, capacity, prices, memoryMb: { web: 900, site: 500 }, ...more });
     return { ...capacity, scarcest: capacity.peaks[0] && nameResource(capacity.peaks[0]), advice };
   }
 
