@@ -13,8 +13,8 @@ import { agent, countServed, visit } from "./busy-site/visitors.ts";
  * `npm run trial -- capacity [PART…]`: three loads run at half of their limit in the small lab. `/cluster capacity` must name what
  * runs out, with a factor within a third of the limit that is measured afterwards.
  */
-const every = { firewall: 300, disks: 120, sites: 10 };
-const lab = await openLabInUse({ keepsCluster: true, settings: { watch: { interval: 10, every, off: [] } } });
+const every = { firewall: 300, disks: 120, sites: 7 };
+const lab = await openLabInUse({ keepsCluster: true, settings: { watch: { interval: 4, every, off: [] } } });
 await lab.countVisits(0);
 
 const connect = "new mysqli(getenv('DB_HOST'), getenv('DB_USERNAME'), getenv('DB_PASSWORD'))";

@@ -31,11 +31,15 @@ export function estimateDemand(
   return { demand, recent };
 }
 
-/** Workers also fill up while they wait for something else. More of them would not help then. */
+/** Workers also fill up while they wait for something else. More of them would not help then. Queries get slow likewise. */
 function leaveOutWaiting(uses: readonly ResourceUse[], sites: readonly SiteCondition[]): ResourceUse[] {
   const isOtherFull = uses.some((use) => use.kind !== "workers" && use.role !== "lb" && isSaturated(use));
   const isDown = (name: string | null) => sites.some(({ site, state }) => site === name && state === "down");
-  return uses.filter(({ kind, site }) => kind !== "workers" || !(isOtherFull || isDown(site)));
+  const isDatabaseFull = uses.some((use) => use.kind === "processors" && use.role === "db" && isSaturated(use));
+  return uses.filter(({ kind, site }) => {
+    if (kind === "workers") return !isOtherFull && !isDown(site);
+    return kind === "processors" || !isDatabaseFull;
+  });
 }
 
 function findTurnedAway(use: ResourceUse, sites: readonly SiteCondition[]): number {

@@ -104,7 +104,7 @@ describe("a peak", () => {
     [{ workers: 4, db: 0.625 }, "db processors", 1.6, "db g6-standard-2", 24],
     [{ lb: 0.625 }, "lb processors", 1.6, "lb g6-standard-2", 38],
     // The workers only wait.
-    [{ workers: 20, db: 0.9 }, "db processors", 1.1, "db g6-standard-2", 24],
+    [{ workers: 20, db: 0.9, slowQueries: 300 }, "db processors", 1.1, "db g6-standard-2", 24],
     [{ workers: 20, web: 0.3, health: turnsAway }, "web workers shop", 0.5, "web 8", 30],
   ])("of %j names %s", async ([load, scarcest, factor, size, usd]) => {
     const advice = { command: `/cluster scale ${name} ${size}`, monthlyUsd: usd };
