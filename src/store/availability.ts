@@ -44,6 +44,7 @@ export function createAvailabilityHistory(store: Store): AvailabilityHistory {
       const row = await store.get(`select json from events where run_id = ? and ${findEnd}`, [runId]);
       return row === undefined ? null : (JSON.parse(String(row["json"])) as { readonly result: Result | null }).result;
     },
+    addAlert: (cluster, alert) => addPastAlert(store, cluster, alert),
     async listAlerts(cluster, { from, to }) {
       const rows = await store.all(
         `select key, title, first_at, resolved_at from notices

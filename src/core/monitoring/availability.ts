@@ -77,4 +77,6 @@ export interface AvailabilityHistory {
   readResult(runId: string): Promise<{ readonly data?: Json; readonly outage?: Outage } | null>;
   /** Alerts about lost nodes, stopped services, full memory and read-only disks that were raised in a period. */
   listAlerts(cluster: string, period: Period): Promise<PastAlert[]>;
+  /** Keeps a resolved alert without notifying anybody. Safe to repeat. */
+  addAlert(cluster: string, alert: PastAlert): Promise<void>;
 }

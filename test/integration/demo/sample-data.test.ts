@@ -57,11 +57,11 @@ const readRows = async (text: string) => (await type(text)).table?.rows ?? [];
 await type("/cluster build demo");
 // Monitoring may read admin1 before the cluster has got its past.
 await type("/cluster report demo");
-const { clusters, store } = await opened.promise;
+const { clusters, availability } = await opened.promise;
 const simulated = await findSimulatedCluster(clusters, machines, "demo");
 assert(simulated !== undefined);
 ensurePast(simulated);
-await recordPastAlerts(store, simulated);
+await recordPastAlerts(availability, simulated);
 
 test("every node has a busy program, and the active database works more than its standby", async () => {
   const rows = await readRows("/inspect cpu demo");

@@ -1,13 +1,11 @@
+import type { NodeAccess } from "../../../../src/bot/bot.ts";
 import { identifyAlert } from "../../../../src/core/monitoring/alert-kinds.ts";
-import type { Span } from "../../../../src/core/monitoring/availability.ts";
+import type { AvailabilityHistory, Span } from "../../../../src/core/monitoring/availability.ts";
 import { dayMs, hourMs, minuteMs } from "../../../../src/core/util/time-units.ts";
 import { checkIntervalMs } from "../../../../src/features/hosting/availability/measured-sites.ts";
 import type { SimulatedCluster } from "../../../../src/sim/cluster-state.ts";
 import { addHistory, historyOf } from "../../../../src/sim/history.ts";
 import { writeTransactions } from "../../../../src/sim/transactions.ts";
-import { addPastAlert } from "../../../../src/store/availability.ts";
-import type { Sql } from "../../../../src/store/sql/store.ts";
-import type { State } from "../../../../src/store/state.ts";
 import { addSampleHistory } from "../sample-history.ts";
 import { siteName } from "./settings.ts";
 
@@ -63,20 +61,23 @@ export function ensurePast(simulated: SimulatedCluster): void {
 }
 
 /** Stores the resolved alerts by which a report explains the outages of that past. Nobody is notified. Safe to repeat. */
-export async function recordPastAlerts(sql: Sql, simulated: SimulatedCluster): Promise<void> {
+export async function recordPastAlerts(availability: AvailabilityHistory, simulated: SimulatedCluster): Promise<void> {
   const { key } = identifyAlert("oom", { node: "db1" });
   const outages = historyOf(simulated)?.spans?.filter(({ state }) => state === "down") ?? [];
   for (const { from, to } of outages) {
     const alert = { key, title: "db1 ran out of memory (sample data)", raisedAt: from, resolvedAt: to };
-    await addPastAlert(sql, simulated.cluster.blueprint.name, alert);
+    await availability.addAlert(simulated.cluster.blueprint.name, alert);
   }
 }
 
 /** Gives a new cluster its past, both on its nodes and in the bot's store. */
-export async function addPast({ store, metricHistory }: State, simulated: SimulatedCluster): Promise<void> {
+export async function addPast(
+  { availability, metricHistory }: Parameters<NodeAccess>[0],
+  simulated: SimulatedCluster,
+): Promise<void> {
   if (historyOf(simulated) !== undefined) return;
   ensurePast(simulated);
-  await recordPastAlerts(store, simulated);
+  await recordPastAlerts(availability, simulated);
   const week = { days: 7, everyMs: 20 * minuteMs, requestsPerMinute };
   await addSampleHistory(metricHistory, simulated.cluster.blueprint, week);
 }
