@@ -97,6 +97,7 @@ export async function visitPages({ url }: Harness, page: Page, phone: Page, onPa
   await phone.getByText("Waiting for approval").waitFor();
   await onPage(phone, "phone");
   await page.goto(`${url}/sites/demo/shop`);
+  await page.getByRole("link", { name: "checked" }).waitFor();
   await page.getByLabel("New or changed settings").fill("PAYMENT_KEY='sk_test'\nMAIL_FROM=shop@example.org");
   await page.getByRole("button", { name: "Save" }).click();
   await page.getByRole("button", { name: "Deploy shop" }).waitFor();

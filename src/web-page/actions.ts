@@ -2,7 +2,7 @@ import type { ActionResult } from "../core/command/web-protocol.ts";
 import { fetchJson } from "./api.ts";
 import { requestRender, model } from "./model.ts";
 
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 /** Runs a command, and opens the page of its run unless `stay` is set. */
 export async function submit(text: string, stay = false): Promise<boolean> {

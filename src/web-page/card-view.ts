@@ -36,17 +36,27 @@ export function cardView(card: Card, on: string | null, picture: PictureRef | nu
       ${card.question === null ? nothing : questionView(card.question)}
     </div>
     ${card.question === null || card.question.details.length === 0 ? nothing : diffView(card.question.details)}
-    ${on === null ? nothing : buttons(card.actions, on)} ${card.diff.length === 0 ? nothing : diffView(card.diff)}
-    ${pictureView(picture)} ${card.checklist.length === 0 ? nothing : checklist(card.checklist)}
+    ${on === null ? nothing : buttons(card.actions, on)}
+    ${card.question === null ? nothing : explanationView(card.question)}
+    ${card.diff.length === 0 ? nothing : diffView(card.diff)} ${pictureView(picture)}
+    ${card.checklist.length === 0 ? nothing : checklist(card.checklist)}
     ${card.table === null ? nothing : tableView(card.table, card.title)}
     ${card.text === null ? nothing : html`<pre tabindex="0">${card.text}</pre>`} ${factsView(card.facts)}
   `;
 }
 
-function questionView({ effect, fields, notes, changes }: CardQuestion): TemplateResult {
+/** What stands above the buttons: short enough that a phone shows both at once. */
+function questionView({ effect, fields }: CardQuestion): TemplateResult {
   return html`<div class="question">
-    <p><b>${localizeTimes(effect)}</b></p>
+    <p class="verdict">${localizeTimes(effect)}</p>
     ${factsView(fields)}
+  </div>`;
+}
+
+/** Notes come first, next to the buttons, because they may hold warnings. */
+function explanationView({ notes, changes }: CardQuestion): TemplateResult {
+  return html`<div aria-live="polite">
+    ${notes === "" ? nothing : html`<p>${localizeTimes(notes)}</p>`}
     ${
       changes.length === 0
         ? nothing
@@ -54,7 +64,6 @@ function questionView({ effect, fields, notes, changes }: CardQuestion): Templat
             ${changes.map((change) => html`<li>${change}</li>`)}
           </ul>`
     }
-    ${notes === "" ? nothing : html`<p>${localizeTimes(notes)}</p>`}
   </div>`;
 }
 
@@ -81,7 +90,7 @@ function checklist(steps: readonly CardStep[]): TemplateResult {
 export function stepView(step: CardStep): TemplateResult {
   return html`<li class="${step.state}">
     ${stateMark(step.state)}
-    <span class="what"><b>${step.title}</b> <span>${step.sentence}</span></span> ${stepTime(step)}
+    <span class="what">${step.title} <span>${step.sentence}</span></span> ${stepTime(step)}
   </li>`;
 }
 
@@ -117,7 +126,7 @@ export function tableFrame(columns: readonly string[], rows: readonly TemplateRe
     <table>
       <thead>
         <tr>
-          ${columns.map((column) => html`<th scope="col">${column}</th>`)}
+          ${columns.map((column) => (column === "" ? html`<td></td>` : html`<th scope="col">${column}</th>`))}
         </tr>
       </thead>
       <tbody>

@@ -7,6 +7,7 @@ import { requestRender, setRenderer, model, now } from "./model.ts";
 import { overview, runPage } from "./overview.ts";
 import { signedOutPage, signInPage, takeToken } from "./sign-in.ts";
 import { loadSite, sitePage } from "./site.ts";
+import { startSiteStatus } from "./site-status.ts";
 import { formatClockTime } from "./time.ts";
 
 const path = location.pathname;
@@ -95,7 +96,8 @@ setRenderer(() => {
 document.documentElement.classList.toggle("wall", isWall);
 if (path === "/sign-in") takeToken();
 else {
-  connectStream(runId, {
+  requestRender();
+  connectStream(isSite ? await startSiteStatus(path) : runId, {
     state: (state, skew) => {
       Object.assign(model, { state, skew });
       requestRender();

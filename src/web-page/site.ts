@@ -1,16 +1,15 @@
 import { html, nothing, type TemplateResult } from "lit-html";
 import type { SiteChange, SiteView } from "../core/command/site-view.ts";
-import { submit } from "./actions.ts";
+import { messageOf, submit } from "./actions.ts";
 import { fetchJson } from "./api.ts";
 import { requestRender } from "./model.ts";
 import { optionsForm } from "./site-options.ts";
+import { siteStatusView } from "./site-status.ts";
 
 let view: SiteView | null = null;
 let problem: string | null = null;
 let isSaved = false;
 let isShown = false;
-
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 /** Loads the settings of a site, or changes them. Returns whether that worked. */
 export async function loadSite(path: string, change?: SiteChange): Promise<boolean> {
@@ -25,14 +24,22 @@ export async function loadSite(path: string, change?: SiteChange): Promise<boole
   return problem === null;
 }
 
-/** What releases of a site are given, and how a push deploys it. */
+/** How a site is doing, what its releases are given, and how a push deploys it. */
 export function sitePage(path: string): TemplateResult {
   const [, , cluster = "", site = ""] = path.split("/");
   return html`<article class="card run">
     <h1 id="title" tabindex="-1">${site} on ${cluster}</h1>
-    ${problem === null ? nothing : html`<p class="problem" role="alert">${problem}</p>`}
-    ${view === null ? (problem === null ? html`<p>Loading …</p>` : nothing) : siteView(view, path, cluster, site)}
-    ${optionsForm(view?.options ?? null, cluster, site)}
+    <div class="sides">
+      <section aria-labelledby="status">
+        <h2 id="status">Status</h2>
+        ${siteStatusView()}
+      </section>
+      <div>
+        ${problem === null ? nothing : html`<p class="problem" role="alert">${problem}</p>`}
+        ${view === null ? (problem === null ? html`<p>Loading …</p>` : nothing) : siteView(view, path, cluster, site)}
+        ${optionsForm(view?.options ?? null, cluster, site)}
+      </div>
+    </div>
   </article>`;
 }
 

@@ -1,0 +1,34 @@
+import { html, type TemplateResult } from "lit-html";
+import type { ActionResult } from "../core/command/web-protocol.ts";
+import { messageOf } from "./actions.ts";
+import { fetchJson } from "./api.ts";
+import { cardView } from "./card-view.ts";
+import { model, now } from "./model.ts";
+import { formatAgo } from "./time.ts";
+
+let runId: string | null = null;
+let problem: string | null = null;
+
+/** Starts `/site status` for the page of a site. Returns the run that the page must follow; `null` if it was refused. */
+export async function startSiteStatus(path: string): Promise<string | null> {
+  const [, , cluster = "", site = ""] = path.split("/");
+  try {
+    const result = await fetchJson<ActionResult>("/api/submit", { text: `/nonet-site status ${cluster} ${site}` });
+    if (result?.kind === "run") runId = result.runId;
+    if (result?.kind === "answer") problem = result.card.verdict;
+  } catch (error) {
+    problem = messageOf(error);
+  }
+  return runId;
+}
+
+/** The card of that run, without its steps. */
+export function siteStatusView(): TemplateResult {
+  const failure = problem ?? model.state?.problem?.message;
+  if (failure !== undefined) return html`<p class="problem" role="alert">${failure}</p>`;
+
+  const run = model.state?.run;
+  if (run?.card.endedAt == null) return html`<p class="none">Checking …</p>`;
+  return html`${cardView({ ...run.card, checklist: [], facts: [] }, runId, run.picture)}
+    <p class="who"><a href="/runs/${runId}">checked ${formatAgo(now() - run.card.endedAt)}</a></p>`;
+}
