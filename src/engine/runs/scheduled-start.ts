@@ -25,13 +25,14 @@ export const notStartedError = (startTime: StartTime, why: string, output?: stri
   });
 
 /** Nobody watches such a run, so it needs more than one that starts at once. @throws OpsError `not_started` */
-export function checkScheduledStart(run: Run, { cluster, playbook }: Plan, startTime: StartTime): Promise<void> {
+export function checkScheduledStart(run: Run, plan: Plan, startTime: StartTime): Promise<void> {
+  const { cluster } = plan;
   return run.step({ name: "start time", title: "Check that it may start" }, async (context) => {
     const { clock, clusters } = context.services;
     const lateMs = clock.now() - startTime.at;
     if (lateMs > latestMs)
       throw notStartedError(startTime, `Nonet was down or busy until ${formatDuration(lateMs)} after that`);
-    const problem = cluster === null ? null : await findProblem(context, cluster, playbook);
+    const problem = cluster === null ? null : await findProblem(context, cluster, plan);
     const lock = (await clusters.locks()).find((one) => one.cluster === null || one.cluster === cluster);
     const why = lock === undefined ? problem : describeLock(lock);
     if (why !== null) throw notStartedError(startTime, why);
@@ -40,24 +41,25 @@ export function checkScheduledStart(run: Run, { cluster, playbook }: Plan, start
 }
 
 /** A run is not stopped by the alert that asks for it; its plan has shown what it repairs. */
-function isRemedy(playbook: string, alertKey: string): boolean {
+function isRemedy({ playbook, creates, deletes }: Plan, alertKey: string): boolean {
   const { kind } = parseAlertKey(alertKey);
+  if (kind === "load" || kind === "site overloaded")
+    return ["scale", "grow"].includes(playbook) && creates.length > 0 && deletes.length === 0;
   return (playbook === "cluster upgrade" && kind === "updates") || (playbook === "build" && kind === "drift");
 }
 
 /** What monitoring has found; a cluster that is yet to be built has nothing to find. */
-async function findProblem(
-  { services, signal }: PlanContext,
-  cluster: string,
-  playbook: string,
-): Promise<string | null> {
+async function findProblem({ services, signal }: PlanContext, cluster: string, plan: Plan): Promise<string | null> {
   const { clock, clusters, monitor } = services;
   if (Object.keys((await clusters.inventory(cluster))?.nodes ?? {}).length === 0) return null;
   for (const end = clock.now() + freshMs; clock.now() < end; await clock.sleep(2000, signal)) {
     const round = await monitor.round(cluster);
     if (round?.snapshot == null || clock.now() - round.snapshot.at > freshMs) continue;
-    const problem = listOpenProblems(round).find(({ key }) => !isRemedy(playbook, key));
-    if (round.snapshot.ok && problem === undefined) return null;
+    const problems = listOpenProblems(round);
+    const problem = problems.find(({ key }) => !isRemedy(plan, key));
+    // Overload alone spoils the status.
+    const isOverloaded = problems.some(({ key }) => parseAlertKey(key).kind === "site overloaded");
+    if ((round.snapshot.ok || isOverloaded) && problem === undefined) return null;
     return `${cluster} is not healthy (${problem?.title ?? round.snapshot.verdict})`;
   }
   return `monitoring does not know whether ${cluster} is healthy`;

@@ -66,3 +66,13 @@ test("/runs list shows who changed what since a time", async () => {
     expect(await stage.type(`/runs list since ${time}`)).toMatchObject(refusal);
   }
 });
+
+test("a sale starts although its visitors have come early, and the alert about load is open", async () => {
+  const stage = await openStage({}, "12:00");
+  const { runId } = await book(stage, "/cluster scale demo web 3 for 1d in 14 minutes");
+  stage.world.load.busy = 18;
+  await stage.pass(13, 15);
+  expect(stage.list("load")).toHaveLength(1);
+  stage.world.clock.pass(60_000);
+  expect(await stage.bot.engine.finished(runId, never)).toMatchObject({ result: { ok: true } });
+});
