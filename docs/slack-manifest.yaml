@@ -32,8 +32,8 @@ features:
       usage_hint: disable [cluster] | enable [cluster] [region] [lock] | settle CLUSTER | sheet [cluster] [word] | status [cluster] | test [cluster] | undelete [cluster]
       should_escape: false
     - command: /cluster
-      description: "Nonet: cluster build, cluster delete-copies, cluster destroy, cluster drill, cluster export, cluster grow, cluster list, cluster plan, cluster rekey, cluster report, cluster restore, cluster scale, cluster status, cluster upgrade"
-      usage_hint: build [cluster] | delete-copies CLUSTER | destroy CLUSTER | drill [cluster] [mode] | export [cluster] | grow [cluster] [count] | list | plan [cluster] | rekey [cluster] | report [cluster] [period…] [timezone] | restore CLUSTER [region] [time…] | scale [cluster] ROLE COUNT | status [cluster] | upgrade [cluster] [os]
+      description: "Nonet: cluster build, cluster capacity, cluster delete-copies, cluster destroy, cluster drill, cluster export, cluster grow, cluster list, cluster plan, cluster rekey, cluster report, cluster restore, cluster scale, cluster status, cluster upgrade"
+      usage_hint: build [cluster] | capacity [cluster] [period…] | delete-copies CLUSTER | destroy CLUSTER | drill [cluster] [mode] | export [cluster] | grow [cluster] [count] | list | plan [cluster] | rekey [cluster] | report [cluster] [period…] [timezone] | restore CLUSTER [region] [time…] | scale [cluster] ROLE COUNT [for DURATION] | status [cluster] | upgrade [cluster] [os]
       should_escape: false
     - command: /console
       description: "Nonet: console leave, console link"
@@ -89,10 +89,10 @@ features:
       should_escape: false
     - command: /runs
       description: "Nonet: runs cancel, runs details, runs list, runs resume, runs retry, runs show"
-      usage_hint: cancel ID | details ID | list [cluster] | resume ID | retry ID | show ID
+      usage_hint: cancel ID | details ID | list [cluster] [since…] | resume ID | retry ID | show ID
       should_escape: false
     - command: /service
-      description: Restart a service on one node after the other, with a drain or failover where it needs one
+      description: Restart a service such as nginx, PHP or MariaDB, node by node, with a drain or failover if needed
       usage_hint: restart [cluster] SERVICE [node] [role]
       should_escape: false
     - command: /site

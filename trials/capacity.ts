@@ -26,8 +26,10 @@ const loads = {
 };
 
 /** Pages a second, while more visitors come than can be served. */
-async function measureLimit(path: string, seconds: number): Promise<number> {
-  const begun = performance.now() + 2000;
+async function measureLimit(path: string): Promise<number> {
+  const seconds = 15;
+  // Workers have to start first.
+  const begun = performance.now() + 5000;
   const end = begun + seconds * 1000;
   const keepVisiting = async () => {
     const answers = [];
@@ -41,7 +43,7 @@ async function tryLoad(name: string, { scarcest, php }: (typeof loads)["web"]) {
   const path = `/${name}.php`;
   const file = ownFiles(usualSites[0]) + path;
   await lab.harness.runOnWeb(`cat >${file}; chmod 644 ${file}`, `<?php ${php}`);
-  const perSecond = (await measureLimit(path, 5)) / 2;
+  const perSecond = (await measureLimit(path)) / 2;
   // The load before has to leave the smoothing. Then two whole minutes are measured, and written at the next check.
   const from = Math.ceil(Date.now() / minuteMs + 0.75) * minuteMs;
   const answers = await sendLoadDuring(
@@ -51,7 +53,7 @@ async function tryLoad(name: string, { scarcest, php }: (typeof loads)["web"]) {
   );
   const { data } = await lab.type(`/cluster capacity demo since ${new Date(from).toISOString().slice(0, 16)}Z`);
   const { factor, peaks, advice } = data as Capacity & { readonly advice: { readonly command: string } | null };
-  const measured = (await measureLimit(path, 15)) / perSecond;
+  const measured = (await measureLimit(path)) / perSecond;
   const named = peaks[0] && nameResource(peaks[0]);
   return {
     ok: named === scarcest && factor !== null && Math.abs(factor - measured) <= measured / 3,

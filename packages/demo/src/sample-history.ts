@@ -8,7 +8,7 @@ import { listCapacitySamples } from "../../../src/features/hosting/capacity/samp
 import { noTraffic, type Traffic } from "../../../src/features/hosting/traffic/ops/facts/site-logs.ts";
 import { computeLoad } from "../../../src/sim/load.ts";
 import { countUsualRequests, logMinute } from "../../../src/sim/traffic.ts";
-import type { WritableMetricHistory } from "../../../src/store/metric-history.ts";
+import type { NodeAccess } from "../../../src/bot/bot.ts";
 
 interface SampleSize {
   readonly days: number;
@@ -24,7 +24,7 @@ const storageGrowthPerDay = 0.28;
 
 /** Stores what monitoring would have measured of a simulated cluster until now. */
 export async function addSampleHistory(
-  history: WritableMetricHistory,
+  history: Parameters<NodeAccess>[0]["metricHistory"],
   blueprint: Blueprint,
   { days, everyMs, requestsPerMinute }: SampleSize,
 ): Promise<void> {
