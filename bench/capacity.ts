@@ -30,8 +30,9 @@ export async function* capacity(): AsyncGenerator<object> {
   const open = (delayMs: number) =>
     openBotIn({ ...environment, access: simulateNodes(delayMs, machines) }, stateDir, { sites });
 
-  const builder = await open(0);
-  await builder.type("/cluster build demo").finally(builder.close);
+  const builder = owner.adopt(await open(0), ({ close }) => close());
+  await builder.type("/cluster build demo");
+  await builder.close();
   const sizes = await addMonth(stateDir);
   const bot = owner.adopt(await open(roundTripMs), ({ close }) => close());
   yield { bench: "capacity", sites: sites.length, days, ...sizes, ...(await compare(bot)) };

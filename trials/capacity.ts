@@ -18,7 +18,8 @@ const lab = await openLabInUse({ keepsCluster: true, settings: { watch: { interv
 await lab.countVisits(0);
 
 const connect = "new mysqli(getenv('DB_HOST'), getenv('DB_USERNAME'), getenv('DB_PASSWORD'))";
-/** A site's workers have the coarsest history, so they come last. */
+/** What a point in the history of a site's workers covers. */
+const pointMs = 2 * minuteMs;
 const loads = {
   web: { scarcest: "web processors", php: "for ($round = 0; $round < 500000; $round++) md5($round);" },
   database: { scarcest: "db processors", php: `(${connect})->query("DO BENCHMARK(100000, MD5(RAND()))");` },
@@ -44,10 +45,10 @@ async function tryLoad(name: string, { scarcest, php }: (typeof loads)["web"]) {
   const file = ownFiles(usualSites[0]) + path;
   await lab.harness.runOnWeb(`cat >${file}; chmod 644 ${file}`, `<?php ${php}`);
   const perSecond = (await measureLimit(path)) / 2;
-  // The load before has to leave the smoothing. Then two whole minutes are measured, and written at the next check.
-  const from = Math.ceil(Date.now() / minuteMs + 0.75) * minuteMs;
+  // The load before has to leave the smoothing. Then a whole point is measured, and written at the next check.
+  const from = Math.ceil((Date.now() + 40_000) / pointMs) * pointMs;
   const answers = await sendLoadDuring(
-    () => setTimeout(from + 2.4 * minuteMs - Date.now()),
+    () => setTimeout(from + pointMs + 20_000 - Date.now()),
     perSecond,
     () => visit(lab, "store", path),
   );

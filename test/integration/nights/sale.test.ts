@@ -74,5 +74,5 @@ test("a sale starts although its visitors have come early, and the alert about l
   await stage.pass(13, 15);
   expect(stage.list("load")).toHaveLength(1);
   stage.world.clock.pass(60_000);
-  expect(await stage.bot.engine.finished(runId, never)).toMatchObject({ result: { ok: true } });
+  expect(await stage.bot.engine.finished(runId, never)).toMatchObject({ failure: null, result: { ok: true } });
 });

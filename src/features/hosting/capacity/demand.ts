@@ -28,7 +28,7 @@ export function estimateDemand(
     const lately = Array.from({ length: smoothedChecks }, (_, index) => recent[index]?.[nameResource(use)] ?? 0);
     return { ...use, used: findMedian(lately) };
   });
-  return { demand, recent };
+  return { demand: demand.filter(({ kind, used }) => kind !== "slow queries" || used > 0), recent };
 }
 
 /** Workers also fill up while they wait for something else. More of them would not help then. Queries get slow likewise. */

@@ -33,13 +33,13 @@ export function measureUses(blueprint: Blueprint, now: NodeReadings, last: LoadC
 
 const findCounters = (last: LoadCounters | undefined, name: string) => last?.nodes.find((one) => one.name === name);
 
-/** Without earlier counters, as after a boot, the pressure stands in. */
 function measureBusyShare({ name, ticks, pressure }: MeasuredNode, last: LoadCounters | undefined): number {
-  // Where work waits for half of the time, nothing is left, whatever the counters say.
-  if ((pressure ?? 0) > 50) return 1;
   const before = findCounters(last, name)?.ticks;
-  if (!ticks || !before || ticks.total <= before.total || ticks.busy < before.busy) return (pressure ?? 0) / 100;
-  return Math.min(1, (ticks.busy - before.busy) / (ticks.total - before.total));
+  if (ticks && before && ticks.total > before.total && ticks.busy >= before.busy)
+    return Math.min(1, (ticks.busy - before.busy) / (ticks.total - before.total));
+  // After a boot, only the pressure is known. Where work waits for half of the time, little is left.
+  const waiting = (pressure ?? 0) / 100;
+  return waiting > 0.5 ? 1 : waiting;
 }
 
 function measureProcessors(

@@ -48,7 +48,8 @@ async function openHistory() {
     const { busy = 0, total = 0 } = before?.ticks ?? {};
     return {
       ticks: { busy: busy + 1000 * (load[role] ?? 0.02), total: total + 1000 },
-      pressure: 0,
+      // Bursts can make work wait on a processor that is half idle.
+      pressure: before === undefined ? 0 : 60,
       memoryMb: { total: 980, available: 400 },
       busy: { shop: (load.workers ?? 1) / 2 },
       usedMb: {},
