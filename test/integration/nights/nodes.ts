@@ -65,7 +65,8 @@ function readFact(world: World, simulated: SimulatedCluster, node: Node, fact: F
       ? answerFact(world, simulated, node, fact)
       : fact.parse(fact.simulate(node.name));
   return (fact.query as readonly BatchQuery[]).map((asked) => {
-    const value = answerFact(world, simulated, node, asked);
+    const own = answerFact(world, simulated, node, asked);
+    const value = own === undefined ? asked.simulate?.(node.name) : own;
     return value === undefined ? { known: false, why: `${asked.name} is not simulated` } : { known: true, value };
   });
 }
