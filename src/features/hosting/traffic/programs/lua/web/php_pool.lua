@@ -113,9 +113,9 @@ function Pool:release_worker()
   shared:incr(self.keys.finished, 1, 0)
 end
 
---- It counts as overloaded until three seconds after the last refusal.
+--- It counts as overloaded until two seconds after the last refusal.
 function Pool:mark_overloaded()
-  shared:set(self.keys.overloaded, true, 3)
+  shared:set(self.keys.overloaded, true, 2)
 end
 
 ---@return boolean

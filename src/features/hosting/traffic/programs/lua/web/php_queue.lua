@@ -21,6 +21,7 @@ local RETRY_AFTER = 5
 ---@field arrived_at number
 ---@field ticket integer
 ---@field finished integer how many requests the pool had finished when it came
+---@field came_in_overload boolean the last visitors of a rush are no more patient than the others
 ---@field bell table semaphore that wakes it
 ---@field is_admitted boolean? nil while it waits
 
@@ -89,7 +90,8 @@ end
 ---@return boolean? is_admitted nil if it has to wait on
 local function decide(queue, head)
   local pool, waited = queue.pool, ngx.now() - head.arrived_at
-  if (pool:is_overloaded() or is_standing(queue, head)) and is_surplus(queue, waited) then
+  local is_overloaded = head.came_in_overload or pool:is_overloaded() or is_standing(queue, head)
+  if is_overloaded and is_surplus(queue, waited) then
     pool:mark_overloaded()
     return false
   end
@@ -125,6 +127,7 @@ local function wait_for_worker(queue)
     arrived_at = ngx.now(),
     ticket = pool:draw_ticket(),
     finished = pool:count("finished"),
+    came_in_overload = pool:is_overloaded(),
     bell = semaphore.new(),
   }
   queue.last = queue.last + 1
