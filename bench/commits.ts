@@ -1,12 +1,16 @@
-import { execFile } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 import { aCluster } from "../harness/fixtures/cluster.ts";
 import { startPair, type Pair } from "../harness/mariadb-pair.ts";
 import { present, renderedFiles } from "../harness/rendered-files.ts";
 import { findPercentile, roundTo } from "./serve/figures.ts";
 
-const [roundCount, roundSeconds] = [9, 4];
+/** The speed of shared processors changes within seconds, so turns are short. */
+const [roundCount, turnCount, turnMs] = [5, 20, 200];
+/** Without a pause in which a standby could catch up. */
+const steadySeconds = 15;
 const sizes = ["--innodb-buffer-pool-size=256M", "--innodb-log-file-size=96M"];
 
 /** What `startPair` lacks of a node's settings. */
@@ -24,11 +28,14 @@ const plainOptions = [
   "--metadata-lock-info=OFF",
 ];
 
-async function runSysbench({ root }: Pair, ...words: string[]): Promise<string> {
+/** Arguments of `taskset`. */
+function listSysbenchWords({ root }: Pair, ...words: string[]): string[] {
   const options = ["--mysql-user=root", `--mysql-socket=${root}/1.sock`, "--table-size=100000", "--auto-inc=off"];
-  const command = ["sysbench", "oltp_write_only", ...options, ...words];
-  return (await promisify(execFile)("taskset", ["--cpu-list", "0", ...command])).stdout;
+  return ["--cpu-list", "0", "sysbench", "oltp_write_only", "--threads=16", ...options, ...words];
 }
+
+const runSysbench = (pair: Pair, ...words: string[]) =>
+  promisify(execFile)("taskset", listSysbenchWords(pair, ...words));
 
 /** Seconds until the standby has applied everything. */
 function measureLag(pair: Pair): number {
@@ -56,12 +63,59 @@ async function openServers(owner: AsyncDisposableStack, options: readonly string
   return pair;
 }
 
-async function measureRound(pair: Pair) {
-  const output = await runSysbench(pair, "--threads=16", `--time=${roundSeconds}`, "run");
-  const lagSeconds = measureLag(pair);
+function countCommits(pair: Pair): number {
   if (!pair.sql(1, "SHOW STATUS LIKE 'Rpl_semi_sync_master_no_tx'").endsWith("\t0"))
     throw new Error("Some commits did not wait for the standby, so the figures would be wrong.");
-  return { perSecond: Number(/transactions:.*\(([\d.]+)/.exec(output)?.[1]), lagSeconds };
+  return Number(pair.sql(1, "SELECT @@gtid_binlog_pos").split("-").at(-1));
+}
+
+/** For each round, the commits a second of each pair. */
+async function measureInTurns(pairs: readonly Pair[]): Promise<number[][]> {
+  using owner = new DisposableStack();
+  const writers = pairs.map((pair) =>
+    spawn("taskset", listSysbenchWords(pair, "--time=600", "run"), { stdio: "ignore" }),
+  );
+  for (const writer of writers) owner.defer(() => writer.kill("SIGKILL"));
+  const takeTurns = async (count: number) => {
+    for (const writer of Array.from({ length: count }, () => writers).flat()) {
+      if (!writer.kill("SIGCONT")) throw new Error("sysbench has ended too early.");
+      await setTimeout(turnMs);
+      writer.kill("SIGSTOP");
+      // Its last commits are still under way.
+      await setTimeout(20);
+    }
+  };
+  await takeTurns(5);
+  const rounds = [];
+  for (let round = 0; round < roundCount; round += 1) {
+    const before = pairs.map(countCommits);
+    await takeTurns(turnCount);
+    rounds.push(pairs.map((pair, at) => (1000 * (countCommits(pair) - (before[at] ?? 0))) / (turnCount * turnMs)));
+  }
+  return rounds;
+}
+
+async function compare() {
+  await using owner = new AsyncDisposableStack();
+  const plain = await openServers(owner, plainOptions, [2]);
+  const nonet = await openServers(owner, listSiteOptions(), [1, 2]);
+  const rounds = await measureInTurns([plain, nonet]);
+  const findMedianRate = (at: number) =>
+    Math.round(
+      findPercentile(
+        50,
+        rounds.map((round) => round[at] ?? 0),
+      ),
+    );
+  const ratios = rounds.map(([ofPlain = 0, ofNonet = 0]) => roundTo(2, ofNonet / ofPlain));
+  await runSysbench(nonet, `--time=${steadySeconds}`, "run");
+  return {
+    plain_per_s: findMedianRate(0),
+    per_s: findMedianRate(1),
+    of_plain: findPercentile(50, ratios),
+    of_plain_range: [Math.min(...ratios), Math.max(...ratios)],
+    lag_s: roundTo(2, measureLag(nonet)),
+  };
 }
 
 /** sysbench on two servers with Nonet's settings, in turns with two plain ones that are as durable. */
@@ -75,25 +129,5 @@ export async function* commits(): AsyncGenerator<object> {
   const folder = mkdtempSync("/var/tmp/nonet-commits-");
   owner.defer(() => rmSync(folder, { recursive: true }));
   process.env["TMPDIR"] = folder;
-  const plain = await openServers(owner, plainOptions, [2]);
-  const nonet = await openServers(owner, listSiteOptions(), [1, 2]);
-  const rounds = [];
-  for (let round = 0; round < roundCount; round += 1)
-    rounds.push({ plain: await measureRound(plain), nonet: await measureRound(nonet) });
-  for (const servers of ["plain", "nonet"] as const) {
-    const ratios = rounds.map((round) => roundTo(2, round[servers].perSecond / round.plain.perSecond));
-    yield {
-      bench: "commits",
-      servers,
-      per_s: Math.round(
-        findPercentile(
-          50,
-          rounds.map((round) => round[servers].perSecond),
-        ),
-      ),
-      of_plain: findPercentile(50, ratios),
-      of_plain_range: [Math.min(...ratios), Math.max(...ratios)],
-      most_lag_s: roundTo(2, Math.max(...rounds.map((round) => round[servers].lagSeconds))),
-    };
-  }
+  yield { bench: "commits", ...(await compare()) };
 }
