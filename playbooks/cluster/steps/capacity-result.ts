@@ -55,6 +55,7 @@ function describePeak({ blueprint, capacity: { basis, measuredMs, factor, peaks 
   }
   const use = `At ${namePeak(Date.parse(peak.at), now)}, ${describeUse(peak)}`;
   if (factor === null) return `${use}.`;
+  if (factor === 1) return `${use}; there is no room for more traffic.`;
   if (factor < 1) return `${use}; they are enough for about ${formatShare(factor)} of that traffic.`;
   return `${use}; they run out first, at ${formatFactor(factor)} that traffic.`;
 }
