@@ -20,6 +20,7 @@ local web_servers = require("web_servers")
 ---@field pending table<WebServer, integer> requests without an answer
 ---@field doubted WebServer? whose health check is under way
 ---@field spare_checks number
+---@field doubted_at number
 ---@field suspicion Suspicion?
 ---@field needed_at number when it last had to take a slow web server back
 ---@field version integer of `web_servers`
@@ -33,14 +34,14 @@ local RELAPSE_SECONDS = 30
 local TOLERANCE_SECONDS = 60
 -- A check costs the site a page, so doubts get three at once, and then one in 20 seconds.
 local MOST_CHECKS, CHECKS_PER_ROUND = 3, 1 / 40
--- So many more requests wait at a web server whose workers have got stuck one by one.
-local PILE_UP = 10
+-- A web server at which so many more requests wait gets a check each second, even if those are used up.
+local PILE_UP = 4
 
 ---@param key string
 ---@return Site
 function Site.new(key)
   local site = { key = key, ejections = {}, returned_at = {}, pending = {}, needed_at = 0, version = -1 }
-  site.spare_checks = MOST_CHECKS
+  site.spare_checks, site.doubted_at = MOST_CHECKS, 0
   for _, server in ipairs(web_servers.list) do site.pending[server] = 0 end
   return setmetatable(site, Site)
 end
@@ -86,10 +87,18 @@ function Site:find_peer(server)
   return best
 end
 
+---@param server WebServer
+---@return boolean
+function Site:has_pile_up(server)
+  local peer = self:find_peer(server)
+  return peer ~= nil and self.pending[server] >= PILE_UP + 3 * self.pending[peer]
+end
+
 --- At the first sign of a fault, a web server has to pass the health check. Overload proves nothing.
 ---@param server WebServer
 function Site:doubt(server)
-  if self.doubted or self.spare_checks < 1 then return end
+  if self.doubted then return end
+  if self.spare_checks < 1 and (ngx.now() - self.doubted_at < 1 or not self:has_pile_up(server)) then return end
   if not (self.tallies[server] and health_check.pages[self.key]) then return end
   local is_started = ngx.timer.at(0, function()
     local symptom, status = health_check.compare(self.key, server, self:find_peer(server))
@@ -98,7 +107,8 @@ function Site:doubt(server)
     local example = { recent = 1, status = status, path = health_check.pages[self.key].path }
     self:eject(server, Ejection.new(symptom, 1, example))
   end)
-  if is_started then self.doubted, self.spare_checks = server, self.spare_checks - 1 end
+  if not is_started then return end
+  self.doubted, self.doubted_at, self.spare_checks = server, ngx.now(), math.max(0, self.spare_checks - 1)
 end
 
 ---@param server WebServer
@@ -150,22 +160,13 @@ function Site:review(server, ejection)
   self:regroup()
 end
 
---- A pile-up gets its check even if earlier doubts have used them up.
-function Site:doubt_pile_ups()
-  for _, server in ipairs(self.serving) do
-    local peer = self:find_peer(server)
-    if peer and self.pending[server] >= PILE_UP + 3 * self.pending[peer] then
-      self.spare_checks = math.max(1, self.spare_checks)
-      self:doubt(server)
-    end
-  end
-end
-
 --- Called twice a second.
 function Site:judge()
   self:follow_web_servers()
   self:eject_outlier()
-  self:doubt_pile_ups()
+  for _, server in ipairs(self.serving) do
+    if self:has_pile_up(server) then self:doubt(server) end
+  end
   for server, ejection in pairs(self.ejections) do self:review(server, ejection) end
   tally.fade(self.tallies)
   self.spare_checks = math.min(MOST_CHECKS, self.spare_checks + CHECKS_PER_ROUND)
