@@ -68,7 +68,7 @@ test.each([
   ["/node drain demo admin1 new disk", "it is the only admin node"],
   ["/node drain demo web9 new disk", "web9"],
   ["/node drain demo web2 200d new disk", "the longest is 90d"],
-  ["/node drain demo web2 2 hours new disk", "30m, 2h or 1d"],
+  ["/node drain demo web2 2 fortnights new disk", "30m, 2h or 1d"],
   ["/node drain demo web2", "reason"],
 ])("%s is answered privately", async (line, cause) => {
   expect(await stage.refuse(line)).toContain(cause);
