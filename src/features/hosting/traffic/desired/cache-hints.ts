@@ -9,22 +9,14 @@ const varyProbeRequest = "PROBE";
  * shows it, there is no other. The probe stays in the response, so it repeats what compression says anyway. It is added
  * only on request, because the cache of an earlier version would obey it instead of the site's last line.
  */
-export const cacheHints = `  map "$upstream_status|$upstream_http_vary" $asked_probe {
+export const cacheHints = `  map "$http_x_nonet_cache $upstream_status|$upstream_http_vary" $vary_probe {
     default "";
-    "~^.+\\|$" Accept-Encoding;
+    "~^${varyProbeRequest} .+\\|$" Accept-Encoding;
   }
-  map "$asked_probe|$sent_http_vary" $probed_vary {
+  map "$vary_probe|$sent_http_vary" $vary_of_site {
     default own;
     "|" none;
     "Accept-Encoding|Accept-Encoding" none;
-  }
-  map $http_x_nonet_cache $vary_probe {
-    default "";
-    ${varyProbeRequest} $asked_probe;
-  }
-  map $http_x_nonet_cache $vary_of_site {
-    default own;
-    ${varyProbeRequest} $probed_vary;
   }
   fastcgi_pass_header X-Accel-Expires;
   proxy_pass_header X-Accel-Expires;
