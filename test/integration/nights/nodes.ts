@@ -51,9 +51,15 @@ async function readCluster(world: World, clusters: ClusterStore, name: string): 
   return { cluster: createCluster(blueprint, nodes, inventory.publicAddress), states: new Map(states) };
 }
 
-function answerFact(world: World, simulated: SimulatedCluster, node: Node, { name, query }: BatchQuery): unknown {
+function answerFact(
+  world: World,
+  simulated: SimulatedCluster,
+  node: Node,
+  { name, query, simulate }: BatchQuery,
+): unknown {
   const asked = { world, cluster: simulated.cluster, node, query };
-  const healthy = name in ownFacts ? ownFacts[name]?.(asked) : simulatedAnswers[name]?.(simulated, node, query);
+  const answer = simulatedAnswers[name] ?? (() => simulate?.(node.name));
+  const healthy = name in ownFacts ? ownFacts[name]?.(asked) : answer(simulated, node, query);
   const value = name in complaints ? complaints[name]?.(healthy as never, asked) : healthy;
   const change = world.told.get(`${node.label} ${name}`);
   return change === undefined ? value : change(value as never);
@@ -65,8 +71,7 @@ function readFact(world: World, simulated: SimulatedCluster, node: Node, fact: F
       ? answerFact(world, simulated, node, fact)
       : fact.parse(fact.simulate(node.name));
   return (fact.query as readonly BatchQuery[]).map((asked) => {
-    const own = answerFact(world, simulated, node, asked);
-    const value = own === undefined ? asked.simulate?.(node.name) : own;
+    const value = answerFact(world, simulated, node, asked);
     return value === undefined ? { known: false, why: `${asked.name} is not simulated` } : { known: true, value };
   });
 }
