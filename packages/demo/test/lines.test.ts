@@ -21,3 +21,11 @@ test("a line fills the options of a Discord command, and a wrong one is refused 
   });
   expect(() => readDiscordLine("/xyzzy", commands)).toThrow(ClientRefusal);
 });
+
+test.each([
+  ["/failover lb prod tonight", { at: "tonight" }],
+  ["/cluster scale prod web 6 for 3d friday 08:00", { role: "web", count: "6", for: "3d", at: "friday 08:00" }],
+  ["/site restore prod shop yesterday 18:00", { site: "shop", time: "yesterday 18:00" }],
+])("in Discord, the time of %s goes into its field", (line, values) => {
+  expect(readDiscordLine(line, commands).values).toEqual({ cluster: "prod", ...values });
+});

@@ -1,7 +1,9 @@
 import { optionName } from "../../../../src/chat/discord/commands.ts";
-import { normalizeOptions } from "../../../../src/core/command/options.ts";
-import { findCommand, readOptions } from "../../../../src/core/command/parser.ts";
+import { findOptionProblems, normalizeOptions } from "../../../../src/core/command/options.ts";
+import { findCommand, readOptions, type ParsedCommand } from "../../../../src/core/command/parser.ts";
 import type { Command } from "../../../../src/core/command/command.ts";
+import { listTimeEndings } from "../../../../src/core/command/time-words.ts";
+import { attempt } from "../../../../src/core/util/attempt.ts";
 import { describeFailure, OpsError, toFailure } from "../../../../src/core/util/errors.ts";
 import { ClientRefusal } from "../../../fake-discord/src/refusal.ts";
 import type { LineReader } from "../../../fake-discord/src/typed-line.ts";
@@ -12,10 +14,19 @@ import { clusterName } from "./settings.ts";
 export function readDiscordLine(text: string, commands: readonly Command[]): ReturnType<LineReader> {
   try {
     const parsed = findCommand(useClusterName(text), commands);
-    const options = Object.entries(normalizeOptions(parsed.command, readOptions(parsed, [clusterName])));
+    const options = Object.entries(readFields(parsed));
     const values = Object.fromEntries(options.map(([name, value]) => [optionName(name), value]));
     return { command: parsed.command.name, values };
   } catch (error) {
     throw error instanceof OpsError ? new ClientRefusal(describeFailure(toFailure(error))) : error;
   }
+}
+
+/** Last words that fit no option, and say a time, are the start time. */
+function readFields(parsed: ParsedCommand) {
+  const read = (rest: string) => normalizeOptions(parsed.command, readOptions({ ...parsed, rest }, [clusterName]));
+  const fits = (rest: string) =>
+    attempt(() => Object.keys(findOptionProblems(parsed.command, read(rest))).length) === 0;
+  const timed = fits(parsed.rest) ? undefined : listTimeEndings(parsed.rest).find(({ rest }) => fits(rest));
+  return timed === undefined ? read(parsed.rest) : { ...read(timed.rest), at: timed.time };
 }
