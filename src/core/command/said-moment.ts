@@ -321,17 +321,22 @@ function readSlashes([, first = "", second = "", year]: readonly (string | undef
   return isMonth(first) ? { year, month: first, day: second } : { year, month: second, day: first };
 }
 
-/** An option that takes a moment as people say it. */
-export const MomentText = z
-  .string()
-  .max(100, "a time can have at most 100 characters")
-  .superRefine((text, context) => {
+/** A refinement that turns the error of a reader into the problem of an option. */
+export function requireReadable(read: (text: string) => unknown) {
+  return (text: string, context: z.RefinementCtx<string>): void => {
     try {
-      readSaidMoment(text);
+      read(text);
     } catch (error) {
       const { message, hint = "" } = toFailure(error);
       context.addIssue({ code: "custom", message: `${message} ${hint}`.replace(/\.$/, "") });
     }
-  })
+  };
+}
+
+/** An option that takes a moment as people say it. */
+export const MomentText = z
+  .string()
+  .max(100, "a time can have at most 100 characters")
+  .superRefine(requireReadable(readSaidMoment))
   .describe("a time, such as 10:32, yesterday 18:00 or before the last release")
   .meta({ ...severalWords, examples: ["yesterday 18:00"] });

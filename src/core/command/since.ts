@@ -1,9 +1,8 @@
 import { z } from "zod";
 import { attempt } from "../util/attempt.ts";
-import { toFailure } from "../util/errors.ts";
 import { findMoment, type Moment } from "../util/moment.ts";
 import { severalWords } from "./option.ts";
-import { badTime, readSaidMoment } from "./said-moment.ts";
+import { badTime, readSaidMoment, requireReadable } from "./said-moment.ts";
 import { maxTimeLength } from "./start-time.ts";
 
 /** A day alone means its beginning, and a duration means so long ago. @throws OpsError `bad_time` */
@@ -18,14 +17,7 @@ function readSince(text: string) {
 export const SinceText = z
   .string()
   .max(maxTimeLength, { error: `a time can have at most ${maxTimeLength} characters`, abort: true })
-  .superRefine((text, context) => {
-    try {
-      readSince(text);
-    } catch (error) {
-      const { message, hint = "" } = toFailure(error);
-      context.addIssue({ code: "custom", message: `${message} ${hint}`.replace(/\.$/, "") });
-    }
-  })
+  .superRefine(requireReadable(readSince))
   .meta({ ...severalWords, examples: ["yesterday"], suggestions: ["today", "yesterday", "7d"] });
 
 /** @param zone counts unless the text names another one @throws OpsError `bad_time` */
