@@ -10,7 +10,7 @@ import { coarseMetrics } from "../src/core/monitoring/metric-history.ts";
 import { minuteMs } from "../src/core/util/time-units.ts";
 import { deleteOldMetrics } from "../src/store/metric-history.ts";
 import { openState } from "../src/store/state.ts";
-import { median, timed } from "./timed.ts";
+import { timeInTurns } from "./timed.ts";
 
 const days = 30;
 const times = 21;
@@ -59,20 +59,18 @@ async function addMonth(stateDir: string) {
   return { kb_per_site: Math.round((Number(row?.["bytes"]) * Number(row?.["points"])) / sites.length / 1000) };
 }
 
-/** The two commands take turns, so that both meet the same load. */
 async function compare({ type }: SimulatedBot) {
   const command = `/cluster capacity demo ${days}d`;
   const found = (await type(command)).data as Capacity;
   if (found.factor === null || found.sites.length !== sites.length) throw new Error("The history was not read.");
-  const statusMs: number[] = [];
-  const capacityMs: number[] = [];
-  for (let time = 0; time < times; time += 1) {
-    statusMs.push(await timed(() => type("/cluster status demo")));
-    capacityMs.push(await timed(() => type(command)));
-  }
+  const [statusMs, capacityMs] = await timeInTurns(
+    times,
+    () => type("/cluster status demo"),
+    () => type(command),
+  );
   return {
-    status_ms: Math.round(median(statusMs)),
-    capacity_ms: Math.round(median(capacityMs)),
-    ratio: Number((median(capacityMs) / median(statusMs)).toFixed(2)),
+    status_ms: Math.round(statusMs),
+    capacity_ms: Math.round(capacityMs),
+    ratio: Number((capacityMs / statusMs).toFixed(2)),
   };
 }

@@ -9,7 +9,7 @@ import { openState } from "../src/store/state.ts";
 import { openQuickEnvironment } from "../harness/quick-environment.ts";
 import { openBotIn, type SimulatedBot } from "../harness/simulated-bot.ts";
 import { ageStore } from "../harness/aged-store.ts";
-import { median, timed } from "./timed.ts";
+import { timeInTurns } from "./timed.ts";
 
 const days = 365;
 const times = 21;
@@ -45,22 +45,20 @@ export async function* report(): AsyncGenerator<object> {
   }
 }
 
-/** The two commands take turns, so that both meet the same load. */
 async function compare({ type }: SimulatedBot) {
   const command = `/cluster report demo ${days}d`;
   const { outages, failovers } = (await type(command)).data as AvailabilityReport;
-  const statusMs: number[] = [];
-  const reportMs: number[] = [];
-  for (let time = 0; time < times; time += 1) {
-    statusMs.push(await timed(() => type("/cluster status demo")));
-    reportMs.push(await timed(() => type(command)));
-  }
+  const [statusMs, reportMs] = await timeInTurns(
+    times,
+    () => type("/cluster status demo"),
+    () => type(command),
+  );
   return {
     outages: outages.length,
     failovers: failovers.length,
-    status_ms: Math.round(median(statusMs)),
-    report_ms: Math.round(median(reportMs)),
-    ratio: Math.round((median(reportMs) / median(statusMs)) * 100) / 100,
+    status_ms: Math.round(statusMs),
+    report_ms: Math.round(reportMs),
+    ratio: Math.round((reportMs / statusMs) * 100) / 100,
   };
 }
 
