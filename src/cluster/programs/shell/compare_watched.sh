@@ -10,16 +10,19 @@ print_watched_checksum() {
   LC_ALL=C grep -aHsvE -d skip '^[[:space:]]*(;|#[^!]|#$|$)' -- "$@" | sha256sum
 }
 
+# Monitoring and a run may do this at once, so each process has a temporary file of its own.
 # note_watched NOTE READ_AT PATH...
 note_watched() {
-  note=$1 read_at=$2
+  note=$1 read_at=$2 new_note=${1%/*}/$$.new
   shift 2
   mkdir -p "${note%/*}" && rm -f "${note%@*}"@* && {
     print_watched_checksum "$@"
     printf '%s\n' "$@"
-  } >"$note.new" || return 0
-  # Something may have been written in the meantime.
-  if [ -z "$(find "$@" -maxdepth 1 -newerct "@$read_at" 2>/dev/null)" ]; then mv "$note.new" "$note"; fi
+  } >"$new_note" &&
+    # Something may have been written in the meantime.
+    [ -z "$(find "$@" -maxdepth 1 -newerct "@$read_at" 2>/dev/null)" ] &&
+    mv "$new_note" "$note" && return
+  rm -f "$new_note"
 }
 
 # Prints the id of each unit whose files were touched, but not changed. WATCHES has a line for each unit: the number of its block

@@ -13,15 +13,17 @@ installed_packages() {
   done
   if has_time_of_states "$marker"; then printf '%s installed\n' "$@"; return; fi
   mkdir -p /run/nonet
-  touch -r $states "$marker.new"
+  # Monitoring and a run may be here at once.
+  new_marker=$marker.$$.new
+  touch -r $states "$new_marker"
   nl='
 '
   found=$nl$(sed -n "/^Package: \\($pattern\\)\$/{s/^Package: //;h;:next;n;/^Status: /!b next;s/.* //;H;x;s/\\n/ /;p}" $states)$nl
   echo "$found"
   for name do
-    case $found in *"$nl$name installed$nl"*) ;; *) return ;; esac
+    case $found in *"$nl$name installed$nl"*) ;; *) rm -f "$new_marker"; return ;; esac
   done
-  if has_time_of_states "$marker.new"; then mv -f "$marker.new" "$marker"; fi
+  if has_time_of_states "$new_marker"; then mv -f "$new_marker" "$marker"; else rm -f "$new_marker"; fi
 }
 
 # dash has -nt and -ot.

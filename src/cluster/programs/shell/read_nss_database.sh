@@ -15,8 +15,9 @@ read_nss_database() {
     # A certificate may look missing because certutil failed.
     case "$#$answer" in *none* | *nokey) ;; 9*)
       mkdir -p /run/nonet/certificates
-      echo "$answer" >"$cache.new"
-      mv -f "$cache.new" "$cache" ;;
+      # Monitoring and a run may be here at once.
+      echo "$answer" >"$cache.$$.new"
+      mv -f "$cache.$$.new" "$cache" ;;
     esac
   fi
   echo "$answer ${1:-none} ${2:-none}"
