@@ -13,7 +13,6 @@ import { excerpt } from "./output.ts";
 
 /** Bytes of one answer; more than any node's facts need. */
 const keep = 16 * 1024 * 1024;
-const nothingChanged = "Nothing was changed.";
 
 /** Something that can be read: a name for errors, a script and what to make of its output. */
 interface Question<T> extends Pick<Fact<T>, "stdin"> {
@@ -52,6 +51,7 @@ export async function checkItems(
   return orderStates(await ask(connection, atOnce ? "statesAtOnce" : "states", questions, secrets, options));
 }
 
+/** Its errors name no state, because a run also reads between its changes. */
 async function ask<T>(
   connection: Connection,
   framing: Framing,
@@ -74,7 +74,7 @@ async function ask<T>(
   if (result.exit.kind !== "exit" || (!isWhole && result.bytes <= keep)) {
     const doing = `the reading of ${questions[last?.index ?? 0]?.name ?? "facts"}`;
     const output = complaints.rest || (last?.output ?? result.stdout);
-    throw scriptError(result.exit, { node, doing, state: nothingChanged, output, secrets: known });
+    throw scriptError(result.exit, { node, doing, output, secrets: known });
   }
   return questions.map((question, index) => {
     const answer = answers.find((frame) => frame.index === index);
@@ -96,7 +96,6 @@ function parsed<T>(node: string, question: Question<T>, output: string, known: r
       code: cause instanceof OpsError ? cause.code : question.code,
       node,
       message: cause instanceof OpsError ? message : `The answer about ${question.name} cannot be read: ${message}.`,
-      state: nothingChanged,
       hint:
         (cause instanceof OpsError ? cause.hint : undefined) ??
         "The node may run another version of the tool than Nonet knows.",
@@ -115,8 +114,7 @@ function unreadable(
     code: question.code,
     node,
     message: `Reading ${question.name} failed (exit status ${status}).`,
-    state: nothingChanged,
-    hint: "See the output for the reason.",
+    hint: "See the output for the reason, then run the command again.",
     output: excerpt(output, known),
   });
 }
@@ -126,7 +124,6 @@ function tooLong(node: string, question: Question<unknown>) {
     code: "output_too_long",
     node,
     message: `The answer about ${question.name} and what follows it is longer than ${keep / 1024 / 1024} MiB.`,
-    state: nothingChanged,
     hint: "Look at the node: something there has grown out of proportion.",
   });
 }

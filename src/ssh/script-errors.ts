@@ -7,7 +7,7 @@ export interface FailureContext {
   /** What was running: `file /etc/hosts`. */
   readonly doing: string;
   /** In which condition things are left. */
-  readonly state: string;
+  readonly state?: string;
   readonly output: string;
   readonly secrets: Iterable<string>;
 }
@@ -16,7 +16,12 @@ export interface FailureContext {
 export function scriptError(exit: ExitReason, context: FailureContext): OpsError {
   const { node, doing, state } = context;
   const output = excerpt(context.output, context.secrets);
-  return new OpsError({ ...describeExit(exit, doing), node, state, ...(output === "" ? {} : { output }) });
+  return new OpsError({
+    ...describeExit(exit, doing),
+    node,
+    ...(state !== undefined && { state }),
+    ...(output === "" ? {} : { output }),
+  });
 }
 
 function describeExit(exit: ExitReason, doing: string) {

@@ -128,7 +128,9 @@ E`,
     const quitter = { ...note, source: { name: "quitter", read: () => sh`exit 0`, parse: () => [] } };
     const items = [note, quitter, note].map((of, n) => desiredItem(of, { path: at(`quit ${n}`), text: "" }));
     const failed = await failure(target.check(items, { signal }));
-    expect(failed).toMatchObject({ code: "shell_failed", node: "db1", state: "Nothing was changed." });
+    expect(failed).toMatchObject({ code: "shell_failed", node: "db1" });
+    // A run may have changed the node before this check.
+    expect(failed.state).toBeUndefined();
     expect(failed.message).toContain("quitter");
     expect(await target.check(items.slice(0, 1), { signal })).toEqual([undefined]);
   });
