@@ -1,7 +1,6 @@
 import { z } from "zod";
 import type { Blueprint } from "../../src/core/cluster/blueprint.ts";
 import type { NodePrice } from "../../src/core/cluster/cloud.ts";
-import { severalWords } from "../../src/core/command/option.ts";
 import { badTime } from "../../src/core/command/said-moment.ts";
 import type { Period } from "../../src/core/monitoring/availability.ts";
 import type { Capacity } from "../../src/core/monitoring/capacity.ts";
@@ -9,7 +8,7 @@ import { coarseMetrics } from "../../src/core/monitoring/metric-history.ts";
 import { playbook, type HelpfulResult, type PlanContext } from "../../src/core/run/playbook.ts";
 import { ownZone } from "../../src/core/util/moment.ts";
 import { dayMs, minuteMs } from "../../src/core/util/time-units.ts";
-import { findPeriod } from "../../src/features/hosting/availability/period.ts";
+import { createPeriodOption, findPeriod } from "../../src/features/hosting/availability/period.ts";
 import { findScalingAdvice, type ScalingAdvice } from "../../src/features/hosting/capacity/advice.ts";
 import { computeCapacity } from "../../src/features/hosting/capacity/capacity.ts";
 import { countPermanentServers } from "../../src/features/nights/temporary-servers.ts";
@@ -22,10 +21,7 @@ const keptDays = 30;
 /** The figures matter more than the price. */
 const priceTimeoutMs = 3000;
 
-const PeriodText = z
-  .string()
-  .max(200, "a period can have at most 200 characters")
-  .meta({ ...severalWords, examples: ["30d"], suggestions: ["1h", "24h", "7d", "30d", "yesterday"] });
+const PeriodText = createPeriodOption("30d", ["1h", "24h", "7d", "30d", "yesterday"]);
 
 /** What runs out first, and what helps. It asks no node, so it also answers while they are overloaded. */
 export const clusterCapacity = playbook({

@@ -1,12 +1,11 @@
 import { z } from "zod";
 import { observeValue } from "../../src/cluster/checks/collect/query-node.ts";
-import { severalWords } from "../../src/core/command/option.ts";
 import { playbook, type HelpfulResult } from "../../src/core/run/playbook.ts";
 import { Timezone } from "../../src/core/util/hours.ts";
 import { ownZone } from "../../src/core/util/moment.ts";
 import { findZone } from "../../src/core/util/time-zone.ts";
 import { copySpans } from "../../src/features/hosting/availability/copy-spans.ts";
-import { findPeriod } from "../../src/features/hosting/availability/period.ts";
+import { createPeriodOption, findPeriod } from "../../src/features/hosting/availability/period.ts";
 import { buildReport } from "../../src/features/hosting/availability/report.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
@@ -14,10 +13,7 @@ import { createReportResult } from "./steps/report-result.ts";
 
 const defaultPeriod = "this month";
 
-const PeriodText = z
-  .string()
-  .max(200, "a period can have at most 200 characters")
-  .meta({ ...severalWords, examples: ["last month"], suggestions: ["last month", "this year", "yesterday", "30d"] });
+const PeriodText = createPeriodOption("last month", ["last month", "this year", "yesterday", "30d"]);
 
 /** A period takes all remaining words, so a time zone that is typed without its option's name is the last of them. */
 function splitZone(text: string, given: string | undefined): { readonly typed: string; readonly zone: string } {

@@ -23,6 +23,12 @@ export const severalWords = { words: "several" } as const;
 export const takesSeveralWords = (schema: z.ZodType): boolean =>
   unwrapOptional(schema).meta()?.["words"] === severalWords.words;
 
+/** Whether an option's metadata `firstWord` matches. That tells an option which takes any text from a mistyped cluster. */
+export function beginsValue(schema: z.ZodType | undefined, word: string): boolean {
+  const pattern = schema && unwrapOptional(schema).meta()?.["firstWord"];
+  return pattern instanceof RegExp && pattern.test(word);
+}
+
 /** Metadata of an option that is a list with `;` between its entries; lines that were pasted become such entries. */
 export const severalEntries = { entries: "several" } as const;
 export const takesSeveralEntries = (schema: z.ZodType): boolean =>

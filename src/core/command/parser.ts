@@ -5,6 +5,7 @@ import type { Command } from "./command.ts";
 import { attempt } from "../util/attempt.ts";
 import { OpsError } from "../util/errors.ts";
 import {
+  beginsValue,
   currentOptionName,
   endsWithDuration,
   freeText,
@@ -274,9 +275,10 @@ function findNextOption(
   const [word = "", following = ""] = left.split(/\s+/, 2);
   if (clusters.includes(cleanWord(word))) return first;
   if (isBegun) return third !== undefined && omitsDuration(command, second, left) ? third : second;
+  const isLink = linkingWords.has(cleanWord(word)) && !clusters.includes(cleanWord(following));
+  if (beginsValue(command.input.shape[second], cleanWord(isLink ? following : word))) return second;
   // An option that takes any word would take a mistyped cluster.
   const isPicky = !acceptsWord(command, second, "any word?");
-  const isLink = linkingWords.has(cleanWord(word)) && !clusters.includes(cleanWord(following));
   const fitsSecond = acceptsWord(command, second, word) || (isLink && acceptsWord(command, second, following));
   return isKeyword(cleanWord(word), second) || (isPicky && fitsSecond) ? second : first;
 }

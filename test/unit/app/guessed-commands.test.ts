@@ -115,11 +115,21 @@ it.each([
   ["/cluster scale prod --web 4", "/cluster scale prod web 4"],
   ["/cluster scale prod web to 4", "/cluster scale prod web 4"],
   ["/scale web to 4 on prod, thank you!", "/cluster scale prod web 4"],
+  ["/cluster capacity 30d", "/cluster capacity prod 30d"],
+  ["/cluster capacity for the last 3 days", "/cluster capacity prod for the last 3 days"],
+  ["/cluster capacity for prod 24h", "/cluster capacity prod 24h"],
+  ["/cluster report last month", "/cluster report prod last month"],
+  ["/cluster report November", "/cluster report prod November"],
   ["/inspect disk on web1", "/inspect disk prod web1"],
   ["/site deploy shop to prod now please", "/site deploy prod shop"],
   ["/site deploy shop main", "/site deploy prod shop main"],
   ["/site pause shop for 30m Back soon, thank you", "/site pause prod shop 30m Back soon, thank you"],
 ])("%s runs at once", async (typed, command) => expect((await typeLine(typed)).runs).toBe(command));
+
+it.each(["/cluster capacity prdo", "/cluster capacity staging 30d", "/cluster report mayflower"])(
+  "%s takes no unknown cluster for a period",
+  async (typed) => expect((await typeLine(typed)).runs).toBeNull(),
+);
 
 it.each(commands)("/$name runs by its name and by each alias", async (command) => {
   const [example = ""] = examplesOf(command);

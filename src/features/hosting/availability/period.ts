@@ -1,3 +1,5 @@
+import { z } from "zod";
+import { severalWords } from "../../../core/command/option.ts";
 import { badTime, readSaidMoment } from "../../../core/command/said-moment.ts";
 import type { Period } from "../../../core/monitoring/availability.ts";
 import { attempt } from "../../../core/util/attempt.ts";
@@ -17,6 +19,16 @@ const usualExamples =
 
 const monthNames = "January February March April May June July August September October November December".split(" ");
 
+const firstWords = ["last", "past", "since", "the", "this", "today", "yesterday", ...monthNames];
+const firstWord = new RegExp(String.raw`^(?:\d.*|${firstWords.join("|")})$`, "i");
+
+/** An option that takes a period. It accepts any text, because only `findPeriod` has the clock and the time zone. */
+export const createPeriodOption = (example: string, suggestions: readonly string[]): z.ZodString =>
+  z
+    .string()
+    .max(200, "a period can have at most 200 characters")
+    .meta({ ...severalWords, firstWord, examples: [example], suggestions });
+
 /**
  * The period that people mean, in a time zone. It ends now at the latest. A single moment means the time since then.
  * @throws OpsError `bad_time`
@@ -27,7 +39,7 @@ export function findPeriod(typed: string, now: number, zone: string, examples = 
   const [first = "", last, ...more] = text.split(/\s+(?:to|until)\s+|\s*\.\.\s*/i);
   if (more.length > 0) throw badTime(`“${typed}” is not a valid period.`, examples);
 
-  const start = readPart(first.replace(/^(?:from|since)\s+/i, ""), now, zone, examples);
+  const start = readPart(first.replace(/^(?:(?:for|from|in|of|on|since|the)\s+)+/i, ""), now, zone, examples);
   const isOpen = start.name === null || /^since\s/i.test(first);
   const ownEnd = isOpen ? now : start.to;
   const to = Math.min(now, last === undefined ? ownEnd : readPart(last, now, zone, examples).to);
