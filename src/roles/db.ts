@@ -53,6 +53,11 @@ import { redoLogFileItem, redoLogStage } from "../cluster/desired/redo-log.ts";
 const dbWriterAgent = readNodeProgram("cluster/programs/pacemaker/db_writer.sh");
 
 const acceptLoss = readNodeProgram("cluster/programs/database/accept_loss.sh");
+const requireDiskSpace = fileItem(
+  `${toolsFolder}/require_disk_space`,
+  readNodeProgram("cluster/programs/database/require_disk_space.sh"),
+  { mode: "0755" },
+);
 const crashRecovery = fileItem(
   `${toolsFolder}/crash_recovery`,
   readNodeProgram("cluster/programs/database/crash_recovery.sh"),
@@ -67,6 +72,7 @@ const longSeconds = 4 * 3600;
  * stop leaves a file for `resume_replication`.
  */
 const serviceHooks = `[Service]
+ExecStartPre=+${requireDiskSpace.key} /var/lib/mysql
 ExecStartPre=-+${crashRecovery.key} prepare /var/lib/mysql
 EnvironmentFile=-/run/nonet-sync-guard/recovery-options
 ExecStartPost=-+${crashRecovery.key} finish /var/lib/mysql
@@ -146,6 +152,7 @@ export function dbStages(cluster: Cluster, node: Node, secrets: ClusterSecrets):
   const guard = describeSyncGuard(cluster, node, { peer_account: peerFile, data: "/var/lib/mysql" }, [
     ...connectionHoldItems(cluster),
     ...ocfAgentItems("db_writer", dbWriterAgent),
+    requireDiskSpace,
     crashRecovery,
     ...dropInItems("mariadb.service", serviceHooks),
     resumeProgram,
