@@ -3,7 +3,7 @@ import { readSettings } from "../packages/lab/src/settings.ts";
 import { livenessPath } from "../src/cluster/desired/nginx.ts";
 import { machineOwner, socketPath } from "../src/config/state-dir.ts";
 import { inventoryOf, runningDemo } from "../harness/lab/demo.ts";
-import { prefer } from "../harness/lab/prefer.ts";
+import { prefer, switchChecks } from "../harness/lab/prefer.ts";
 import { visit } from "../harness/lab/visitors.ts";
 
 /** What visitors ask for in turn: one in twenty for the page, which costs a translated web server 50 ms of computing. */
@@ -24,7 +24,10 @@ export async function* scale(): AsyncGenerator<object> {
     return;
   }
   const address = inventoryOf(demo).publicAddress?.address ?? "";
-  const endPreference = await prefer(readSettings(process.env).stateDir, ["lb1", "lb2", "web1", "web2"]);
+  const { stateDir } = readSettings(process.env);
+  const endPreference = await prefer(stateDir, ["lb1", "lb2", "web1", "web2"]);
+  // The run waits until Nagios has checked the new servers.
+  await switchChecks(stateDir, "START");
   for (const count of [4, 2]) {
     const end = visit(asked(address), 100);
     const start = performance.now();

@@ -4,7 +4,7 @@ import { childrenOf } from "../../packages/lab/src/process.ts";
 import { onNode } from "./on-nodes.ts";
 
 /** Has Nagios begin its checks, or none: on one computer those of nine nodes take a third of a processor. */
-const switchChecks = (stateDir: string, verb: "START" | "STOP"): Promise<unknown> =>
+export const switchChecks = (stateDir: string, verb: "START" | "STOP"): Promise<unknown> =>
   onNode(stateDir, "admin1", [
     "sh",
     "-c",
