@@ -38,6 +38,7 @@ export function readState(states: NodeState, { operation, key, want }: DesiredIt
   const have = states.get(stateName(operation.name, key));
   if (have === undefined && (operation.name === drainBan.name || operation.name === drainMaintenance.name))
     return { ...want, node: null, until: null };
+  if (have !== undefined && operation.name === firewall.name) return compareSaved(have as Firewall, want as Firewall);
   if (have === undefined || operation.predict === undefined) return have;
   const { altered, read } = historyOf(states);
   return operation.predict(have, want, altered.slice(read.get(key) ?? 0));
@@ -58,6 +59,12 @@ export function applyDifference(states: NodeState, { item: { operation, key, wan
 
 const firewallName = stateName(firewall.name, "iptables");
 const readFirewall = (states: NodeState) => states.get(firewallName) as Firewall | undefined;
+
+/** As on a real node, `saved` is about the rules that were asked for. */
+const compareSaved = (have: Firewall & { readonly savedV4?: string }, want: Firewall): Firewall => ({
+  ...have,
+  saved: (have.savedV4 ?? have.v4) === want.v4 && have.v6 === want.v6,
+});
 
 function replaceDrainRules(states: NodeState, rules: readonly string[]): void {
   const tables = readFirewall(states);

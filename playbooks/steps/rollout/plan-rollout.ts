@@ -63,18 +63,20 @@ interface NodeStates {
   readonly haves: readonly (object | undefined)[];
   /** For each item, what the bases want of it; `undefined` where one has no such item. */
   readonly formerWants: ReadonlyMap<DesiredItem, readonly (object | undefined)[]>;
+  /** As in `PlannedRollout`. */
+  readonly entangled: readonly string[];
 }
 
 const listItems = (stages: readonly Stage[]): DesiredItem[] => stages.flatMap((stage) => stage.items);
 const nameItem = ({ operation, key }: DesiredItem): string => `${operation.name} ${key}`;
 
-/** The one planner of all commands that converge nodes. It reads each node in one round trip. */
+/** The one planner of all commands that converge nodes. It reads each node in one round trip, and again what seems entangled. */
 export async function planRollout(context: PlanContext, request: RolloutRequest): Promise<PlannedRollout> {
   const { cluster, nodes, bases } = request;
   const all = await Promise.all(nodes.map((node) => readUnlessSpared(context, request, node)));
   const read = all.filter((one) => one !== null);
   const known = read.flatMap((one) => ("items" in one ? [one] : []));
-  const mixed = known.filter((states) => listEntangled(states).length > 0).map(({ node }) => node);
+  const mixed = known.filter((states) => states.entangled.length > 0).map(({ node }) => node);
   // The other changes in such a file may need the rest of its node, as after an update of Nonet, and balancers need their web servers.
   const isWhole = (node: Node) =>
     bases === undefined || mixed.includes(node) || (node.role === "web" && mixed.some(({ role }) => role === "lb"));
@@ -90,7 +92,7 @@ export async function planRollout(context: PlanContext, request: RolloutRequest)
     ...found.flatMap(({ node, applied }) => applied.map((one) => toPlannedChange(cluster, node, one, request))),
     ...read.flatMap((one) => ("items" in one ? [] : one)),
   ];
-  const entangled = known.flatMap(listEntangled);
+  const entangled = known.flatMap((states) => states.entangled);
   const spared = changes.length === 0 ? [] : nodes.filter((_, at) => all[at] === null);
   const drained = found.flatMap(({ node, applied }) => (isDrained(node) && applied.length > 0 ? node.name : []));
   const note = joinSentences(
@@ -131,7 +133,7 @@ async function readUnlessSpared(
   if (request.sparesNodesOut !== true || isInService(node)) return readStates(context, request, node);
   const states = await readStates(context, { ...request, unread: "skip" }, node);
   if (!("items" in states)) return null;
-  if (listEntangled(states).length > 0) return null;
+  if (states.entangled.length > 0) return null;
   const hasOtherDifferences = compareStates(states.items, states.haves).some(({ item }) => !isOwn(states, item));
   // A database may still replicate, and needs the schemas for that.
   return hasOtherDifferences && node.role !== "db" ? null : states;
@@ -150,7 +152,7 @@ async function readStates(
 ): Promise<NodeStates | PlannedChange[]> {
   const secrets = await context.services.vault.secrets(cluster.blueprint.name);
   const items = listItems(stagesOf(cluster, node, secrets));
-  if (items.length === 0) return { node, items, haves: [], formerWants: new Map() };
+  if (items.length === 0) return { node, items, haves: [], formerWants: new Map(), entangled: [] };
   const former = bases.map(
     (base) => new Map(listItems(stagesOf(base, node, secrets)).map((item) => [nameItem(item), item.want])),
   );
@@ -158,7 +160,9 @@ async function readStates(
   try {
     // Gives up soon on a node that is off, and waits for one that is slow.
     const options = { signal: context.signal, deadlineMs: 90_000, silenceMs: unresponsiveMs };
-    return { node, items, haves: await connectNode(context, cluster, node).check(items, options), formerWants };
+    const check = (asked: readonly DesiredItem[]) => connectNode(context, cluster, node).check(asked, options);
+    const states = { node, items, haves: await check(items), formerWants };
+    return { ...states, entangled: await findEntangled(states, check) };
   } catch (error) {
     context.signal.throwIfAborted();
     const failure = toFailure(error);
@@ -171,19 +175,26 @@ async function readStates(
 }
 
 /** Whether the command itself changes what is wanted of an item. Steps of a procedure are always done. */
-const isOwn = ({ formerWants }: NodeStates, item: DesiredItem): boolean =>
+const isOwn = ({ formerWants }: Pick<NodeStates, "formerWants">, item: DesiredItem): boolean =>
   item.operation.isConfiguration !== true || (formerWants.get(item) ?? []).some((want) => !deepEqual(want, item.want));
 
 /** The command's own items that are neither as it wants them nor as they were wanted before. */
-function listEntangled(states: NodeStates): string[] {
+async function findEntangled(
+  states: Omit<NodeStates, "entangled">,
+  check: (items: readonly DesiredItem[]) => Promise<NodeStates["haves"]>,
+): Promise<string[]> {
   const { node, items, haves, formerWants } = states;
-  return compareStates(items, haves).flatMap(({ item, have }) => {
-    const isExplained = (want: object | undefined) =>
-      want === undefined || item.operation.diff(have, want).length === 0;
-    const isEntangled =
-      item.operation.isConfiguration === true && isOwn(states, item) && !formerWants.get(item)?.some(isExplained);
-    return isEntangled ? [`${item.operation === firewall ? "the firewall" : item.key} on ${node.name}`] : [];
-  });
+  const entangled: string[] = [];
+  for (const { item, have } of compareStates(items, haves)) {
+    if (item.operation.isConfiguration !== true || !isOwn(states, item)) continue;
+    const wants = formerWants.get(item) ?? [];
+    if (wants.some((want) => want === undefined || item.operation.diff(have, want).length === 0)) continue;
+    // A state may be relative to what was asked for, such as whether those rules of a firewall are the saved ones.
+    const former = wants.flatMap((want) => (want === undefined ? [] : { ...item, want }));
+    if (compareStates(former, await check(former)).length < former.length) continue;
+    entangled.push(`${item.operation === firewall ? "the firewall" : item.key} on ${node.name}`);
+  }
+  return entangled;
 }
 
 function toPlannedChange(

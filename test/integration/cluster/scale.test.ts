@@ -44,6 +44,7 @@ it("adds two web servers: firewalls first, then one load balancer after the othe
   expect(end.asked[0]?.diff[0]).toBe("  # db1, db2: iptables, IPv4");
   expect(end.asked[0]?.nextStep).toBeNull();
   expect(plan).not.toContain("nothing →");
+  expect(plan).not.toContain("other pending changes");
   expect(end.card.diff).toContain("    ↳ opens MariaDB (TCP 3306) to web3");
   expect(JSON.stringify(end.card)).not.toContain("unchanged");
   const endpoints = ["db1", "db2", "nfs1", "nfs2"].map((node) => at(`${node} firewall`));
