@@ -239,7 +239,7 @@ function takeValue(command: Command, key: string, first: NonNullable<ReturnType<
   return { word: first.word + units.replaceAll(/\s+/g, " "), rest: first.rest.slice(units.length) };
 }
 
-const unit = String.raw`\s+(?:days?|hours?|minutes?)(?!\S)`;
+const unit = String.raw`\s+(?:weeks?|days?|hours?|minutes?)(?!\S)`;
 const followingUnits = new RegExp(String.raw`^${unit}(?:\s+\d+${unit})*`, "i");
 
 /** The words of one value, up to what belongs to another option. */

@@ -208,6 +208,7 @@ test.each([
   ["demo web 6 for 3d", "3d", undefined],
   ["web to 6 for 3 days please", "3 days", undefined],
   ["demo web 6 3d", "3d", undefined],
+  ["demo web 6 for 2 weeks from sunday 08:00", "2 weeks", sunday],
   ["demo web 6 now for 1 day 12 hours", "1 day 12 hours", undefined],
   ["demo web 6 for 3d from now", "3d", undefined],
   ["demo web 6 for 3 days sunday 08:00", "3 days", sunday],
@@ -223,7 +224,7 @@ test.each([
 });
 
 test.each([
-  ...["for", "for 3", "for 0d", "for -1d", "for 3 weeks", "for 91 days", "for ever", "until monday 08:00"].map(
+  ...["for", "for 3", "for 0d", "for -1d", "for 13 weeks", "for 91 days", "for ever", "until monday 08:00"].map(
     (words) => [`web 6 ${words}`, "bad_input"],
   ),
   ["db g6-standard-4 for 3d", "bad_input"],
@@ -237,6 +238,7 @@ test.each([
 
 test.each([
   ["for 2 hours new disk", "2 hours", "new disk"],
+  ["1 week new disk", "1 week", "new disk"],
   ["2h 30 minutes of work", "2h", "30 minutes of work"],
 ])("a drain takes a duration in words, too: %s", async (words, duration, reason) => {
   expect(await submit(`/node drain demo web2 ${words}`)).toMatchObject({ input: { for: duration, reason } });

@@ -10,7 +10,7 @@ import { toZoned } from "../../../core/util/time-zone.ts";
 type PlainDate = ReturnType<ReturnType<typeof toZoned>["toPlainDate"]>;
 
 export interface NamedPeriod extends Period {
-  /** `December 2026`; `null` for a period that is no month, day or year of the calendar. */
+  /** `December 2026`; `null` for a period that is no day, week, month or year of the calendar. */
   readonly name: string | null;
 }
 
@@ -68,7 +68,7 @@ function readMoment(typed: string, now: number, zone: string, examples: string):
 }
 
 interface CalendarUnit {
-  readonly unit: "days" | "months" | "years";
+  readonly unit: "days" | "weeks" | "months" | "years";
   /** Any day in it. */
   readonly day: PlainDate;
 }
@@ -78,9 +78,9 @@ function findCalendarUnit(text: string, today: PlainDate): CalendarUnit | undefi
   if (text === "today") return { unit: "days", day: today };
   if (text === "yesterday") return { unit: "days", day: today.subtract({ days: 1 }) };
 
-  const [, which, name] = /^(this|last)[ -](month|year)$/.exec(text) ?? [];
+  const [, which, name] = /^(this|last)[ -](week|month|year)$/.exec(text) ?? [];
   if (which !== undefined) {
-    const unit = name === "month" ? "months" : "years";
+    const unit = name === "week" ? "weeks" : name === "month" ? "months" : "years";
     return { unit, day: today.subtract({ [unit]: which === "last" ? 1 : 0 }) };
   }
 
@@ -104,12 +104,18 @@ function findNamedMonth(text: string, today: PlainDate): CalendarUnit | undefine
 }
 
 function toPeriod({ unit, day }: CalendarUnit, zone: string): NamedPeriod {
-  const first = { days: day, months: day.with({ day: 1 }), years: day.with({ month: 1, day: 1 }) }[unit];
+  const first = {
+    days: day,
+    weeks: day.subtract({ days: day.dayOfWeek - 1 }),
+    months: day.with({ day: 1 }),
+    years: day.with({ month: 1, day: 1 }),
+  }[unit];
   const month = `${monthNames[first.month - 1]} ${first.year}`;
+  const date = `${first.day} ${month}`;
   const { timeZoneId } = toZoned(0, zone);
   return {
     from: first.toZonedDateTime(timeZoneId).epochMilliseconds,
     to: first.add({ [unit]: 1 }).toZonedDateTime(timeZoneId).epochMilliseconds,
-    name: { days: `${first.day} ${month}`, months: month, years: String(first.year) }[unit],
+    name: { days: date, weeks: `Week of ${date}`, months: month, years: String(first.year) }[unit],
   };
 }
