@@ -42,6 +42,9 @@ prepare() {
 # A commit may have come back from the peer before InnoDB marked it. It would count as received, and never be sent again.
 finish() {
   rm -f "$options"
+  # resume_replication may be here at the same time, and the position reads as empty while it is set.
+  exec 9<.
+  flock 9 || return
   [ -e nonet-rolled-back ] || return 0
   mariadb --skip-ssl <<'SQL' && rm nonet-rolled-back
 SET @own = CONCAT('(?<=^|,)', @@gtid_domain_id, '-[0-9]+-[0-9]+');

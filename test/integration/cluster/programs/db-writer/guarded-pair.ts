@@ -55,7 +55,8 @@ export async function startGuardedPair(options: readonly string[] = []) {
       const file = guards.path(index, "recovery-options");
       const added = existsSync(file) ? [readFileSync(file, "utf8").trim().replace("MYSQLD_OPTS=", "")] : [];
       await pair.start(index, added);
-      await runHook("finish");
+      // The timer that resumes replication may get here together with the unit.
+      await Promise.all([runHook("finish"), runHook("finish")]);
       return added.length > 0;
     },
     /** Notes the status of events, as the timer on a node does. */
