@@ -209,9 +209,10 @@ export async function startPair(
         if (action.kind !== "run") throw new Error("expected a script");
         requireSuccess(on(index, action.script, reveal(action.stdin ?? "")));
       }
-      const left = operation.diff(look(), want);
-      if (left.length > 0) throw new Error(`still different: ${JSON.stringify(left)}`);
-      return changes.length;
+      const after = look();
+      const left = operation.diff(after, want);
+      if (left.length === 0) return changes.length;
+      throw (after && operation.explainFailure?.(want, after)) ?? new Error(`still different: ${JSON.stringify(left)}`);
     },
 
     /** The item that has one replicate from the other. */

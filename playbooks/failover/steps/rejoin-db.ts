@@ -21,6 +21,7 @@ import {
   type Positions,
 } from "../../../src/cluster/ops/gtid.ts";
 import { gtidPosition, oldData, ownWrites, upgradedTables } from "../../../src/cluster/ops/database-copy.ts";
+import { createApplyError } from "../../../src/cluster/ops/replication.ts";
 import { unitItem } from "../../../src/cluster/ops/systemd.ts";
 import { peerAccessStage, replicationStage } from "../../../src/roles/db.ts";
 import {
@@ -214,6 +215,8 @@ async function waitForTransactions(run: Run, pair: ReturningNode, name: string, 
       if (own === null || writer === null) return { ok: false, sentence: "MariaDB does not answer." };
       const { ok, missing, done } = check(own, writer);
       if (ok) return { ok, sentence: done };
+      const names = { cluster: cluster.blueprint.name, node: node.name, peer: from.name };
+      if (own.source?.applies === "No" && own.source.applyError) throw createApplyError(names, own.source.applyError);
       const prefix = [own, writer].every(isReplicating) ? "" : "Replication does not run in both directions yet. ";
       const lacking = `${node.name} lacks ${countTransactions(missing)} transactions of ${from.name}.`;
       const applier = missing.length > 0 ? await readApplier(context, cluster, node, own) : undefined;

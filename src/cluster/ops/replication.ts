@@ -1,10 +1,11 @@
 import { z } from "zod";
 import { OpsError } from "../../core/util/errors.ts";
+import { toSingleLine } from "../../core/util/format.ts";
 import { sha256 } from "../../core/util/hash.ts";
 import { diffFields, operationWithReader, type Change } from "../../core/cluster/operation.ts";
 import { Secret } from "../../core/util/secret.ts";
 import { includeScript, runScript, sh, type Script } from "../../core/cluster/shell.ts";
-import { parseVerticalFields } from "./facts/database.ts";
+import { parseVerticalFields, type SqlError } from "./facts/database.ts";
 import { findReplicationRisk, formatGtidRange, type ReplicationRisk, type ReplicationPeer } from "./gtid.ts";
 import { runSql } from "./mariadb.ts";
 import { mariadbReader } from "./readers/mariadb.ts";
@@ -28,7 +29,12 @@ const Replication = z.strictObject({
 type Replication = z.infer<typeof Replication>;
 
 /** What was found, and why replication must not be started from there; `null` when it may. */
-type Found = Replication & { readonly hazard: ReplicationRisk | null; readonly delay?: string };
+type Found = Replication & {
+  readonly hazard: ReplicationRisk | null;
+  readonly delay?: string;
+  /** What has stopped a standby from applying the writes of the active database. */
+  readonly applyError?: SqlError;
+};
 
 function parsePeer(text: string | undefined): ReplicationPeer | null {
   const [, readOnly, written = "", applied = ""] = /^(\d)\|([\d,-]*)\|([\d,-]*)$/.exec(text ?? "") ?? [];
@@ -74,6 +80,8 @@ export const replication = operationWithReader(mariadbReader, {
     const byGtid = found.get("Using_Gtid") === "Slave_Pos";
     const hash = found.get("password") ?? "";
     const delay = found.get("SQL_Delay") ?? "0";
+    const applyError = { code: Number(found.get("Last_SQL_Errno") ?? 0), text: found.get("Last_SQL_Error") ?? "" };
+    const isStandby = own?.writes === false && peer?.writes === true;
     return {
       masterHost: byGtid ? (masterHost ?? "") : `${masterHost ?? "nobody"} (not by GTID)`,
       user: found.get("Master_User") ?? "",
@@ -83,6 +91,7 @@ export const replication = operationWithReader(mariadbReader, {
       names: want.names,
       hazard: risk,
       ...(delay !== "0" && { delay }),
+      ...(isStandby && applyError.code !== 0 && { applyError }),
     };
   },
   diff(have, want) {
@@ -106,6 +115,10 @@ export const replication = operationWithReader(mariadbReader, {
     // MariaDB does not sync a new master.info.
     const script = source ? sh`${includeScript(runSql)} && sync --file-system /var/lib/mysql` : runSql;
     return [runScript(script, new Secret(sql))];
+  },
+  explainFailure({ names }, have) {
+    const { applyError } = have as Found;
+    return applyError && createApplyError(names, applyError);
   },
 });
 
@@ -133,5 +146,18 @@ function divergedError({ names: { cluster, node: name } }: Replication, { words,
     message: `Replication was not started: ${words}.`,
     state: "Neither database was changed.",
     hint: `/node rejoin ${cluster} ${node} compares both databases, shows the transactions that differ, and resynchronizes them.`,
+  });
+}
+
+/** For a standby that stops at a transaction although its replication was just started. */
+export function createApplyError({ cluster, node, peer }: Replication["names"], { code, text }: SqlError): OpsError {
+  const rebuild = `/node replace ${cluster} ${node}`;
+  return new OpsError({
+    code: "cannot_apply",
+    node,
+    message: `It cannot apply a transaction of ${peer}: ${toSingleLine(text, 300)} (error ${code}).`,
+    state: `${peer} still accepts writes, but ${node} cannot take over.`,
+    hint: `If you can remove the cause on ${node}, do so and run /node rejoin ${cluster} ${node}. Otherwise ${rebuild} gives it a new copy.`,
+    next: [{ command: rebuild, label: `Rebuild ${node} from ${peer}` }],
   });
 }

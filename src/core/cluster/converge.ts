@@ -118,7 +118,9 @@ function cancelled(node: string, done: number, total: number, reason: unknown): 
   });
 }
 
-function notConverged(node: string, { item, changes: [change] }: Difference): OpsError {
+function notConverged(node: string, { item, have, changes: [change] }: Difference): OpsError {
+  const explained = have && item.operation.explainFailure?.(item.want, have);
+  if (explained !== undefined) return explained;
   return new OpsError({
     code: "not_converged",
     node,

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import type { OpsError } from "../util/errors.ts";
 import { Secret } from "../util/secret.ts";
 import type { Disruption } from "./disruption.ts";
 import type { Action, Script } from "./shell.ts";
@@ -49,6 +50,8 @@ export interface Operation<S extends object> {
   diff(have: S | undefined, want: S): readonly Change[];
   /** Returns the actions that make these changes, in order. */
   apply(want: S, changes: readonly Change[], have: S | undefined): readonly Action[];
+  /** The error for a state that still differs after those actions, if the state shows the cause. */
+  explainFailure?(want: S, have: S): OpsError | undefined;
   /**
    * Whether it keeps a part of what a node should look like. A run changes that only as far as its plan says. Other operations are
    * steps of a procedure, such as a failover.

@@ -56,6 +56,21 @@ describe("/node rejoin", () => {
     expect(result.verdict).toContain("db2 caught up with db1");
   });
 
+  const applyError = { code: 1032, text: "Can't find record in 'orders'" };
+  it.each(["at once", "while it catches up"])("offers a rebuild if replication stops again %s", async (moment) => {
+    await harness.switchOff("db2");
+    database("db1", "1-1-9");
+    const stop = (state: DatabaseState | null) =>
+      state?.source && { ...state, written: "1-1-7", source: { ...state.source, applies: "No", applyError } };
+    harness.play().told.set("db2 database state", stop);
+    const hold = () => harness.play().held.set("db2 replication", { running: false, applyError });
+    if (moment === "at once") harness.play().changed = hold;
+    if (moment === "at once") hold();
+    const { result, card } = await harness.type("/node rejoin demo db2");
+    expect(result).toMatchObject({ ok: false, verdict: expect.stringContaining("error 1032") });
+    expect(card.actions[0]?.label).toBe("Rebuild db2 from db1");
+  });
+
   describe("with data that only this node has", () => {
     beforeEach(async () => {
       await harness.switchOff("db2");

@@ -176,6 +176,21 @@ describe.runIf(here)("a database that comes back with what nobody else has", () 
     pair.converge(1, desiredItem(oldData, { kept: false }));
   });
 
+  test.runIf(copies)("a standby that cannot apply a write says why, until the cause is gone", async () => {
+    pair.sql(1, "SET GLOBAL read_only = 1; SET sql_log_bin = 0; INSERT INTO site.orders VALUES (20, 'by hand')");
+    pair.sql(2, "INSERT INTO site.orders VALUES (20, 'of a visitor')");
+    const start = () => Promise.try(() => pair.converge(1, pair.replicates(1))).catch(toFailure);
+    // The thread runs for a moment after each start.
+    await expect.poll(start).toMatchObject({
+      code: "cannot_apply",
+      message: expect.stringContaining("error 1062"),
+      next: [{ command: "/node replace prod db1" }],
+    });
+    pair.sql(1, "SET sql_log_bin = 0; DELETE FROM site.orders WHERE id = 20");
+    await start();
+    applied(1, lastOwn(2));
+  });
+
   test.runIf(copies)("a copy that is not of this run is not put in place, nor under a server that runs", () => {
     const put = () => pair.converge(1, desiredItem(seededData, { seed: "run-2" }));
     expect(put).toThrow("This node has not received a complete database copy from this run.");
