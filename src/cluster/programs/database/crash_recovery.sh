@@ -13,12 +13,13 @@ is_peer_being_promoted() {
   timeout 10 crm_mon -1 --output-as=xml | grep 'ocf:*nonet:db_writer' | grep -q 'pending="Starting"'
 }
 
-# Pacemaker may begin the peer's promotion at the same moment. If it does not, the peer gets the whole log from this server.
+# Pacemaker may begin the peer's promotion at the same moment. If it does not, the peer gets the whole log from this server, and its
+# promotion waits for this start. So time counts too: while admin1 is away, each answer of the sync guard takes seconds.
 may_roll_back() {
-  turns=0
+  turns=0 since=$(date +%s)
   until reason=$(/usr/lib/nonet/ask_sync_guard roll-back 0 2>&1); do
-    if is_peer_being_promoted; then turns=0; else turns=$((turns + 1)); fi
-    if [ $turns -gt 3 ]; then
+    if is_peer_being_promoted; then turns=0 since=$(date +%s); else turns=$((turns + 1)); fi
+    if [ $turns -gt 3 ] || [ $(($(date +%s) - since)) -ge 5 ]; then
       echo "Recovering the whole binary log: $reason"
       return 1
     fi
