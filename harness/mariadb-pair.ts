@@ -212,7 +212,9 @@ export async function startPair(
       const after = look();
       const left = operation.diff(after, want);
       if (left.length === 0) return changes.length;
-      throw (after && operation.explainFailure?.(want, after)) ?? new Error(`still different: ${JSON.stringify(left)}`);
+      throw (
+        (after && operation.explainDifference?.(want, after)) ?? new Error(`still different: ${JSON.stringify(left)}`)
+      );
     },
 
     /** The item that has one replicate from the other. */

@@ -116,7 +116,7 @@ export const replication = operationWithReader(mariadbReader, {
     const script = source ? sh`${includeScript(runSql)} && sync --file-system /var/lib/mysql` : runSql;
     return [runScript(script, new Secret(sql))];
   },
-  explainFailure({ names }, have) {
+  explainDifference({ names }, have) {
     const { applyError } = have as Found;
     return applyError && createApplyError(names, applyError);
   },

@@ -119,7 +119,7 @@ function cancelled(node: string, done: number, total: number, reason: unknown): 
 }
 
 function notConverged(node: string, { item, have, changes: [change] }: Difference): OpsError {
-  const explained = have && item.operation.explainFailure?.(item.want, have);
+  const explained = have && item.operation.explainDifference?.(item.want, have);
   if (explained !== undefined) return explained;
   return new OpsError({
     code: "not_converged",

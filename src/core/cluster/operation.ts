@@ -51,7 +51,7 @@ export interface Operation<S extends object> {
   /** Returns the actions that make these changes, in order. */
   apply(want: S, changes: readonly Change[], have: S | undefined): readonly Action[];
   /** The error for a state that still differs after those actions, if the state shows the cause. */
-  explainFailure?(want: S, have: S): OpsError | undefined;
+  explainDifference?(want: S, have: S): OpsError | undefined;
   /**
    * Whether it keeps a part of what a node should look like. A run changes that only as far as its plan says. Other operations are
    * steps of a procedure, such as a failover.
