@@ -3,10 +3,10 @@ import { randomFillSync } from "node:crypto";
 import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { openPair, type Pair } from "../harness/mariadb-pair.ts";
+import { installedPrograms as programs } from "../harness/installed-programs.ts";
 
 /** Megabytes of the archives. */
 const sizes = [20, 200, 2000];
-const programs = join(import.meta.dirname, "../src/features/hosting/sites/programs");
 
 /** Runs a program, and says what it and all that it started took: the memory of the largest of them, and processor time. */
 const measure = `$process = proc_open(array_slice($argv, 1), [STDIN, ["file", "/dev/null", "w"], STDERR], $pipes);

@@ -8,8 +8,8 @@ import { Bucket } from "../packages/fake-object-storage/src/bucket.ts";
 import { FakeObjectStorage } from "../packages/fake-object-storage/src/object-storage.ts";
 import { lockDays } from "../src/core/cluster/backup-access.ts";
 import { createRepository } from "./restic-repository.ts";
+import { installedBackupPrograms as programs } from "./installed-programs.ts";
 
-const programs = join(import.meta.dirname, "../src/features/backups/programs");
 const run = promisify(execFile);
 
 /** A bucket as Nonet makes it: what is stored is locked, and old versions go after their lock. */

@@ -7,9 +7,7 @@ import { backupSettings, backupTools } from "../src/features/backups/ops/backup-
 import { exactDumpFolder } from "../src/features/hosting/sites/ops/exact-dump.ts";
 import { locateSiteProgram, siteCopies } from "../src/features/hosting/sites/ops/site-folders.ts";
 import type { Pair } from "./mariadb-pair.ts";
-
-const features = join(import.meta.dirname, "../src/features");
-const programs = join(features, "hosting/sites/programs");
+import { installedBackupPrograms, installedPrograms as programs } from "./installed-programs.ts";
 
 export type SiteOnPair = ReturnType<typeof addSite>;
 
@@ -35,11 +33,11 @@ export function addSite(pair: Pair) {
   async function run(script: string, index = 1): Promise<string> {
     const here = pair
       .relocate(index, script)
-      .replaceAll(backupTools, join(features, "backups/programs"))
+      .replaceAll(backupTools, installedBackupPrograms)
       .replaceAll(backupSettings("databases"), settings)
       .replaceAll(exactDumpFolder, join(programs, "exact_dump"))
       .replaceAll(locateSiteProgram("in_site.sh"), inSite)
-      .replaceAll(locateSiteProgram("pack_site.sh"), `sh ${programs}/pack_site.sh`)
+      .replaceAll(locateSiteProgram("pack_site.sh"), `sh ${programs}/pack_site`)
       .replaceAll(siteCopies({ name: "shop" }), copies);
     const env = { ...pair.environment(index), ...account, PYTHONDONTWRITEBYTECODE: "1" };
     return (await promisify(execFile)("sh", ["-c", here], { env, maxBuffer: 1e8 })).stdout;

@@ -23,8 +23,7 @@ for (const [library, files] of Object.entries(readFiles)) {
   for (const file of ["package.json", ...files].map((name) => join("node_modules", library, name)))
     cpSync(file, join("dist", file));
 }
-for (const folder of ["src", "packages"])
-  cpSync(folder, join("dist", folder), { recursive: true, dereference: true, filter: isRead });
+for (const folder of ["src", "packages"]) cpSync(folder, join("dist", folder), { recursive: true, filter: isRead });
 const libraries = [
   ...(await bundle("dist")).map((folder) => relative(".", folder)),
   ...Object.keys(readFiles).map((library) => join("node_modules", library)),

@@ -10,8 +10,10 @@ const [program = "", ...options] = command.split(" ");
 const files = globSync(patterns, { exclude: ["**/node_modules/**"] });
 if (files.length === 0) throw new Error(`no file matches ${patterns.join(" ")}`);
 
-// Starting these takes longer than checking a file. The others take one file, or one program, at a time.
-const batches = ["luacheck", "pyflakes3", "shellcheck"].includes(program) ? [files] : files.map((file) => [file]);
+// Starting these takes longer than checking a file. The others take one file at a time.
+const batches = ["luacheck", "mypy", "pyflakes3", "shellcheck"].includes(program)
+  ? [files]
+  : files.map((file) => [file]);
 const results = batches.map((batch) => spawnSync(program, [...options, ...batch], { encoding: "utf8" }));
 if (results.some(({ error }) => error !== undefined)) {
   console.error(`${program} is not installed, so ${files.length} files are left to npm run test:full.`);

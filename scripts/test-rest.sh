@@ -5,5 +5,5 @@ cd "$(dirname "$0")/.."
 scripts/install.sh
 PATH="$PWD/node_modules/.bin:$PATH"
 node scripts/install-test-packages.ts
-run-p --silent check:shell check:python check:python-types check:backup-types check:lua check:php check:php-calls
+run-p --silent check:shell check:python check:python-types check:lua check:php check:php-calls test:python
 exec vitest run --mode "$1"

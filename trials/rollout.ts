@@ -7,10 +7,11 @@ import { openLabInUse } from "../harness/lab/in-use/lab-in-use.ts";
 import { report, runParts } from "../harness/lab/open-lab.ts";
 import { startWriters } from "../harness/lab/writers.ts";
 import type { Json } from "../src/core/util/json.ts";
+import { interruptUpdate } from "./rollout/interrupted-update.ts";
 
 /**
  * `npm run trial -- rollout [--from COMMIT] [PART…]`: changes a cluster that serves, under writers. With `--from`, that version builds
- * it in an empty lab, and the part `update` is the first build of today's.
+ * it in an empty lab, and the part `update` is the first build of today's. The part `interrupted-update` takes its place when named.
  */
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { from: { type: "string" } } });
 const shop = { name: "shop", domains: ["shop.example.org"] };
@@ -123,6 +124,7 @@ await runParts(
   "rollout",
   {
     ...(values.from !== undefined && { update }),
+    ...(positionals.includes("interrupted-update") && { "interrupted-update": () => interruptUpdate(lab) }),
     settings,
     "broken-mariadb": () =>
       breakSetting(

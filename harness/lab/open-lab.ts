@@ -13,6 +13,7 @@ import { Blueprint } from "../../src/core/cluster/cluster.ts";
 import { listServedSites } from "../../src/core/settings/served-site.ts";
 import { toFailure } from "../../src/core/util/errors.ts";
 import type { Result } from "../../src/core/run/playbook.ts";
+import type { Difference, Target } from "../../src/core/cluster/target.ts";
 import type { Json } from "../../src/core/util/json.ts";
 import { openBot, type NodeAccess } from "../../src/bot/bot.ts";
 import { readConfig, type Config } from "../../src/config/config.ts";
@@ -36,6 +37,8 @@ interface Typed {
   /** By `performance.now()`; that of the command when nobody was asked. */
   readonly approvedAt: number;
 }
+
+type ChangeHook = (node: string, differences: readonly Difference[]) => Promise<void>;
 
 export interface LabOptions {
   /** As in `sites:` of nonet.yaml. */
@@ -102,8 +105,19 @@ export async function openTrialLab({
   if (zones.length > 0) await serveZones(environment, authority, zones);
   if (release !== undefined) checkOut(release, join(folder, "release"));
   const version = release === undefined ? { openBot, liveConfig } : await loadVersion(join(folder, "release"));
-  const open = async () =>
-    version.openBot(await version.liveConfig(() => Promise.resolve(config)), wrap(environment.access));
+  let hook: ChangeHook | undefined;
+  const watch = (target: Target): Target => ({
+    ...target,
+    async apply(differences, options) {
+      await hook?.(target.node, differences);
+      return target.apply(differences, options);
+    },
+  });
+  const access: NodeAccess = async (...given) => {
+    const reached = await environment.access(...given);
+    return { ...reached, connect: (...to) => watch(reached.connect(...to)) };
+  };
+  const open = async () => version.openBot(await version.liveConfig(() => Promise.resolve(config)), wrap(access));
   let bot = await open();
   const restart = async (meanwhile = () => Promise.resolve()) => {
     await bot.close();
@@ -165,6 +179,11 @@ export async function openTrialLab({
     isNew: environment.isNew,
     /** Ends the bot in the middle of whatever it does, and starts it again; others may have its store in between. */
     restart,
+    /** Lets each change of a node wait for something, until the result is disposed. */
+    beforeChanges(work: ChangeHook): Disposable {
+      hook = work;
+      return { [Symbol.dispose]: () => void (hook = undefined) };
+    },
     /** Starts it again with these keys of the cluster in nonet.yaml, instead of those of the last edit. */
     edit: (edits: object) => {
       config = { ...config, clusters: describeClusters(edits) };

@@ -26,7 +26,7 @@ folder, settings, content, own_name = sys.argv[1:5]
 rows_per_second, files_per_second = map(float, sys.argv[5:7])
 busy_sessions, seed = map(int, sys.argv[7:9])
 probe = runpy.run_path(f"{folder}/probe.py")
-connections = probe["Pool"](probe["site_settings"](settings))
+connections = probe["Pool"](probe["site_settings"](settings), answer_seconds=60)
 FAILURES: tuple[type[Exception], ...] = (OSError, probe["DatabaseError"])
 FILES = f"{content}/.{own_name}"
 REQUESTS = [signal.SIGUSR1, signal.SIGUSR2]
@@ -62,7 +62,6 @@ class Pace:
 def connect() -> Iterator[Query]:
     """Connects within seconds, but waits long for the answer: a late acknowledgement is the likeliest to be false."""
     with connections.connection() as database:
-        database.socket.settimeout(60)
         yield database.query
 
 

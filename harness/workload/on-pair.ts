@@ -1,13 +1,13 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { readNodeProgram } from "../../src/core/cluster/node-program.ts";
 import type { Index, Pair } from "../mariadb-pair.ts";
 import { findAnomalies } from "./checker.ts";
 import { parseHistory, type Kind } from "./history.ts";
 import { formatSnapshotQuery, parseSnapshot } from "./snapshot.ts";
+import { pythonPath } from "../installed-programs.ts";
 
 /** Makes the database and the account that the workload needs on a pair. */
 export const workloadAccount = "CREATE DATABASE site; GRANT ALL ON site.* TO site@'127.%' IDENTIFIED BY 'secret-s'";
@@ -17,10 +17,11 @@ const prefix = "workload_";
 /** Starts the workload beside two real servers. Its first request makes the tables. */
 export function startWorkload(pair: Pair, seed: number) {
   const folder = mkdtempSync(join(pair.root, "workload-"));
-  const probe = readNodeProgram("cluster/programs/probes/measure_outage.py");
-  writeFileSync(join(folder, "probe.py"), probe.replaceAll("3306", String(pair.port)));
-  const words = ["-BEs", join(import.meta.dirname, "on_pair.py"), folder, prefix, String(seed)];
-  const child = spawn("python3", words, { stdio: ["pipe", "pipe", "inherit"] });
+  const words = ["-Bs", join(import.meta.dirname, "on_pair.py"), folder, String(pair.port), prefix, String(seed)];
+  const child = spawn("python3", words, {
+    env: { ...process.env, PYTHONPATH: pythonPath },
+    stdio: ["pipe", "pipe", "inherit"],
+  });
   const ended = once(child, "exit");
   const answers = createInterface(child.stdout)[Symbol.asyncIterator]();
   const readHistory = () => parseHistory(readFileSync(join(folder, "history"), "utf8"));

@@ -1,29 +1,29 @@
 """Runs the workload as `on-pair.ts` asks: a line of JSON for each request, which is answered with the outcomes.
 
-Arguments: a folder with the measuring program (whose database client is used), the tables' prefix, and the seed.
+Arguments: its own folder, the port of the servers, the tables' prefix, and the seed.
 """
 import contextlib
 import json
-import runpy
 import sys
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
+from nonet import driver
+from nonet.mariadb import DatabaseError
 from workload import History, Query, Workload
 
-folder, prefix, seed = sys.argv[1:]
-probe = runpy.run_path(f"{folder}/probe.py")
+folder, port, prefix, seed = sys.argv[1:]
+driver.PORT = int(port)
 site = {"host": "", "name": "site", "user": "site", "password": "secret-s"}
 
 
 @contextlib.contextmanager
 def connect() -> Iterator[Query]:
-    with contextlib.closing(probe["Database"](site)) as database:
-        database.socket.settimeout(120)
+    with contextlib.closing(driver.Connection(site, connect_seconds=2, answer_seconds=120)) as database:
         yield database.query
 
 
-workload = Workload(connect, (OSError, probe["DatabaseError"]), prefix, int(seed), History(f"{folder}/history"))
+workload = Workload(connect, (OSError, DatabaseError), prefix, int(seed), History(f"{folder}/history"))
 with ThreadPoolExecutor(8) as sessions:
     for request in map(json.loads, sys.stdin):
         previous, site["host"] = site["host"], request["host"]

@@ -53,6 +53,7 @@ import { redoLogFileItem, redoLogStage } from "../cluster/desired/redo-log.ts";
 const dbWriterAgent = readNodeProgram("cluster/programs/pacemaker/db_writer.sh");
 
 const acceptLoss = readNodeProgram("cluster/programs/database/accept_loss.sh");
+const watchServer = readNodeProgram("cluster/programs/database/watch_server.py");
 const requireDiskSpace = fileItem(
   `${toolsFolder}/require_disk_space`,
   readNodeProgram("cluster/programs/database/require_disk_space.sh"),
@@ -151,6 +152,7 @@ export function dbStages(cluster: Cluster, node: Node, secrets: ClusterSecrets):
   const { mariadb } = cluster.blueprint;
   const guard = describeSyncGuard(cluster, node, { peer_account: peerFile, data: "/var/lib/mysql" }, [
     ...connectionHoldItems(cluster),
+    fileItem(`${toolsFolder}/watch_server.py`, watchServer),
     ...ocfAgentItems("db_writer", dbWriterAgent),
     requireDiskSpace,
     crashRecovery,

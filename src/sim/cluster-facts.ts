@@ -125,7 +125,7 @@ export const clusterFacts = [
   })),
   answer(isPacemakerIdle([]), () => true),
   answer(fenceTrial("", ""), (simulated, node) => (hasOwnToken(simulated, node) ? null : askService(simulated))),
-  answer(newAgentTrial("", 0), askService),
+  answer(newAgentTrial(0), askService),
   answer(simulateNodeFailure("", true), (simulated, node, { node: dead }: { readonly node: string }) => {
     const before = runningOn(simulated, node);
     const successor = nodesWith(simulated.cluster, node.role).find(({ name }) => name !== dead)?.name ?? "";

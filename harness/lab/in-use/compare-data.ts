@@ -76,15 +76,10 @@ async function withoutWrites<T>(harness: Harness, work: () => Promise<T>): Promi
   }
 }
 
-/** The tables in which the standby, and a restore of the latest point, differ from the active database; and the anomalies of all three. */
-export async function compareDatabases(harness: Harness) {
-  const judge = (copy: string, node: string, client?: string) =>
-    checkFinishedWriters(node, client).then(
-      (anomalies) => anomalies.slice(0, 10).map((anomaly) => `${copy}: ${formatAnomaly(anomaly)}`),
-      (error: unknown) => [`${copy}: ${String(error)}`],
-    );
-  const [{ name: active }, { name: standby }] = [await harness.active("db"), await harness.standby("db")];
-  const { live, replicated, until } = await withoutWrites(harness, async () => {
+/** Has the backups reach the present. Returns that restore point, with the tables of both databases then. */
+export const markRestorePoint = (harness: Harness) =>
+  withoutWrites(harness, async () => {
+    const [{ name: active }, { name: standby }] = [await harness.active("db"), await harness.standby("db")];
     const position = await harness.sql("SELECT @@gtid_binlog_pos", active);
     await waitUntil(120, async () => (await harness.sql("SELECT @@gtid_binlog_pos", standby)) === position);
     return {
@@ -93,9 +88,32 @@ export async function compareDatabases(harness: Harness) {
       until: await backUp(harness, "logs"),
     };
   });
+
+/** Restores the databases to a second server on the standby, for as long as something looks at them. */
+export async function withRestored<T>(
+  harness: Harness,
+  until: number,
+  look: (node: string, client: string) => Promise<T>,
+): Promise<T> {
+  const { name: standby } = await harness.standby("db");
   try {
     await harness.run(standby, `${toProgram("databases")} ${until}`);
-    const client = `${databaseClient} --no-defaults --socket=${restoredData}/own.sock`;
+    return await look(standby, `${databaseClient} --no-defaults --socket=${restoredData}/own.sock`);
+  } finally {
+    await harness.run(standby, `${toProgram("databases")} stop`);
+  }
+}
+
+/** The tables in which the standby, and a restore of the latest point, differ from the active database; and the anomalies of all three. */
+export async function compareDatabases(harness: Harness) {
+  const judge = (copy: string, node: string, client?: string) =>
+    checkFinishedWriters(node, client).then(
+      (anomalies) => anomalies.slice(0, 10).map((anomaly) => `${copy}: ${formatAnomaly(anomaly)}`),
+      (error: unknown) => [`${copy}: ${String(error)}`],
+    );
+  const { name: active } = await harness.active("db");
+  const { live, replicated, until } = await markRestorePoint(harness);
+  return withRestored(harness, until, async (standby, client) => {
     const restored = await sumTables(harness, standby, client);
     const judged = await Promise.all([
       judge("active", active),
@@ -107,9 +125,7 @@ export async function compareDatabases(harness: Harness) {
       restore: listDifferences(live, restored),
       workload: judged.flat(),
     };
-  } finally {
-    await harness.run(standby, `${toProgram("databases")} stop`);
-  }
+  });
 }
 
 /** The usual sites whose files differ in a restore of the latest point. */

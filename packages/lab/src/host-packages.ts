@@ -69,6 +69,8 @@ const testPackages: readonly string[] = [
     "strace",
     "pyflakes3",
     "mypy",
+    "python3-pytest",
+    "python3-pymysql",
     "postgresql",
     "chromium",
     "fonts-noto-color-emoji",

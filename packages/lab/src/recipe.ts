@@ -98,6 +98,7 @@ const rolesWith = (php: string): readonly string[] => [
   "pacemaker",
   "pacemaker-cli-utils",
   "pcs",
+  "python3-pymysql",
   "quota",
   ...["bcmath", "curl", "fpm", "gd", "intl", "mbstring", "mysql", "soap", "xml", "zip"].map(
     (part) => `php${php}-${part}`,

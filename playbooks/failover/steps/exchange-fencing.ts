@@ -4,7 +4,7 @@ import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import { connectNode, convergeNode, observeValue, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { isFencingEnabled, fenceAgent, ownToken } from "../../../src/cluster/desired/fencing.ts";
+import { isFencingEnabled, ownToken } from "../../../src/cluster/desired/fencing.ts";
 import { newAgentTrial } from "../../../src/cluster/ops/facts/fence-trial.ts";
 import type { PostponedStage } from "../../steps/converge-step.ts";
 
@@ -31,7 +31,7 @@ export async function postponeFencing(
     // The new agent proves itself by it, and the old one does not know of it.
     const certificate = stages.filter(({ name }) => name === "fencing certificate");
     await convergeNode(context, cluster, node, certificate, deadlineMs);
-    return readFact(context, cluster, node, newAgentTrial(fenceAgent, peer.linodeId), deadlineMs);
+    return readFact(context, cluster, node, newAgentTrial(peer.linodeId), deadlineMs);
   });
   const reason = trial.known ? trial.value : trial.why;
   if (reason === null) return null;

@@ -18,6 +18,9 @@ const phpExtensions = ["bcmath", "curl", "gd", "intl", "mbstring", "mysql", "soa
 /** What web servers and the admin node send mail with. */
 export const mailPackages = ["ca-certificates", "nullmailer", "procps", "python3"] as const;
 
+/** With this, a web server measures how long the database is away. */
+export const databaseDriver = "python3-pymysql";
+
 /** nginx on balancers and web servers runs programs of Nonet. */
 export const luaPackage = "libnginx-mod-http-lua";
 
@@ -39,6 +42,7 @@ const packagesWith = (php: string): Record<"all" | Role, readonly string[]> => (
   web: [
     ...["composer", "cron", "git", "git-lfs", luaPackage, "mariadb-client", "nfs-common", "nginx", "quota"],
     ...mailPackages,
+    databaseDriver,
     // People bring their sites packed by any of them.
     ...["bzip2", "unzip", "xz-utils", "zstd"],
     ...["fpm", ...phpExtensions].map((part) => `php${php}-${part}`),

@@ -8,14 +8,12 @@ import { unitItem } from "../ops/systemd.ts";
 import { normalizeAddress } from "./cidr.ts";
 import { corosyncName, toolsFolder } from "./corosync.ts";
 import { isFencingEnabled, fencingAccess, fencingClient } from "./fencing.ts";
-import { syncModuleItems, syncPackage } from "./sync-guard.ts";
 import { serviceFile, serviceSandbox, unitPath } from "./units.ts";
 
 const folder = "/etc/nonet/fencing";
 const [peers, token] = [`${folder}/peers.json`, `${folder}/token`];
 const [authorities, certificate] = [`${folder}/authority.pem`, `${folder}/certificate.pem`];
 const program = `${toolsFolder}/fencing_service.py`;
-const modules = syncModuleItems(["service", "store"]);
 const unit = "nonet-fencing.service";
 
 /** It has no user and no capability of its own: only what systemd hands over, a folder for the sync records, and the network. */
@@ -66,8 +64,7 @@ export function fencingServiceStages(cluster: Cluster, secrets: ClusterSecrets):
     {
       name: "fencing service configuration",
       items: [
-        ...[toolsFolder, syncPackage, "/etc/nonet", folder].map((path) => directoryItem(path)),
-        ...modules,
+        ...[toolsFolder, "/etc/nonet", folder].map((path) => directoryItem(path)),
         fileItem(program, readNodeProgram("cluster/programs/pacemaker/fencing_service.py")),
         fileItem(peers, describePeers(cluster, access.url)),
         fileItem(authorities, listAuthorities(secrets)),
@@ -81,7 +78,7 @@ export function fencingServiceStages(cluster: Cluster, secrets: ClusterSecrets):
       items: [
         unitItem(unit, {
           restartCost: null,
-          watch: [program, syncPackage, authorities, certificate, token, unitPath(unit)],
+          watch: [program, authorities, certificate, token, unitPath(unit)],
         }),
       ],
     },

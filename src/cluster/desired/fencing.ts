@@ -34,7 +34,7 @@ export const fencingClient = { host: "admin1", port: 8443, certificate: certific
  *   also done once the sync guard has shut the peer out; admin1 then sees to the power.
  * - A Linode whose label is another than the one given is never touched.
  */
-export const fenceAgent = readNodeProgram("cluster/programs/pacemaker/fence_linode.py");
+const fenceAgent = readNodeProgram("cluster/programs/pacemaker/fence_linode.py");
 
 /** Earlier versions put the API token on each node. Their agent needs it, and no service on admin1. */
 export const ownToken = absentItem("/etc/pacemaker/linode-token");

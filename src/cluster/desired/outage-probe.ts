@@ -2,10 +2,12 @@ import type { Cluster, Node } from "../../core/cluster/cluster.ts";
 import type { Stage } from "../../core/cluster/converge.ts";
 import { readNodeProgram } from "../../core/cluster/node-program.ts";
 import { desiredItem } from "../../core/cluster/operation.ts";
+import { apt } from "../ops/apt.ts";
 import { fileItem } from "../ops/file.ts";
 import { outageProbe } from "../ops/outage-probe.ts";
 import { livenessPath } from "./nginx.ts";
 import { contentPath } from "./content.ts";
+import { databaseDriver } from "./debian.ts";
 import { statusSettings } from "./status-page.ts";
 
 const program = readNodeProgram("cluster/programs/probes/measure_outage.py");
@@ -36,8 +38,11 @@ function probesOf(cluster: Cluster, { node, alone }: ProbeNode): string[] {
 /** A node that measures: `admin1`, or a web server. */
 export function probeRunningStages(cluster: Cluster, prober: ProbeNode): Stage[] {
   const state = stateOf(cluster, prober, true);
+  // A failover may come before the first build of this version.
+  const driver =
+    prober.node.role === "web" ? [desiredItem(apt, { packages: [databaseDriver], keepsOthers: true })] : [];
   return [
-    { name: "measuring program", items: [fileItem(programPath, program)] },
+    { name: "measuring program", items: [...driver, fileItem(programPath, program)] },
     { name: "measuring", items: [desiredItem(outageProbe, state)] },
   ];
 }

@@ -13,27 +13,7 @@ import { serviceFile, unitPath } from "./units.ts";
 const unit = "nonet-sync-guard.service";
 const settingsPath = "/etc/nonet/sync-guard.json";
 
-/** The Python package that guards and the fencing service share. */
-export const syncPackage = `${toolsFolder}/sync`;
-
-/** These modules of the package, and those that both sides need. */
-export const syncModuleItems = (names: readonly string[]): DesiredItem[] =>
-  ["__init__", "record", ...names].map((name) =>
-    fileItem(`${syncPackage}/${name}.py`, readNodeProgram(`cluster/programs/sync/${name}.py`)),
-  );
-
-const modules = syncModuleItems([
-  "__main__",
-  "client",
-  "database",
-  "disk",
-  "guard",
-  "node",
-  "pace",
-  "probe",
-  "replica",
-  "sql",
-]);
+const program = fileItem(`${toolsFolder}/sync/__main__.py`, readNodeProgram("cluster/programs/sync/__main__.py"));
 const askGuard = fileItem(`${toolsFolder}/ask_sync_guard`, readNodeProgram("cluster/programs/sync/ask.py"), {
   mode: "0755",
 });
@@ -94,15 +74,15 @@ export function describeSyncGuard(
       name: "sync guard configuration",
       items: [
         directoryItem("/etc/nonet"),
-        directoryItem(syncPackage),
-        ...modules,
+        directoryItem(`${toolsFolder}/sync`),
+        program,
         fileItem(settingsPath, `${JSON.stringify(settings, null, 2)}\n`),
         service,
       ],
     },
     {
       name: "sync guard",
-      items: [unitItem(unit, { restartCost: null, watch: [syncPackage, settingsPath, unitPath(unit)] })],
+      items: [unitItem(unit, { restartCost: null, watch: [program.key, settingsPath, unitPath(unit)] })],
     },
   ];
   return { stages, agents: [askGuard, ...agents] };

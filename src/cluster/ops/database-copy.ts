@@ -1,11 +1,11 @@
 import { z } from "zod";
+import { sendPython } from "../../core/cluster/node-program.ts";
 import { operation } from "../../core/cluster/operation.ts";
 import { Secret } from "../../core/util/secret.ts";
 import { includeScript, runScript, sh, type Script } from "../../core/cluster/shell.ts";
 import { runSql } from "./mariadb.ts";
 import { difference, unionPositions, positions, slavePosition } from "./gtid.ts";
 import { sqlText } from "./sql.ts";
-import { watchProgress } from "./watch-progress.ts";
 
 const data = "/var/lib/mysql";
 /** Where a copy is received and made ready, beside the data that are in use. */
@@ -21,15 +21,13 @@ const completeFile = "nonet-complete";
 /** Among the data: tables have changed past the binary log, so `store_logs.py` starts a backup of them. */
 export const backupRequestFile = "nonet-backup-wanted";
 
-/** Applies the writes that came during a copy. With its default of 100 MB, it reads those of a long copy many times over. */
-const prepareCopy = (folder: string): Script =>
-  sh`mariadb-backup --prepare --target-dir=${folder} --use-memory="$(awk '/^MemAvailable:/ { mb = int($2 / 1024 / 3); print (mb < 100 ? 100 : mb > 1024 ? 1024 : mb) }' /proc/meminfo)M"`;
+const copyServer = sendPython("cluster/programs/database/copy_server.py");
 
 const streamServer = (options: readonly string[]): Script => sh`set -e
 # It keeps notes there while it works.
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
-mariadb-backup --backup --stream=mbstream --target-dir="$dir" ${options}`;
+${copyServer} stream "$dir" ${options}`;
 
 /** Prints a running server as a stream: a copy of one moment, for which writes stop for a moment at its end. */
 export const sendCopy: Script = streamServer([]);
@@ -55,8 +53,7 @@ exec 9>${`${sentData}.lock`}
 flock 9
 trap ${`rm -rf ${sentData}`} EXIT
 rm -rf ${sentData}
-mariadb-backup --backup --target-dir=${sentData}
-${includeScript(prepareCopy(sentData))}
+for action in copy prepare; do ${copyServer} "$action" ${sentData}; done
 : >${`${sentData}/${completeFile}`}
 tar -c -C ${sentData} -I 'gzip -1' .`;
 
@@ -88,7 +85,7 @@ export const seededData = operation({
 # What the package leaves beside the data, so that it knows them. It upgrades the tables where it finds no version.
 known='debian-*.flag'
 if [ ! -e ${`${newData}/${completeFile}`} ]; then
-  ${includeScript(watchProgress(prepareCopy(newData)))}
+  ${copyServer} prepare ${newData}
   known="$known mysql_upgrade_info mariadb_upgrade_info"
 fi
 for file in $(cd ${data} && ls -d $known 2>/dev/null); do cp -p ${data}/"$file" ${newData}; done

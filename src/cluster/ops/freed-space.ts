@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { Fact } from "../../core/cluster/fact.ts";
-import { readNodeProgram } from "../../core/cluster/node-program.ts";
+import { sendPython } from "../../core/cluster/node-program.ts";
 import { includeScript, joinScripts, runScript, sh, type Script } from "../../core/cluster/shell.ts";
 import { completeLines } from "./facts/unreadable-fact.ts";
 import { lineOperation } from "./operation-helpers.ts";
@@ -12,7 +12,7 @@ export type Disposable = z.infer<typeof Disposable>;
 /** Installed on databases. */
 export const trimBinaryLogs = "/usr/lib/nonet/trim_binary_logs";
 
-const freeLogs = readNodeProgram("cluster/programs/disk/free_logs.py");
+const freeLogs = sendPython("cluster/programs/disk/free_logs.py");
 const keptJournalBytes = 50_000_000;
 
 const sumSizes = (folder: string, pattern: string): Script =>
@@ -20,8 +20,8 @@ const sumSizes = (folder: string, pattern: string): Script =>
 
 /** For each kind, a script that prints its `Usage`, and one that frees them. */
 const scripts: Readonly<Record<Disposable, { readonly count: Script; readonly free: Script }>> = {
-  "old logs": { count: sh`python3 -c ${freeLogs} old list`, free: sh`python3 -c ${freeLogs} old free` },
-  "large logs": { count: sh`python3 -c ${freeLogs} large list`, free: sh`python3 -c ${freeLogs} large free` },
+  "old logs": { count: sh`${freeLogs} old list`, free: sh`${freeLogs} old free` },
+  "large logs": { count: sh`${freeLogs} large list`, free: sh`${freeLogs} large free` },
   journal: {
     count: sh`echo $(($(${includeScript(sumSizes("/var/log/journal", "*@*"))}) - ${keptJournalBytes}))`,
     free: sh`journalctl --quiet --vacuum-size=${keptJournalBytes}`,

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { asProcedure } from "../../core/cluster/converge.ts";
-import { listNodePrograms, readNodeProgram } from "../../core/cluster/node-program.ts";
+import { readNodeProgram } from "../../core/cluster/node-program.ts";
 import { includeScript, runScript, sh, type Script } from "../../core/cluster/shell.ts";
 import { backupRequestFile } from "./database-copy.ts";
 import type { TableName } from "./facts/table-sums.ts";
@@ -13,18 +13,13 @@ const data = "/var/lib/mysql";
 const programFolder = "/run/nonet-table-copy";
 export const replacedRowsFolder = "/var/lib/nonet/replaced-rows";
 
-const listFiles = (source: string) =>
-  listNodePrograms(source).map((name) => fileItem(`${programFolder}/${name}`, readNodeProgram(`${source}/${name}`)));
+const programs = ["send_table.py", "receive_table.py"].map((name) =>
+  fileItem(`${programFolder}/${name}`, readNodeProgram(`cluster/programs/table_copy/${name}`)),
+);
 
 /** A repair brings its programs along, so that it needs no build, which might move the active database. */
 export const tableCopyPrograms = asProcedure([
-  {
-    name: "programs",
-    items: [
-      directoryItem(programFolder),
-      ...["cluster/programs/table_copy", "features/hosting/sites/programs/exact_dump"].flatMap(listFiles),
-    ],
-  },
+  { name: "programs", items: [directoryItem(programFolder), ...programs] },
 ]);
 
 export interface TableCopy {
@@ -34,7 +29,7 @@ export interface TableCopy {
 }
 
 const runProgram = (name: string, { table, token }: TableCopy, more: readonly string[]): Script =>
-  sh`socket=$(mariadb -Nse 'SELECT @@socket') && exec python3 -BES -X utf8 ${`${programFolder}/${name}.py`} ${table} ${token} "$socket" ${more}`;
+  sh`exec python3 -BES -X utf8 ${`${programFolder}/${name}.py`} ${table} ${token} ${more}`;
 
 /** Prints a table of the active database, once the standby at this address is ready for it. */
 export const sendTable = (copy: TableCopy, standby: string): Script =>

@@ -1,8 +1,8 @@
-import { readNodeProgram } from "../../core/cluster/node-program.ts";
+import { sendPython } from "../../core/cluster/node-program.ts";
 import { sh, type Script } from "../../core/cluster/shell.ts";
 import { dayMs } from "../../core/util/time-units.ts";
 
-const program = readNodeProgram("cluster/programs/probes/watch_progress.py");
+const program = sendPython("cluster/programs/probes/watch_progress.py");
 
 /** Deadline of a call whose script is watched. A node that dies is noticed by its connection. */
 export const watchedDeadlineMs = 7 * dayMs;
@@ -12,6 +12,6 @@ export const watchedDeadlineMs = 7 * dayMs;
  * shell of its own, with the same input and output, and has ended when all its processes have.
  */
 export const watchProgress = (script: Script, idleSeconds = 900): Script => sh`watch_progress() {
-  python3 -IS -c ${program} "$@"
+  ${program} "$@"
 }
 watch_progress ${idleSeconds} sh -c ${script}`;

@@ -1,14 +1,36 @@
 import { readdirSync, readFileSync } from "node:fs";
-import type { Script } from "./shell.ts";
+import { bundlePython, type Sources } from "./python-bundle.ts";
+import { sh, type Script } from "./shell.ts";
 
-/** The text of a program that runs on nodes, by its path below `src`. It is read when Nonet starts. */
+function remember<T>(read: (url: URL) => T): (path: string) => T {
+  const known = new Map<string, T>();
+  return (path) => {
+    const value = known.get(path) ?? read(new URL(`../../${path}`, import.meta.url));
+    known.set(path, value);
+    return value;
+  };
+}
+
+const sources: Sources = {
+  read: remember((file) => readFileSync(file, "utf8")),
+  list: remember((folder) => readdirSync(folder)),
+};
+
+/** The text of a program that runs on nodes, by its path below `src`. One in Python comes with all modules that it imports. */
 export const readNodeProgram = (file: string): string =>
-  readFileSync(new URL(`../../${file}`, import.meta.url), "utf8");
+  file.endsWith(".py") ? bundlePython(file, sources) : sources.read(file);
 
-/** Names of the programs in a folder there, without what editors and Python leave beside them. */
+/** A command that brings a Python program along, and so works before any build. Arguments follow it. */
+export const sendPython = (file: string): { readonly script: Script } => ({
+  script: sh`python3 -IS -c ${readNodeProgram(file)}`,
+});
+
+/** Names of the programs in a folder there, without mere modules, and without what editors leave beside them. */
 export const listNodePrograms = (folder: string): readonly string[] =>
-  readdirSync(new URL(`../../${folder}`, import.meta.url))
+  sources
+    .list(folder)
     .filter((name) => /^\w[\w-]*\.(?:lua|php|py|sh|sql|html)$/.test(name))
+    .filter((name) => !name.endsWith(".py") || sources.read(`${folder}/${name}`).includes('__name__ == "__main__"'))
     .toSorted();
 
 /** Shell functions from there, for scripts that call them; without the comments between them, which nodes do not need. */

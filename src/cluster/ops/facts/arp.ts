@@ -1,5 +1,5 @@
 import type { Fact } from "../../../core/cluster/fact.ts";
-import { readNodeProgram } from "../../../core/cluster/node-program.ts";
+import { sendPython } from "../../../core/cluster/node-program.ts";
 import { joinScripts, includeScript, sh, type Script } from "../../../core/cluster/shell.ts";
 import { unreadableFactError } from "./unreadable-fact.ts";
 
@@ -18,7 +18,7 @@ export const balancerNamePath = "/.nonet/balancer";
  */
 export type ArpReplies = Readonly<Record<string, readonly string[]>>;
 
-const program = readNodeProgram("cluster/programs/probes/ask_arp.py");
+const program = sendPython("cluster/programs/probes/ask_arp.py");
 
 /** Asks the network itself who has these addresses. Takes 0.1 s, 0.2 s without any reply, and up to 1 s over a route. */
 export function arpReplies(targets: readonly ArpTarget[]): Fact<ArpReplies> {
@@ -29,7 +29,7 @@ export function arpReplies(targets: readonly ArpTarget[]): Fact<ArpReplies> {
     script: joinScripts([
       ...routed.map((address) => sh`( ${includeScript(askBalancerName(address))} ) &`),
       // It starts before the other facts of a check, which then run while it waits for replies.
-      sh`nice -n -10 python3 -IS -c ${program} ${local} || exit`,
+      sh`nice -n -10 ${program} ${local} || exit`,
       sh`wait`,
     ]),
     parse(output) {

@@ -1,5 +1,5 @@
 import type { Fact } from "../../../core/cluster/fact.ts";
-import { readNodeProgram } from "../../../core/cluster/node-program.ts";
+import { sendPython } from "../../../core/cluster/node-program.ts";
 import { sh } from "../../../core/cluster/shell.ts";
 import { completeLines, unreadableFactError } from "./unreadable-fact.ts";
 
@@ -44,7 +44,7 @@ export const databaseFiles: Fact<DatabaseFiles> = {
 /** The share of their size that the tables keep when they are packed. */
 export const packedShare: Fact<number> = {
   name: "packed share",
-  script: sh`python3 -c ${readNodeProgram("cluster/programs/disk/sample_packing.py")} /var/lib/mysql`,
+  script: sh`${sendPython("cluster/programs/disk/sample_packing.py")} /var/lib/mysql`,
   parse(output) {
     if (!(Number(output) > 0)) throw unreadableFactError("The node did not report how well the database packs.");
     return Number(output);

@@ -1,4 +1,5 @@
 import type { Fact } from "../../../core/cluster/fact.ts";
+import { sendPython } from "../../../core/cluster/node-program.ts";
 import { sh } from "../../../core/cluster/shell.ts";
 import { unreadableFactError } from "./unreadable-fact.ts";
 
@@ -19,15 +20,16 @@ printf 'action=monitor\nplug=%s\napi_url=%s\nstatus_timeout=10\n' "$plug" "$url"
   };
 }
 
+const newAgent = sendPython("cluster/programs/pacemaker/fence_linode.py");
+
 /**
  * The same for an agent that is not installed yet.
- * @param program its text, in Python
  * @param plug number of the peer's Linode
  */
-export function newAgentTrial(program: string, plug: number): Fact<string | null> {
+export function newAgentTrial(plug: number): Fact<string | null> {
   return {
     name: "new fence agent trial",
-    script: sh`printf 'action=monitor\nplug=%s\nstatus_timeout=10\n' ${plug} | python3 -I -c ${program} 2>&1 || true`,
+    script: sh`printf 'action=monitor\nplug=%s\nstatus_timeout=10\n' ${plug} | ${newAgent} 2>&1 || true`,
     parse: parseTrial,
   };
 }

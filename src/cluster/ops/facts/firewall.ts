@@ -1,6 +1,6 @@
 import { removeOtherChains } from "../other-chains.ts";
 import type { Fact } from "../../../core/cluster/fact.ts";
-import { readNodeProgram } from "../../../core/cluster/node-program.ts";
+import { sendPython } from "../../../core/cluster/node-program.ts";
 import { joinScripts, includeScript, sh, type Script } from "../../../core/cluster/shell.ts";
 import { pluralize } from "../../../core/util/format.ts";
 import { unreadableFactError } from "./unreadable-fact.ts";
@@ -32,7 +32,7 @@ const spelled = (family: IpFamily, rules: Script): Script =>
     family === "v4" ? "iptables-restore && iptables-save -t filter" : "ip6tables-restore && ip6tables-save -t filter"
   }`;
 
-const listNftables = readNodeProgram("cluster/programs/probes/list_nftables.py");
+const listNftables = sendPython("cluster/programs/probes/list_nftables.py");
 
 /**
  * The rules a node should have, has, and would have after a restart. Those it should have and those of the files are
@@ -57,7 +57,7 @@ elif [ -s "$file" ]; then ${includeScript(spelled(family, sh`cat "$file"`))} || 
 done
 ${includeScript(joinScripts(parts))}
 [ -x /usr/sbin/netfilter-persistent ] && [ -e /etc/systemd/system/multi-user.target.wants/netfilter-persistent.service ] || echo @no loader
-echo @tables; python3 -S -c ${listNftables} || exit 1
+echo @tables; ${listNftables} || exit 1
 sed 's/^/legacy ip /' /proc/net/ip_tables_names 2>/dev/null; sed 's/^/legacy ip6 /' /proc/net/ip6_tables_names 2>/dev/null
 for tool in ip ip6; do case $("\${tool}tables-save" -V) in *legacy*) echo "@legacy $tool" ;; esac; done
 echo @end`,

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { Fact } from "../../../core/cluster/fact.ts";
-import { readNodeProgram } from "../../../core/cluster/node-program.ts";
+import { sendPython } from "../../../core/cluster/node-program.ts";
 import { includeScript, sh } from "../../../core/cluster/shell.ts";
 import { toSingleLine } from "../../../core/util/format.ts";
 import { completeLines } from "./unreadable-fact.ts";
@@ -14,7 +14,7 @@ export interface LargestFiles {
   readonly isPartial: boolean;
 }
 
-const program = readNodeProgram("cluster/programs/disk/find_largest.py");
+const program = sendPython("cluster/programs/disk/find_largest.py");
 export const searchSeconds = 2;
 
 /**
@@ -25,7 +25,7 @@ export function largestFiles(path: string, whenFull = false): Fact<LargestFiles>
   const isFull = whenFull ? sh` && [ $(($(stat -f -c '%a * 10 / %b' ${path}))) = 0 ]` : sh``;
   return {
     name: "largest files",
-    script: sh`if mountpoint -q ${path}${includeScript(isFull)}; then python3 -ES -c ${program} ${path} ${searchSeconds}; else echo complete; fi`,
+    script: sh`if mountpoint -q ${path}${includeScript(isFull)}; then ${program} ${path} ${searchSeconds}; else echo complete; fi`,
     parse(output) {
       const lines = completeLines(output, "the search for large files");
       const entries = lines.flatMap((line) => {

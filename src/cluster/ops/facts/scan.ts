@@ -1,5 +1,5 @@
 import type { Fact } from "../../../core/cluster/fact.ts";
-import { readNodeProgram } from "../../../core/cluster/node-program.ts";
+import { sendPython } from "../../../core/cluster/node-program.ts";
 import { sh } from "../../../core/cluster/shell.ts";
 import { unreadableFactError } from "./unreadable-fact.ts";
 
@@ -17,14 +17,14 @@ export interface ScanTarget {
 /** `states[address][port]`. */
 export type Scan = Readonly<Record<string, Readonly<Record<number, PortState>>>>;
 
-const program = readNodeProgram("cluster/programs/probes/scan_ports.py");
+const program = sendPython("cluster/programs/probes/scan_ports.py");
 
 /** Scans TCP ports from a node, 200 in a second. */
 export function scan(targets: readonly ScanTarget[]): Fact<Scan> {
   const words = targets.map(({ address, ports, awaited }) => `${address}=${ports.join(",")}=${awaited.join(",")}`);
   return {
     name: "port scan",
-    script: sh`nice -n 19 python3 -c ${program} ${words}`,
+    script: sh`nice -n 19 ${program} ${words}`,
     parse: parseScan,
     query: targets,
   };

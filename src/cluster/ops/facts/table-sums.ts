@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { Fact } from "../../../core/cluster/fact.ts";
-import { readNodeProgram } from "../../../core/cluster/node-program.ts";
-import { sh, type Script } from "../../../core/cluster/shell.ts";
+import { sendPython } from "../../../core/cluster/node-program.ts";
+import { sh } from "../../../core/cluster/shell.ts";
 import { peerFile } from "../replication.ts";
 
 /** Database and table. */
@@ -27,20 +27,8 @@ export type Piece = z.infer<typeof Piece>;
 const PieceCursor = z.object({ start: z.string(), pieceRows: z.int(), estimatedRows: z.number() });
 export type PieceCursor = z.infer<typeof PieceCursor>;
 
-const loadModules = `import sys
-for name, source in zip(sys.argv[2::2], sys.argv[3::2]):
-    sys.modules[name] = type(sys)(name)
-    exec(compile(source, name, "exec"), vars(sys.modules[name]))`;
-
-/** Each imports only those before it. They travel with the request, so that nodes need no build first. */
-function runModules(...paths: string[]): Script {
-  const modules = paths.flatMap((path) => [path.replace(/.*\//, ""), readNodeProgram(`cluster/programs/${path}.py`)]);
-  return sh`python3 -IS -c ${loadModules} ${peerFile} ${modules}`;
-}
-const readTables = runModules(
-  ...["sql_connection", "table_pieces", "same_moment", "read_tables"].map((name) => `comparison/${name}`),
-);
-const findMigrations = runModules("comparison/sql_connection", "database/event_log", "comparison/find_migrations");
+const readTables = sh`${sendPython("cluster/programs/comparison/read_tables.py")} ${peerFile}`;
+const findMigrations = sendPython("cluster/programs/comparison/find_migrations.py").script;
 
 function createRequest<T>(name: string, query: object, answer: z.ZodType<T>, script = readTables): Fact<T> {
   return { name, script, stdin: JSON.stringify(query), parse: (output) => answer.parse(JSON.parse(output)), query };

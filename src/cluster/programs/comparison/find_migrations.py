@@ -8,8 +8,9 @@ import json
 import os
 import sys
 
-from event_log import QUERY, Token, read_entries, read_query, take
-from sql_connection import connect_locally
+from nonet.binary_log import QUERY
+from nonet.event_log import Token, read_queries, read_query, take
+from nonet.mariadb import Server
 
 # After DEFAULT, these are the same on each server. The time of a statement is in the log.
 CONSTANTS = {"", "-", "+", ".", ",", "NULL", "TRUE", "FALSE", "B", "X", "CHARSET", "CHARACTER", "COLLATE", "CURRENT_TIMESTAMP", "NOW"}
@@ -40,13 +41,13 @@ def find_filled_table(tokens: list[Token], database: str) -> tuple[str, str] | N
 
 def find_migrations(since: int) -> list[dict[str, object]]:
     """Returns the first of each table, unless the other database has written that one, or anything after it."""
-    server = connect_locally()
-    own_id, folder = int(server.read_value("@@server_id")), os.path.dirname(server.read_value("@@log_bin_basename"))
-    paths = [os.path.join(folder, name) for name, *_ in server.query("SHOW BINARY LOGS")]
+    server = Server(seconds=300)
+    own_id, folder = int(server.select_value("@@server_id")), os.path.dirname(server.select_value("@@log_bin_basename"))
+    paths = [os.path.join(folder, name) for name, *_ in server.ask("SHOW BINARY LOGS")]
     found: dict[tuple[str, str], int] = {}
     doubted: set[tuple[str, str]] = set()
     for path in (path for path in paths if os.path.getmtime(path) >= since):
-        for entry in read_entries(path):
+        for entry in read_queries(path):
             if entry.kind == QUERY:
                 query = read_query(entry.body)
                 if entry.time + query.seconds >= since and next(query.tokens, Token("", "")).keyword == "ALTER":

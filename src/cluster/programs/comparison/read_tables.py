@@ -5,20 +5,18 @@ import sys
 import time
 from typing import Any, TypedDict
 
-from same_moment import align_active, align_standby
-from sql_connection import Connection, StatementError, connect_locally
-from table_pieces import Table, quote_table
+from nonet.mariadb import LOCK_ERRORS, ROW_ERRORS, UNKNOWN_TABLE, DatabaseError, Server, reach_peer
+from nonet.session import Session, StatementError
+from nonet.sql import SYSTEM_DATABASES, quote_name
+from same_moment import SILENCE_SECONDS, align_active, align_standby, connect
+from table_pieces import Table
 
 # Pieces grow or shrink until one takes so long.
 PIECE_SECONDS = 0.25
 FIRST_ROWS = 200
 # The table is locked, the query gave way, or the table has just been dropped or altered.
-PASSING_ERRORS = {1205, 1213, 1317, 1146, 1412}
-# A replicated row is missing, is there already, or has other parents or children.
-ROW_ERRORS = {1032, 1062, 1451, 1452}
-# The column Last_Errno, which Last_Error follows.
-LAST_ERROR = 18
-BLOCKED_SESSIONS = """COUNT(*) FROM information_schema.processlist
+PASSING_ERRORS = {*LOCK_ERRORS, 1317, UNKNOWN_TABLE, 1412}
+BLOCKED_SESSIONS = """FROM information_schema.processlist
   WHERE state IN ('Waiting for table metadata lock', 'Waiting for table level lock', 'Waiting for table flush') AND time >= 2"""
 
 Answer = dict[str, object]
@@ -42,40 +40,38 @@ def describe_error(error: StatementError) -> Answer:
 
 class Reader:
     def __init__(self, rest_factor: int) -> None:
-        self.server = connect_locally()
+        self.server = connect()
+        self.id = self.server.select_value("CONNECTION_ID()")
         self.rest_factor = rest_factor
-        self.watcher: Connection | None = None
+        self.watcher: Session | None = None
 
     def list_tables(self) -> Answer:
-        tables = self.server.read_texts(
-            "table_schema, table_name",
-            """FROM information_schema.tables WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE')
-              AND table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')""",
+        tables = self.server.select(
+            ["table_schema", "table_name"],
+            f"""FROM information_schema.tables WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE')
+              AND table_schema NOT IN {SYSTEM_DATABASES}""",
         )
-        is_active = self.server.read_value("@@read_only + 0") == "0"
+        is_active = self.server.select_value("@@read_only + 0") == "0"
         return {"isActive": is_active, "tables": tables, "stoppedAt": self.find_stopping_table(tables)}
 
     def find_stopping_table(self, tables: list[list[str]]) -> list[str] | None:
         """Only the text of the error names it."""
-        for status in self.server.query("SHOW SLAVE STATUS"):
-            code, text = status[LAST_ERROR : LAST_ERROR + 2]
-            if int(code) in ROW_ERRORS:
-                named = text.partition(" event on table ")[2]
-                return next((table for table in tables if named.startswith(f"{'.'.join(table)};")), None)
-        return None
+        error = Server(seconds=SILENCE_SECONDS).read_replication_error()
+        named = str(error).partition(" event on table ")[2] if error.code in ROW_ERRORS else ""
+        return next((table for table in tables if named.startswith(f"{'.'.join(table)};")), None)
 
     def give_way(self) -> None:
         """All queries of a table would queue behind an ALTER that waits for a long reading."""
-        self.watcher = self.watcher or connect_locally()
-        if self.watcher.read_value(BLOCKED_SESSIONS) != "0":
-            running = f"FROM information_schema.processlist WHERE id = {self.server.id} AND command = 'Query'"
-            if self.watcher.read_value(f"COUNT(*) {running}") == "1":
-                self.watcher.query(f"KILL QUERY {self.server.id}")
+        self.watcher = self.watcher or connect()
+        if self.watcher.select_value("COUNT(*)", BLOCKED_SESSIONS) != "0":
+            running = f"FROM information_schema.processlist WHERE id = {self.id} AND command = 'Query'"
+            if self.watcher.select_value("COUNT(*)", running) == "1":
+                self.watcher.ask(f"KILL QUERY {self.id}")
 
     def sum_rows(self, table: Table, clauses: str) -> Answer:
         if not table.exists:
             return {"kind": "missing"}
-        [[rows, total]] = self.server.query(table.select_sum(clauses, self.rest_factor), self.give_way)
+        [[rows, total]] = self.server.ask(table.select_sum(clauses, self.rest_factor), self.give_way)
         # The information schema leaves out what it could not open in time.
         if not table.columns:
             return {"kind": "busy"}
@@ -112,12 +108,12 @@ class Reader:
         return {"pieces": pieces, "finished": finished, "cursor": cursor}
 
     def align(self, piece: Piece, token: str, standby: str | None) -> str:
-        if (self.server.read_value("@@read_only + 0") == "0") != (standby is not None):
-            raise ConnectionError("the active database has changed")
-        locked = None if piece["hasSnapshots"] else quote_table(piece["table"])
+        if (self.server.select_value("@@read_only + 0") == "0") != (standby is not None):
+            raise DatabaseError("the active database has changed")
+        locked = None if piece["hasSnapshots"] else quote_name(*piece["table"])
         if standby is None:
             return align_standby(self.server, token, locked)
-        return align_active(self.server, Connection(f"--defaults-file={sys.argv[1]}", f"--host={standby}"), token, locked)
+        return align_active(self.server, connect(reach_peer(standby, sys.argv[1], 10, SILENCE_SECONDS)), token, locked)
 
 
 def answer(request: dict[str, Any]) -> object:
@@ -133,5 +129,5 @@ def answer(request: dict[str, Any]) -> object:
 
 try:
     print(json.dumps(answer(json.load(sys.stdin))))
-except (ConnectionError, StatementError) as failure:
+except DatabaseError as failure:
     sys.exit(str(failure))

@@ -8,12 +8,17 @@ Other engines have no snapshots: the active server locks the table until the sta
 Both programs talk through the names of user locks on the standby, which need no right and end with their session.
 """
 
+import atexit
 import re
 import time
 from itertools import count
 
-from sql_connection import Connection, StatementError, connect_locally
+from nonet.gtid import get_last_number, parse_gtid, parse_position
+from nonet.mariadb import LOCK_ERRORS, DatabaseError, Server
+from nonet.session import Session, StatementError
 
+# Seconds after which a server that owes a short answer counts as hung.
+SILENCE_SECONDS = 300
 # Seconds for all attempts, and so the most that the standby may lag.
 PATIENCE_SECONDS = 60
 # Seconds for which the standby holds back a commit. The server ends that, whatever becomes of this program.
@@ -29,6 +34,13 @@ OUTCOMES = ("aligned", "missed", "busy", "stopped")
 OPEN_SNAPSHOT = "START TRANSACTION WITH CONSISTENT SNAPSHOT"
 
 
+def connect(server: Server = Server(seconds=SILENCE_SECONDS)) -> Session:
+    session = Session(server, "--force", "--connect-timeout=10")
+    atexit.register(session.close, seconds=1)
+    session.ask("SET time_zone = '+00:00', sql_mode = '', sql_notes = 0, lock_wait_timeout = 2, slow_query_log = 0")
+    return session
+
+
 def poll(expression: str, seconds: float) -> str:
     """Returns SQL that sets @heard to the first value other than NULL."""
     return f"""SET @until = SYSDATE(6) + INTERVAL {seconds} SECOND, @pause = 0.001;
@@ -39,7 +51,7 @@ def poll(expression: str, seconds: float) -> str:
 class Attempt:
     """The messages of one attempt, over a connection to the standby."""
 
-    def __init__(self, standby: Connection, token: str, number: int) -> None:
+    def __init__(self, standby: Session, token: str, number: int) -> None:
         self.standby = standby
         self.prefix = f"nonet {token} {number}"
 
@@ -47,7 +59,7 @@ class Attempt:
         return f"DO GET_LOCK('{self.prefix} {words}', 0)"
 
     def send(self, words: str) -> None:
-        self.standby.query(self.format_message(words))
+        self.standby.ask(self.format_message(words))
 
     def select_value(self, word: str) -> str:
         """Returns SQL for what follows the word in a message. Only the standby's own account may run it."""
@@ -55,9 +67,9 @@ class Attempt:
           WHERE table_schema LIKE '{self.prefix} {word} %'"""
 
     def wait_for(self, expression: str) -> str:
-        [[heard]] = self.standby.query(f"BEGIN NOT ATOMIC {poll(expression, 2 * PATIENCE_SECONDS)} SELECT @heard; END")
+        [[heard]] = self.standby.ask(f"BEGIN NOT ATOMIC {poll(expression, 2 * PATIENCE_SECONDS)} SELECT @heard; END")
         if heard == "NULL":
-            raise ConnectionError("the comparison on the other database does not answer")
+            raise DatabaseError("the comparison on the other database does not answer")
         return heard
 
     def receive(self, *words: str) -> str:
@@ -65,35 +77,34 @@ class Attempt:
         return self.wait_for(f"CASE {cases} END")
 
 
-def read_last_number(server: Connection, domain: str) -> int:
-    found = re.search(rf"(?:^|,){domain}-\d+-(\d+)", server.read_value("@@gtid_current_pos"))
-    return int(found[1]) if found else 0
+def read_last_number(server: Session, domain: str) -> int:
+    return get_last_number(parse_position(server.select_value("@@gtid_current_pos")), int(domain))
 
 
-def open_snapshot(server: Connection, domain: str) -> int | None:
+def open_snapshot(server: Session, domain: str) -> int | None:
     """Returns the number of its last transaction, if known. BINLOG_GTID_POS would read up to a gigabyte for that."""
-    server.query(OPEN_SNAPSHOT)
-    [[_, file], [_, offset]] = server.query("SHOW STATUS LIKE 'Binlog_snapshot%'")
+    server.ask(OPEN_SNAPSHOT)
+    [[_, file], [_, offset]] = server.ask("SHOW STATUS LIKE 'Binlog_snapshot%'")
     last = read_last_number(server, domain)
-    while events := server.query(f"SHOW BINLOG EVENTS IN '{file}' FROM {offset} LIMIT 1"):
+    while events := server.ask(f"SHOW BINLOG EVENTS IN '{file}' FROM {offset} LIMIT 1"):
         [[_, _, kind, _, offset, text]] = events
         if kind in ("Gtid", "Rotate"):
-            following = re.search(rf"GTID {domain}-\d+-(\d+)", text)
-            return int(following[1]) - 1 if following else None
+            following = re.search(rf"GTID ({domain}-\S+)", text)
+            return parse_gtid(following[1])[2] - 1 if following else None
     return last
 
 
-def lock_table(server: Connection, table: str) -> bool:
+def lock_table(server: Session, table: str) -> bool:
     """Fails only where it has to wait. The reading reports a table that is missing or broken."""
     try:
-        server.query(f"LOCK TABLES {table} READ WAIT {LOCK_SECONDS}")
+        server.ask(f"LOCK TABLES {table} READ WAIT {LOCK_SECONDS}")
     except StatementError as error:
-        return error.code not in (1205, 1213)
+        return error.code not in LOCK_ERRORS
     return True
 
 
-def align_active(server: Connection, standby: Connection, token: str, locked: str | None) -> str:
-    domain = server.read_value("@@gtid_domain_id")
+def align_active(server: Session, standby: Session, token: str, locked: str | None) -> str:
+    domain = server.select_value("@@gtid_domain_id")
     for number in count():
         attempt = Attempt(standby, token, number)
         attempt.send(f"asks {domain}-0-{read_last_number(server, domain)}")
@@ -103,12 +114,12 @@ def align_active(server: Connection, standby: Connection, token: str, locked: st
         else:
             last = read_last_number(server, domain) if lock_table(server, locked) else None
             # The server frees the table by itself if the standby or this program hangs.
-            server.query(f"SET wait_timeout = {5 * LOCK_SECONDS}")
+            server.ask(f"SET wait_timeout = {5 * LOCK_SECONDS}")
         attempt.send(f"at {-1 if last is None else last}")
         outcome = attempt.receive(*OUTCOMES)
         if outcome != "missed":
             break
-    standby.query("DO RELEASE_ALL_LOCKS()")
+    standby.ask("DO RELEASE_ALL_LOCKS()")
     return outcome
 
 
@@ -135,12 +146,12 @@ def hold_successor(attempt: Attempt, domain: int) -> str:
     END"""
 
 
-def follow_snapshot(server: Connection, holder: Connection, attempt: Attempt, domain: int, seconds: float) -> bool:
+def follow_snapshot(server: Session, holder: Session, attempt: Attempt, domain: int, seconds: float) -> bool:
     attempt.send("follows")
     holder.send(hold_successor(attempt, domain))
     # Each replicated transaction adds a row there. A lock on the gap behind them never waits, so it causes no deadlock.
     applied = f"FROM mysql.gtid_slave_pos WHERE domain_id = {domain}"
-    [[is_same]] = server.query(f"""BEGIN NOT ATOMIC
+    [[is_same]] = server.ask(f"""BEGIN NOT ATOMIC
       START TRANSACTION;
       IF {MAY_HOLD} THEN
         SELECT COUNT(*) INTO @none {applied} AND sub_id = ~0 LOCK IN SHARE MODE;
@@ -154,27 +165,27 @@ def follow_snapshot(server: Connection, holder: Connection, attempt: Attempt, do
       DO RELEASE_LOCK('{attempt.prefix} follows');
       SELECT IFNULL((SELECT seq_no {applied} ORDER BY sub_id DESC LIMIT 1), 0) = CAST(@heard AS SIGNED);
     END""")
-    holder.receive()
+    list(holder.receive())
     return is_same == "1"
 
 
-def wait_until_applied(server: Connection, domain: int, number: int, seconds: float) -> bool:
-    return number == 0 or server.read_value(f"MASTER_GTID_WAIT('{domain}-0-{number}', {seconds})") == "0"
+def wait_until_applied(server: Session, domain: int, number: int, seconds: float) -> bool:
+    return number == 0 or server.select_value(f"MASTER_GTID_WAIT('{domain}-0-{number}', {seconds})") == "0"
 
 
-def follow_lock(server: Connection, attempt: Attempt, domain: int, table: str) -> bool:
+def follow_lock(server: Session, attempt: Attempt, domain: int, table: str) -> bool:
     attempt.send("ready")
     last = int(attempt.wait_for(attempt.select_value("at")))
     return last >= 0 and wait_until_applied(server, domain, last, LOCK_SECONDS) and lock_table(server, table)
 
 
-def align_standby(server: Connection, token: str, locked: str | None) -> str:
-    holder = connect_locally()
+def align_standby(server: Session, token: str, locked: str | None) -> str:
+    holder = connect()
     deadline = time.monotonic() + PATIENCE_SECONDS
     for number in count():
         attempt = Attempt(server, token, number)
-        domain, _, last = map(int, attempt.wait_for(attempt.select_value("asks")).split("-"))
-        is_replicating = server.query("SHOW GLOBAL STATUS LIKE 'Slave_running'")[0][1] == "ON"
+        domain, _, last = parse_gtid(attempt.wait_for(attempt.select_value("asks")))
+        is_replicating = server.ask("SHOW GLOBAL STATUS LIKE 'Slave_running'")[0][1] == "ON"
         seconds = round(max(0, deadline - time.monotonic()), 3) if is_replicating else 0
         if locked is None:
             is_aligned = follow_snapshot(server, holder, attempt, domain, seconds)

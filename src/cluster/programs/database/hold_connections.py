@@ -12,10 +12,12 @@ import os
 import select
 import socket
 import struct
-import subprocess
 import sys
 import time
 from pathlib import Path
+
+from nonet.machine import read_output
+from nonet.mariadb import Server
 
 HELD = Path("/proc/net/xt_recent/db_held")
 PORT = 3306
@@ -33,21 +35,14 @@ IDLE_CLIENTS = f"""SELECT host FROM information_schema.processlist WHERE command
   AND id NOT IN (SELECT thread_id FROM information_schema.metadata_lock_info)"""
 
 
-def read_words(*command: str) -> list[str]:
-    """What a program prints; nothing if it hangs."""
-    try:
-        return subprocess.run(command, capture_output=True, text=True, timeout=SHORT_SECONDS).stdout.split()
-    except subprocess.TimeoutExpired:
-        return []
-
-
 def query(sql: str) -> list[str]:
-    return read_words("mariadb", "--skip-ssl", "--batch", "--skip-column-names", "-e", sql)
+    return [value for value, in Server(seconds=SHORT_SECONDS).try_ask(sql)]
 
 
 def list_clients(address: str) -> set[str]:
     """Each as HOST:PORT. The kernel also knows those that MariaDB has not accepted yet."""
-    return set(read_words("ss", "-4Htn", "state", "established", "state", "syn-recv", "src", f"{address}:{PORT}")[4::5])
+    listed = read_output("ss", "-4Htn", "state", "established", "state", "syn-recv", "src", f"{address}:{PORT}", seconds=SHORT_SECONDS)
+    return set(listed.split()[4::5])
 
 
 def find_lasting_clients(address: str) -> set[str]:
@@ -64,7 +59,7 @@ def disconnect(address: str, clients: set[str]) -> None:
     """Resets their sockets. Unlike KILL, that cannot acknowledge a commit which has just begun to wait for the peer."""
     if clients:
         chosen = " or ".join(f"dst {client}" for client in clients)
-        read_words("ss", "-4Htn", "--kill", f"src {address}:{PORT} and ( {chosen} )")
+        read_output("ss", "-4Htn", "--kill", f"src {address}:{PORT} and ( {chosen} )", seconds=SHORT_SECONDS)
 
 
 def drain(address: str, lasting: set[str]) -> bool:

@@ -9,22 +9,28 @@ came by replication that status. It writes nothing to the binary log, so it neve
 import fcntl
 import json
 import os
-import subprocess
 import sys
 from dataclasses import asdict, dataclass, replace
-from functools import partial
 
-from event_log import DISABLED, ENABLED, FIRST_ENTRY, REPLICA_DISABLED, read_creation_time, read_statements
-from event_states import Ask, Event, EventStates
-from event_states import apply_statements, collect_states, decode_states, encode_states, read_events, set_state
+from nonet.binary_log import read_creation
+from nonet.event_log import DISABLED, ENABLED, REPLICA_DISABLED, read_statements
+from nonet.event_states import (
+    Ask,
+    Event,
+    EventStates,
+    apply_statements,
+    collect_states,
+    decode_states,
+    encode_states,
+    read_events,
+    set_state,
+)
+from nonet.files import write_json
+from nonet.mariadb import DatabaseError, Server, reach_peer
 
 # In the folder of the data, so that a new copy of the data takes it away.
 NOTE = "nonet-events.json"
 SQL_SECONDS = 20
-
-
-class DatabaseError(Exception):
-    pass
 
 
 @dataclass(frozen=True)
@@ -34,30 +40,19 @@ class LogPosition:
     offset: int
 
 
-def run_sql(options: list[str], sql: str) -> list[list[str]]:
-    command = ["mariadb", *options, "--connect-timeout=2", "--batch", "--raw", "--skip-column-names", "--delimiter=//"]
-    try:
-        done = subprocess.run(command, input=sql.encode(), capture_output=True, check=False, timeout=SQL_SECONDS)
-    except subprocess.TimeoutExpired as error:
-        raise DatabaseError(f"MariaDB did not answer within {SQL_SECONDS} s") from error
-    if done.returncode != 0:
-        raise DatabaseError(done.stderr.decode(errors="replace").strip().rpartition("\n")[2])
-    return [line.split("\t") for line in done.stdout.decode().splitlines()]
-
-
 def follow_note(folder: str, end: LogPosition) -> EventStates:
     """The noted states, brought up to a position. Nothing is known where the log no longer leads on from the note."""
     try:
         with open(f"{folder}/{NOTE}", encoding="utf-8") as file:
             note = json.load(file)
         start = LogPosition(**note["position"])
-        if read_creation_time(f"{folder}/{start.file}") != start.created:
+        if read_creation(f"{folder}/{start.file}") != start.created:
             return {}
         states = decode_states(note["states"])
         base, first = start.file.rsplit(".", 1)
         for number in range(int(first), int(end.file.rsplit(".", 1)[1]) + 1):
             name = f"{base}.{number:06}"
-            begin = start.offset if name == start.file else FIRST_ENTRY
+            begin = start.offset if name == start.file else 0
             statements = read_statements(f"{folder}/{name}", begin, end.offset if name == end.file else None)
             apply_statements(states, statements)
         return states
@@ -66,11 +61,7 @@ def follow_note(folder: str, end: LogPosition) -> EventStates:
 
 
 def write_note(folder: str, position: LogPosition, states: EventStates) -> None:
-    with open(f"{folder}/{NOTE}.new", "w", encoding="utf-8") as file:
-        json.dump({"position": asdict(position), "states": encode_states(states)}, file)
-        file.flush()
-        os.fsync(file.fileno())
-    os.replace(f"{folder}/{NOTE}.new", f"{folder}/{NOTE}")
+    write_json(f"{folder}/{NOTE}", {"position": asdict(position), "states": encode_states(states)})
 
 
 def read_peer(ask_peer: Ask, events: list[Event]) -> tuple[bool, EventStates]:
@@ -105,7 +96,7 @@ def activate_event(ask: Ask, event: Event, states: EventStates, is_confirmed: bo
 def keep_events(ask: Ask, ask_peer: Ask, folder: str) -> None:
     # The position comes first: all that is before it is included in what the servers answer afterwards.
     (read_only,), (log, offset, *_) = ask("SELECT @@read_only + 0// SHOW MASTER STATUS//")
-    position = LogPosition(log, read_creation_time(f"{folder}/{log}"), int(offset))
+    position = LogPosition(log, read_creation(f"{folder}/{log}"), int(offset))
     events = read_events(ask)
     if not events:
         write_note(folder, position, {})
@@ -128,9 +119,8 @@ def keep_events(ask: Ask, ask_peer: Ask, folder: str) -> None:
 
 
 def main(peer: str, option_file: str) -> None:
-    # On the local socket TLS protects nothing, and takes most of the time of a session.
-    ask = partial(run_sql, ["--skip-ssl"])
-    ask_peer = partial(run_sql, [f"--defaults-file={option_file}", f"--host={peer}"])
+    ask = Server(seconds=SQL_SECONDS).ask
+    ask_peer = reach_peer(peer, option_file, 2, SQL_SECONDS).ask
     try:
         ((folder,),) = ask("SELECT @@datadir//")
         fcntl.flock(os.open(folder, os.O_RDONLY), fcntl.LOCK_EX)

@@ -4,13 +4,15 @@ MariaDB's own limits do not serve here: a site can raise them, they also stop re
 """
 import contextlib
 import os
-import subprocess
 import sys
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple, NoReturn
+
+from nonet.machine import measure_free_memory, read_counters, read_stat
+from nonet.mariadb import DatabaseError, Server
 
 MB = 1024 * 1024
 POLL_SECONDS = 0.1
@@ -33,24 +35,11 @@ TEMPORARY_WRITERS = f"""SELECT id, tid, trx_id, trx_rows_modified,
 
 # Bytes by session.
 Usage = dict[int, int]
-
-
-def run_sql(sql: str) -> list[str]:
-    client = ["mariadb", "--skip-ssl", "--batch", "--skip-column-names", "--delimiter=//", "-e", sql]
-    return subprocess.run(client, capture_output=True, text=True, timeout=10, check=False).stdout.splitlines()
+SERVER = Server(seconds=10)
 
 
 def query_usage(sql: str) -> Usage:
-    return {int(session): int(number) for session, number in map(str.split, run_sql(sql))}
-
-
-def read_field(path: str, name: str) -> int:
-    return int(Path(path).read_text(encoding="ascii").partition(f"{name}:")[2].split()[0])
-
-
-def read_stat(thread: str) -> list[str]:
-    """The fields after its name."""
-    return Path(thread, "stat").read_text(encoding="ascii").rpartition(")")[2].split()
+    return {int(session): int(number) for session, number in SERVER.ask(sql)}
 
 
 def measure_free_disk(folder: str) -> int:
@@ -93,8 +82,8 @@ class Writer(NamedTuple):
 def read_temporary_writers(process: str) -> dict[int, Writer]:
     """By transaction."""
     writers = {}
-    for line in run_sql(TEMPORARY_WRITERS):
-        session, thread, transaction, rows, creates, writes_permanent = map(int, line.split())
+    for row in SERVER.ask(TEMPORARY_WRITERS):
+        session, thread, transaction, rows, creates, writes_permanent = map(int, row)
         with contextlib.suppress(OSError):
             ticks = sum(map(int, read_stat(f"{process}/task/{thread}")[11:13]))
             writers[transaction] = Writer(session, rows, bool(creates), bool(writes_permanent), ticks)
@@ -172,8 +161,8 @@ class Resource:
 
     def end_session(self, session: int) -> bool:
         """Only that frees its temporary tables and variables, too."""
-        users = run_sql(f"IF (@user := (SELECT user {SESSIONS} AND id = {session})) IS NOT NULL THEN KILL {session}; SELECT @user; END IF")
-        for user in users:
+        users = SERVER.try_ask(f"IF (@user := (SELECT user {SESSIONS} AND id = {session})) IS NOT NULL THEN KILL {session}; SELECT @user; END IF")
+        for [user] in users:
             print(f"<4>Ended session {session} of {user}: it was about to use up the {self.name}", flush=True)
             self.note.write_text(f"{self.name} {user}\n", encoding="utf-8")
         return bool(users)
@@ -182,7 +171,7 @@ class Resource:
 def main(data: str, pid_file: str, note: str) -> NoReturn:
     memory = Resource(
         "memory",
-        measure_free=lambda: 1024 * read_field("/proc/meminfo", "MemAvailable"),
+        measure_free=measure_free_memory,
         measure_spare=lambda _: SPARE_MEMORY,
         meters=[
             Meter(lambda _: query_usage(f"SELECT id, memory_used {SESSIONS}")),
@@ -195,14 +184,14 @@ def main(data: str, pid_file: str, note: str) -> NoReturn:
         measure_free=lambda: measure_free_disk(data),
         measure_spare=lambda process: SPARE_DISK + measure_temporary_files(process),
         meters=[
-            Meter(lambda process: measure_threads(process, lambda thread: read_field(f"{thread}/io", "wchar"))),
+            Meter(lambda process: measure_threads(process, lambda thread: read_counters(f"{thread}/io")["wchar"])),
             Meter(TemporaryTables(data).measure),
         ],
         note=Path(note),
     )
     while True:
         # MariaDB may be starting, or be replaced by a new copy.
-        with contextlib.suppress(OSError, ValueError, subprocess.TimeoutExpired):
+        with contextlib.suppress(OSError, ValueError, DatabaseError):
             memory.protect(pid_file)
             disk.protect(pid_file)
         time.sleep(POLL_SECONDS)

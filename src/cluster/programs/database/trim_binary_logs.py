@@ -10,47 +10,35 @@ import subprocess
 import sys
 import time
 
+from nonet.gtid import Position, is_within, parse_position
+from nonet.mariadb import DatabaseError, Server, reach_peer
+
 SHARE_OF_DISK = 0.25
 # keep_events.py reads what is new every 30 s.
 LEAST_AGE_SECONDS = 120
+SERVER = Server(seconds=120)
 
 
-def read_output(*command: str) -> str:
-    return subprocess.run(command, stdout=subprocess.PIPE, text=True, timeout=120, check=True).stdout
-
-
-def ask(sql: str, *login: str) -> list[list[str]]:
-    output = read_output("mariadb", *login, "--connect-timeout=3", "--batch", "--skip-column-names", "--execute", sql)
-    return [line.split("\t") for line in output.splitlines()]
-
-
-def parse_position(text: str) -> dict[str, int]:
-    """The last sequence number of each domain."""
-    return {gtid.split("-")[0]: int(gtid.split("-")[2]) for gtid in text.strip().split(",") if gtid}
-
-
-def list_reader_positions(peer: str, option_file: str, backup: list[str]) -> list[dict[str, int]]:
+def list_reader_positions(peer: str, option_file: str, backup: list[str]) -> list[Position]:
     """A replica asks for what follows its gtid_slave_pos, and is refused if the log begins later in any domain."""
-    texts = [ask("SELECT @@gtid_slave_pos", f"--defaults-file={option_file}", "--host", peer)[0][0]]
+    texts = [reach_peer(peer, option_file, 3, SERVER.seconds).select_value("@@gtid_slave_pos")]
     if backup and os.path.exists(backup[1]):
-        texts.append(read_output("python3", "-B", *backup))
+        texts.append(subprocess.check_output(["python3", "-B", *backup], text=True, timeout=SERVER.seconds))
     return [parse_position(text) for text in texts]
 
 
-def has_read(readers: list[dict[str, int]], following: str) -> bool:
+def has_read(readers: list[Position], following: str) -> bool:
     """Whether all have everything before a file."""
-    start = ask(f"SELECT BINLOG_GTID_POS('{following}', 4)")[0][0]
-    if start == "NULL":
-        return False
-    return all(number <= reader.get(domain, 0) for domain, number in parse_position(start).items() for reader in readers)
+    start = SERVER.select_value(f"BINLOG_GTID_POS('{following}', 4)")
+    return start != "NULL" and all(is_within(parse_position(start), reader) for reader in readers)
 
 
 def list_logs() -> list[tuple[str, int]]:
-    return [(row[0], int(row[1])) for row in ask("SHOW BINARY LOGS")]
+    return [(row[0], int(row[1])) for row in SERVER.ask("SHOW BINARY LOGS")]
 
 
 def main(peer: str, option_file: str, action: str, *backup: str) -> None:
-    folder = os.path.dirname(ask("SELECT @@log_bin_basename")[0][0])
+    folder = os.path.dirname(SERVER.select_value("@@log_bin_basename"))
     disk = os.statvfs(folder)
     logs = list_logs()
     total = sum(size for _, size in logs)
@@ -63,7 +51,7 @@ def main(peer: str, option_file: str, action: str, *backup: str) -> None:
             break
         freed, first_kept = freed + size, following
     if action != "list" and first_kept is not None:
-        ask(f"PURGE BINARY LOGS TO '{first_kept}'")
+        SERVER.ask(f"PURGE BINARY LOGS TO '{first_kept}'")
         # MariaDB keeps a file that it still needs itself.
         left = {name for name, _ in list_logs()}
         freed = sum(size for name, size in logs if name not in left)
@@ -72,5 +60,5 @@ def main(peer: str, option_file: str, action: str, *backup: str) -> None:
 
 try:
     main(*sys.argv[1:])
-except subprocess.SubprocessError:
+except (DatabaseError, subprocess.SubprocessError):
     print(0)

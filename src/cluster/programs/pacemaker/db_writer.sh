@@ -86,19 +86,9 @@ read_server_id() {
   { read -r server_id </run/mysqld/mysqld.pid; } 2>/dev/null
 }
 
-# Prints what MariaDB has done so far. An idle one adds less than 4 a second: a tick of the processor counts 1, as do 64 kB on the disk.
-measure_work() {
-  read_server_id
-  cat "/proc/${server_id:-0}/stat" "/proc/${server_id:-0}/io" 2>/dev/null |
-    awk 'NR == 1 { work = $14 + $15 } /^(read|write)_bytes/ { work += $2 / 65536 } END { printf "%.0f", work }'
-}
-
+watch_server() { python3 -IS /usr/lib/nonet/watch_server.py /run/mysqld/mysqld.pid "$@"; }
 # Takes a second.
-is_working() {
-  before=$(measure_work)
-  sleep 1
-  [ $(($(measure_work) - before)) -ge 4 ]
-}
+is_working() { watch_server; }
 
 # Runs a command, and ends it once MariaDB has not worked for so many seconds. Its status is then 128 or more.
 run_patiently() {
@@ -109,10 +99,8 @@ run_patiently() {
   watched=$!
   (
     sleep 1
-    idle=1
-    while [ "$idle" -lt "$patience" ] && kill -0 "$watched"; do
-      if is_working; then idle=0; else idle=$((idle + 1)); fi
-    done
+    # If it cannot run, the time alone counts.
+    watch_server $((patience - 1)) "$watched" || sleep "$patience"
     kill "$watched"
   ) </dev/null >/dev/null 2>&1 &
   wait "$watched" 2>/dev/null

@@ -13,32 +13,26 @@ is slow is not buried under them. Writes to the content go one at a time, becaus
 that moves holds new connections, so its probes have twice the time and twice the tries.
 
 It is ready when each probe has succeeded once, or after five seconds: the first tries open connections and load modules,
-and how long they take is no gap. Only modules of python3-minimal are used.
+and how long they take is no gap.
 """
 import contextlib
-import hashlib
 import heapq
 import os
 import signal
 import socket
-import struct
 import subprocess
 import sys
 import threading
 import time
 
+from nonet.files import replace_file
+from nonet.machine import notify_systemd
+from nonet.mariadb import ACCESS_DENIED, UNKNOWN_TABLE, DatabaseError
+
 INTERVAL, MIN_GAP = 0.05, 0.1
 CONNECT_TIMEOUT, ANSWER_TIMEOUT, WARM_UP = 1, 10, 5
 MAX_IN_FLIGHT, MAX_GAPS, MAX_ERRORS = 20, 200, 20
 DATABASE_CONNECT_TIMEOUT, DATABASE_IN_FLIGHT = 2, 40
-
-
-# The part that speaks to MariaDB: connection, native password, one column of text. Python has no library for it on the
-# nodes, and PHP's cannot wait less than a second for a connection, which is longer than what is measured.
-class DatabaseError(Exception):
-    def __init__(self, code, text):
-        super().__init__(text)
-        self.code = code
 
 
 def site_settings(path):
@@ -49,97 +43,30 @@ def site_settings(path):
     return {**dict(zip(words[0::2], words[1::2])), "settings": path}
 
 
-def scramble(password, salt):
-    digest = hashlib.sha1(password.encode()).digest()
-    mask = hashlib.sha1(salt + hashlib.sha1(digest).digest()).digest()
-    return bytes(a ^ b for a, b in zip(digest, mask))
-
-
-class Database:
-    """A connection with the account of the site."""
-
-    def __init__(self, site):
-        self.socket = socket.create_connection((site["host"], 3306), DATABASE_CONNECT_TIMEOUT)
-        self.opened = time.monotonic()
-        self.socket.settimeout(ANSWER_TIMEOUT)
-        self.stream = self.socket.makefile("rb")
-        greeting = self.packet()
-        end = greeting.index(0, 1)
-        salt = greeting[end + 5:end + 13] + greeting[end + 32:end + 44]
-        # Protocol 4.1 with a database, a password and the name of its plugin; utf8mb4.
-        hello = struct.pack("<IIB23x", 0x8A209, 1 << 24, 45)
-        user, name = site["user"].encode(), site["name"].encode()
-        self.send(hello + user + b"\0\x14" + scramble(site["password"], salt) + name + b"\0mysql_native_password\0")
-        answer = self.packet()
-        if answer[:1] == b"\xfe":
-            plugin, salt = answer[1:].split(b"\0", 1)
-            if plugin != b"mysql_native_password":
-                raise DatabaseError(0, "the account has no native password")
-            self.send(scramble(site["password"], salt[:20]))
-            self.packet()
-        if "session" in site:
-            self.query(site["session"])
-
-    def close(self):
-        try:
-            self.sequence = 255
-            self.send(b"\x01")
-        except OSError:
-            pass
-        self.stream.close()
-        self.socket.close()
-
-    def send(self, payload):
-        self.sequence = (self.sequence + 1) % 256
-        self.socket.sendall(struct.pack("<I", len(payload) | self.sequence << 24) + payload)
-
-    def packet(self):
-        head = self.stream.read(4)
-        length = int.from_bytes(head[:3], "little")
-        payload = self.stream.read(length)
-        if len(head) < 4 or len(payload) < length:
-            raise ConnectionError("the database closed the connection")
-        self.sequence = head[3]
-        if payload[:1] == b"\xff":
-            text = payload[9:] if payload[3:4] == b"#" else payload[3:]
-            raise DatabaseError(int.from_bytes(payload[1:3], "little"), text.decode(errors="replace"))
-        return payload
-
-    def query(self, sql):
-        """The first column of all rows."""
-        self.sequence = 255
-        self.send(b"\x03" + sql.encode())
-        if self.packet()[:1] == b"\0":
-            return []
-        while self.packet()[:1] != b"\xfe":
-            pass
-        rows = []
-        while (row := self.packet())[:1] != b"\xfe":
-            rows.append(row[1:1 + row[0]].decode())
-        return rows
-
-
 class Pool:
     """Keeps one connection, as briefly as a page does: a failover would wait for a lasting one, which would not notice the hold."""
 
-    def __init__(self, site):
-        self.site, self.spare = site, []
+    def __init__(self, site, answer_seconds=ANSWER_TIMEOUT):
+        self.site, self.answer_seconds, self.spare = site, answer_seconds, []
         self.settings_time = os.path.getmtime(site["settings"])
 
     def connect(self):
+        # Not at the top, because admin1 has no driver.
+        from nonet.driver import Connection
+
         # One try reads a new password while the others go on with the old one, so starting PHP makes no gap.
         changed = os.path.getmtime(self.site["settings"])
         if changed != self.settings_time:
             self.settings_time = changed
             self.site = site_settings(self.site["settings"])
         try:
-            return Database(self.site)
+            return Connection(self.site, DATABASE_CONNECT_TIMEOUT, self.answer_seconds)
         except DatabaseError as error:
-            # Access denied: the password was exchanged, which a page reads at every request.
-            if error.code != 1045:
+            # The password was exchanged, which a page reads at every request.
+            if error.code != ACCESS_DENIED:
                 raise
             self.site = site_settings(self.site["settings"])
-            return Database(self.site)
+            return Connection(self.site, DATABASE_CONNECT_TIMEOUT, self.answer_seconds)
 
     @contextlib.contextmanager
     def connection(self):
@@ -276,7 +203,7 @@ class Rows:
                 database.query(insert)
             except DatabaseError as error:
                 # No such table; one that is gone later is a loss.
-                if error.code != 1146 or self.acknowledged:
+                if error.code != UNKNOWN_TABLE or self.acknowledged:
                     raise
                 database.query(f"CREATE TABLE IF NOT EXISTS {self.table}"
                                " (id BIGINT AUTO_INCREMENT PRIMARY KEY, number INT NOT NULL) ENGINE=InnoDB")
@@ -326,13 +253,6 @@ def unlink(path):
         pass
 
 
-def notify_systemd(state):
-    path = os.environ.get("NOTIFY_SOCKET", "")
-    if path:
-        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as service_manager:
-            service_manager.sendto(state, path.replace("@", "\0", 1))
-
-
 def main(result, run, *words):
     stop = threading.Event()
     # Before there are threads: they inherit the blocked signal from this one, which waits for it.
@@ -357,7 +277,7 @@ def main(result, run, *words):
         signalled = signal.sigtimedwait([signal.SIGTERM], 0.02)
     for probe in probes:
         probe.reset()
-    notify_systemd(b"READY=1")
+    notify_systemd("READY=1")
     signalled or signal.sigwait([signal.SIGTERM])
     stop.set()
     ended = time.monotonic()
@@ -371,9 +291,7 @@ def main(result, run, *words):
     lines += [line for probe in probes for line in probe.lines(offset)]
     if rows:
         lines.append(rows.count())
-    with open(f"{result}.new", "w") as out:
-        out.write("\n".join([*lines, "end", ""]))
-    os.rename(f"{result}.new", result)
+    replace_file(result, "\n".join([*lines, "end", ""]).encode())
     if file:
         # On a mount that hangs, this would hang as well.
         removal = threading.Thread(target=unlink, args=(file,), daemon=True)

@@ -7,13 +7,15 @@ DB_USERNAME and DB_PASSWORD, or else the local one. The exit status is that of t
 import ctypes
 import os
 import signal
-import subprocess
 import sys
 import time
 from contextlib import suppress
+from pathlib import Path
 
-# A program that waits also wakes up now and then. Each of these is worth a second of progress.
-CPU_SECONDS, BYTES = 0.002, 1000
+from nonet.machine import read_stat
+from nonet.mariadb import Server, reach_as_site
+from nonet.progress import Meter, choose_command_step, describe_stall, wait_for_stall
+
 GRACE_SECONDS = 10
 PR_SET_CHILD_SUBREAPER = 36
 # Local sessions cannot be told apart, so the short statements of monitoring must not count.
@@ -22,28 +24,19 @@ WHERE id <> CONNECTION_ID() AND user = SUBSTRING_INDEX(USER(), '@', 1) AND comma
 AND COALESCE(state, '') NOT REGEXP '^(Waiting|User |Writing to net|Reading from net)' AND (host <> 'localhost' OR time_ms > 500)"""
 
 
-def read_proc(path: str) -> str:
-    try:
-        with open(f"/proc/{path}", encoding="ascii", errors="replace") as file:
-            return file.read()
-    except OSError:
-        return ""
+def list_processes() -> list[int]:
+    """Those of the command."""
+    parent_of = {}
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        with suppress(OSError, IndexError):
+            parent_of[int(pid)] = int(read_stat(f"/proc/{pid}")[1])
+    found, parents = list[int](), {os.getpid()}
+    while parents := {pid for pid, parent in parent_of.items() if parent in parents}:
+        found += parents
+    return found
 
 
-def measure_work() -> dict[str, float]:
-    """What each process of the command has done so far, in seconds of progress."""
-    stats = {pid: read_proc(f"{pid}/stat").rpartition(")")[2].split() for pid in os.listdir("/proc") if pid.isdigit()}
-    work = {}
-    parents = {str(os.getpid())}
-    while parents := {pid for pid, fields in stats.items() if fields and fields[1] in parents}:
-        for pid in parents:
-            cpu_seconds = sum(map(int, stats[pid][11:15])) / os.sysconf("SC_CLK_TCK")
-            moved = sum(int(line.split()[1]) for line in read_proc(f"{pid}/io").splitlines() if "char" in line or "bytes" in line)
-            work[pid] = cpu_seconds / CPU_SECONDS + moved / BYTES
-    return work
-
-
-def list_sockets(pids: list[str]) -> set[str]:
+def list_sockets(pids: list[int]) -> set[str]:
     links = []
     for pid in pids:
         with suppress(OSError):
@@ -53,24 +46,18 @@ def list_sockets(pids: list[str]) -> set[str]:
     return {link[len("socket:[") : -1] for link in links if link.startswith("socket:")}
 
 
-def is_database_working(pids: list[str]) -> bool:
+def is_database_working(pids: list[int]) -> bool:
     sockets = list_sockets(pids)
     if not sockets:
         return False
-    command = ["mariadb", "--batch", "--skip-column-names", "-e", WORKING_CLIENTS]
-    environment = dict(os.environ)
-    own = {"localhost"}
-    if "DB_HOST" in environment:
-        command += ["--loose-skip-ssl-verify-server-cert", f"--host={environment['DB_HOST']}", f"--user={environment['DB_USERNAME']}"]
-        environment["MYSQL_PWD"] = environment["DB_PASSWORD"]
+    server, own = Server(seconds=30), {"localhost"}
+    if "DB_HOST" in os.environ:
         # The pages of a site have the same account, but other ports.
-        rows = map(str.split, (read_proc("net/tcp") + read_proc("net/tcp6")).splitlines())
-        own = {str(int(row[1].rpartition(":")[2], 16)) for row in rows if row[9] in sockets}
-    try:
-        hosts = subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, timeout=30, check=False).stdout
-    except (OSError, subprocess.TimeoutExpired):
-        return False
-    return any(host.rpartition(":")[2] in own for host in hosts.decode(errors="replace").split())
+        rows = [line.split() for table in Path("/proc/net").glob("tcp*") for line in table.read_text("ascii").splitlines()]
+        server, own = reach_as_site(30), {str(int(row[1].rpartition(":")[2], 16)) for row in rows if row[9] in sockets}
+    with suppress(OSError):
+        return any(host.rpartition(":")[2] in own for [host] in server.try_ask(WORKING_CLIENTS))
+    return False
 
 
 class Command:
@@ -98,31 +85,26 @@ class Command:
 
     def stop(self) -> None:
         for number in (signal.SIGTERM, signal.SIGKILL):
-            for pid in measure_work():
+            for pid in list_processes():
                 with suppress(OSError):
-                    os.kill(int(pid), number)
+                    os.kill(pid, number)
             if self.wait(GRACE_SECONDS):
                 return
 
 
 def watch(seconds: float, command: Command) -> int:
-    pause = min(seconds / 10, 30)
-    before: dict[str, float] = {}
-    # Counted in pauses, so that the time in which the whole machine stood still does not count.
-    waited = done = 0.0
-    while not command.wait(pause):
-        work = measure_work()
-        done += sum(max(0, amount - before.get(pid, 0)) for pid, amount in work.items())
-        before = work
-        waited += pause
-        if done >= seconds or is_database_working(list(work)):
-            waited = done = 0
-        elif waited >= seconds:
-            command.stop()
-            span = f"{seconds:g} s" if seconds < 120 else f"{seconds / 60:g} minutes"
-            print(f"\nIt made no progress for {span} and was stopped. It may have waited for a lock or another server.", file=sys.stderr)
-            return 124
-    return command.status
+    meter = Meter(choose_command_step(seconds))
+
+    def count_steps() -> float:
+        pids = list_processes()
+        steps = meter.count_steps(pids)
+        return 1 if steps >= 1 or is_database_working(pids) else steps
+
+    if not wait_for_stall(seconds, command.wait, count_steps):
+        return command.status
+    command.stop()
+    print(f"\n{describe_stall(seconds)}", file=sys.stderr)
+    return 124
 
 
 if __name__ == "__main__":

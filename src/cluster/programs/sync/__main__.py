@@ -7,13 +7,13 @@ import sys
 import time
 from pathlib import Path
 
-from .client import Client, Unavailable
-from .database import Database
-from .disk import Disk
-from .guard import Guard
-from .node import notify_systemd
-from .probe import WriteProbe
-from .record import Refused
+from nonet.machine import notify_systemd
+from sync.client import Client, Unavailable
+from sync.database import Database
+from sync.disk import Disk
+from sync.guard import Guard
+from sync.probe import WriteProbe
+from sync.record import Refused
 
 # Seconds between two looks at the local data, and at the record on admin1.
 ACTIVE_INTERVAL, STANDBY_INTERVAL = 0.25, 1

@@ -1,15 +1,19 @@
 """The database of this node. Its commits wait for the peer without a timeout, until the guard switches that off."""
 import contextlib
-import os
 import re
 import time
 from pathlib import Path
 
-from .node import Flag, read_membership, read_output
+from nonet.files import sync_path, write_in_place
+from nonet.gtid import includes
+from nonet.machine import read_output
+from nonet.mariadb import DatabaseError, Server, reach_peer
+from nonet.session import Session
+from nonet.sql import to_text
+from .node import Flag, read_membership
 from .pace import Pace
 from .probe import WriteProbe
 from .replica import Replica, try_role_lock
-from .sql import Session
 
 # Seconds without a confirmation after which the peer counts as lost. Corosync must have noticed a dead link by then.
 STALL_SECONDS = 4
@@ -37,37 +41,19 @@ SENDER = "SELECT id AS sender, host AS receiver FROM information_schema.processl
 APPLIER = "SELECT CONCAT(UUID_SHORT() >> 24, '-', id) AS applier FROM information_schema.processlist WHERE command = 'Slave_SQL'"
 
 
-def parse_position(position: str) -> dict[str, int]:
-    """The last sequence number of each domain and server."""
-    last: dict[str, int] = {}
-    for gtid in filter(None, position.split(",")):
-        origin, _, number = gtid.rpartition("-")
-        last[origin] = max(last.get(origin, 0), int(number))
-    return last
-
-
-def includes(position: str, other: str) -> bool:
-    last = parse_position(position)
-    return all(number <= last.get(origin, 0) for origin, number in parse_position(other).items())
-
-
 def set_mark(mark: Path, is_set: bool) -> None:
     """It outlasts a power cut."""
     if is_set:
         mark.touch()
     else:
         mark.unlink(missing_ok=True)
-    folder = os.open(mark.parent, os.O_RDONLY)
-    try:
-        os.fsync(folder)
-    finally:
-        os.close(folder)
+    sync_path(mark.parent)
 
 
 class Database(Replica):
     def __init__(self, name: str, peer_address: str, peer_account: str, folder: Path, data: Path, probe: WriteProbe) -> None:
         self.name = name
-        self.peer_client = ("mariadb", f"--defaults-file={peer_account}", "--host", peer_address, "--batch", "--skip-column-names")
+        self.peer = reach_peer(peer_address, peer_account, connect_seconds=2, seconds=1.5)
         self.folder = folder
         # They last as long as the data does.
         self.filter_mark = data / "nonet-filtered"
@@ -77,7 +63,8 @@ class Database(Replica):
         # The agent db_writer waits while this is set.
         self.is_sending = Flag(folder / "sending")
         self.sent_bytes, self.sent_at = 0, 0.0
-        self.session = Session()
+        # It lasts: when commits wait, clients soon take all free connections.
+        self.session: Session | None = None
         self.probe = probe
         self.pace = Pace(peer_address)
         # Groups of commits, each of which waits for one confirmation, and the seconds that they have waited.
@@ -89,13 +76,25 @@ class Database(Replica):
         # The position that the peer must reach before the next step of synchronize.
         self.milestone: str | None = None
 
+    def query(self, sql: str) -> dict[str, str]:
+        """The fields of all results by name; empty if the server fails to answer."""
+        try:
+            self.session = self.session or Session(Server(seconds=3), "--connect-timeout=2", "--vertical", "--column-names")
+            output = re.sub(r"Variable_name: (\w+)\n +Value:", r"\1:", to_text(self.session.query(sql)))
+            return dict(re.findall(r"^ *(\w+): (.*)$", output, re.M))
+        except (DatabaseError, OSError):
+            if self.session is not None:
+                self.session.close()
+            self.session = None
+            return {}
+
     def get_status(self, name: str) -> str | None:
         return self.state.get(f"Rpl_semi_sync_master_{name}")
 
     def refresh(self) -> None:
         confirmed = self.get_status("yes_tx")
         was_waiting = self.waits_for_peer()
-        self.state = self.session.query(STATE)
+        self.state = self.query(STATE)
         if self.state:
             self.was_active = self.is_active()
             self.note_waits()
@@ -124,7 +123,7 @@ class Database(Replica):
         now = time.monotonic()
         if now - max(self.progress_at, self.sent_at) < 1:
             return
-        receiver = self.session.query(SENDER).get("receiver")
+        receiver = self.query(SENDER).get("receiver")
         found = re.search(r"bytes_acked:(\d+)", read_output("ss", "-Htin", "dst", receiver)) if receiver else None
         sent = int(found[1]) if found else 0
         self.is_sending.set(self.sent_at >= self.progress_at and sent - self.sent_bytes >= SENDING_BYTES)
@@ -177,7 +176,7 @@ class Database(Replica):
 
         So each run of the SQL thread must once be seen to have received all that the peer has.
         """
-        applier = self.session.query(APPLIER).get("applier")
+        applier = self.query(APPLIER).get("applier")
         proof = self.folder / "caught-up"
         if applier is None or self.filter_mark.exists():
             return False
@@ -186,7 +185,7 @@ class Database(Replica):
         if self.notice_filter():
             return False
         peer = self.ask_peer()
-        own = self.session.query(f"SHOW SLAVE STATUS; SELECT {POSITION} AS position; {APPLIER}")
+        own = self.query(f"SHOW SLAVE STATUS; SELECT {POSITION} AS position; {APPLIER}")
         if peer is None or own.get("applier") != applier:
             return False
         _, peer_position = peer
@@ -197,24 +196,24 @@ class Database(Replica):
 
     def notice_filter(self) -> bool:
         """Filtered writes count as applied, so no position shows their loss. A new filter needs a new run of the SQL thread."""
-        status = self.session.query("SHOW SLAVE STATUS")
+        status = self.query("SHOW SLAVE STATUS")
         has_filter = any(name.startswith("Replicate_") and value for name, value in status.items())
         if has_filter and not self.is_active():
-            with contextlib.suppress(OSError), open(self.filter_mark, "wb") as mark:
-                os.fsync(mark.fileno())
+            with contextlib.suppress(OSError):
+                write_in_place(self.filter_mark, b"")
         return has_filter or not status
 
     def ask_peer(self) -> tuple[bool, str] | None:
         """Whether the peer takes writes, and which transactions it has applied."""
-        answer = read_output(*self.peer_client, "--execute", f"SELECT @@read_only + 0, {POSITION}", seconds=1.5).split()
-        return (answer[0] == "0", answer[1]) if len(answer) == 2 else None
+        rows = self.peer.try_ask(f"SELECT @@read_only + 0, {POSITION}")
+        return (rows[0][0] == "0", rows[0][1]) if rows else None
 
     def is_peer_active(self) -> bool:
         peer = self.ask_peer()
         return peer is not None and peer[0]
 
     def read_position(self) -> str | None:
-        return self.session.query(f"SELECT {POSITION} AS position").get("position")
+        return self.query(f"SELECT {POSITION} AS position").get("position")
 
     def misses_peer(self) -> bool:
         if not self.is_active():
@@ -236,10 +235,10 @@ class Database(Replica):
         self.milestone = None
         if self.pace.is_too_slow():
             self.pace.drop()
-        sender = self.session.query(f"{STOP_WAITING}; {SENDER}").get("sender")
+        sender = self.query(f"{STOP_WAITING}; {SENDER}").get("sender")
         # It would block on its dead connection for minutes, and keep the peer from replicating when it is back.
         if sender is not None:
-            self.session.query(f"KILL {sender}")
+            self.query(f"KILL {sender}")
 
     def synchronize(self) -> bool:
         if not self.state or (self.is_active() and (self.get_status("clients") == "0" or not self.pace.may_return())):
@@ -270,11 +269,11 @@ class Database(Replica):
 
     def start_waiting(self) -> None:
         self.milestone = None
-        self.session.query(f"{NEVER_GIVE_UP}; {START_WAITING}")
+        self.query(f"{NEVER_GIVE_UP}; {START_WAITING}")
         self.refresh()
         if self.get_status("status") == "OFF":
             # It had timed out, and would not wait again before the peer has confirmed a write.
-            self.session.query(f"{STOP_WAITING}; {START_WAITING}")
+            self.query(f"{STOP_WAITING}; {START_WAITING}")
 
     def enforce(self, may_go_alone: bool, can_claim: bool) -> None:
         if self.is_active():
@@ -286,4 +285,4 @@ class Database(Replica):
             with try_role_lock(self.folder) as is_locked:
                 self.refresh()
                 if is_locked and self.state.get("read_only") == "1":
-                    self.session.query(STOP_WAITING)
+                    self.query(STOP_WAITING)

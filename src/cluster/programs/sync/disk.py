@@ -3,7 +3,8 @@ import re
 import time
 from pathlib import Path
 
-from .node import Flag, read_output, set_port_blocked
+from nonet.machine import read_output
+from .node import Flag, set_port_blocked
 from .pace import Pace
 from .probe import WriteProbe
 from .replica import Replica

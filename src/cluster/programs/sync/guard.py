@@ -5,12 +5,12 @@ Timeouts decide when the guard asks, never what is allowed.
 """
 import contextlib
 import dataclasses
-import json
 import subprocess
 import time
 from collections.abc import Sequence
 from pathlib import Path
 
+from nonet.files import write_json
 from .client import Client, Unavailable
 from .node import Flag, block_address, has_settled_quorum, is_in_service, read_membership, unblock_address, would_peer_take_over
 from .record import READING_REQUESTS, Record, Refused
@@ -238,7 +238,5 @@ class Guard:
     def write_state(self) -> None:
         """For the status of the cluster."""
         record = None if self.record is None else dataclasses.asdict(self.record)
-        draft = self.folder / "state.json.new"
         state = {"record": record, "error": self.error, "complete": self.is_complete, "handedOver": self.admin.handed_over}
-        draft.write_text(json.dumps(state) + "\n", encoding="ascii")
-        draft.replace(self.folder / "state.json")
+        write_json(self.folder / "state.json", state)

@@ -1,10 +1,11 @@
 """What the guard asks of Corosync and of the machine."""
 import os
 import re
-import socket
 import subprocess
 from pathlib import Path
 from typing import Literal
+
+from nonet.machine import read_output
 
 
 class Flag:
@@ -21,14 +22,6 @@ class Flag:
             self.path.touch()
         else:
             self.path.unlink(missing_ok=True)
-
-
-def read_output(*command: str, seconds: float = 5) -> str:
-    """What a program prints; empty if it hangs."""
-    try:
-        return subprocess.run(command, capture_output=True, text=True, timeout=seconds, check=False).stdout
-    except subprocess.TimeoutExpired:
-        return ""
 
 
 def read_membership() -> Literal["unknown", "no quorum", "alone", "both"]:
@@ -73,10 +66,3 @@ def set_port_blocked(address: str, port: int, is_blocked: bool) -> None:
     """Ends the connections of one service with an address, in both directions."""
     for side in ("dport", "sport"):
         read_output("ip", "rule", "add" if is_blocked else "delete", *f"to {address} ipproto tcp {side} {port} prohibit".split())
-
-
-def notify_systemd(message: str) -> None:
-    address = os.environ.get("NOTIFY_SOCKET")
-    if address:
-        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as channel:
-            channel.sendto(message.encode(), re.sub("^@", "\0", address))

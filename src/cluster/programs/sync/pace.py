@@ -2,7 +2,7 @@
 import sys
 import time
 
-from .node import read_output
+from nonet.machine import read_output
 
 # It waits 0.2 s for a reply; a packet takes less than a millisecond on a VLAN.
 ASK_ARP = "/usr/lib/nonet/ask_arp.py"

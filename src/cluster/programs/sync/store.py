@@ -2,11 +2,11 @@
 import contextlib
 import dataclasses
 import json
-import os
 import threading
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+from nonet.files import write_in_place
 from .record import Record
 
 # A record is overwritten in place. One sector is written whole or not at all, and needs no free space.
@@ -33,10 +33,4 @@ class Store:
             yield record
             content = json.dumps(dataclasses.asdict(record)).encode().ljust(SECTOR)
             if content != stored:
-                self.write(path, content)
-
-    def write(self, path: Path, content: bytes) -> None:
-        with open(os.open(path, os.O_WRONLY | os.O_CREAT, 0o600), "wb") as file:
-            file.write(content)
-            file.truncate()
-            os.fsync(file.fileno())
+                write_in_place(path, content, flags=0, mode=0o600)

@@ -12,9 +12,11 @@ import sys
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from mariadb_client import Account, DumpError, Session
-from sql_text import IDENTIFIER, quote_name, quote_text, to_bytes
-from table_definitions import Listed
+from exact_dump.sql_text import IDENTIFIER
+from exact_dump.table_definitions import Listed, open_session
+from nonet.mariadb import DatabaseError, Server
+from nonet.session import Session
+from nonet.sql import quote_name, quote_text, to_bytes
 
 # No site, comparison or restore looks into this database.
 WORK_DATABASE = "sys"
@@ -31,14 +33,13 @@ class Request:
     table: str
     # New for each attempt.
     token: str
-    socket: str
 
     @property
     def gate(self) -> str:
         return f"nonet_gate_{self.token}"
 
     def connect(self) -> Session:
-        return Session(Account(self.socket), self.database)
+        return open_session(Server(), self.database)
 
 
 @dataclass(frozen=True)
@@ -71,12 +72,12 @@ def extract_definition(statement: bytes, name: str) -> bytes:
 def require_role(session: Session, is_active: bool) -> None:
     """read_only does not stop Nonet's account."""
     if (session.select_value("@@read_only + 0") == "0") != is_active:
-        raise DumpError("The active database has changed.")
+        raise DatabaseError("The active database has changed.")
 
 
 def run_program(main: Callable[..., None]) -> None:
     try:
-        main(Request(*sys.argv[1:5]), *sys.argv[5:])
-    except (DumpError, OSError) as error:
+        main(Request(*sys.argv[1:4]), *sys.argv[4:])
+    except (DatabaseError, OSError) as error:
         # MariaDB quotes values of rows in its errors, and this goes to a chat.
         sys.exit(re.sub(r"(?s)(entry|value:|near) '.*", r"\1 …", str(error)))

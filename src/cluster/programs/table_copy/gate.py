@@ -1,17 +1,16 @@
 """Holds the standby's replication at the transaction at which the active database has read a table."""
 
 import fcntl
-import os
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
 from copy_format import BACKUP_SECONDS, WORK_DATABASE, Request, require_role
-from mariadb_client import DumpError, Session
+from nonet.files import write_in_place
+from nonet.mariadb import ROW_ERRORS, DatabaseError, Server
+from nonet.session import Session
 
-# A row is missing, is there already, or has other parents or children.
-ROW_ERRORS = {"1032", "1062", "1451", "1452"}
 RECONNECT_SECONDS = 60
 APPLIERS = "FROM information_schema.processlist WHERE command IN ('Slave_SQL', 'Slave_worker')"
 
@@ -26,11 +25,7 @@ class IncompleteMark:
         """Returns whether it is new. It outlasts a power cut."""
         if self.path.exists():
             return False
-        self.path.write_text("repair\n", encoding="ascii")
-        for path in (self.path, self.path.parent):
-            descriptor = os.open(path, os.O_RDONLY)
-            os.fsync(descriptor)
-            os.close(descriptor)
+        write_in_place(self.path, b"repair\n")
         return True
 
 
@@ -51,8 +46,8 @@ class Gate:
     def require_closed(self) -> None:
         try:
             require_role(self.holder, is_active=False)
-        except DumpError as error:
-            raise DumpError(f"A takeover, a restart or a person has ended the copy. {error}") from None
+        except DatabaseError as error:
+            raise DatabaseError(f"A takeover, a restart or a person has ended the copy. {error}") from None
 
     @contextmanager
     def delay_promotion(self) -> Iterator[None]:
@@ -73,32 +68,20 @@ class Gate:
             if self.holder.query("SHOW GLOBAL STATUS LIKE 'Slave_running'").endswith(b"ON"):
                 connected_at = time.monotonic()
             time.sleep(0.2)
-        raise DumpError("The standby receives nothing from the active database.")
-
-    def read_error_code(self) -> str:
-        # The columns have no names here. Last_Errno is the nineteenth in all versions.
-        fields = self.holder.query("SHOW SLAVE STATUS").split(b"\t")
-        return fields[18].decode() if len(fields) > 18 else "0"
+        raise DatabaseError("The standby receives nothing from the active database.")
 
     def skip_rows_until_here(self) -> None:
         """Restarts replication that has stopped at a row that differs. It may then lack writes of other tables, too."""
-        if self.read_error_code() in ROW_ERRORS:
+        if Server().read_replication_error().code in ROW_ERRORS:
             try:
                 with self.delay_promotion():
                     self.mark.set()
-                    self.run_apart("SET GLOBAL slave_exec_mode = IDEMPOTENT", "START SLAVE SQL_THREAD")
+                    Server().ask("SET GLOBAL slave_exec_mode = IDEMPOTENT// START SLAVE SQL_THREAD")
                 if self.wait_for_replication():
                     return
             finally:
-                self.run_apart("SET GLOBAL slave_exec_mode = STRICT")
-        raise DumpError(f"Replication has stopped (error {self.read_error_code()}), and not at a row that differs.")
-
-    def run_apart(self, *statements: str) -> None:
-        """The holder's transaction must stay open."""
-        session = self.request.connect()
-        for statement in statements:
-            session.query(statement)
-        session.finish()
+                Server().ask("SET GLOBAL slave_exec_mode = STRICT")
+        raise DatabaseError(f"Replication has stopped (error {Server().read_replication_error().code}), and not at a row that differs.")
 
     def open(self) -> None:
         self.holder.close()

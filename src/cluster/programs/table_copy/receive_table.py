@@ -9,28 +9,19 @@ from contextlib import suppress
 from dataclasses import asdict
 from pathlib import Path
 
-from checksums import read_checksums
-from copy_format import (
-    COPY,
-    LAST_LINE,
-    WORK_DATABASE,
-    Header,
-    Request,
-    find_table,
-    measure_table,
-    require_role,
-    run_program,
-)
-from dump_database import SETTINGS
+from copy_format import COPY, LAST_LINE, WORK_DATABASE, Header, Request, find_table, measure_table, require_role, run_program
+from exact_dump.dump_database import SETTINGS
+from exact_dump.table_checksums import read_checksums
+from exact_dump.table_definitions import Table, read_table
 from gate import Gate, IncompleteMark
-from mariadb_client import DumpError, Session
+from nonet.mariadb import DELIMITER, DatabaseError
+from nonet.session import Session
+from nonet.sql import quote_name, to_bytes
 from replaced_rows import save_replaced_rows
-from sql_text import quote_name, to_bytes
-from table_definitions import Table, read_table
 
 # Below this, MariaDB is about to refuse writes.
 RESERVE_BYTES = 512 << 20
-SCRIPT_START, SCRIPT_END = b"DELIMITER ;\n", b"DELIMITER ;;\n"
+SCRIPT_START, SCRIPT_END = b"DELIMITER ;\n", to_bytes(f"DELIMITER {DELIMITER}\n")
 ENDED_EARLY = "The active database has not sent the whole table."
 
 
@@ -53,7 +44,7 @@ def drop_work_tables(request: Request) -> None:
 def require_room(data: str, size: int) -> None:
     needed, free = size + RESERVE_BYTES, shutil.disk_usage(data).free
     if free < needed:
-        raise DumpError(f"The copy needs {needed >> 20} MB on the standby, and {free >> 20} MB are free.")
+        raise DatabaseError(f"The copy needs {needed >> 20} MB on the standby, and {free >> 20} MB are free.")
 
 
 def load_rows(session: Session, gate: Gate, data: str) -> object:
@@ -69,7 +60,7 @@ def load_rows(session: Session, gate: Gate, data: str) -> object:
             gate.require_closed()
             require_room(data, 0)
             checked_at = time.monotonic()
-    raise DumpError(ENDED_EARLY)
+    raise DatabaseError(ENDED_EARLY)
 
 
 def read_if_there(session: Session, database: str, name: str) -> Table | None:
@@ -84,7 +75,7 @@ def load_copy(session: Session, gate: Gate, definition: str, data: str) -> Table
     copy = read_if_there(session, WORK_DATABASE, COPY)
     assert copy is not None
     if copy.has_own_rows() and asdict(read_checksums(session, copy)) != checksums:
-        raise DumpError("The copy has other values than the table of the active database.")
+        raise DatabaseError("The copy has other values than the table of the active database.")
     session.query(f"USE {quote_name(gate.request.database)}")
     return copy
 
@@ -112,7 +103,7 @@ def replace_table(session: Session, gate: Gate, data: str, kept: Path) -> None:
     request = gate.request
     first_line = sys.stdin.buffer.readline()
     if not first_line.endswith(b"\n"):
-        raise DumpError(ENDED_EARLY)
+        raise DatabaseError(ENDED_EARLY)
     header = Header(**json.loads(first_line))
     require_room(data, header.size + measure_table(session, request.table))
     copy = None if header.definition is None else load_copy(session, gate, header.definition, data)
@@ -138,7 +129,7 @@ def receive_table(request: Request, data: str, role_lock: str, kept: str) -> Non
         session.close()
         gate.open()
         # The next repair does it, if MariaDB is gone.
-        with suppress(DumpError):
+        with suppress(DatabaseError):
             drop_work_tables(request)
 
 

@@ -2,7 +2,6 @@
 
 import io
 import json
-import subprocess
 import sys
 import threading
 import time
@@ -23,27 +22,27 @@ from copy_format import (
     require_role,
     run_program,
 )
-from dump_database import DatabaseDump, DumpOptions
-from dump_rows import RowDump
-from mariadb_client import DumpError, Session
-from sql_text import quote_name, to_bytes, to_text
-from table_definitions import Table, read_table, show_create
+from exact_dump.dump_database import DatabaseDump, DumpOptions
+from exact_dump.dump_rows import RowDump
+from exact_dump.table_definitions import Table, read_table, show_create
+from nonet.mariadb import LOCK_ERRORS, DatabaseError, reach_peer
+from nonet.session import Session
+from nonet.sql import quote_name, to_bytes, to_text
 
 # Writers of the table queue behind an attempt for a second, and then have some to themselves.
 LOCK_ATTEMPTS, PAUSE_SECONDS = 10, 4
 
 
 def wait_for_gate(request: Request, peer_account: str, standby: str) -> None:
-    client = ["mariadb", f"--defaults-file={peer_account}", f"--host={standby}", "--connect-timeout=10", "-Nse"]
     deadline = time.monotonic() + BACKUP_SECONDS + 60
     while time.monotonic() < deadline:
-        asked = subprocess.run([*client, f"SELECT IS_FREE_LOCK('{request.gate}')"], capture_output=True, text=True, check=False)
-        if asked.returncode != 0:
-            raise DumpError(f"The standby does not answer: {asked.stderr.strip()}")
-        if asked.stdout.strip() == "0":
-            return
+        try:
+            if reach_peer(standby, peer_account, 10).select_value(f"IS_FREE_LOCK('{request.gate}')") == "0":
+                return
+        except DatabaseError as error:
+            raise DatabaseError(f"The standby does not answer: {error}") from None
         time.sleep(0.5)
-    raise DumpError("The standby has not begun to receive.")
+    raise DatabaseError("The standby has not begun to receive.")
 
 
 def lock_table(request: Request) -> Session:
@@ -55,11 +54,11 @@ def lock_table(request: Request) -> Session:
             locker.query("SET autocommit = 0, wait_timeout = 5, net_write_timeout = 60")
             locker.query(f"LOCK TABLES {quote_name(request.table)} READ WAIT 1")
             return locker
-        except DumpError as error:
-            if not str(error).startswith(("ERROR 1205", "ERROR 1213")):
+        except DatabaseError as error:
+            if error.code not in LOCK_ERRORS:
                 raise
         time.sleep(PAUSE_SECONDS)
-    raise DumpError("A long transaction keeps the table locked.")
+    raise DatabaseError("A long transaction keeps the table locked.")
 
 
 def log_gate(session: Session, request: Request) -> None:
@@ -107,7 +106,7 @@ def give_way(watcher: Session, reader_id: str, table: str, is_done: threading.Ev
       DECLARE EXIT HANDLER FOR 1205 BEGIN KILL {reader_id}; SELECT 'blocked'; END;
       SELECT 1 FROM {quote_name(table)} LIMIT 0;
     END"""
-    with suppress(DumpError):
+    with suppress(DatabaseError):
         while not is_done.wait(0.5):
             if watcher.query(probe):
                 print("The copy gave way to queries that waited for the table.", file=sys.stderr)
@@ -126,7 +125,7 @@ def send_table(request: Request, peer_account: str, standby: str) -> None:
     if find_table(session, request.table) is None:
         log_gate(session, request)
         if find_table(session, request.table) is not None:
-            raise DumpError("The table has just been created.")
+            raise DatabaseError("The table has just been created.")
         return print_json(asdict(Header(None)))
 
     reader, table = open_reader(session, request)

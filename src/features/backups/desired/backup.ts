@@ -2,24 +2,29 @@ import { searchPath } from "../../../core/cluster/shell.ts";
 import { getRepositoryUrl, type BackupAccess, type BackupKind } from "../../../core/cluster/backup-access.ts";
 import { peerOf, type Cluster, type Node } from "../../../core/cluster/cluster.ts";
 import type { Stage } from "../../../core/cluster/converge.ts";
-import { readNodeProgram } from "../../../core/cluster/node-program.ts";
+import { listNodePrograms, readNodeProgram } from "../../../core/cluster/node-program.ts";
 import { desiredItem } from "../../../core/cluster/operation.ts";
 import { Secret } from "../../../core/util/secret.ts";
 import type { ClusterSecrets } from "../../../core/cluster/secrets.ts";
 import { apt } from "../../../cluster/ops/apt.ts";
-import { backupPrograms, backupSettings, backupState, backupTools } from "../ops/backup-files.ts";
+import { backupSettings, backupState, backupTools } from "../ops/backup-files.ts";
 import { repositoryItem } from "../ops/backup-repository.ts";
 import { fileItem } from "../../../cluster/ops/file.ts";
 import { directoryItem } from "../../../cluster/ops/paths.ts";
 import { peerFile } from "../../../cluster/ops/replication.ts";
 import { stoppedBackup } from "../ops/stopped-backup.ts";
 import { toolsFolder } from "../../../cluster/desired/corosync.ts";
-import { exactDumpItems } from "../../hosting/sites/desired/exact-dump.ts";
+import { exactDumpItems } from "../../hosting/sites/desired/site-programs.ts";
 import { exportPath } from "../../../cluster/desired/replicated-disk.ts";
 import { timerItems } from "../../../cluster/desired/units.ts";
 
 /** The lab's image has these too, even for clusters without backups. */
 export const backupPackages = ["restic"] as const;
+
+/** Reversed, because the `store_logs.py` of earlier versions imports `copy_databases.py`, and so has to go first. */
+export const backupProgramItems = listNodePrograms("features/backups/programs")
+  .toReversed()
+  .map((file) => fileItem(`${backupTools}/${file}`, readNodeProgram(`features/backups/programs/${file}`)));
 
 /** Kinds of backup that nodes take. */
 type StoredKind = Exclude<BackupKind, "bot">;
@@ -118,9 +123,7 @@ export function backupToolStages(
       items: [
         ...["/etc/nonet", toolsFolder].map((path) => directoryItem(path)),
         ...[backupTools, backupState, "/etc/nonet/backup"].map((path) => directoryItem(path, { mode: "0700" })),
-        ...backupPrograms.map((file) =>
-          fileItem(`${backupTools}/${file}`, readNodeProgram(`features/backups/programs/${file}`)),
-        ),
+        ...backupProgramItems,
         ...(kinds.includes("databases") ? exactDumpItems : []),
         ...kinds.map((kind) => fileItem(backupSettings(kind), formatSettings(kind), { mode: "0600" })),
       ],

@@ -89,7 +89,7 @@ export function inexactFiles(
   const plan = restoreFiles("plan", String(moment), site.name, versionLink(site), folder ?? "");
   return {
     name: "inexact files",
-    script: sh`[ ! -e ${`${backupTools}/file_changes.py`} ] || ${includeScript(plan)}`,
+    script: sh`! grep -qs file_changes ${`${backupTools}/restore_files.py`} || ${includeScript(plan)}`,
     parse: (output) => (output.trim() === "" ? null : parseJsonOutput(InexactFiles, output, "a list of files")),
     query: site.name,
     simulate: () => JSON.stringify({ backup: moment, uncertain: noFiles, leftOut: noFiles }),

@@ -9,8 +9,11 @@ from contextlib import suppress
 from pathlib import Path
 
 from database_pair import COUNT, DatabasePair
-from event_states import EventStates, collect_states, encode_states, read_events
-from repository import BackupError, Repository, run_job, start_job
+from nonet.event_states import EventStates, collect_states, encode_states, read_events
+from nonet.files import read_json, write_json
+from nonet.mariadb import TABLE_ACCESS_DENIED, DatabaseError
+from nonet.mariadb_backup import list_copy_words
+from repository import Repository, run_job, start_job
 
 # A copy of all is made on the seventh night, which may begin half an hour earlier than the first.
 WEEK = 6.5 * 86400
@@ -29,10 +32,7 @@ SELECT BINLOG_GTID_POS(
 
 def read_base(path, version, records):
     """The copy on which the next one can build: it was made of these very data, by the same version, this week."""
-    try:
-        with open(path, encoding="utf-8") as file:
-            base = json.load(file)
-    except (FileNotFoundError, ValueError):
+    if not (base := read_json(path)):
         return None
     is_stored = any(record["facts"]["of"] == base["of"] for record in records)
     is_recent = 0 <= time.time() - base["full"] < WEEK
@@ -53,9 +53,9 @@ def read_event_states(pair: DatabasePair) -> EventStates:
     """The status of events, which the copy of a replica lacks. The log has what becomes of it afterwards."""
     try:
         return collect_states(read_events(pair.ask_writer))
-    except BackupError as error:
+    except DatabaseError as error:
         # Until the next build, the account of the peer may not read them. A restore then names the events.
-        if "ERROR 1142" in str(error):
+        if error.code == TABLE_ACCESS_DENIED:
             return {}
         raise
 
@@ -99,8 +99,7 @@ def copy(repository):
     shutil.rmtree(folder, ignore_errors=True)
     os.makedirs(f"{folder}/notes")
     try:
-        command = ["mariadb-backup", "--backup", "--stream=mbstream", f"--target-dir={folder}"]
-        command += [f"--extra-lsndir={folder}/notes"] + ([f"--incremental-lsn={base['lsn']}"] if base else [])
+        command = list_copy_words(folder, f"--extra-lsndir={folder}/notes", *([f"--incremental-lsn={base['lsn']}"] if base else []))
         stored = repository.store_output("copy.xbstream", command, {"job": "copies"})
         lsn, position = read_notes(f"{folder}/notes")
     finally:
@@ -126,9 +125,7 @@ def copy(repository):
     counts = {table: int(count) for table, count in rows}
     record = {"version": version, "counted": counted, "rows": counts, "events": events}
     repository.store_text("record.json", json.dumps(record), tags)
-    with open(f"{base_file}.new", "w", encoding="utf-8") as file:
-        json.dump({"of": stored["id"], "lsn": lsn, "version": version, "full": base["full"] if base else at}, file)
-    os.replace(f"{base_file}.new", base_file)
+    write_json(base_file, {"of": stored["id"], "lsn": lsn, "version": version, "full": base["full"] if base else at})
     if request is not None and request == read_request(settings["data"]):
         os.remove(f"{settings['data']}/{REQUEST_FILE}")
     # After the first copy, any second can be restored as soon as the log is there, too.

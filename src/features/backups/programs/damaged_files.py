@@ -1,8 +1,9 @@
 """Lets a restore of the whole storage go on where only files of single sites are damaged in the backups."""
 
-import json
 import os
 import re
+
+from nonet.files import write_json
 
 # restic goes on after each of these, and fails at its end.
 FILE_ERROR = re.compile(r"ignoring error for (.+?): (.*)")
@@ -36,10 +37,7 @@ class DamagedFiles:
 
     def save(self, state: str) -> None:
         """Notes a sentence for each site, which the bot reads."""
-        with open(f"{state}/damaged-files.json", "w", encoding="utf-8") as file:
-            json.dump({site: describe_paths(paths) for site, paths in self.paths.items()}, file)
-            file.flush()
-            os.fsync(file.fileno())
+        write_json(f"{state}/damaged-files.json", {site: describe_paths(paths) for site, paths in self.paths.items()})
 
 
 def describe_paths(paths: set[str]) -> str:

@@ -6,8 +6,8 @@ from bisect import bisect_left
 from collections.abc import Sequence
 from contextlib import suppress
 
-from binary_log import format_position, is_within
 from log_files import Hole, LogFile, find_holes, list_files
+from nonet.gtid import format_position, is_within
 from repository import BackupError, Repository
 from stored_databases import Log, Snapshot, StoredDatabases
 

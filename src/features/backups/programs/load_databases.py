@@ -16,31 +16,31 @@ import tempfile
 import time
 from typing import Any
 
-from event_states import quote_name
+from nonet.files import read_json, write_json
+from nonet.mariadb import DatabaseError, Server, reach_socket
+from nonet.sql import SYSTEM_DATABASES, quote_name
 
 EXACT_DUMP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "exact_dump")
-OWN = "('mysql', 'sys', 'information_schema', 'performance_schema')"
-LIST_DATABASES = f"SELECT schema_name FROM information_schema.schemata WHERE schema_name NOT IN {OWN} ORDER BY schema_name"
+LIST_DATABASES = f"SELECT schema_name FROM information_schema.schemata WHERE schema_name NOT IN {SYSTEM_DATABASES} ORDER BY schema_name"
 
 
 class LoadError(Exception):
     """What keeps all databases from being loaded."""
 
 
-class Server:
-    def __init__(self, title: str, options: list[str]) -> None:
-        self.title = title
-        self.command = ["mariadb", *options, "--default-character-set=utf8mb4", "--batch", "--raw", "-N"]
+class NamedServer:
+    def __init__(self, title: str, server: Server) -> None:
+        self.title, self.server = title, server
         (self.socket,) = self.ask("SELECT @@socket")
 
     def ask(self, sql: str) -> list[str]:
-        done = subprocess.run(self.command, input=sql, capture_output=True, check=False, encoding="utf-8")
-        if done.returncode != 0:
-            raise LoadError(f"{self.title} does not answer: {find_last_line(done.stderr)}")
-        return done.stdout.splitlines()
+        try:
+            return [value for value, in self.server.ask(sql)]
+        except DatabaseError as error:
+            raise LoadError(f"{self.title} does not answer: {error}") from None
 
     def sum_tables(self, size: str) -> int:
-        return int(self.ask(f"SELECT IFNULL(SUM({size}), 0) FROM information_schema.tables WHERE table_schema NOT IN {OWN}")[0])
+        return int(self.ask(f"SELECT IFNULL(SUM({size}), 0) FROM information_schema.tables WHERE table_schema NOT IN {SYSTEM_DATABASES}")[0])
 
     def identify_run(self) -> list[str]:
         """Changes when the server restarts: the upper bits of UUID_SHORT are its start time."""
@@ -51,7 +51,7 @@ def find_last_line(text: str) -> str:
     return text.strip().rpartition("\n")[2]
 
 
-def copy_database(source: Server, target: Server, name: str, accounts: str) -> tuple[bool, str]:
+def copy_database(source: NamedServer, target: NamedServer, name: str, accounts: str) -> tuple[bool, str]:
     """Whether the database is equal to its source afterwards, and what there is to say about it."""
     program = [sys.executable, "-B", EXACT_DUMP]
     dump = [*program, "dump", "--from-backup", "--socket", source.socket, "--definer-host", accounts, "--", name]
@@ -69,13 +69,13 @@ def copy_database(source: Server, target: Server, name: str, accounts: str) -> t
     return False, problem or "The load ended without a message."
 
 
-def check_writable(target: Server) -> None:
+def check_writable(target: NamedServer) -> None:
     """The account of root could write on a standby, too."""
     if target.ask("SELECT @@read_only + 0") != ["0"]:
         raise LoadError("This node is not the active database any more, so nothing more was loaded.")
 
 
-def check_room(source: Server, target: Server, folder: str) -> None:
+def check_room(source: NamedServer, target: NamedServer, folder: str) -> None:
     """The rows also go into the binary log; they fill at least half of their pages. What an earlier try has loaded is replaced."""
     logged = source.sum_tables("data_length") // 2 if target.ask("SELECT @@log_bin + 0") == ["1"] else 0
     need = source.sum_tables("data_length + index_length") + logged - target.sum_tables("data_length + index_length")
@@ -87,15 +87,15 @@ def check_room(source: Server, target: Server, folder: str) -> None:
         )
 
 
-def clear_database(target: Server, name: str, is_needed: bool) -> None:
+def clear_database(target: NamedServer, name: str, is_needed: bool) -> None:
     """@param is_needed the cluster was built with it"""
     create = f"CREATE DATABASE {quote_name(name)} CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci" if is_needed else ""
-    target.ask(f"DROP DATABASE IF EXISTS {quote_name(name)}; {create}")
+    target.ask(f"DROP DATABASE IF EXISTS {quote_name(name)}// {create}")
 
 
 def load_all(folder: str, accounts: str) -> list[dict[str, Any]]:
-    source = Server("The temporary server", ["--no-defaults", f"--socket={folder}/own.sock"])
-    target = Server("The database of this node", [])
+    source = NamedServer("The temporary server", reach_socket(f"{folder}/own.sock"))
+    target = NamedServer("The database of this node", Server())
     with open(f"{folder}/nonet-point.json", encoding="utf-8") as file:
         point = json.load(file)
     damaged: dict[str, str] = point.get("damaged", {})
@@ -122,14 +122,6 @@ def load_all(folder: str, accounts: str) -> list[dict[str, Any]]:
     return results
 
 
-def read_loaded_id(path: str) -> str | None:
-    try:
-        with open(path, encoding="utf-8") as file:
-            return str(json.load(file)["id"])
-    except (FileNotFoundError, ValueError):
-        return None
-
-
 def main(settings_path: str, restore_id: str, accounts: str) -> None:
     with open(settings_path, encoding="utf-8") as file:
         settings = json.load(file)
@@ -137,14 +129,10 @@ def main(settings_path: str, restore_id: str, accounts: str) -> None:
     with open(f"{settings['state']}/restore.lock", "w", encoding="utf-8") as lock:
         # A command of a bot that died may still run: who repeats it gets what that has brought.
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if read_loaded_id(path) == restore_id:
+        if read_json(path).get("id") == restore_id:
             return
         databases = load_all(f"{settings['data']}.restored", accounts)
-        with open(f"{path}.new", "w", encoding="utf-8") as file:
-            json.dump({"id": restore_id, "at": int(time.time()), "databases": databases}, file)
-            file.flush()
-            os.fsync(file.fileno())
-        os.replace(f"{path}.new", path)
+        write_json(path, {"id": restore_id, "at": int(time.time()), "databases": databases})
 
 
 if __name__ == "__main__":

@@ -2,9 +2,10 @@
 
 import os
 
-from binary_log import Position, is_within, read_creation, read_position
 from database_pair import DatabasePair
 from log_files import LogFile, list_files
+from nonet.binary_log import read_creation
+from nonet.gtid import Position, is_within, parse_position
 from repository import BackupError, Repository
 from stored_databases import Damage
 
@@ -33,7 +34,7 @@ class LocalLog:
         if position == "NULL":
             return []
         names = [row[0] for row in self.pair.ask("SHOW BINARY LOGS")]
-        files = list_files(self.pair.data, names[: names.index(name) + 1], f"{name}:{size}", read_position(position))
+        files = list_files(self.pair.data, names[: names.index(name) + 1], f"{name}:{size}", parse_position(position))
         return files if files and files[-1].end is not None else []
 
     def is_whole(self, file: LogFile) -> bool:

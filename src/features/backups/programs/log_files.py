@@ -9,7 +9,8 @@ import os
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from binary_log import Position, add, has_transaction, is_within, open_log, read_head, read_start, read_transactions
+from nonet.binary_log import open_log, read_head, read_start, read_transactions
+from nonet.gtid import Position, advance, has_transaction, is_within
 
 
 class Hole(NamedTuple):
@@ -43,9 +44,9 @@ class LogFile(NamedTuple):
                     if is_within(self.last, position):
                         break
                     damage, after = transaction.damage_before, dict(position)
-                    add(after, transaction.gtid)
+                    advance(after, transaction.gtid)
                     hole = hole._replace(after=after) if hole else Hole(dict(position), until, after)
-                add(position, transaction.gtid)
+                advance(position, transaction.gtid)
                 until = transaction.time
         if not is_within(self.last, position):
             hole = hole._replace(after=self.last) if hole else Hole(position, until, self.last)
@@ -61,7 +62,7 @@ class LogFile(NamedTuple):
                 is_committed = not damage_before or has_transaction(self.last, gtid)
                 if is_committed and not has_transaction(position, gtid) and is_wanted(gtid, time):
                     selected.write(memoryview(log)[begin:end])
-                    add(position, gtid)
+                    advance(position, gtid)
                     found = True
         return found
 

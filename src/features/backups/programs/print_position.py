@@ -4,5 +4,6 @@ import sys
 
 from repository import Repository
 
-logs = Repository(sys.argv[1]).snapshots("job=logs")
-print(logs[-1]["facts"]["to"].replace("+", ",") if logs else "")
+if __name__ == "__main__":
+    logs = Repository(sys.argv[1]).snapshots("job=logs")
+    print(logs[-1]["facts"]["to"].replace("+", ",") if logs else "")

@@ -6,9 +6,11 @@ import signal
 import subprocess
 import sys
 import tempfile
-import threading
 import time
-from contextlib import suppress
+
+from nonet.files import read_json, write_json
+from nonet.mariadb import DatabaseError
+from nonet.progress import STREAM_STEP, describe_stall, kill_on_stall
 
 
 class BackupError(Exception):
@@ -48,6 +50,9 @@ def run_job(job, work):
     except BackupError as error:
         repository.note(job, problem=str(error), code=error.code)
         sys.exit(str(error))
+    except DatabaseError as error:
+        repository.note(job, problem=f"MariaDB: {error}", code=None)
+        sys.exit(f"MariaDB: {error}")
     except Exception as error:
         repository.note(job, problem=f"{type(error).__name__}: {error}", code=None)
         raise
@@ -97,23 +102,6 @@ def explain(text):
 def explain_delay(text):
     """restic tries again for a long time, and says why."""
     return explain(text) if text.strip() else "The object storage does not answer in time."
-
-
-def watch(command: list[str]) -> list[str]:
-    """The same command, which fails after a quarter of an hour without progress."""
-    return [sys.executable, "-IS", os.path.join(os.path.dirname(os.path.abspath(__file__)), "watch_progress.py"), "900", *command]
-
-
-def kill_when_starved(pid: int, seconds: float, is_done: threading.Event) -> None:
-    """Ends a process that reads less than a megabyte in such a time. mariadb-backup shows no stall: it keeps polling the redo log."""
-    before = pauses = 0
-    with suppress(OSError):
-        while not is_done.wait(seconds / 10):
-            with open(f"/proc/{pid}/io", encoding="ascii") as file:
-                read = int(file.readline().split()[1])
-            before, pauses = (read, 0) if read > before + (1 << 20) else (before, pauses + 1)
-            if pauses == 10:
-                os.kill(pid, signal.SIGKILL)
 
 
 class Repository:
@@ -186,15 +174,13 @@ class Repository:
             restic = subprocess.Popen(["restic", "--quiet", *words], env=self.environment, **pipes)
             os.close(output)
             # An increment sends nothing while it reads tables that have not changed.
-            patience, is_done = self.settings.get("patience", 19 * 3600), threading.Event()
-            threading.Thread(target=kill_when_starved, args=(restic.pid, patience, is_done), daemon=True).start()
-            done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=source, stderr=said, check=False)
-            # restic takes the end of its input for success, so it gets to see none.
-            if done.returncode != 0:
-                restic.send_signal(signal.SIGINT)
-            os.close(source)
-            summary, problem = restic.communicate()
-            is_done.set()
+            with kill_on_stall(restic, self.settings.get("patience", 19 * 3600), STREAM_STEP):
+                done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=source, stderr=said, check=False)
+                # restic takes the end of its input for success, so it gets to see none.
+                if done.returncode != 0:
+                    restic.send_signal(signal.SIGINT)
+                os.close(source)
+                summary, problem = restic.communicate()
             # When restic ends first, the program fails as well, for want of a reader.
             if restic.returncode == -signal.SIGKILL:
                 raise BackupError(explain_delay(problem), problem)
@@ -209,12 +195,13 @@ class Repository:
         """Has a program read a stored file."""
         with tempfile.TemporaryFile() as said:
             dump = ["restic", "--quiet", "dump", snapshot, name]
-            restic = subprocess.Popen(watch(dump), env=self.environment, stdout=subprocess.PIPE, stderr=said)
-            done = subprocess.run(command, stdin=restic.stdout, capture_output=True, check=False, text=True)
-            restic.stdout.close()
-            if restic.wait() != 0 and done.returncode == 0 or done.returncode != 0:
+            restic = subprocess.Popen(dump, env=self.environment, stdout=subprocess.PIPE, stderr=said, text=True)
+            with kill_on_stall(restic) as stalled, restic:
+                done = subprocess.run(command, stdin=restic.stdout, capture_output=True, check=False, text=True)
+            if restic.returncode != 0 or done.returncode != 0:
                 said.seek(0)
-                raise BackupError(explain(said.read().decode(errors="replace") or done.stderr))
+                problem = said.read().decode(errors="replace") + (f"\n{describe_stall()}" if stalled.is_set() else "")
+                raise BackupError(explain(problem or done.stderr))
 
     def words_to_store(self, tags):
         named = ",".join(name if value is None else f"{name}={value}" for name, value in tags.items())
@@ -236,16 +223,7 @@ class Repository:
 
     def note(self, job, **facts):
         """Notes how a job ended, for whoever asks this node. Facts that are not given stay as they were."""
-        path = f"{self.state}/{job}.json"
-        with open(f"{path}.new", "w", encoding="utf-8") as file:
-            json.dump({**self.read_note(job), "at": int(time.time()), **facts}, file)
-            file.flush()
-            os.fsync(file.fileno())
-        os.replace(f"{path}.new", path)
+        write_json(f"{self.state}/{job}.json", {**self.read_note(job), "at": int(time.time()), **facts})
 
     def read_note(self, job):
-        try:
-            with open(f"{self.state}/{job}.json", encoding="utf-8") as file:
-                return json.load(file)
-        except (FileNotFoundError, ValueError):
-            return {}
+        return read_json(f"{self.state}/{job}.json")

@@ -14,8 +14,9 @@ import sys
 from datetime import datetime, timezone
 from typing import Any
 
-from binary_log import Position, has_transaction, is_within, read_position
 from fetched_log import NewHole, fetch_log
+from nonet.gtid import Position, has_transaction, is_within, parse_position
+from nonet.mariadb import DatabaseError
 from repository import BackupError, NoRestorePoint, Repository, start_job
 from restored_server import RestoredServer
 from stored_databases import StoredDatabases, Stretch
@@ -103,11 +104,11 @@ def format_time(seconds: int) -> str:
 def choose_counted(repository, stored):
     """The last copy whose rows were counted at a moment that the logs have reached."""
     for copy in reversed(stored.copies):
-        target = read_position(read_record(repository, copy)["counted"])
+        target = parse_position(read_record(repository, copy)["counted"])
         is_counted = is_within(target, copy.position)
         logs = [] if is_counted else stored.find_logs(copy, lambda log: is_within(target, log.last))
         if is_counted or (logs and is_within(target, logs[-1].last)):
-            return Choice(copy, logs, copy.until, lambda gtid, _: is_within(read_position(gtid), target))
+            return Choice(copy, logs, copy.until, lambda gtid, _: is_within(parse_position(gtid), target))
     raise BackupError("The log has not reached the moment yet at which the rows of the last copy were counted.")
 
 
@@ -217,3 +218,5 @@ if __name__ == "__main__":
         main(*sys.argv[1:])
     except BackupError as error:
         sys.exit(str(error))
+    except DatabaseError as error:
+        sys.exit(f"MariaDB: {error}")

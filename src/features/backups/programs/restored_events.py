@@ -4,8 +4,8 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
-from event_log import DISABLED, ENABLED, read_statements
-from event_states import Ask, EventStates, apply_statements, collect_states, decode_states, read_events, set_state
+from nonet.event_log import DISABLED, ENABLED, read_statements
+from nonet.event_states import Ask, EventStates, apply_statements, collect_states, decode_states, read_events, set_state
 
 
 class RestoredEvents:

@@ -8,28 +8,23 @@ import shutil
 import subprocess
 import time
 
-from binary_log import format_position
-from database_pair import COUNT, OWN, run_sql
-from event_states import quote_name
-from repository import BackupError, watch
+from database_pair import COUNT
+from nonet.files import read_json, write_json
+from nonet.gtid import format_position
+from nonet.mariadb import LOCK_ERRORS, UNKNOWN_DATABASE, reach_socket
+from nonet.mariadb_backup import prepare_copy
+from nonet.sql import SYSTEM_DATABASES, quote_name
+from repository import BackupError
 from restored_events import RestoredEvents
 
 # The relay log of a replica that never had a master. Its own server would leave out what has the number of that.
 RELAY_LOG = "restored-relay"
 NOBODY = 4294967295
 UNIT = "nonet-restored-databases"
-UNKNOWN_DATABASE = "1049"
 # Where the message of a replica that has stopped names the database. Each of a site has such a simple name.
 FAILED_DATABASE = re.compile(r"(?:event on table |Default database: ')([a-z][a-z0-9_]*)[.']")
 # Errors of the machine, not of one database: full disk, full table, no memory, shutdown, lost lock, unreadable log.
-SERVER_ERRORS = ("3", "1021", "1037", "1041", "1053", "1114", "1205", "1213", "1594")
-
-
-def choose_prepare_memory() -> int:
-    """MB for applying the writes that came during a copy: a third of what the server in use leaves."""
-    with open("/proc/meminfo", encoding="utf-8") as file:
-        available = next(int(line.split()[1]) for line in file if line.startswith("MemAvailable:"))
-    return min(1024, max(100, available // 1024 // 3))
+SERVER_ERRORS = {3, 1021, 1037, 1041, 1053, 1114, *LOCK_ERRORS, 1594}
 
 
 class RestoredServer:
@@ -37,7 +32,8 @@ class RestoredServer:
         self.folder = f"{settings['data']}.restored"
         self.owner = os.stat(settings["data"])
         self.is_unit = settings.get("supervised", True)
-        self.client = ["--no-defaults", f"--socket={self.folder}/own.sock"]
+        self.server = reach_socket(f"{self.folder}/own.sock")
+        self.ask, self.client = self.server.ask, self.server.options
         self.point = f"{self.folder}/nonet-point.json"
         self.relay_logs = []
         # Where the newest copy is, from which the logs lead on.
@@ -47,25 +43,16 @@ class RestoredServer:
         self.damaged: dict[str, str] = {}
         self.unknown_events: list[dict[str, str]] = []
 
-    def ask(self, sql):
-        return run_sql(["mariadb", *self.client], sql)
-
     def answers(self):
         return subprocess.run(["mariadb-admin", *self.client, "ping"], capture_output=True, check=False).returncode == 0
 
     def is_ready(self, run, moment):
         """Whether it has all that a run wanted."""
-        try:
-            with open(self.point, encoding="utf-8") as file:
-                point = json.load(file)
-            return (point["id"], str(point["moment"])) == (run, moment) and self.answers()
-        except FileNotFoundError:
-            return False
+        point = read_json(self.point)
+        return (point.get("id"), str(point.get("moment"))) == (run, moment) and self.answers()
 
     def write_point(self, point):
-        with open(f"{self.point}.new", "w", encoding="utf-8") as file:
-            json.dump({**point, "unknownEvents": self.unknown_events, "damaged": self.damaged}, file)
-        os.replace(f"{self.point}.new", self.point)
+        write_json(self.point, {**point, "unknownEvents": self.unknown_events, "damaged": self.damaged})
 
     def remove(self):
         """Ends it and deletes its data."""
@@ -89,11 +76,8 @@ class RestoredServer:
             os.mkdir(self.folder, mode=0o700)
         target = self.folder if is_first else self.make_folder("changes")
         repository.unpack(snapshot, "copy.xbstream", ["mbstream", "-x", "-C", target])
-        changes = [] if is_first else [f"--incremental-dir={target}"]
-        prepare = ["mariadb-backup", "--prepare", f"--target-dir={self.folder}", f"--use-memory={choose_prepare_memory()}M", *changes]
-        done = subprocess.run(watch(prepare), capture_output=True, text=True, check=False)
-        if done.returncode != 0:
-            raise BackupError(f"A copy of the databases cannot be used: {done.stderr.strip().splitlines()[-1]}")
+        if problem := prepare_copy(self.folder, None if is_first else target):
+            raise BackupError(f"A copy of the databases cannot be used: {problem.splitlines()[-1]}")
         if not is_first:
             shutil.rmtree(target)
 
@@ -163,7 +147,7 @@ class RestoredServer:
             # Tables in memory are empty after a start, so changes to their rows find none.
             self.ask(
                 "SET GLOBAL slave_exec_mode = IF((SELECT COUNT(*) FROM information_schema.tables"
-                f" WHERE engine = 'MEMORY' AND table_schema NOT IN {OWN}), 'IDEMPOTENT', 'STRICT')//"
+                f" WHERE engine = 'MEMORY' AND table_schema NOT IN {SYSTEM_DATABASES}), 'IDEMPOTENT', 'STRICT')//"
                 f"CHANGE MASTER TO MASTER_HOST='none', MASTER_USE_GTID=no, RELAY_LOG_FILE='{self.relay_logs[0]}',"
                 " RELAY_LOG_POS=4// START SLAVE SQL_THREAD//"
             )
@@ -183,18 +167,16 @@ class RestoredServer:
 
     def mend_replay(self):
         """Makes databases that are in no log, because each server of the pair had made them for itself."""
-        names, values, *_ = run_sql(["mariadb", *self.client], "SHOW SLAVE STATUS", "--column-names")
-        status = dict(zip(names, values))
-        code, problem = status["Last_SQL_Errno"], status["Last_SQL_Error"]
+        error = self.server.read_replication_error()
+        code, problem = error.code, str(error).partition("\n")[0]
         missing = re.search(r"Unknown database '(.+?)'", problem)
         if code == UNKNOWN_DATABASE and missing:
-            name = missing[1].replace("`", "``")
-            create = f"CREATE DATABASE `{name}` CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci"
+            create = f"CREATE DATABASE {quote_name(missing[1])} CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci"
             self.ask(f"{create}// START SLAVE SQL_THREAD//")
-        elif code != "0":
+        elif code != 0:
             self.skip_database(code, problem)
 
-    def skip_database(self, code: str, problem: str) -> None:
+    def skip_database(self, code: int, problem: str) -> None:
         """Goes on without the database whose log cannot be applied, so that the others come back."""
         name = (FAILED_DATABASE.findall(problem) or [None])[0]
         if not self.skips_damaged or code in SERVER_ERRORS or name in (None, "mysql", *self.damaged):

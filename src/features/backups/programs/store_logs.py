@@ -6,13 +6,15 @@ import time
 from collections.abc import Iterator
 from contextlib import suppress
 
-from binary_log import Position, format_position, is_within, read_creation, read_gtids, read_position, read_start
 from copy_databases import read_request, start_full_copy
 from database_pair import DatabasePair
 from fetched_log import NewHole, fetch_log
 from local_log import LocalLog
 from log_files import LogFile
-from repository import BackupError, Repository, run_job, start_job
+from nonet.binary_log import read_creation, read_gtids, read_start
+from nonet.gtid import Position, format_position, is_within, parse_position
+from nonet.mariadb import DatabaseError
+from repository import Repository, run_job, start_job
 from stored_databases import Copy, Log, StoredDatabases, format_reused
 
 # Smaller files are read anew in less time, as long as they grow.
@@ -77,7 +79,7 @@ def list_closable_gaps(repository: Repository, pair: DatabasePair, stored: Store
         position
         for position, _, next_second in stored.list_gap_starts()
         if is_within(start, position)
-        and is_within(position, read_position(written))
+        and is_within(position, parse_position(written))
         and not any(log.until >= next_second and log.spans(position) for log in own)
     ]
 
@@ -100,7 +102,7 @@ def check_last_stored(repository: Repository, stored: StoredDatabases) -> Stored
 def is_active(pair: DatabasePair) -> bool:
     try:
         return bool(pair.accepts_writes())
-    except BackupError:
+    except DatabaseError:
         return False
 
 

@@ -10,8 +10,8 @@ from collections.abc import Callable, Iterable
 from copy import copy as duplicate
 from typing import Any, NamedTuple
 
-from binary_log import Position, is_within, read_position
 from log_files import Hole
+from nonet.gtid import Position, is_within, parse_position
 
 Snapshot = dict[str, Any]
 
@@ -31,7 +31,7 @@ class Copy:
         self.record, self.parts = record["id"], parts
         # Nothing in it is later than `at`, and all from before `until` is in it.
         self.at, self.until = int(facts["at"]), int(facts["until"])
-        self.position = read_position(facts["position"])
+        self.position = parse_position(facts["position"])
         # A log up to the second in which the copy ended may have what the copy has not.
         self.end_state = EndState(self.position, self.at, self.at)
 
@@ -64,7 +64,7 @@ class ReusedGtid(NamedTuple):
 
     def rules_out(self, state: EndState) -> bool:
         """Whether a state has the former transaction."""
-        return state.closed <= self.written and is_within(read_position(self.gtid), state.position)
+        return state.closed <= self.written and is_within(parse_position(self.gtid), state.position)
 
 
 def format_reused(reused: Iterable[ReusedGtid]) -> str:
@@ -88,7 +88,7 @@ class Log:
         facts = snapshot["facts"]
         self.id, self.server = snapshot["id"], facts["server"]
         self.until, self.bytes = int(facts["until"]), int(facts["bytes"])
-        self.first, self.last = read_position(facts["from"]), read_position(facts["to"])
+        self.first, self.last = parse_position(facts["from"]), parse_position(facts["to"])
         self.end = facts["end"]
         # This may become a part of the stored log, on one side of a hole.
         self.stored = self
@@ -125,7 +125,7 @@ class Damage:
 
     def __init__(self, snapshot: Snapshot) -> None:
         facts = snapshot["facts"]
-        self.hole = Hole(read_position(facts["before"]), int(facts["until"]), read_position(facts["after"]))
+        self.hole = Hole(parse_position(facts["before"]), int(facts["until"]), parse_position(facts["after"]))
         # It is in those logs of a server whose own `until` is between these two.
         self.server, self.oldest, self.newest = facts["server"], int(facts["oldest"]), int(facts["newest"])
 

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { StoredSnapshot } from "../../../../src/features/backups/retention.ts";
+import { pythonPath } from "../../../../harness/installed-programs.ts";
 
 interface Question {
   readonly snapshots: readonly StoredSnapshot[];
@@ -24,7 +25,7 @@ interface Answer {
 
 /** The logic by which nodes find what they can restore, in one process for many questions. */
 export function openBackupJudge() {
-  const env = { ...process.env, PYTHONPATH: join(import.meta.dirname, "../../../../src/features/backups/programs") };
+  const env = { ...process.env, PYTHONPATH: pythonPath };
   const program = join(import.meta.dirname, "judge_backups.py");
   const python = spawn("python3", ["-B", program], { env, stdio: ["pipe", "pipe", "inherit"] });
   const ended = once(python, "exit");

@@ -7,8 +7,9 @@ import json
 import sys
 import tempfile
 
-from binary_log import read_gtids, read_position, read_start
 from log_files import LogFile
+from nonet.binary_log import read_gtids, read_start
+from nonet.gtid import parse_position
 
 path, begin, how, last = sys.argv[1:]
 with open(path, "rb") as file:
@@ -23,7 +24,7 @@ with tempfile.TemporaryDirectory() as folder:
     for at in range(int(begin), len(whole)):
         with open(f"{folder}/{at}", "wb") as file:
             file.write(spoil(at))
-        log = LogFile(f"{folder}/{at}", None, read_start(path), read_position(last))
+        log = LogFile(f"{folder}/{at}", None, read_start(path), parse_position(last))
         hole, _ = log.find_hole()
         log.select(f"{folder}/selected{at}", dict(log.first), lambda *_: True)
         selected = [gtid for gtid, _ in read_gtids(f"{folder}/selected{at}")]

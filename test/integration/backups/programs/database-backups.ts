@@ -17,10 +17,9 @@ import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
 import { present } from "../../../../harness/rendered-files.ts";
 import { startPair, type Index } from "../../../../harness/mariadb-pair.ts";
 import { exactDumpFolder } from "../../../../src/features/hosting/sites/ops/exact-dump.ts";
+import { installedBackupPrograms as programs } from "../../../../harness/installed-programs.ts";
 
 export const hasDatabasePrograms = ["restic", "mariadbd", "mariadb-backup", "mbstream"].every((name) => present(name));
-
-export const programs = join(import.meta.dirname, "../../../../src/features/backups/programs");
 
 interface Snapshot {
   readonly tags: readonly string[];

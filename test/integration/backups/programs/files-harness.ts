@@ -3,7 +3,6 @@ import { once } from "node:events";
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
 import { Bucket } from "../../../../packages/fake-object-storage/src/bucket.ts";
@@ -19,9 +18,9 @@ import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
 import { present } from "../../../../harness/rendered-files.ts";
 import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
 import { createRepository } from "../../../../harness/restic-repository.ts";
+import { installedBackupPrograms as programs } from "../../../../harness/installed-programs.ts";
 
 const run = promisify(execFile);
-const programs = fileURLToPath(new URL("../../../../src/features/backups/programs", import.meta.url));
 const bucket = "prod-files";
 
 /** Whether this machine can play a storage node. */

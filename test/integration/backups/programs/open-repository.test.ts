@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { openBackupRepository } from "../../../../harness/backup-repository.ts";
+import { installedBackupPrograms } from "../../../../harness/installed-programs.ts";
 
-const program = join(import.meta.dirname, "../../../../src/features/backups/programs/open_repository.py");
+const program = join(installedBackupPrograms, "open_repository.py");
 
 /** A repository that does not exist yet, in a bucket that does. */
 async function prepare() {

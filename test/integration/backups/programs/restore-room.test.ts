@@ -1,9 +1,9 @@
 // @module-tag ci
 import { execFileSync } from "node:child_process";
-import { join } from "node:path";
 import { expect, test } from "vitest";
+import { pythonPath } from "../../../../harness/installed-programs.ts";
 
-const cwd = join(import.meta.dirname, "../../../../src/features/backups/programs");
+const env = { ...process.env, PYTHONPATH: pythonPath };
 const computeRoom = `import json, sys
 from stored_databases import Copy
 parts = [{"id": "", "facts": {"at": 0, "until": 0, "position": "", **facts}} for facts in json.load(sys.stdin)]
@@ -14,5 +14,5 @@ test.each([
   ["all together, if an earlier version made them", { bytes: 30 }, 280],
 ])("a week of increments needs room for %s", (_, increment, room) => {
   const input = JSON.stringify([{ bytes: 100 }, ...Array.from({ length: 6 }, () => increment)]);
-  expect(Number(execFileSync("python3", ["-Bc", computeRoom], { cwd, input, encoding: "utf8" }))).toBe(room);
+  expect(Number(execFileSync("python3", ["-Bc", computeRoom], { env, input, encoding: "utf8" }))).toBe(room);
 });

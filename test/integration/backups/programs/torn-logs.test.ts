@@ -6,13 +6,8 @@ import fc from "fast-check";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { Index } from "../../../../harness/mariadb-pair.ts";
 import { backupSettings } from "../../../../src/features/backups/ops/backup-files.ts";
-import {
-  extractPrograms,
-  hasDatabasePrograms,
-  openDatabaseBackups,
-  programs,
-  startReplicatingPair,
-} from "./database-backups.ts";
+import { extractPrograms, hasDatabasePrograms, openDatabaseBackups, startReplicatingPair } from "./database-backups.ts";
+import { pythonPath } from "../../../../harness/installed-programs.ts";
 
 const seed = Number(process.env["NONET_TEST_SEED"] ?? 20_261_231);
 const content = "SELECT GROUP_CONCAT(id ORDER BY id) FROM site_shop.orders";
@@ -105,7 +100,7 @@ describe.runIf(hasDatabasePrograms)("a binary log after a bad day", { timeout: 3
         written.at(-1)?.gtid ?? "",
       ];
       const output = execFileSync("python3", words, {
-        env: { ...process.env, PYTHONPATH: programs },
+        env: { ...process.env, PYTHONPATH: pythonPath },
         encoding: "utf8",
       });
       const results = JSON.parse(output) as { at: number; selected: string[]; before: string | null }[];

@@ -71,12 +71,12 @@ export class TestSite {
 
   /** The archive of `/site copy`. */
   packCopy(): Promise<Buffer> {
-    return this.#run("sh", [join(programs, "pack_site.sh")]);
+    return this.#run("sh", [join(programs, "pack_site")]);
   }
 
   /** The archive of `/site export`. */
   packExport(): Promise<Buffer> {
-    return this.#run("sh", [join(programs, "pack_site.sh"), "export", "."]);
+    return this.#run("sh", [join(programs, "pack_site"), "export", "."]);
   }
 
   /** The copy that `/site restore` takes from the temporary server of the standby, which must be running. */

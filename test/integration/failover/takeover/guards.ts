@@ -1,10 +1,9 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
-import { fileURLToPath } from "node:url";
 import { vi } from "vitest";
 import { readNodeProgram } from "../../../../src/core/cluster/node-program.ts";
 import { withKey } from "../../../../src/core/cluster/secrets.ts";
@@ -14,7 +13,6 @@ import { listens } from "../../cluster/programs/fencing/agent.ts";
 
 type Index = 1 | 2;
 const both = [1, 2] as const;
-const programs = fileURLToPath(new URL("../../../../src/cluster/programs", import.meta.url));
 
 interface Options {
   readonly role: "db" | "nfs";
@@ -47,8 +45,11 @@ socket.create_connection = connect_from_node
 `;
 
 /** Lets syncs wait while the file `frozen` exists, and fail while `full` does. */
-const syncOnNode = (folder: string) => `import errno, time
+const syncOnNode = (folder: string) => `import errno, os, time, traceback
 def sync_on_node(_):
+    # On a node, that file is in memory.
+    if any(frame.name == "write_state" for frame in traceback.extract_stack()):
+        return
     while os.path.exists("${folder}/frozen"):
         time.sleep(0.1)
     if os.path.exists("${folder}/full"):
@@ -118,8 +119,10 @@ export async function startGuards({ role, replica, environment = () => process.e
   });
 
   function setUpNode(index: Index): void {
-    const modules = readdirSync(join(programs, "sync")).filter((file) => file.endsWith(".py"));
-    for (const file of modules) install(index, `sync/${file}`, `sync/${file}`);
+    install(index, "sync/__main__.py", "sync/__main__.py");
+    // Whoever imports this can import the modules of the guard.
+    write(index, "modules.py", readFileSync(path(index, "sync/__main__.py"), "utf8").replace(/^main\(\)$/m, ""));
+    install(index, "watch_server.py", "database/watch_server.py");
     install(index, "ask_sync_guard", "sync/ask.py");
     install(index, "fence_linode", "pacemaker/fence_linode.py");
     install(index, "db_writer", "pacemaker/db_writer.sh");
@@ -175,10 +178,10 @@ export async function startGuards({ role, replica, environment = () => process.e
     write("admin", "certificate", withKey(secrets.qnetd).reveal());
     write("admin", "token", api?.token ?? "none");
     const args = [write("admin", "peers.json", JSON.stringify(access)), path(1, "fencing-authority.pem"), String(port)];
-    const service = spawn("python3", ["-B", join(programs, "pacemaker/fencing_service.py"), ...args], {
+    const program = write("admin", "service.py", readNodeProgram("cluster/programs/pacemaker/fencing_service.py"));
+    const service = spawn("python3", ["-BES", program, ...args], {
       env: {
         ...process.env,
-        PYTHONPATH: programs,
         CREDENTIALS_DIRECTORY: path("admin"),
         STATE_DIRECTORY: path("admin"),
       },

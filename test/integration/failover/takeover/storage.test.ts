@@ -137,7 +137,7 @@ test("a release that arrives late does not undo a newer claim", async () => {
   const { version } = guards.readRecord();
   disconnectDisks();
   expect(await guards.run(1, "./fence_peer")).toEqual(thawed);
-  const release = `import json, sync.client; sync.client.Client(**json.load(open("settings.json"))["admin"]).ask("release", "${version}")`;
+  const release = `import json, modules, sync.client; sync.client.Client(**json.load(open("settings.json"))["admin"]).ask("release", "${version}")`;
   expect(await guards.run(1, `python3 -Bc '${release}'`)).toEqual(refusal("the record has changed meanwhile"));
   expect(guards.listAhead()).toEqual(["nfs1"]);
 });
@@ -204,7 +204,7 @@ test("a node whose shutdown Linode has accepted does not become the only good co
 
 test("only a POST changes the record", async () => {
   const before = guards.readRecord();
-  const send = `import json; from sync.client import Client
+  const send = `import json, modules; from sync.client import Client
 print(Client(**json.load(open("settings.json"))["admin"]).send("GET", "/sync/claim/")[0])`;
   expect(await guards.run(1, `python3 -B -c '${send}'`)).toEqual({ code: 0, said: "405\n" });
   expect(guards.readRecord()).toEqual(before);

@@ -17,12 +17,12 @@ import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { OpsError } from "../../../../src/core/util/errors.ts";
 import { siteUser } from "../../../../src/core/settings/hosted-site.ts";
-import { listNodePrograms, readNodeProgram } from "../../../../src/core/cluster/node-program.ts";
 import type { Script } from "../../../../src/core/cluster/shell.ts";
 import type { FactValues, Target } from "../../../../src/core/cluster/target.ts";
-import { exactDumpFolder } from "../../../../src/features/hosting/sites/ops/exact-dump.ts";
-import { locateSiteProgram, siteProgramFiles } from "../../../../src/features/hosting/sites/ops/site-folders.ts";
 import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
+import { siteProgramItems } from "../../../../src/features/hosting/sites/desired/site-programs.ts";
+import { File } from "../../../../src/cluster/ops/file.ts";
+import { reveal } from "../../../../src/core/util/secret.ts";
 
 /** When the machine loses its power: before its programs start the one with this number, counted from 1, or while that one works. */
 export interface PowerCut {
@@ -141,10 +141,10 @@ export function openWebMachine(site: string, database: { readonly host: string; 
     writeFileSync(join(root, path), content);
     chmodSync(join(root, path), mode);
   };
-  for (const file of siteProgramFiles)
-    put(locateSiteProgram(file), own(readNodeProgram(`features/hosting/sites/programs/${file}`)), 0o755);
-  for (const file of listNodePrograms("features/hosting/sites/programs/exact_dump"))
-    put(`${exactDumpFolder}/${file}`, readNodeProgram(`features/hosting/sites/programs/exact_dump/${file}`));
+  for (const { want } of siteProgramItems.filter(({ operation }) => operation.name === "file")) {
+    const { path, content } = File.parse(want);
+    put(path, own(reveal(content)), 0o755);
+  }
   for (const name of counted) put(`counted/${name}`, wrap(root, name), 0o755);
   put("bin/wait-for-cut", `#!/bin/sh\n: >${root}/moment/here\nexec tail -f /dev/null\n`, 0o755);
   mkdirSync(join(root, "moment"));

@@ -18,10 +18,8 @@ const pausePath = "/.nonet/pause-state";
 
 export const availabilityUnit = "nonet-availability.service";
 
-const programs = ["check_sites.py", "span_log.py"].map((name) => ({
-  path: `${programFolder}/${name}`,
-  text: readNodeProgram(`features/hosting/availability/programs/${name}`),
-}));
+const program = `${programFolder}/check_sites.py`;
+const programItem = fileItem(program, readNodeProgram("features/hosting/availability/programs/check_sites.py"));
 
 const service = serviceFile(availabilityUnit, {
   Unit: [
@@ -31,7 +29,7 @@ const service = serviceFile(availabilityUnit, {
     "StartLimitIntervalSec=0",
   ],
   Service: [
-    `ExecStart=/usr/bin/python3 -BES ${programFolder}/check_sites.py ${settingsFile} ${spanFolder}`,
+    `ExecStart=/usr/bin/python3 -BES ${program} ${settingsFile} ${spanFolder}`,
     "Restart=always",
     "RestartSec=5",
     "DynamicUser=yes",
@@ -68,13 +66,13 @@ function renderSettings(cluster: Cluster, secrets: ClusterSecrets): string {
 
 /** The service on the admin node that checks every site from outside, also while the bot is down. */
 export function availabilityStages(cluster: Cluster, secrets: ClusterSecrets): Stage[] {
-  const watch = [programFolder, settingsFile, unitPath(availabilityUnit)];
+  const watch = [program, settingsFile, unitPath(availabilityUnit)];
   return [
     {
       name: "availability check configuration",
       items: [
         ...[toolsFolder, programFolder, "/etc/nonet"].map((path) => directoryItem(path)),
-        ...programs.map(({ path, text }) => fileItem(path, text)),
+        programItem,
         fileItem(settingsFile, renderSettings(cluster, secrets)),
         service,
       ],

@@ -13,6 +13,8 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Literal, NamedTuple
 
+from nonet.files import write_in_place
+
 # The bot copies new lines twice a minute. The limits matter only if sites flap for weeks while it is away.
 MAX_FILE_BYTES = 1_000_000
 MAX_FILES = 64
@@ -48,13 +50,6 @@ def read_clock_offset() -> float:
             return offset
 
 
-def write_durably(path: Path, mode: Literal["ab", "wb"], data: bytes) -> None:
-    with open(path, mode) as file:
-        file.write(data)
-        file.flush()
-        os.fsync(file.fileno())
-
-
 class SpanLog:
     def __init__(self, folder: Path, interval: float) -> None:
         self.folder = folder
@@ -85,7 +80,7 @@ class SpanLog:
         self.follow_clock()
         self.has_news = False
         draft = self.folder / "open.new"
-        write_durably(draft, "wb", b"".join(self.format(span) for span in self.open_spans.values()))
+        write_in_place(draft, b"".join(self.format(span) for span in self.open_spans.values()))
         draft.replace(self.folder / "open")
 
     def follow_clock(self) -> None:
@@ -107,12 +102,7 @@ class SpanLog:
 
     def append(self, lines: bytes) -> None:
         path = self.choose_file()
-        is_new = not path.exists()
-        write_durably(path, "ab", lines if is_new or ends_with_newline(path) else b"\n" + lines)
-        if is_new:
-            descriptor = os.open(self.folder, os.O_RDONLY)
-            os.fsync(descriptor)
-            os.close(descriptor)
+        write_in_place(path, lines if not path.exists() or ends_with_newline(path) else b"\n" + lines, os.O_APPEND)
 
     def choose_file(self) -> Path:
         """The random part of a name lets the bot notice that it reads from another machine than before."""

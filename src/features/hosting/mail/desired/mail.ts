@@ -76,7 +76,7 @@ function relayStages(node: Node, mail: MailSettings | undefined, { mailPassword 
     watch: [`${unitPath(relayUnit)}.d`],
   });
   return [
-    { name: "mail delivery", items: [directoryItem(mailPrograms), ...programItems("spool.py", "deliver.py")] },
+    { name: "mail delivery", items: [directoryItem(mailPrograms), ...programItems("deliver.py")] },
     { name: "mail relay settings", items },
     { name: "mail relay", items: [loadedUnitItem(relayUnit), unit] },
   ];
@@ -107,7 +107,6 @@ export function siteMailStages(cluster: Cluster, node: Node, secrets: ClusterSec
   const service = "nonet-mail.service";
   const socket = "nonet-mail.socket";
   const items = [
-    ...programItems("addresses.py", "headers.py", "long_lines.py", "message.py"),
     ...programItems("sendmail.py", "queue_mail.py", "manage_mail.py"),
     fileItem(settingsFile, describeSenders(cluster), { mode: "0600" }),
     fileItem(unitPath(socket), queueSocket),
@@ -124,7 +123,10 @@ export function siteMailStages(cluster: Cluster, node: Node, secrets: ClusterSec
       name: "mail queue",
       items: [
         unitItem(socket),
-        unitItem(service, { restartCost: null, watch: [mailPrograms, settingsFile, unitPath(service)] }),
+        unitItem(service, {
+          restartCost: null,
+          watch: [`${mailPrograms}/queue_mail.py`, settingsFile, unitPath(service)],
+        }),
       ],
     },
   ];

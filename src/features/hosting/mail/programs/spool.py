@@ -9,6 +9,8 @@ import pwd
 import time
 from typing import Any
 
+from nonet.files import replace_file
+
 SPOOL = "/var/spool/nonet-mail"
 FOLDERS = {
     # Not counted against the limit of its site yet; within it; over it; deleted by a person; sent by a copy of a site.
@@ -77,25 +79,10 @@ def read_mail(state: str, name: str) -> bytes:
         return file.read()
 
 
-def sync_folder(path: str) -> None:
-    folder = os.open(path, os.O_RDONLY)
-    try:
-        os.fsync(folder)
-    finally:
-        os.close(folder)
-
-
 def write_file(path: str, content: bytes) -> None:
     """Returns once it would survive a power cut."""
-    folder, name = os.path.split(path)
-    os.makedirs(folder, 0o700, exist_ok=True)
-    part = f"{folder}/.{name}"
-    with open(os.open(part, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as file:
-        file.write(content)
-        file.flush()
-        os.fsync(file.fileno())
-    os.rename(part, path)
-    sync_folder(folder)
+    os.makedirs(os.path.dirname(path), 0o700, exist_ok=True)
+    replace_file(path, content, 0o600)
 
 
 def move_mail(name: str, state: str, to: str) -> None:

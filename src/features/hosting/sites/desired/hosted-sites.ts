@@ -1,27 +1,18 @@
 import type { Blueprint, Cluster } from "../../../../core/cluster/cluster.ts";
 import type { Stage } from "../../../../core/cluster/converge.ts";
 import { siteDatabase, siteUser, type HostedSite } from "../../../../core/settings/hosted-site.ts";
-import { readNodeProgram } from "../../../../core/cluster/node-program.ts";
 import { desiredItem, type DesiredItem } from "../../../../core/cluster/operation.ts";
 import { Secret } from "../../../../core/util/secret.ts";
 import { sitePassword, siteSecret, type ClusterSecrets } from "../../../../core/cluster/secrets.ts";
 import { fileItem } from "../../../../cluster/ops/file.ts";
 import { closedFolder, directoryItem } from "../../../../cluster/ops/paths.ts";
-import {
-  siteCopies,
-  siteDisk,
-  siteFiles,
-  locateSiteProgram,
-  siteProgramFiles,
-  sitesStorage,
-  siteStorage,
-} from "../ops/site-folders.ts";
+import { siteCopies, siteDisk, siteFiles, locateSiteProgram, sitesStorage, siteStorage } from "../ops/site-folders.ts";
 import { followedRelease } from "../ops/site-release.ts";
 import { continuedSite, versionLink } from "../ops/site-version.ts";
 import { groupMember, user } from "../../../../cluster/ops/user.ts";
 import { contentPath } from "../../../../cluster/desired/content.ts";
 import { toolsFolder } from "../../../../cluster/desired/corosync.ts";
-import { exactDumpItems } from "./exact-dump.ts";
+import { siteProgramItems } from "./site-programs.ts";
 import { webUser } from "../../../../cluster/desired/nginx.ts";
 import { timerItems } from "../../../../cluster/desired/units.ts";
 
@@ -72,12 +63,7 @@ export function siteStages(cluster: Cluster, secrets: ClusterSecrets): Stage[] {
         directoryItem("/srv/sites"),
         ...sites.flatMap(foldersOnDisk),
         directoryItem(toolsFolder),
-        ...exactDumpItems,
-        ...siteProgramFiles.map((file) =>
-          fileItem(locateSiteProgram(file), readNodeProgram(`features/hosting/sites/programs/${file}`), {
-            mode: file.endsWith(".sh") ? "0755" : "0644",
-          }),
-        ),
+        ...siteProgramItems,
         directoryItem("/etc/nonet/sites", rootOnly),
         // Environment files, which systemd reads for whatever runs as the user of a site.
         ...sites.map((site) =>

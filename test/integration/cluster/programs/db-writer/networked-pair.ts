@@ -40,6 +40,7 @@ export async function startNetworkedPair(edit: (text: string) => string) {
   mkdirSync(join(pair.root, "bin"));
   for (const { key, want } of connectionHoldItems(cluster))
     install(key.replace("/usr/lib/nonet/", ""), (want as { content: string }).content);
+  install("watch_server.py", readNodeProgram("cluster/programs/database/watch_server.py"));
   install("db_writer", readNodeProgram("cluster/programs/pacemaker/db_writer.sh"));
   install("floating_address", floatingAddressAgent);
   install("bin/arping", arping);

@@ -133,7 +133,7 @@ describe.runIf(here)("a slow database", { timeout: 300_000 }, () => {
   test("ends only the session that takes the most memory, not one that has given back more", async () => {
     const program = readNodeProgram("cluster/programs/database/limit_queries.py")
       .replace("512 * MB, 256 * MB", "0, 2**60")
-      .replace('1024 * read_field("/proc/meminfo", "MemAvailable")', "-time.monotonic_ns() * MB")
+      .replace("measure_free=measure_free_memory", "measure_free=lambda: -time.monotonic_ns() * MB")
       // It looks once for each line.
       .replace("time.sleep(POLL_SECONDS)", "print('looked', flush=True); input()");
     pair.query(

@@ -1,6 +1,6 @@
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -81,9 +81,6 @@ export async function installAgent(): Promise<Agent> {
   write("certificate", pem(secrets.qnetd));
   write("token", "");
   const script = write("fencing_service.py", readNodeProgram("cluster/programs/pacemaker/fencing_service.py"));
-  cpSync(new URL("../../../../../src/cluster/programs/sync", import.meta.url), join(folder, "sync"), {
-    recursive: true,
-  });
   const service = spawn("python3", ["-BES", script, join(folder, "peers.json"), access.authority_file, String(port)], {
     env: { ...process.env, CREDENTIALS_DIRECTORY: folder, STATE_DIRECTORY: folder },
     stdio: ["ignore", "ignore", "inherit"],

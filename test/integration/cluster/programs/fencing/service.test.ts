@@ -9,7 +9,6 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
 import { startBench, type Bench } from "../../../../../packages/lab/test/api/harness.ts";
 import type { Certificate } from "../../../../../src/core/cluster/certificate.ts";
-import { fenceAgent } from "../../../../../src/cluster/desired/fencing.ts";
 import { newAgentTrial } from "../../../../../src/cluster/ops/facts/fence-trial.ts";
 import { generateSecrets } from "../../../../../src/store/generate.ts";
 import { aLinode, installAgent, statusOf } from "./agent.ts";
@@ -78,13 +77,13 @@ test("a node can try the new agent before it is installed", async () => {
   await off({ action: "monitor" });
   const paths = { service_url: "https://admin1:8443", certificate_file: "/etc/pacemaker/fencing.pem" };
   const all = { ...paths, authority_file: "/etc/pacemaker/fencing-authority.pem" };
-  const program = Object.entries(all).reduce(
-    (text, [name, usual]) => text.replace(usual, agent.access[name] ?? ""),
-    fenceAgent,
-  );
   const attempt = async (peer: number) => {
-    const trial = newAgentTrial(program, peer);
-    const { stdout } = await promisify(execFile)("sh", ["-c", trial.script]);
+    const trial = newAgentTrial(peer);
+    const script = Object.entries(all).reduce<string>(
+      (text, [name, usual]) => text.replace(usual, agent.access[name] ?? ""),
+      trial.script,
+    );
+    const { stdout } = await promisify(execFile)("sh", ["-c", script]);
     return trial.parse(stdout);
   };
   expect(await attempt(id)).toBeNull();

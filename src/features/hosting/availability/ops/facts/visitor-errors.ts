@@ -1,10 +1,10 @@
 import { unreadableFactError } from "../../../../../cluster/ops/facts/unreadable-fact.ts";
 import type { Fact } from "../../../../../core/cluster/fact.ts";
-import { readNodeProgram } from "../../../../../core/cluster/node-program.ts";
+import { sendPython } from "../../../../../core/cluster/node-program.ts";
 import { sh } from "../../../../../core/cluster/shell.ts";
 import { trafficLogs } from "../../../traffic/ops/facts/site-logs.ts";
 
-const program = readNodeProgram("features/hosting/availability/programs/sample_answers.py");
+const program = sendPython("features/hosting/availability/programs/sample_answers.py");
 
 /** Answers of the last minute; a sample where there are very many. Errors have a status of 500 or more. */
 export interface AnswerTally {
@@ -35,7 +35,7 @@ export interface AnswerSample {
 /** What a balancer has answered to the visitors of those sites that had an error in the last 20 s. */
 export const visitorErrors = (keys: readonly string[]): Fact<AnswerSample> => ({
   name: "visitor errors",
-  script: sh`python3 -ISc ${program} errors ${trafficLogs} ${keys}`,
+  script: sh`${program} errors ${trafficLogs} ${keys}`,
   parse(output) {
     const lines = output.split("\n").filter((line) => line !== "");
     const { busy = [], errors = [] } = Object.groupBy(lines, (line) => (/^\S+ busy /.test(line) ? "busy" : "errors"));
@@ -53,7 +53,7 @@ interface SiteProgress {
 
 export const siteProgress = (keys: readonly string[]): Fact<readonly SiteProgress[]> => ({
   name: "site progress",
-  script: sh`python3 -ISc ${program} progress ${trafficLogs} ${keys}`,
+  script: sh`${program} progress ${trafficLogs} ${keys}`,
   parse: (output) =>
     [...output.matchAll(/^(\S+) ([01]) ([01])$/gm)].map(([, key = "", serves, turnsAway]) => ({
       key,

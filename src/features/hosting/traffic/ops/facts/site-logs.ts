@@ -5,14 +5,14 @@ import { parseJsonOutput } from "../../../../../cluster/ops/facts/unreadable-fac
 import { includeScript, sh } from "../../../../../core/cluster/shell.ts";
 import type { Fact } from "../../../../../core/cluster/fact.ts";
 import { z } from "zod";
-import { readNodeProgram } from "../../../../../core/cluster/node-program.ts";
+import { sendPython } from "../../../../../core/cluster/node-program.ts";
 
 /** Folder of the access logs on balancers, with a file for each site and hour. */
 export const trafficLogs = "/var/log/nonet-traffic";
 
-const sumTraffic = readNodeProgram("features/hosting/traffic/programs/sum_traffic.py");
-const sumPhp = readNodeProgram("features/hosting/traffic/programs/sum_php.py");
-const sumQueries = readNodeProgram("features/hosting/traffic/programs/sum_queries.py");
+const sumTraffic = sendPython("features/hosting/traffic/programs/sum_traffic.py");
+const sumPhp = sendPython("features/hosting/traffic/programs/sum_php.py");
+const sumQueries = sendPython("features/hosting/traffic/programs/sum_queries.py");
 
 /** Milliseconds since 1970. */
 export interface TimeRange {
@@ -76,7 +76,7 @@ export const siteTraffic = (
   depth: TrafficQuery["depth"],
 ): Fact<Readonly<Record<string, Traffic>>> => ({
   name: "site traffic",
-  script: sh`python3 -ISc ${sumTraffic} ${trafficLogs} ${toSeconds(from)} ${toSeconds(to) + 1} ${depth} ${sites}`,
+  script: sh`${sumTraffic} ${trafficLogs} ${toSeconds(from)} ${toSeconds(to) + 1} ${depth} ${sites}`,
   parse: (output) => parseJsonOutput(z.record(z.string(), Traffic), output, "the sum of requests"),
   query: { sites, from, to, depth } satisfies TrafficQuery,
 });
@@ -97,7 +97,7 @@ export function phpLog(site: Pick<ServedSite, "key" | "uid" | "domains">, from: 
   return {
     name: "PHP log",
     script: sh`{ [ ! -e /etc/nginx/storage.conf ] || ${includeScript(readJournal)}; } |
-python3 -ISc ${sumPhp} ${since} /var/log/nginx/error.log ${slowLog} ${site.uid} ${domains}`,
+${sumPhp} ${since} /var/log/nginx/error.log ${slowLog} ${site.uid} ${domains}`,
     parse: (output) => parseJsonOutput(PhpLog, output, "the messages of PHP"),
     simulate: () => JSON.stringify({ messages: [], places: [] }),
   };
@@ -110,7 +110,7 @@ export type SlowQuery = z.infer<typeof SlowQuery>;
 /** Queries of an account that took a second or more on a database server. */
 export const slowQueries = (account: string, from: number): Fact<SlowQuery[]> => ({
   name: "slow queries",
-  script: sh`python3 -ISc ${sumQueries} ${toSeconds(from)} ${`/var/lib/mysql/${slowQueryFile}`} ${account}`,
+  script: sh`${sumQueries} ${toSeconds(from)} ${`/var/lib/mysql/${slowQueryFile}`} ${account}`,
   parse: (output) => parseJsonOutput(z.array(SlowQuery), output, "the slow queries"),
   simulate: () => "[]",
 });

@@ -20,6 +20,7 @@ import {
   write,
 } from "../site-import/old-host.ts";
 import { cases } from "./cases.ts";
+import { checkOut, hasCommit } from "../../../../../../harness/update/old-version.ts";
 
 const source = "site_shop_source";
 const equal = "Definitions and checksums of all rows were compared with the source and are equal.";
@@ -39,7 +40,7 @@ function makeSource(sql: string): void {
 }
 
 const pack = (...words: readonly string[]): Buffer =>
-  execFileSync("sh", [join(programs, "pack_site.sh"), ...words], { cwd: target, env: asSite(), maxBuffer: 1e8 });
+  execFileSync("sh", [join(programs, "pack_site"), ...words], { cwd: target, env: asSite(), maxBuffer: 1e8 });
 
 /** Copies the database as before a deploy, and brings that copy back. */
 function copyAndBringBack(edit = (dump: string) => dump) {
@@ -63,6 +64,17 @@ describe.runIf(["php", "mariadbd", "python3"].every(present))("a dump that Nonet
     expect(copyAndBringBack()).toEqual({ code: 0, said: expect.stringContaining(equal) });
     askAsRoot(`DROP DATABASE ${source}`);
     expect(querySite(`SET NAMES utf8mb4; ${ask}`)).toBe(answer);
+  });
+
+  test.runIf(hasCommit("91052d74"))("with 0.2.0 still verifies", () => {
+    const folder = join(databases().root, "release");
+    checkOut("91052d74", folder);
+    const released = join(folder, "src/features/hosting/sites/programs/exact_dump");
+    for (const { make } of cases) {
+      makeSource(make);
+      const dump = execFileSync("python3", ["-B", released, "dump", source], { env: asSite(), maxBuffer: 1e8 });
+      expect(runProgram(["load", "site_shop_loaded"], dump)).toMatchObject({ code: 0, problem: "" });
+    }
   });
 
   describe("is compared", () => {

@@ -31,7 +31,7 @@ const runPhp = (...words: readonly string[]) =>
   runInSite("php", [`-dmysqli.default_port=${portOfDatabase()}`, ...words]);
 /** Packs a site for other hosts, as a web server does. */
 const exportSite = (folder: string, words: readonly string[], variables: object = {}) =>
-  runInSite("sh", [join(programs, "pack_site.sh"), "export", ...words], folder, variables);
+  runInSite("sh", [join(programs, "pack_site"), "export", ...words], folder, variables);
 
 async function openHost() {
   const host = await openNewHost(databases());

@@ -126,7 +126,7 @@ describe.runIf(["php", "mariadbd", "python3"].every(present))("an existing site"
     write(target, { "index.php": "mine", "uploads/a.txt": "upload" });
     querySite("DROP TABLE IF EXISTS notes; CREATE TABLE notes (id int PRIMARY KEY); INSERT INTO notes VALUES (5)");
     const env = { ...siteEnvironment(), HOME: homeOfClient() };
-    const packed = spawnSync("sh", [join(programs, "pack_site.sh")], { cwd: target, env });
+    const packed = spawnSync("sh", [join(programs, "pack_site")], { cwd: target, env });
     expect(packed.stderr.toString()).toBe("");
     writeFileSync(join(inbox, "copy"), packed.stdout);
     write(target, { "index.php": "changed", "new.txt": "new" });

@@ -1,6 +1,4 @@
-import { join } from "node:path";
-
-export const programs = join(import.meta.dirname, "../../../../../../src/features/hosting/sites/programs");
+export { installedPrograms as programs } from "../../../../../../harness/installed-programs.ts";
 
 /** A dump as MySQL writes it. */
 export const whole = (text: string): string =>

@@ -49,7 +49,7 @@ describe.runIf(["php", "mariadbd"].every(present))("a table from the backups", (
     const then = run(dumpRestoredDatabase("site_shop", "posts"));
     expect(then.stderr.toString()).toBe("");
     querySite("DELETE FROM posts WHERE id > 7; INSERT INTO users VALUES (2)");
-    const packed = spawnSync("sh", [join(programs, "pack_site.sh"), "database"], {
+    const packed = spawnSync("sh", [join(programs, "pack_site"), "database"], {
       ...{ cwd: target, env: { ...siteEnvironment(), HOME: homeOfClient() } },
     });
     writeFileSync(currentDataDump("shop", name).replace(siteCopies({ name: "shop" }), copies), packed.stdout);

@@ -1,0 +1,1 @@
+"""What the programs on nodes share. Each program carries the modules that it imports."""

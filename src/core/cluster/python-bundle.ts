@@ -1,0 +1,41 @@
+/** Files and folders, by their paths below `src`. */
+export interface Sources {
+  readonly read: (file: string) => string;
+  readonly list: (folder: string) => readonly string[];
+}
+
+/** Any program may import the packages in here, and the modules beside itself. */
+const sharedFolder = "cluster/programs";
+
+const getFolder = (file: string): string => file.replace(/\/[^/]*$/, "");
+
+/** The files that a module would get from Nonet, if Nonet has them: `a.b` is `a/__init__.py` and `a/b.py`. */
+function listNeeds(path: string, text: string): string[] {
+  const modules = [...text.matchAll(/^ *(?:from (\.?)([\w.]+) import |import ([\w.]+))/gm)].map(
+    ([, dot, from, whole]) => (dot ? `${getFolder(path)}/` : "") + (from ?? whole ?? "").replaceAll(".", "/"),
+  );
+  const data = [...text.matchAll(/pkgutil\.get_data\("(\w+)", "([\w.]+)"\)/g)].map((found) => found.slice(1).join("/"));
+  return [...modules.flatMap((name) => [name.replace(/(?:\/.*)?$/, "/__init__.py"), `${name}.py`]), ...data];
+}
+
+/** Lines stay lines, so people can read it on a node, and a new comment restarts nothing. */
+const quotePython = (text: string): string => `'''\\\n${text.replaceAll(/\\|'(?=''|'?$)/g, "\\$&")}'''`;
+
+/** Makes one file of a Python program and of all modules of Nonet that it imports. Without any, it stays as it is. */
+export function bundlePython(file: string, { read, list }: Sources): string {
+  const program = read(file);
+  const files = new Map<string, string>();
+  const pending = listNeeds("", program);
+  for (const path of pending) {
+    const root = [getFolder(file), sharedFolder].find((folder) => list(folder).includes(path.replace(/\/.*/, "")));
+    if (root === undefined || files.has(path)) continue;
+    const text = read(`${root}/${path}`);
+    files.set(path, text);
+    pending.push(...listNeeds(path, text));
+  }
+  if (files.size === 0) return program;
+
+  const entries = [...files].map(([path, text]) => `BUNDLED_FILES["${path}"] = ${quotePython(text)}\n`);
+  const modules = [read(`${sharedFolder}/bundle_loader.py`), ...entries, "# The program itself.\n"].join("\n");
+  return program.replace(/^(?=from \S+ import |import \S+$)/m, () => modules);
+}

@@ -1,1 +1,0 @@
-../../../cluster/programs/database/event_states.py

@@ -1,1 +1,0 @@
-../../../../../cluster/programs/database/session_settings.sql

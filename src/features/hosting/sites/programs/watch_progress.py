@@ -1,1 +1,0 @@
-../../../../cluster/programs/probes/watch_progress.py
