@@ -1,6 +1,7 @@
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
-import { arch, cpus, loadavg, release, totalmem, type } from "node:os";
+import { loadavg } from "node:os";
 import { dirname, join } from "node:path";
+import { describeHardware } from "../harness/hardware.ts";
 
 /** The folder of the checkout. */
 export const repository = join(import.meta.dirname, "..");
@@ -39,7 +40,7 @@ export async function keepResult(name: string, lines: readonly Line[], loadBefor
   };
   const result: Result = {
     at: new Date().toISOString(),
-    machine: machine(),
+    machine: describeHardware(),
     versions: { nonet: version, node: process.versions.node },
     load: [loadBefore, load()],
     lines,
@@ -52,9 +53,3 @@ export async function keepResult(name: string, lines: readonly Line[], loadBefor
 
 /** Programs that wanted to run in the last minute. */
 export const load = (): number => Math.round((loadavg()[0] ?? 0) * 10) / 10;
-
-function machine(): string {
-  const [first] = cpus();
-  const gibibytes = Math.round(totalmem() / 1024 ** 3);
-  return `${cpus().length} × ${first?.model.trim() ?? "unknown processor"}, ${gibibytes} GiB, ${type()} ${release()} ${arch()}`;
-}

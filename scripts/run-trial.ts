@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { join, parse } from "node:path";
 
-/** `npm run trial -- NAME …`: tries something that takes too long for a test. Each trial is a script in `trials/`, for the shell or Node. */
+/** `npm run trial -- NAME …`: runs a script in `trials/`, for the shell or Node, or else the rows of the release check with that name. */
 const folder = join(import.meta.dirname, "../trials");
 const scripts = new Map(
   readdirSync(folder)
@@ -15,6 +15,12 @@ if (script !== undefined) {
   const program = script.endsWith(".ts") ? process.execPath : "sh";
   process.exitCode = spawnSync(program, [join(folder, script), ...args], { stdio: "inherit" }).status ?? 1;
 } else {
-  console.error(`Usage: npm run trial -- NAME …\nTrials: ${[...scripts.keys()].join(", ")}`);
-  process.exitCode = 2;
+  const { playTrial } = await import("../trials/release-check/play-trial.ts");
+  await playTrial(name, args).catch((error: unknown) => {
+    if (!(error instanceof RangeError)) throw error;
+    console.error(`${error.message}\nScripts: ${[...scripts.keys()].join(", ")}.\nUsage: npm run trial -- NAME …`);
+    process.exitCode = 2;
+  });
+  // A row that failed may have left visitors behind.
+  process.exit();
 }

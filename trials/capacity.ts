@@ -7,7 +7,7 @@ import type { Capacity } from "../src/core/monitoring/capacity.ts";
 import { minuteMs } from "../src/core/util/time-units.ts";
 import { nameResource } from "../src/features/hosting/capacity/resources.ts";
 import { ownFiles } from "../src/features/hosting/sites/ops/site-folders.ts";
-import { agent, countServed, visit } from "./busy-site/visitors.ts";
+import { agent, countServed, visit } from "./scenarios/visitors.ts";
 
 /**
  * `npm run trial -- capacity [PART…]`: three loads run at half of their limit in the small lab. `/cluster capacity` must name what

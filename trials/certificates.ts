@@ -7,10 +7,10 @@ import { report } from "../harness/lab/open-lab.ts";
 
 /**
  * `npm run trial -- certificates [MINUTES]`: sites in the lab whose certificates end after ten minutes, while orders are interrupted, the bot
- * starts again, an authority refuses domains, and a wildcard stands beside a name below it. A line of JSON says which certificates visitors
+ * starts again, the balancers fail over, an authority refuses domains, and a wildcard stands beside a name below it. A line of JSON says which certificates visitors
  * met, who came to each site every second. Where a lab runs, it goes on there.
  */
-const minutes = Number(process.argv[2] ?? 60);
+const minutes = Number(process.argv[2] ?? 20);
 const domains = {
   blog: ["blog.example.net"],
   wild: ["example.org", "*.example.org"],
@@ -62,6 +62,7 @@ for (let minute = 2; minute < minutes; minute += 2) {
   // The next answer of this kind is lost on its way.
   rules.spoil[kind] = () => null;
   report(`${minute} minutes: the next ${kind} is interrupted.`);
+  if (minute % 10 === 6) await lab.harness.type("/failover lb demo");
   if (minute % 10 !== 0) continue;
   await lab.restart();
   report("The bot was started again.");
@@ -70,6 +71,12 @@ await setTimeout(Math.max(0, begun + minutes * 60_000 - performance.now()));
 clearInterval(visitors);
 const met = visits.map(({ certificates, ...rest }) => ({ ...rest, certificates: certificates.size }));
 console.log(JSON.stringify({ trial: "certificates", minutes, visits: met, at: new Date().toISOString() }));
+// A failover may cut a handshake off, but nobody may meet a certificate that has ended.
+const isWell = ({ domain, certificates, failures }: (typeof met)[number]) =>
+  rules.blocked.includes(domain)
+    ? certificates === 0
+    : certificates > minutes / 10 && !Object.keys(failures).some((message) => message.includes("certificate"));
+if (!met.every(isWell)) process.exitCode = 1;
 const status = await lab.type("/site status demo");
 report(status.said);
 await lab.finish();

@@ -12,14 +12,12 @@ import { formatOutage } from "../src/core/cluster/outage.ts";
 import { drawRound } from "./nemesis/draw.ts";
 import { drawDatabaseRound, type RoundPlan } from "./nemesis/databases.ts";
 import { fillCommand } from "./nemesis/fill-command.ts";
-import { addFiles, storageRounds } from "./nemesis/storage.ts";
-import { playRemount } from "./nemesis/remount.ts";
-import { openFileUsers } from "../harness/lab/in-use/file-users.ts";
+import { playTrial } from "./release-check/play-trial.ts";
 import { cases } from "./nemesis/cases.ts";
 import { formatFault, parseFault, type Fault } from "../harness/lab/faults/fault.ts";
 import { playRound, type Stage } from "../harness/lab/faults/round.ts";
 import { runOnStage, shareProcessor } from "../harness/lab/stage.ts";
-import { report, runParts } from "../harness/lab/open-lab.ts";
+import { report } from "../harness/lab/open-lab.ts";
 
 /**
  * `npm run trial -- nemesis [--rounds 30] [--seed N] [--from ROUND] [--hold SECONDS] [--list] [--keep-going]`: breaks one
@@ -29,7 +27,7 @@ import { report, runParts } from "../harness/lab/open-lab.ts";
  * `--during "/cluster build demo"`, `--case 1`, `--faults standby-db:pause,active-db:power@15-40`.
  * `--calm SECONDS` is a round without a fault, which must make no card.
  * `--databases` draws short rounds for that pair alone, with planned failovers and re-clones, and limits each pause of the writes.
- * `--storage` begins with new mount options, and plays ten fixed rounds for that pair, while requests use files and locks on all web servers.
+ * `--storage` is another name for `npm run trial -- storage`.
  * `--os debian12` is the system of a cluster that has to be built first.
  */
 const { values } = parseArgs({
@@ -62,7 +60,6 @@ const { rounds, seed, from, hold, calm } = Numbers.parse(values);
 
 const isSmall = (await readLab(readSettings(process.env).stateDir))?.isSmall === true;
 if (values.storage && isSmall) throw new Error("The small lab has no real storage. End it: npm run lab -- down");
-const monitors = isSmall || values.storage;
 
 interface Planned extends RoundPlan {
   readonly round: number | string;
@@ -84,8 +81,6 @@ function planRounds(): Planned[] {
   ];
   report(`seed ${seed}`);
   if (named.length > 0) return named;
-  if (values.storage)
-    return storageRounds.map((one, index) => Object.assign({ round: index + 1, seed }, one)).slice(from - 1, rounds);
   const numbers = Array.from({ length: rounds - from + 1 }, (_, index) => from + index);
   return numbers.map((round) => Object.assign({ round, seed }, drawPlan(round)));
 }
@@ -122,9 +117,8 @@ async function playShortRound(stage: Stage, { faults, commands = [], limitSecond
 let moveSeconds = 0;
 
 /** What has to come before the writers. */
-async function prepare(harness: Harness, lab: LabInUse): Promise<void> {
-  if (values.storage && values.from === undefined) await runParts("nemesis", { remount: () => playRemount(lab) }, []);
-  if (isSmall || values.databases || values.storage || values.during.length > 0) return;
+async function prepare(harness: Harness): Promise<void> {
+  if (isSmall || values.databases || values.during.length > 0) return;
   moveSeconds = await measurePlannedMove(harness);
   report(`a planned move of the storage takes ${moveSeconds} s`);
 }
@@ -153,28 +147,21 @@ async function addCards(played: { readonly ok: boolean }, faults: readonly Fault
 async function playPlanned(stage: Stage, planned: RoundPlan, { demoDir, restart }: LabInUse) {
   const { faults, commands, limitSeconds } = planned;
   // A machine that has restarted has lost its share of the processor, and Nagios checks again.
-  if (!monitors) await shareProcessor(stage.harness);
+  if (!isSmall) await shareProcessor(stage.harness);
   if (commands !== undefined || limitSeconds !== undefined) return playShortRound(stage, planned);
-  if (!monitors) return playFaults(stage, faults);
+  if (!isSmall) return playFaults(stage, faults);
   await restart(() => forgetEarlierAlerts(demoDir));
   const begun = Date.now();
   return addCards(await playFaults(stage, faults), faults, demoDir, begun);
 }
 
 async function playRounds(stage: Stage, plan: readonly Planned[], lab: LabInUse): Promise<void> {
-  await using users = values.storage ? await openFileUsers(stage.harness) : undefined;
-  const play = async (planned: Planned) => {
-    // A web server would take its lock with it.
-    if (planned.faults.some(({ target }) => target.startsWith("web"))) await users?.disposeAsync();
-    const played = await playPlanned(stage, planned, lab);
-    return users === undefined || users.disposed ? played : addFiles(played, users, lab);
-  };
   for (const planned of plan) {
     const { round, faults } = planned;
     const isSkipped = stage.harness.lab.isSmall && faults.some(({ target }) => target.includes("nfs"));
     report(`${describeRound(planned)}${isSkipped ? " is skipped: the small lab has no real storage" : ""}`);
     if (isSkipped) continue;
-    const result = await play(planned).catch((error: unknown) => ({
+    const result = await playPlanned(stage, planned, lab).catch((error: unknown) => ({
       ok: false,
       error: String(error),
     }));
@@ -187,17 +174,18 @@ async function playRounds(stage: Stage, plan: readonly Planned[], lab: LabInUse)
 }
 
 const plan = planRounds();
-if (values.list) {
+if (values.storage && !values.list) {
+  await playTrial("storage", []);
+} else if (values.list) {
   console.log(plan.map(describeRound).join("\n"));
 } else {
   // A card may offer the very command that is to run under writers.
   await runOnStage((stage, lab) => playRounds(stage, plan, lab), {
-    monitors,
+    monitors: isSmall,
     keys: { os: values.os },
     workload: {
       seed,
       ...(values.databases && { rowsPerSecond: 20 }),
-      ...(values.storage && { rowsPerSecond: 1, filesPerSecond: 2 }),
     },
     recovers: values.during.length === 0,
     prepare,

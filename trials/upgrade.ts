@@ -45,17 +45,6 @@ const answerTo = (text: string): Promise<string> =>
     (error: unknown) => String(error),
   );
 
-/** Repeats a command that was refused before it changed anything: emulated nodes may need longer for an answer than real ones. */
-async function repeat(text: string, times: number): Promise<Result> {
-  try {
-    return await type(text);
-  } catch (refusal) {
-    if (times === 1 || !String(refusal).includes("Nothing was changed")) throw refusal;
-    await setTimeout(10_000);
-    return repeat(text, times - 1);
-  }
-}
-
 /** Writers live on web servers, so they begin once those are rebuilt, which is when admin's turn has come. */
 async function writeAfterWebs(harness: Harness, signal: AbortSignal) {
   while (inventoryOf(stateDir).nodes["admin1"]?.os === "debian12") {
@@ -78,14 +67,13 @@ async function upgrade(harness: Harness): Promise<object> {
   const ended = new AbortController();
   const writers = writeAfterWebs(harness, ended.signal);
   const begun = performance.now();
-  const outcome = await repeat("/cluster upgrade demo debian13", 10).catch(
-    (error: unknown) => toFailure(error).message,
-  );
+  const outcome = await type("/cluster upgrade demo debian13").catch((error: unknown) => toFailure(error).message);
   const seconds = Math.round((performance.now() - begun) / 1000);
   ended.abort();
   const started = await writers;
   const [pages, visits, written] = [await endPages(), await endVisits(), await started?.finish()];
   await endPreference();
+  if (typeof outcome === "string" || written?.lost !== 0) process.exitCode = 1;
   return {
     trial: "upgrade",
     gaps_ms: { page: pages.longestGapMs, php: visits.longestGapMs, write: written?.longestGapMs ?? null },

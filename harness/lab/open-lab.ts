@@ -13,7 +13,6 @@ import { Blueprint } from "../../src/core/cluster/cluster.ts";
 import { listServedSites } from "../../src/core/settings/served-site.ts";
 import { toFailure } from "../../src/core/util/errors.ts";
 import type { Result } from "../../src/core/run/playbook.ts";
-import type { Difference, Target } from "../../src/core/cluster/target.ts";
 import type { Json } from "../../src/core/util/json.ts";
 import { openBot, type NodeAccess } from "../../src/bot/bot.ts";
 import { readConfig, type Config } from "../../src/config/config.ts";
@@ -24,6 +23,7 @@ import { demoStateDir, machineOwner, socketPath } from "../../src/config/state-d
 import { startAuthority } from "../../packages/fake-authority/src/authority.ts";
 import { serveZones } from "./zones.ts";
 import { installAuthority, resolveAllTo } from "../../packages/demo/src/hosting.ts";
+import { openInstallation } from "./installation.ts";
 
 /** A command, and how it ended. */
 interface Typed {
@@ -37,8 +37,6 @@ interface Typed {
   /** By `performance.now()`; that of the command when nobody was asked. */
   readonly approvedAt: number;
 }
-
-type ChangeHook = (node: string, differences: readonly Difference[]) => Promise<void>;
 
 export interface LabOptions {
   /** As in `sites:` of nonet.yaml. */
@@ -59,6 +57,8 @@ export interface LabOptions {
   readonly keepsCluster?: boolean;
   /** The commit whose bot runs. Two versions cannot share a process, because Linode's library has one client for all. */
   readonly release?: string | undefined;
+  /** The commit whose package is installed, unless the lab has an installation. The bot is then that one. */
+  readonly installs?: string | undefined;
 }
 
 /** Says on the error output what happens, and when. */
@@ -78,6 +78,7 @@ export async function openTrialLab({
   wrap = (access) => access,
   keepsCluster = false,
   release,
+  installs,
 }: LabOptions = {}) {
   const environment = await openDemoEnvironment(false, report);
   if (environment.reason !== null) {
@@ -91,33 +92,30 @@ export async function openTrialLab({
   const demoDir = demoStateDir(defaults, environment.kind);
   if (environment.isNew) await rm(demoDir, { recursive: true, force: true });
   const demo = demoConfigFor(environment);
-  const describeClusters = (edits: { readonly sites?: readonly object[] }) =>
-    demo.clusters.map((cluster) =>
-      Blueprint.parse({
-        ...cluster,
-        ...keys,
-        certificates: { directory: authority.directory },
-        ...edits,
-        sites: [...(edits.sites ?? sites), ...lastingSites],
-      }),
-    );
-  let config = { ...defaults, ...demo, clusters: describeClusters({}), stateDir: demoDir, ...settings };
+  const installation =
+    installs === undefined
+      ? undefined
+      : await openInstallation(join(demoDir, "installation"), installs, environment, demoDir);
+  const listKeys = (edits: { readonly sites?: readonly object[] }) => ({
+    storageMb: demo.clusters[0]?.storageMb,
+    ...keys,
+    certificates: { directory: authority.directory },
+    ...edits,
+    sites: [...(edits.sites ?? sites), ...lastingSites],
+  });
+  let added = listKeys({});
+  const describeClusters = () =>
+    (installation ?? demo).clusters.map((cluster) => Blueprint.parse({ ...cluster, ...added }));
+  let config = { ...defaults, ...demo, clusters: describeClusters(), stateDir: demoDir, ...settings };
+  const variables = { MAIL_PASSWORD: config.mailPassword?.reveal() };
   if (zones.length > 0) await serveZones(environment, authority, zones);
   if (release !== undefined) checkOut(release, join(folder, "release"));
   const version = release === undefined ? { openBot, liveConfig } : await loadVersion(join(folder, "release"));
-  let hook: ChangeHook | undefined;
-  const watch = (target: Target): Target => ({
-    ...target,
-    async apply(differences, options) {
-      await hook?.(target.node, differences);
-      return target.apply(differences, options);
-    },
-  });
-  const access: NodeAccess = async (...given) => {
-    const reached = await environment.access(...given);
-    return { ...reached, connect: (...to) => watch(reached.connect(...to)) };
-  };
-  const open = async () => version.openBot(await version.liveConfig(() => Promise.resolve(config)), wrap(access));
+  // nonet.yaml cannot make every check frequent, so that takes a bot of this process.
+  let isQuick = false;
+  const open = async () =>
+    (isQuick ? undefined : installation)?.start({ cluster: added, variables, root: authority.directoryRoot }) ??
+    version.openBot(await version.liveConfig(() => Promise.resolve(config)), wrap(environment.access));
   let bot = await open();
   const restart = async (meanwhile = () => Promise.resolve()) => {
     await bot.close();
@@ -159,13 +157,17 @@ export async function openTrialLab({
   const { address, stateDir, names } = harness;
   if (harness.lab.isSmall) report("This is the small lab: its results say nothing about DRBD and NFS.");
   // As the records of the domains would have it.
-  await authority.leadTo(address);
-  resolveAllTo(address);
+  const pointDomains = async () => {
+    await authority.leadTo(harness.address);
+    resolveAllTo(harness.address);
+    installation?.pointDomainsTo(harness.address);
+  };
+  await pointDomains();
   const ca = await authority.root();
   tls.setDefaultCACertificates([...tls.getCACertificates("default"), ca]);
   void bot.listen();
   return {
-    ...{ type, folder, address, ca, authority, harness },
+    ...{ type, folder, address, ca, authority, harness, installation },
     /** The state folder of the bot. */
     demoDir,
     /** Of the lab. */
@@ -179,14 +181,10 @@ export async function openTrialLab({
     isNew: environment.isNew,
     /** Ends the bot in the middle of whatever it does, and starts it again; others may have its store in between. */
     restart,
-    /** Lets each change of a node wait for something, until the result is disposed. */
-    beforeChanges(work: ChangeHook): Disposable {
-      hook = work;
-      return { [Symbol.dispose]: () => void (hook = undefined) };
-    },
     /** Starts it again with these keys of the cluster in nonet.yaml, instead of those of the last edit. */
     edit: (edits: object) => {
-      config = { ...config, clusters: describeClusters(edits) };
+      added = listKeys(edits);
+      config = { ...config, clusters: describeClusters() };
       return restart();
     },
     /** Does something while each periodic check comes within a minute. */
@@ -197,19 +195,19 @@ export async function openTrialLab({
         ...config,
         watch: { interval: harness.lab.isSmall ? 1 : 10, every: { firewall: 30, disks: 30, ...every }, off: [] },
       };
+      isQuick = true;
       await restart();
       try {
         await work();
       } finally {
-        config = { ...config, watch };
+        [config, isQuick] = [{ ...config, watch }, false];
         await restart();
       }
     },
     /** Follows a cluster that was restored on other machines. */
     async findCluster(): Promise<void> {
       Object.assign(harness, await openHarness(demoDir));
-      await authority.leadTo(harness.address);
-      resolveAllTo(harness.address);
+      await pointDomains();
     },
     close: async () => {
       await bot.close();

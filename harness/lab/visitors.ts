@@ -1,6 +1,7 @@
 import { request as plain, type IncomingMessage, type OutgoingHttpHeaders } from "node:http";
 import { request as secure } from "node:https";
 import { longestPause } from "./sampler.ts";
+import { sendLoad } from "../serving/load.ts";
 
 /** What visitors met. */
 export interface Visits {
@@ -43,7 +44,6 @@ export function sendVisitors(
 ): () => Promise<Visits> {
   const failures: Record<string, number> = {};
   const failedAt: Record<number, number> = {};
-  const under: Promise<void>[] = [];
   const took: number[] = [];
   const begun = performance.now();
   const answered = [begun];
@@ -59,18 +59,15 @@ export function sendVisitors(
     const second = Math.floor((start - begun) / 1000);
     failedAt[second] = (failedAt[second] ?? 0) + 1;
   };
-  const timer = setInterval(() => {
-    const due = Math.floor(((performance.now() - begun) / 1000) * perSecond);
-    while (under.length < due) under.push(come(under.length));
-  }, 5);
+  let ended: number | undefined;
+  const sending = sendLoad(perSecond, () => ended !== undefined, come);
   return async () => {
-    clearInterval(timer);
-    const ended = performance.now();
-    await Promise.all(under);
+    ended = performance.now();
+    const { length: requests } = await sending;
     const longestGapMs = Math.round(longestPause([...answered, ended]));
     const sorted = took.toSorted((a, b) => a - b).map(Math.round);
     const p95Ms = sorted[Math.ceil(sorted.length * 0.95) - 1] ?? 0;
-    return { requests: under.length, failures, failedAt, worstMs: sorted.at(-1) ?? 0, p95Ms, longestGapMs };
+    return { requests, failures, failedAt, worstMs: sorted.at(-1) ?? 0, p95Ms, longestGapMs };
   };
 }
 

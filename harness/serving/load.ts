@@ -50,13 +50,13 @@ export function askPage(url: string, { body, patienceMs = 90_000, ...rest }: Que
 }
 
 /** Visitors who come at a steady rate, however long the others take, until `isOver`. Resolves when all have their answers. */
-async function sendLoad(
+export async function sendLoad<T>(
   perSecond: number,
   isOver: (sent: number) => boolean,
-  ask: (number: number) => Promise<Answer>,
-): Promise<Answer[]> {
+  ask: (number: number) => Promise<T>,
+): Promise<T[]> {
   const begun = performance.now();
-  const asked: Promise<Answer>[] = [];
+  const asked: Promise<T>[] = [];
   while (!isOver(asked.length)) {
     asked.push(ask(asked.length));
     const earlyMs = begun + (asked.length * 1000) / perSecond - performance.now();

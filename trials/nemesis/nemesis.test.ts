@@ -1,6 +1,5 @@
 import { mustServe } from "../../harness/lab/faults/availability.ts";
 import { describe, expect, it } from "vitest";
-import { selectCells } from "../takeovers/cells.ts";
 import { drawDatabaseRound } from "./databases.ts";
 import { drawRound, roundsPerPass } from "./draw.ts";
 import { formatFault, kindsOf, parseFault } from "../../harness/lab/faults/fault.ts";
@@ -75,13 +74,5 @@ describe("the way back", () => {
   it("tries another offer before it repeats one", () => {
     const [first, second] = ["/node rejoin demo db1", "/node rejoin demo db2"];
     expect(chooseCommand([first, second], new Map([[first, 5]]), 60)).toBe(second);
-  });
-});
-
-describe("the table of takeovers", () => {
-  it("is selected from by words", () => {
-    expect(selectCells([])).toHaveLength(48);
-    expect(selectCells(["db-host"]).map(({ limitSeconds }) => limitSeconds)).toEqual([15, 30, 30]);
-    expect(() => selectCells(["active-lb"])).toThrow("There is no cell");
   });
 });

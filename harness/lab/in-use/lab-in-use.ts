@@ -10,6 +10,9 @@ import { runClosingCheck } from "./closing-check.ts";
 import { backUp } from "./compare-data.ts";
 import { sendCustomers, type Orders } from "./customers.ts";
 import { fillSites, usualSites } from "./sites.ts";
+import { faultApi } from "../../../packages/lab/src/faults.ts";
+import { inventoryOf } from "../demo.ts";
+import { healMachine } from "../faults/inject.ts";
 
 export type LabInUse = Awaited<ReturnType<typeof openLabInUse>>;
 
@@ -34,9 +37,14 @@ async function writeOpeningHistory(harness: Harness): Promise<void> {
 export async function openLabInUse({ recovers = false, ...options }: InUseOptions = {}) {
   const lab = await openTrialLab({ ...options, lastingSites: usualSites });
   const { harness } = lab;
-  try {
-    // A trial that was killed may have left some cut.
+  /** Ends the faults that a scenario has left which failed, or was killed. */
+  async function healAll(): Promise<void> {
     await healLinks(harness.lab.id);
+    await faultApi(lab.stateDir, {});
+    for (const name of Object.keys(inventoryOf(lab.demoDir).nodes)) await healMachine(harness, name);
+  }
+  try {
+    await (recovers ? healAll() : healLinks(harness.lab.id));
     const status = recovers ? (await recover(harness)).status : "consistent";
     if (status !== "consistent") throw new Error(`the cluster does not become healthy: ${status}`);
     // A cluster that an earlier trial has left may have other sites.
@@ -83,6 +91,7 @@ export async function openLabInUse({ recovers = false, ...options }: InUseOption
     orders,
     countVisits,
     check,
+    healAll,
     close: () => countVisits(0).then(close),
     /** Ends a trial: prints the closing check as a line of JSON, and fails the process if that finds anything. */
     finish: async (): Promise<void> => {

@@ -1,0 +1,101 @@
+import { stopReplication } from "../../scenarios/alerts.ts";
+import { cloneAgain, fillDisk } from "../../scenarios/bad-day.ts";
+import { cutBoth, cutOnlyCopy, returnDuringFencing, returnLink } from "../../scenarios/power-cuts.ts";
+import { hangServer, sendGreedyQueries, stallServer } from "../../scenarios/slow-server.ts";
+import { repairKeyless } from "../../scenarios/tables.ts";
+import type { Section } from "../row.ts";
+
+export const databases: Section = {
+  title: "Databases",
+  lab: "updated",
+  rows: [
+    {
+      name: "db-stall",
+      happens: "MariaDB stalls for 9 s",
+      holds: "connections stay open",
+      minutes: 0.5,
+      play: stallServer,
+      trials: ["busy-database"],
+    },
+    {
+      name: "db-hang",
+      happens: "MariaDB hangs for good",
+      holds: "writes go on in 30 s",
+      minutes: 1,
+      play: hangServer,
+      trials: ["busy-database", "faults"],
+    },
+    {
+      name: "db-link",
+      happens: "the active database's network returns while it is fenced",
+      holds: "writes go on in 30 s",
+      minutes: 1,
+      play: returnLink,
+      trials: ["busy-database"],
+    },
+    {
+      name: "db-goes-again",
+      happens: "it boots while it is fenced, and fails again",
+      holds: "writes go on in 30 s",
+      minutes: 1.5,
+      play: (lab) => returnDuringFencing(lab, 6, true),
+      trials: ["busy-database"],
+    },
+    {
+      name: "db-only-copy",
+      happens: "it writes alone, and then loses power",
+      holds: "the outdated peer takes no writes",
+      minutes: 2,
+      play: cutOnlyCopy,
+      trials: ["busy-database"],
+    },
+    {
+      name: "db-both",
+      happens: "both databases lose power",
+      holds: "they return by themselves",
+      minutes: 1.5,
+      play: cutBoth,
+      trials: ["busy-database"],
+    },
+    {
+      name: "db-greedy",
+      happens: "queries would use up the disk and the memory",
+      holds: "only they fail",
+      minutes: 1,
+      play: sendGreedyQueries,
+      trials: ["busy-database"],
+    },
+    {
+      name: "db-disk",
+      happens: "the active database's disk fills",
+      holds: "the standby takes over; backups go on",
+      minutes: 2,
+      play: fillDisk,
+      trials: ["bad-day"],
+    },
+    {
+      name: "db-clone",
+      happens: "the standby has replicated with a filter",
+      holds: "`/node rejoin` copies it anew",
+      minutes: 1,
+      play: cloneAgain,
+      trials: ["bad-day"],
+    },
+    {
+      name: "db-keyless",
+      happens: "a table has no key, and the standby lags",
+      holds: "a failover waits; `/repair tables` adds the key",
+      minutes: 1.5,
+      play: repairKeyless,
+      trials: ["busy-database"],
+    },
+    {
+      name: "db-missing-rows",
+      happens: "replication stops at a missing row",
+      holds: "`/inspect replication` and an alert lead to `/repair standby`",
+      minutes: 1.5,
+      play: stopReplication,
+      trials: ["busy-database"],
+    },
+  ],
+};

@@ -1,0 +1,71 @@
+import type { Section } from "../row.ts";
+
+export const own: Section = {
+  title: "In a lab of their own",
+  lab: "own",
+  rows: [
+    {
+      name: "first-day",
+      happens: "the quick start is followed word for word, in Slack",
+      holds: "demo, build, alert, HTTPS, takeover and restore work",
+      minutes: 8,
+      play: ["quickstart", "root"],
+    },
+    {
+      name: "plain-server",
+      happens: "the same requests go to Nonet and to plain nginx",
+      holds: "only intended differences",
+      minutes: 1,
+      play: ["reported-faults", "--differential", "--seeds", "50"],
+    },
+    {
+      name: "unattended",
+      happens: "`/nights allow`, and a month of faults on simulated nodes",
+      holds: "Nonet starts only what it may",
+      minutes: 3,
+      play: ["simulated-nights"],
+    },
+    {
+      name: "debian-13",
+      happens: "a cluster moves from Debian 12 to 13",
+      holds: "no write is lost",
+      minutes: 20,
+      play: ["upgrade"],
+      isOnRequest: true,
+    },
+    {
+      name: "renewals",
+      happens: "certificates last ten minutes, and orders are interrupted",
+      holds: "nobody meets one that has ended",
+      minutes: 25,
+      play: ["certificates"],
+      trials: ["hosting"],
+      isOnRequest: true,
+    },
+    {
+      name: "lost-bot",
+      happens: "backups are damaged and deleted; then cluster and bot are lost",
+      holds: "all comes back in another region",
+      minutes: 20,
+      play: ["recovery"],
+      isOnRequest: true,
+    },
+    {
+      name: "random-faults",
+      happens: "ten rounds of one or two random faults",
+      holds: "what can serve does",
+      minutes: 25,
+      play: ["nemesis", "--rounds", "10"],
+      isOnRequest: true,
+    },
+    {
+      name: "large-restore",
+      happens: "a database of 5 GB is cloned, copied and restored",
+      holds: "memory does not grow with its size",
+      minutes: 20,
+      play: ["large-database"],
+      trials: ["restore"],
+      isOnRequest: true,
+    },
+  ],
+};

@@ -1,0 +1,114 @@
+import { runDrill } from "../../scenarios/drill.ts";
+import { keepFiles, withstand } from "../../scenarios/faults.ts";
+import { useUp, useUpInodes } from "../../scenarios/overload.ts";
+import { playRemount } from "../../scenarios/remount.ts";
+import { withSlowPage } from "../../scenarios/visitors.ts";
+import { drainPair } from "../../scenarios/working-day.ts";
+import type { Section } from "../row.ts";
+
+export const storage: Section = {
+  title: "Real storage",
+  lab: "storage",
+  rows: [
+    {
+      name: "nfs-planned-move",
+      happens: "nine nodes are built; `/failover nfs`",
+      holds: "files wait 30 s at most",
+      minutes: 9,
+      play: keepFiles(30, "/failover nfs demo"),
+      trials: ["storage", "failover", "takeovers"],
+    },
+    {
+      name: "active-nfs-power-cut",
+      happens: "the active storage node loses power",
+      holds: "files wait 45 s at most",
+      minutes: 4,
+      play: keepFiles(45, "active-nfs:power"),
+      trials: ["storage", "failover", "takeovers", "faults"],
+    },
+    {
+      name: "standby-nfs-power",
+      happens: "its standby loses power, and the API is down",
+      holds: "files wait 20 s at most",
+      minutes: 3,
+      play: keepFiles(20, "api:down", "standby-nfs:power"),
+      trials: ["storage", "takeovers", "faults"],
+    },
+    {
+      name: "grow-nfs",
+      happens: "the storage is enlarged",
+      holds: "files wait 30 s at most",
+      minutes: 5,
+      play: keepFiles(30, "/cluster scale demo nfs larger-size"),
+      trials: ["storage", "faults"],
+    },
+    {
+      name: "replace-nfs",
+      happens: "a storage node is replaced",
+      holds: "files wait 20 s at most",
+      minutes: 5,
+      play: keepFiles(20, "/node replace demo standby-nfs"),
+      trials: ["storage"],
+      isOnRequest: true,
+    },
+    {
+      name: "remount",
+      happens: "a build brings new mount options",
+      holds: "no request fails",
+      minutes: 5,
+      play: playRemount,
+      trials: ["storage"],
+      isOnRequest: true,
+    },
+    {
+      name: "nfs-with-web",
+      happens: "the active storage node and a web server lose power together",
+      holds: "service in 90 s",
+      minutes: 5,
+      play: withstand(90, "active-nfs:power", "web1:power"),
+      trials: ["storage"],
+      isOnRequest: true,
+    },
+    {
+      name: "drain-nfs",
+      happens: "the active storage node is drained",
+      holds: "its peer serves; no alert",
+      minutes: 5,
+      play: drainPair("nfs"),
+      trials: ["working-day"],
+      isOnRequest: true,
+    },
+    {
+      name: "memory",
+      happens: "a site uses up its memory",
+      holds: "the other site is served",
+      minutes: 1,
+      play: withSlowPage((lab) => useUp(lab, "memory")),
+      trials: ["busy-site"],
+    },
+    {
+      name: "inodes",
+      happens: "it uses up its inodes",
+      holds: "the other site is served",
+      minutes: 1,
+      play: withSlowPage(useUpInodes),
+      trials: ["busy-site"],
+    },
+    {
+      name: "drill-hard",
+      happens: "a drill cuts the power of each active node",
+      holds: "the roles end where they began",
+      minutes: 12,
+      play: runDrill(true),
+      trials: ["drill"],
+      isOnRequest: true,
+    },
+    {
+      name: "storage-check",
+      happens: "nothing more",
+      holds: "the closing check passes",
+      minutes: 5,
+      play: (lab) => lab.check(),
+    },
+  ],
+};

@@ -1,0 +1,16 @@
+import type { PlacedRow } from "./row.ts";
+import { databases } from "./rows/databases.ts";
+import { failovers } from "./rows/failovers.ts";
+import { load } from "./rows/load.ts";
+import { maintenance } from "./rows/maintenance.ts";
+import { own } from "./rows/own.ts";
+import { setUp } from "./rows/set-up.ts";
+import { sites } from "./rows/sites.ts";
+import { storage } from "./rows/storage.ts";
+
+/** All that the release check plays, in its order. */
+export const sections = [setUp, failovers, databases, load, maintenance, sites, storage, own];
+
+export const rows: readonly PlacedRow[] = sections.flatMap((section) =>
+  section.rows.map((row) => ({ ...row, lab: section.lab })),
+);

@@ -1,0 +1,43 @@
+import { setTimeout } from "node:timers/promises";
+import { strayRule } from "../../harness/first-day/team.ts";
+import { happens, underLoad, type Checks, type Operator } from "./under-load.ts";
+
+/** Waits for a notice that offers such a command, gives it, and waits for the all-clear. */
+async function followAlert({ listNotices, succeeds }: Operator, offer: RegExp): Promise<Checks> {
+  const findOffer = async () => {
+    await setTimeout(2000);
+    return (await listNotices()).flatMap(({ next }) => next).find((command) => offer.test(command));
+  };
+  if (!(await happens(360, async () => (await findOffer()) !== undefined)))
+    return { "an alert offers a repair": false };
+  return {
+    "the repair succeeds": await succeeds((await findOffer()) ?? ""),
+    "the alert ends": await happens(360, async () => (await findOffer()) === undefined),
+  };
+}
+
+export const addStrayRule = underLoad(async (operator) => {
+  const { run, says, succeeds } = operator;
+  await run("db1", `iptables ${strayRule.replace("-A", "-I")}`);
+  return {
+    "the inspection shows it": await says("/inspect iptables demo", strayRule),
+    "so does that of everything": !(await succeeds("/inspect all demo")),
+    ...(await followAlert(operator, /^\/repair firewall /)),
+    "it is gone": !(await run("db1", "iptables -S")).includes(strayRule),
+  };
+});
+
+export const stopReplication = underLoad(async (operator) => {
+  const { harness, succeeds } = operator;
+  const [table, { name }] = ["site_store.stock", await harness.standby("db")];
+  const position = await harness.sql(
+    `CREATE OR REPLACE TABLE ${table} (i INT PRIMARY KEY) SELECT seq AS i FROM site.seq_1_to_10000; SELECT @@last_gtid`,
+  );
+  await harness.sql(`DO MASTER_GTID_WAIT('${position}'); SET sql_log_bin = 0; DELETE FROM ${table} LIMIT 1000`, name);
+  await harness.sql(`DELETE FROM ${table} WHERE i = 1`);
+  return {
+    "the inspection finds it": await happens(20, async () => !(await succeeds("/inspect replication demo"))),
+    ...(await followAlert(operator, /^\/repair standby /)),
+    "the rows are back": (await harness.sql(`SELECT COUNT(*) FROM ${table}`, name)) === "9999",
+  };
+});

@@ -1,0 +1,97 @@
+import { readFile } from "node:fs/promises";
+import { setTimeout } from "node:timers/promises";
+import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
+import { waitUntil } from "../../harness/lab/open-lab.ts";
+import { paths } from "../../packages/lab/src/lab.ts";
+import type { Node } from "../../src/core/cluster/cluster.ts";
+import { underWriters } from "./under-writers.ts";
+
+/** Takes a node's host down. Returns what boots it, because Linode's watchdog does so only five times in a quarter of an hour. */
+async function cutHost({ harness }: LabInUse, { name, linodeId }: Node): Promise<() => Promise<void>> {
+  const heal = await harness.inject(`${name}:host-down`);
+  const headers = { authorization: `Bearer ${await readFile(paths.token(harness.stateDir), "utf8")}` };
+  return async () => {
+    await heal();
+    // It is refused if somebody else was quicker.
+    await fetch(`${harness.lab.apiUrl}/v4/linode/instances/${linodeId}/boot`, { method: "POST", headers });
+  };
+}
+
+/** The fencing boots it again. */
+export async function cutActive(lab: LabInUse) {
+  const { harness } = lab;
+  const active = await harness.active("db");
+  const result = await underWriters(lab, 15, async () => {
+    const heal = await harness.inject(`${active.name}:power`);
+    await harness.takenOver("db", active);
+    await heal();
+    return { ok: true };
+  });
+  const log = await harness.run(active.name, "journalctl --boot --unit mariadb");
+  return {
+    ...result,
+    ok: result.ok && (result.twoCopiesSeconds ?? Infinity) <= 60,
+    wasLogCut: log.includes("truncated binlog"),
+  };
+}
+
+/** The active database boots after so many seconds without power. It may lose that again as soon as its peer sees it. */
+export const returnDuringFencing = (lab: LabInUse, seconds: number, goesAgain: boolean) =>
+  underWriters(
+    lab,
+    30,
+    async (writers) => {
+      const { harness } = lab;
+      const [active, standby] = [await harness.active("db"), await harness.standby("db")];
+      const heal = await cutHost(lab, active);
+      await setTimeout(seconds * 1000);
+      await heal();
+      if (goesAgain) {
+        const isMember = () =>
+          harness.run(active.name, `corosync-quorumtool -l | grep -q ${standby.name}`).then(
+            () => true,
+            () => false,
+          );
+        if ((await waitUntil(60, isMember)) === null) return { ok: false };
+        await cutHost(lab, active);
+      }
+      const ok = await writers.waitForWrites(100);
+      if (goesAgain) await heal();
+      return { ok };
+    },
+    0,
+  );
+
+/** Its network returns just when the fencing has begun, and Linode does not answer, so that it is shut out while it joins. */
+export const returnLink = (lab: LabInUse) =>
+  underWriters(lab, 30, async (writers) => {
+    const { harness } = lab;
+    const standby = await harness.standby("db");
+    const [healApi, healLink] = [await harness.inject("api:down"), await harness.inject("active-db:cut-all")];
+    await harness.run(standby.name, "timeout 60 sh -c 'until pgrep -x fence_linode; do sleep 0.1; done'");
+    await healLink();
+    const ok = await writers.waitForWrites(100);
+    await healApi();
+    return { ok };
+  });
+
+/** The active database writes alone, loses its power, and returns after its outdated peer. */
+export const cutOnlyCopy = (lab: LabInUse) =>
+  underWriters(lab, Infinity, async (writers) => {
+    const healStandby = await cutHost(lab, await lab.harness.standby("db"));
+    const hasGoneAlone = await writers.waitForWrites(60);
+    const healActive = await cutHost(lab, await lab.harness.active("db"));
+    await healStandby();
+    const hasOutdatedServed = await writers.waitForWrites(15);
+    await healActive();
+    return { ok: hasGoneAlone && !hasOutdatedServed && (await writers.waitForWrites(180)) };
+  });
+
+export const cutBoth = (lab: LabInUse) =>
+  underWriters(lab, Infinity, async (writers) => {
+    const { harness } = lab;
+    const boots = [];
+    for (const node of [await harness.standby("db"), await harness.active("db")]) boots.push(await cutHost(lab, node));
+    for (const boot of boots) await boot();
+    return { ok: await writers.waitForWrites(180) };
+  });
