@@ -9,6 +9,7 @@ import type { StoredObject } from "./stored-objects.ts";
 /**
  * Number of shards of a bucket. The locks of one shard are renewed each day, so every lock has at least 30 days left:
  * the bot may be down for that long.
+ * Old objects need locks too, because last night's backup can depend on data that was uploaded a year ago.
  */
 export const shardCount = 5;
 

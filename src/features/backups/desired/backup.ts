@@ -42,6 +42,8 @@ const kindByRole: Readonly<Partial<Record<Node["role"], StoredKind>>> = { db: "d
 
 /**
  * Jobs that the nodes run on their own, even while the bot is down. In a pair, only the node whose turn it is works.
+ * A backup counts only once a record of its completion follows it, because restic also keeps interrupted ones.
+ * No job deletes backups: the bot starts each cleanup, so that it can raise an alert for any other deletion.
  */
 const jobs: Readonly<Record<StoredKind, readonly Job[]>> = {
   databases: [

@@ -101,7 +101,13 @@ const isStopped = (output: string): boolean => output.trim() === "stopped";
 const parsePoint = (output: string): RestoredPoint | undefined =>
   output.trim() === "" ? undefined : parseJsonOutput(RestoredPoint, output, "a restore point");
 
-/** Prints a database of the temporary server, or one of its tables, as an exact dump compressed with gzip. */
+/**
+ * Prints a database of the temporary server, or one of its tables, as an exact dump compressed with gzip. A restore takes
+ * this detour because replaying the binary log into the live server would break replication.
+ *
+ * The dump's checksums cannot show what replication changed before: a `TIMESTAMP` in a `CSV` table may be shifted by the
+ * time zone of the session that wrote it, and a replayed `ALTER TABLE` computes values such as `UUID()` anew.
+ */
 export function dumpRestoredDatabase(database: string, table?: string): Script {
   const options = [`--socket=${restoredData}/own.sock`];
   if (table !== undefined) options.push(`--table=${table}`);

@@ -15,7 +15,10 @@ import { apt } from "../../../../cluster/ops/apt.ts";
 import { desiredItem, type DesiredItem } from "../../../../core/cluster/operation.ts";
 import type { Stage } from "../../../../core/cluster/converge.ts";
 
-/** Replaces any other MTA, such as the exim in Linode's image, which delivers only locally. */
+/**
+ * Replaces any other MTA, such as the exim in Linode's image, which delivers only locally. nullmailer needs less memory
+ * than Postfix, and limits per site and held mails would need Nonet's own programs with either.
+ */
 const packagesStage: Stage = {
   name: "mail packages",
   items: [desiredItem(apt, { packages: [...mailPackages] })],
@@ -102,7 +105,13 @@ SocketMode=0666
 WantedBy=sockets.target
 `;
 
-/** Mail queue of a web server, which takes mail from its sites and passes it to the relay. */
+/**
+ * Mail queue of a web server, which takes mail from its sites and passes it to the relay. Its limits:
+ * - New mail waits during a storage failover, because the hourly counter is on the shared storage.
+ * - A power cut just after the relay has taken a mail sends that mail twice.
+ * - A refused mail may cause no bounce, because many relays refuse the empty sender of a bounce.
+ * - Each recipient gets a separate delivery, but a relay that refuses an address in `To` or `Cc` refuses them all.
+ */
 export function siteMailStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
   const service = "nonet-mail.service";
   const socket = "nonet-mail.socket";

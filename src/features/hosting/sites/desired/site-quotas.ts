@@ -49,7 +49,10 @@ function listQuotaStages(blueprint: SiteSettings, { folder, quotas, conditions =
   ];
 }
 
-/** Storage quotas of the sites. Both storage nodes get them, and the active one enforces them. */
+/**
+ * Storage quotas of the sites. Both storage nodes get them, and the active one enforces them. They also cover inodes, of
+ * which the storage has 260,000 per GB, or 65,000 if an earlier version of Nonet formatted it.
+ */
 export function siteQuotaStages(blueprint: SiteSettings, folder: string): Stage[] {
   const quotas = new Map(blueprint.sites.map(({ name, storageMb }) => [name, storageMb]));
   return listQuotaStages(blueprint, { folder, quotas });

@@ -22,5 +22,12 @@ function listPrograms(role: NginxRole): DesiredItem[] {
   return [directoryItem(luaFolder), ...listNodePrograms(source).map(install)];
 }
 
-/** The programs that run inside the nginx of a role. */
+/**
+ * The programs that run inside the nginx of a role. The balancer's queue is in Lua because free nginx has none with a time
+ * limit, and `limit_conn` would refuse bursts. So is its comparison of web servers: `max_fails` and HAProxy's health checks
+ * judge each server alone, so they miss one that is merely worse, or take all out for a broken page.
+ *
+ * After an error in these programs, a request goes to any web server, past the queue and the cache. A reload forgets
+ * which web servers were ejected.
+ */
 export const luaItems = { lb: listPrograms("lb"), web: listPrograms("web") };
