@@ -69,7 +69,7 @@ const grantsSchema = z.union([
   z.object({ global: z.object({ add_linodes: z.boolean().nullish() }).nullish() }),
 ]);
 
-/** See `Cloud.readGrants`. */
+/** See `Cloud.readGrants`. The answer is recorded in linodego's `TestGrantsList`. */
 export async function readGrants(client: LinodeClient): ReturnType<Cloud["readGrants"]> {
   const grants = await client.call("read the grants of the token's user", grantsSchema, listGrants).catch(ignoreDenied);
   return grants === "" ? null : { mayCreateNodes: grants?.global?.add_linodes ?? null };

@@ -7,7 +7,10 @@ import { ignoreNotFound } from "./errors.ts";
 import { readLinode } from "./jobs.ts";
 import { addressesSchema, addressSchema, linodeSchema } from "./schemas.ts";
 
-/** Linode lists addresses by number, not by age, and marks none as the machine's own. */
+/**
+ * Linode lists addresses by number, not by age, and marks none as the machine's own.
+ * Recorded in linodego's `TestIPAddress_Instance_Delete`.
+ */
 async function listAddresses(client: LinodeClient, id: number) {
   const what = `read the addresses of Linode ${id}`;
   const { ipv4, ipv6 } = await client.call(what, addressesSchema, () => getLinodeIPs(id));

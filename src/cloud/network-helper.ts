@@ -7,6 +7,8 @@ import { configSchema, interfaceSettingsSchema, type LinodeResponse } from "./sc
 /**
  * Sets whether Linode writes the network files of a machine at its next boot. Only a new system needs that: it would otherwise use
  * DHCP, which hands out the lowest of a machine's addresses. Later it would replace Nonet's file, and put the floating address on lb1.
+ * Sources: Linode's guides “Network Helper” and “Manual network configuration”. An update of a configuration keeps the fields that it
+ * omits (linodego's recording `TestInstance_ConfigInterfaces_Update`).
  */
 export async function switchNetworkHelper(client: LinodeClient, linode: LinodeResponse, state: "on" | "off") {
   const { id, label } = linode;

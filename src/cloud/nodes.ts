@@ -72,7 +72,10 @@ function createBody(spec: NodeSpec, placementGroup: number | null, rootMb: numbe
   };
 }
 
-/** The size of the root disk that leaves room for the data disk; `null` without one. Throws when the plan is too small. */
+/**
+ * The size of the root disk that leaves room for the data disk; `null` without one. Throws when the plan is too small.
+ * linodego has recorded `boot_size` beside an image in `TestInstance_TestCreateLinodeWithKernelAndBootSizeThenAddDiskAndRebuild`.
+ */
 async function findRootSize(client: LinodeClient, what: string, spec: NodeSpec): Promise<number | null> {
   if (spec.dataDiskMb === null) return null;
   return rootSizeMb((await client.call(what, planSchema, () => getType(spec.type))).disk, spec);
@@ -142,6 +145,7 @@ export async function ensureNode(client: LinodeClient, spec: NodeSpec): ReturnTy
 /**
  * An account can default to powering machines off for maintenance. The policy is not sent at creation, because not all regions have
  * policies; where Linode refuses it, the pairs still cover a machine that is off.
+ * Sources: linodego's recording `TestInstance_MaintenancePolicy`, and the code of Cloud Manager.
  */
 async function preferMigration(client: LinodeClient, { id, label, maintenance_policy: policy }: LinodeResponse) {
   if (policy !== "linode/power_off_on") return;

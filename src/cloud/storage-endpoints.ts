@@ -4,7 +4,11 @@ import type { StorageEndpoint, StorageRegion } from "../core/cluster/object-stor
 import { readRegions } from "./catalogue.ts";
 import type { LinodeClient } from "./client.ts";
 
-/** How Linode names an endpoint. The host is null until the account is assigned one of that type in that region. */
+/**
+ * How Linode names an endpoint. The host is null until the account is assigned one of that type in that region.
+ * Keys list their endpoints, and a region can have two. Recorded in linodego's `TestObjectStorageKeys_Regional_Limited` and
+ * `TestObjectStorageBucket_Access_Update`.
+ */
 export const hostSchema = z.object({ s3_endpoint: z.string().nullish(), endpoint_type: z.string().nullish() });
 const endpointSchema = hostSchema.extend({ region: z.string() });
 type EndpointResponse = z.infer<typeof endpointSchema>;

@@ -24,7 +24,10 @@ export const toolsFolder = "/usr/lib/nonet";
 /** Where the sync guard of a node keeps its state. */
 export const guardFolder = "/run/nonet-sync-guard";
 
-/** `corosync.conf` of a pair: one encrypted knet link over the VLAN, and a quorum device on the admin node. */
+/**
+ * `corosync.conf` of a pair: one encrypted knet link over the VLAN, and a quorum device on the admin node.
+ * `wait_for_all` is off, because Corosync would demand all three votes after every loss of quorum.
+ */
 function corosyncConf(cluster: Cluster, role: PairRole): string {
   const nodes = nodesWith(cluster, role).map(
     (node) => `  node {

@@ -63,7 +63,10 @@ export function computeConnectionLimits(cluster: Cluster): ConnectionLimits {
 
 export const tableCacheConf = "/etc/mysql/mariadb.conf.d/91-nonet-tables.cnf";
 
-/** The caches take memory only for tables in use. Like the size of the buffer pool, theirs counts from the next start. */
+/**
+ * The caches take memory only for tables in use. Like the size of the buffer pool, theirs counts from the next start.
+ * MariaDB's default of 400 table definitions is too few for many sites.
+ */
 export function tableCacheItem(
   { mariadb }: Blueprint,
   { type, machineType }: Pick<Node, "type" | "machineType">,

@@ -15,7 +15,10 @@ import { operationsOf, type Cib, type Primitive } from "../ops/cib.ts";
 import { fileItem } from "../ops/file.ts";
 import { absentItem } from "../ops/paths.ts";
 
-/** Where Pacemaker looks for the agent `stonith:fence_linode`. */
+/**
+ * Where Pacemaker looks for the agent `stonith:fence_linode`.
+ * It uses only Python's standard library, because the package `fence-agents` would pull in boto3, SOAP and curl.
+ */
 export const fenceAgentPath = "/usr/sbin/fence_linode";
 /** By which a pair proves itself to the fencing service on admin1, and admin1 to the pair; the agent looks there. */
 const certificatePath = "/etc/pacemaker/fencing.pem";
@@ -105,7 +108,10 @@ export function fencingStages(role: PairRole, secrets: ClusterSecrets, guard?: S
   ];
 }
 
-/** How long Pacemaker waits for the agent, which gives up a minute earlier. */
+/**
+ * How long Pacemaker waits for the agent, which gives up a minute earlier.
+ * There is no fencing delay: it would prolong every failover, and admin1 lets only one side fence anyway.
+ */
 const fencingTimeout = "300s";
 
 /** Properties of every pair's Pacemaker. */

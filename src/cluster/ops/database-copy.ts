@@ -29,7 +29,10 @@ dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 ${copyServer} stream "$dir" ${options}`;
 
-/** Prints a running server as a stream: a copy of one moment, for which writes stop for a moment at its end. */
+/**
+ * Prints a running server as a stream: a copy of one moment, for which writes stop for a moment at its end.
+ * The bot passes it on, so that nodes need not trust each other, and no further port is open.
+ */
 export const sendCopy: Script = streamServer([]);
 
 /** Streams only the system tables, to test that a copy would work. */

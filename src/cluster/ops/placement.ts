@@ -30,6 +30,7 @@ const lifetime = "PT5M";
  * Where a resource is. It is moved by a constraint that expires, so that a forgotten one has no effect for long,
  * and only from where it is expected. The constraint is removed in any case; if the resource does not
  * arrive, Pacemaker decides alone where it goes on.
+ * Pacemaker's standby mode would move it too, but would also stop the replica or the DRBD secondary.
  */
 export const placement = operation<Placement>({
   name: "placement",

@@ -13,6 +13,7 @@ const Standby = z.strictObject({
  * Whether Pacemaker may run anything on a node, for as long as the node stays up: `lifetime reboot` ends
  * when the node leaves its pair, so that an interrupted restart leaves no node in standby.
  * What an administrator set for good is another attribute, and is left alone.
+ * Maintenance mode would not do for a restart, because the peer would not take over.
  */
 export const standby = lineOperation({
   name: "standby",

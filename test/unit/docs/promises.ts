@@ -34,7 +34,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
   "a stolen web session: the store has only its hash": [
     "integration/chat/web/access.test.ts writes no tokens to its files, log and audit",
   ],
-  "a stolen web session: the cookie is strict, `HttpOnly`, and `Secure` over HTTPS": [
+  "a stolen web session: the cookie is `SameSite=Strict`, `HttpOnly`, and `Secure` over HTTPS": [
     "integration/chat/web/https.test.ts sets a host-only secure cookie behind a proxy with TLS",
   ],
   "a stolen web session: it ends after an idle hour, or after twelve": [
@@ -57,7 +57,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
   "a forged push to a site's repository: each signed push deploys once": [
     "integration/hosting/sites/site-settings.test.ts that was deployed once changes nothing when somebody repeats it, in whatever form",
   ],
-  "a forged push to a site's repository: whatever one says, only the branch": [
+  "a forged push to a site's repository: only the branch": [
     "integration/hosting/sites/site-settings.test.ts is understood as GitHub sends it in a form, and as GitLab proves itself",
   ],
   "text becomes markup in the web console: templates escape it": [
@@ -116,7 +116,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
     "integration/telemetry/log.test.ts known secrets are hidden everywhere, whole or in part, in any escaping",
     "integration/store/state.test.ts secrets of a cluster are hidden from the first moment after a start",
   ],
-  "Of the settings of a site, short ordinary words stay": ["unit/store/hide-settings.test.ts ordinary words stay"],
+  "A site's setting is masked only": ["unit/store/hide-settings.test.ts ordinary words stay"],
   "A site that takes the name of a removed one": [
     "integration/store/secret-exchange.test.ts a site gets nothing that one of its name had, also when it was removed during an exchange",
     "integration/hosting/sites/site-commands.test.ts a site is removed with a copy that brings it back, and the next one of its name has other passwords",
@@ -225,7 +225,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
     "integration/engine/engine.test.ts cancelling aborts the current step, starts no other but what cleans up, and is recorded",
     "integration/engine/run-queues.test.ts locks do not change when the audit cannot be written",
   ],
-  "What people typed is recorded as Nonet understood it": [
+  "Only the parsed command and its options are recorded": [
     "unit/app/request-audit.test.ts records denials and failures with the reason, but no text that was not understood",
   ],
   "So are refused pushes": [
@@ -239,10 +239,10 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
   "Whoever owns the database can still": [
     "integration/engine/audit.test.ts verification finds deleted last records by their number, or by an earlier head",
   ],
-  "That shows against a hash kept elsewhere": [
+  "To detect that, pass an earlier hash": [
     "integration/engine/outbox.test.ts failures and the daily audit head are sent once to each configured channel",
   ],
-  "With another `web.host` than this machine's own address": [
+  "If `web.host` is not a loopback address": [
     "integration/chat/web/https.test.ts says at the start when it listens for other machines: %s",
   ],
 };

@@ -41,6 +41,8 @@ const passes = 3;
 
 /**
  * Compares all rows of all tables of both databases, and stores the result.
+ * `pt-table-checksum` would not do: it skips large tables without a key, and writes its queries to the binary log, where they would
+ * hold up a takeover, stop a standby that lacks the table, and run again in every restore.
  * @throws OpsError when a database does not answer, or not exactly one is active
  */
 export async function compareDatabases(
