@@ -50,7 +50,8 @@ export function scheduleDaily(check: () => Promise<void>, onError: (error: unkno
 
 /**
  * Deletes chat messages, approvals and votes of runs that finished long ago, and the details of those that only
- * read. The audit and the journal of changes stay.
+ * read. The audit and the journal of changes stay. So do the results of steps, about 6 kB a run, because OpenWorkflow
+ * offers no way to delete them.
  */
 async function deleteExpired(store: Store, now: number): Promise<void> {
   const deleteFrom = (rows: string, before: number) =>

@@ -11,7 +11,7 @@ const readReleased = (path: string) =>
   execFileSync("git", ["show", `${release}:${path}`], { cwd: repository, encoding: "utf8" });
 
 test("updates are tried from the release that the manual names first, which has another number than this one", () => {
-  const [, version, commit] = /^## From (\S+), commit (\w+)/m.exec(readCurrent("docs/upgrading.md")) ?? [];
+  const [, version, commit] = /^\| (\d+\.\d+\.\d+) +\| `(\w+)`/m.exec(readCurrent("docs/upgrading.md")) ?? [];
   expect(commit).toBe(release);
   expect(readVersion()).not.toBe(version);
 });

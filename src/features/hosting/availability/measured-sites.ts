@@ -41,5 +41,8 @@ export async function withAppliedSites({ clusters }: Services, cluster: Cluster)
 
 /** Between two checks of a site. With the timeout and a round of monitoring, an outage is known within 30 s. */
 export const checkIntervalMs = 10_000;
-/** A site that takes longer is down. Shorter than the interval, so that the checks of a site never overlap. */
+/**
+ * A site that takes longer is down. Shorter than the interval, so that the checks of a site never overlap. A check that waits for a
+ * failover and gets its page in time counts as up, so an outage can be this much shorter than the gap of its failover.
+ */
 export const checkTimeoutSeconds = 8;

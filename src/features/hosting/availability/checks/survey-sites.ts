@@ -35,7 +35,10 @@ interface SurveyScope {
   readonly isLive: boolean;
 }
 
-/** Sites that each web server requests from itself in a round of monitoring. */
+/**
+ * Sites that each web server requests from itself in a round of monitoring. With many sites, it therefore takes longer to find
+ * that one server fails a site without visitors.
+ */
 const sitesPerRound = 2;
 
 /** `observeCluster`, with what visitors get at this moment. */
