@@ -15,9 +15,10 @@ import { aCluster } from "./fixtures/cluster.ts";
 import { readPool, renderedFiles, throwawayPem } from "./rendered-files.ts";
 import { loadLuaModules } from "./debian-13-nginx.ts";
 import { freePort } from "./sshd.ts";
+import { installedPrograms } from "./installed-programs.ts";
 
 /** Where the programs of sites lie, which web servers have below `/usr/lib/nonet`. */
-export const programs = join(import.meta.dirname, "../src/features/hosting/sites/programs");
+export const programs = installedPrograms;
 
 /**
  * The nginx of a web server on this machine, with its content in a folder and PHP on a port; `null` leaves the sockets of PHP there.

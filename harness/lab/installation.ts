@@ -66,10 +66,10 @@ export async function openInstallation(folder: string, commit: string, lab: Demo
   }
 
   if (!existsSync(initialFile)) {
-    mkdirSync(folder, { recursive: true });
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
     pointDomainsTo("127.0.0.1");
     await install(await packCommit(commit));
-    const answers = { name: "demo", region: "eu-central", operators: lab.operator, chat: "none" };
+    const answers = { name: "demo", region: "us-ord", operators: lab.operator, chat: "none" };
     await run(folder, [program, "init", ...Object.entries(answers).map(([name, value]) => `--${name}=${value}`)], env);
     renameSync(join(folder, "nonet.yaml"), initialFile);
   }

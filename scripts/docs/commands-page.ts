@@ -35,7 +35,7 @@ const lastWords = [
   ["are quoted, follow `key=` or `--key`, or fill a required option", "that value"],
   ["are a day without a time, and fit an optional value", "that value"],
   ["fit both a time and an optional value", "the value if that branch, tag or name exists, or else the time"],
-  ["are part of a reason, or of the moment of a restore", "no start time; `/node drain` and `/firewall open` ask"],
+  ["are part of a reason, or of the moment of a restore", "no start time"],
 ];
 
 function describeApproval({ name, risk, ...playbook }: Playbook): string {

@@ -5,9 +5,12 @@ import { renderPng } from "../../src/render/pictures/draw.ts";
 import { readResults, type Line, type Result } from "../../bench/results.ts";
 import { barsSvg, type Bar, type BarChart } from "./bar-chart.ts";
 import { repository } from "./page-files.ts";
+import { formatReleaseTables } from "./release-tables.ts";
+import { formatServingTables } from "./serving-tables.ts";
+import { readRowResults } from "../../trials/release-check/results.ts";
 
-// `npm run docs:performance`: writes the latest results of all benchmarks to bench/results.md, and compares them
-// with their goals at the end of docs/performance.md.
+// `npm run docs:performance`: writes the latest results of all benchmarks to bench/results.md, and the tables of
+// docs/performance.md from those and from the release check.
 const results = await readResults();
 const linesOf = (bench: string): readonly Line[] => results[bench]?.lines.filter((line) => !("skipped" in line)) ?? [];
 const numberIn = (line: Line | undefined, name: string): number => Number(line?.[name] ?? Number.NaN);
@@ -138,14 +141,16 @@ const rows = goals
   .filter(({ value, most }) => !Number.isNaN(value + most))
   .map(({ what, value, most, words }) => [what, words(value), words(most), value <= most ? "yes" : "no"]);
 const page = join(repository, "docs/performance.md");
-const [handwritten = ""] = (await readFile(page, "utf8")).split(/(?<=^## Benchmark goals\n)/m);
+const [handwritten = ""] = (await readFile(page, "utf8")).split(/(?<=^## Faults and changes\n)/m);
 const versions = new Set(Object.values(results).flatMap((result) => result.versions["nonet"] ?? []));
 const origin = `Measured with Nonet ${[...versions].join(" and ")}; [the results](../bench/results.md) give date and hardware.`;
 const table = markdownTable([["what", "measured", "goal", "reached"], ...rows]);
-await writeFile(page, `${handwritten}\n${origin}\n\n${table}\n`);
+const serving = results["serve"] === undefined ? [] : ["## Speed of sites", formatServingTables(results["serve"])];
+const generated = [formatReleaseTables(readRowResults()), ...serving, "## Benchmark goals", origin, table];
+await writeFile(page, `${handwritten}\n${generated.join("\n\n")}\n`);
 
 const introduction = `# Benchmark results
 
-\`npm run docs:performance\` generates this page. [Benchmarks and trials](README.md) explains the method.`;
+\`npm run docs:performance\` generates this page. [Benchmarks](README.md) explains the method.`;
 const sections = Object.entries(results).map(([name, result]) => section(name, result));
 await writeFile(join(repository, "bench/results.md"), `${[introduction, ...pictures, ...sections].join("\n\n")}\n`);

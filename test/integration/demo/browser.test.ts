@@ -7,7 +7,7 @@ import { startDemo } from "../../../harness/demo/process.ts";
 import { visit, type Chat, type Visitor } from "../../../harness/demo/visitor.ts";
 import { browserPath } from "../../../harness/screenshots.ts";
 
-const readme = readFileSync(new URL("../../../README.md", import.meta.url), "utf8");
+const readme = readFileSync(new URL("../../../docs/README.md", import.meta.url), "utf8");
 const listCommands = (text: string) => [...text.matchAll(/`(\/[^`]+)`/g)].map(([, line = ""]) => line);
 const hosting = readme.indexOf("\n## Host sites");
 

@@ -1,0 +1,25 @@
+import type { Line, Result } from "../../bench/results.ts";
+import { markdownTable } from "./markdown-table.ts";
+
+const servers = ["Nonet", "HAProxy", "plain nginx"];
+
+/** The main figures of `bench serve`. */
+export function formatServingTables({ lines, machine }: Result): string {
+  const pages = lines
+    .filter((line) => "page" in line && line["server"] === "Nonet")
+    .map((line) => ["page", "per_s", "p99_ms", "of_plain"].map((name) => String(line[name])));
+  const describeLoad = (line: Line) =>
+    "fault" in line
+      ? `of ${String(line["offered"])}, with ${String(line["fault"])} on one web server`
+      : `at ${String(line["offered_per_s"])} a second, where the capacity is 10`;
+  const loads = Map.groupBy(lines.filter((line) => "served" in line), describeLoad);
+  const served = [...loads].map(([load, own]) =>
+    [load].concat(servers.map((server) => String(own.find((line) => line["server"] === server)?.["served"]))),
+  );
+  return [
+    `\`bench serve\` compares Nonet's nodes with plain nginx and PHP-FPM in one run (${machine}). The goal is 0.9, and 0.65 for a file.`,
+    markdownTable([["page", "requests a second", "p99 in ms", "of plain nginx"], ...pages]),
+    markdownTable([["visitors served in 20 s", ...servers], ...served]),
+    "![Served against offered load](../bench/charts/overload.png)",
+  ].join("\n\n");
+}
