@@ -1,19 +1,13 @@
 import { readdirSync, readFileSync } from "node:fs";
+import { memoize } from "../util/memoize.ts";
 import { bundlePython, type Sources } from "./python-bundle.ts";
 import { sh, type Script } from "./shell.ts";
 
-function remember<T>(read: (url: URL) => T): (path: string) => T {
-  const known = new Map<string, T>();
-  return (path) => {
-    const value = known.get(path) ?? read(new URL(`../../${path}`, import.meta.url));
-    known.set(path, value);
-    return value;
-  };
-}
+const locate = (path: string): URL => new URL(`../../${path}`, import.meta.url);
 
 const sources: Sources = {
-  read: remember((file) => readFileSync(file, "utf8")),
-  list: remember((folder) => readdirSync(folder)),
+  read: memoize((file) => readFileSync(locate(file), "utf8")),
+  list: memoize((folder) => readdirSync(locate(folder))),
 };
 
 /** The text of a program that runs on nodes, by its path below `src`. One in Python comes with all modules that it imports. */

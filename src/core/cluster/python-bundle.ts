@@ -1,3 +1,5 @@
+import { memoize } from "../util/memoize.ts";
+
 /** Files and folders, by their paths below `src`. */
 export interface Sources {
   readonly read: (file: string) => string;
@@ -9,29 +11,36 @@ const sharedFolder = "cluster/programs";
 
 const getFolder = (file: string): string => file.replace(/\/[^/]*$/, "");
 
+/** Most programs share their modules, and all are bundled at each start. So each text is searched and quoted once. */
+const findImports = memoize((text: string) => ({
+  modules: [...text.matchAll(/^ *(?:from (\.?)([\w.]+) import |import ([\w.]+))/gm)].map(([, dot, from, whole]) => ({
+    isRelative: dot === ".",
+    name: (from ?? whole ?? "").replaceAll(".", "/"),
+  })),
+  data: [...text.matchAll(/pkgutil\.get_data\("(\w+)", "([\w.]+)"\)/g)].map((found) => found.slice(1).join("/")),
+}));
+
 /** The files that a module would get from Nonet, if Nonet has them: `a.b` is `a/__init__.py` and `a/b.py`. */
 function listNeeds(path: string, text: string): string[] {
-  const modules = [...text.matchAll(/^ *(?:from (\.?)([\w.]+) import |import ([\w.]+))/gm)].map(
-    ([, dot, from, whole]) => (dot ? `${getFolder(path)}/` : "") + (from ?? whole ?? "").replaceAll(".", "/"),
-  );
-  const data = [...text.matchAll(/pkgutil\.get_data\("(\w+)", "([\w.]+)"\)/g)].map((found) => found.slice(1).join("/"));
-  return [...modules.flatMap((name) => [name.replace(/(?:\/.*)?$/, "/__init__.py"), `${name}.py`]), ...data];
+  const { modules, data } = findImports(text);
+  const names = modules.map(({ isRelative, name }) => (isRelative ? `${getFolder(path)}/${name}` : name));
+  return [...names.flatMap((name) => [name.replace(/(?:\/.*)?$/, "/__init__.py"), `${name}.py`]), ...data];
 }
 
 /** Lines stay lines, so people can read it on a node, and a new comment restarts nothing. */
-const quotePython = (text: string): string => `'''\\\n${text.replaceAll(/\\|'(?=''|'?$)/g, "\\$&")}'''`;
+const quotePython = memoize((text: string) => `'''\\\n${text.replaceAll(/\\|'(?=''|'?$)/g, "\\$&")}'''`);
 
 /** Makes one file of a Python program and of all modules of Nonet that it imports. Without any, it stays as it is. */
 export function bundlePython(file: string, { read, list }: Sources): string {
   const program = read(file);
   const files = new Map<string, string>();
-  const pending = listNeeds("", program);
+  const pending = new Set(listNeeds("", program));
   for (const path of pending) {
     const root = [getFolder(file), sharedFolder].find((folder) => list(folder).includes(path.replace(/\/.*/, "")));
-    if (root === undefined || files.has(path)) continue;
+    if (root === undefined) continue;
     const text = read(`${root}/${path}`);
     files.set(path, text);
-    pending.push(...listNeeds(path, text));
+    for (const need of listNeeds(path, text)) pending.add(need);
   }
   if (files.size === 0) return program;
 
