@@ -1,4 +1,5 @@
 import type { Temporal } from "temporal-polyfill";
+import { memoize } from "./memoize.ts";
 import { formatAgo } from "./format.ts";
 import { loadTemporal } from "./load-temporal.cjs";
 import {
@@ -19,11 +20,14 @@ export interface Moment {
   readonly zone: string;
 }
 
-/** The zone of the machine on which this runs; UTC if `TZ` names none. */
-export function ownZone(): string {
+/** Every check round needs it, and asking `Intl` is slow. Node itself reads the zone again only when `TZ` changes. */
+const findOwnZone = memoize((_tz: string | undefined) => {
   const name: string | undefined = new Intl.DateTimeFormat().resolvedOptions().timeZone;
   return findZone(name ?? "UTC") ?? "UTC";
-}
+});
+
+/** The zone of the machine on which this runs; UTC if `TZ` names none. */
+export const ownZone = (): string => findOwnZone(process.env["TZ"]);
 
 /** When a night begins at the earliest. */
 const eveningHour = 17;
