@@ -1,5 +1,4 @@
-import http from "node:http";
-import https from "node:https";
+import type { RequestOptions } from "node:https";
 import { OpsError } from "../core/util/errors.ts";
 
 /**
@@ -17,10 +16,13 @@ export function useProxy(env: Readonly<Record<string, string | undefined>>): voi
       hint: "Write it like http://proxy.example.org:3128.",
     });
   }
+  // An import of `node:http` reads all its exports, and so makes every command load Node's `fetch` and HTTP/2.
+  const http = process.getBuiltinModule("node:http");
+  const https = process.getBuiltinModule("node:https");
   http.setGlobalProxyFromEnv({ HTTPS_PROXY: proxy, NO_PROXY: except });
   // The WebSockets of discord.js bring their own way to connect, which knows no proxy, and take no other from outside.
   https.request = new Proxy(https.request, {
-    apply(request, self, args: [https.RequestOptions, ...unknown[]]) {
+    apply(request, self, args: [RequestOptions, ...unknown[]]) {
       const [options] = args;
       if (options.createConnection !== undefined) options.agent ??= https.globalAgent;
       return Reflect.apply(request, self, args);

@@ -1,5 +1,5 @@
 import { readdir } from "node:fs/promises";
-import { registerHooks } from "node:module";
+import { registerHooks, type ModuleHooks, type RegisterHooksOptions } from "node:module";
 import { extname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { command, type Command } from "../../core/command/command.ts";
@@ -22,13 +22,16 @@ export interface Registry extends Declarations {
 /** Compiled in a package, TypeScript in a checkout. */
 const ownExtension = extname(import.meta.filename);
 
-// Extensions get the classes of the Nonet that runs, wherever another copy may be installed.
-registerHooks({
+/** Extensions get the classes of the Nonet that runs, wherever another copy may be installed. */
+const resolveNonet: RegisterHooksOptions = {
   resolve: (specifier, context, resolve) =>
     specifier === "nonet"
       ? { url: new URL(`../../nonet${ownExtension}`, import.meta.url).href, shortCircuit: true }
       : resolve(specifier, context),
-});
+};
+
+/** Registered only for extensions, because a hook slows every import down. */
+let hooks: ModuleHooks | undefined;
 
 const builtIn = collect(await importBuiltIn());
 
@@ -42,6 +45,7 @@ export const { commands } = builtIn;
  */
 export async function openRegistry(extensions: string | null): Promise<Registry> {
   if (extensions === null) return { ...builtIn, extension: { commands: [], playbooks: [] }, notices: [] };
+  hooks ??= registerHooks(resolveNonet);
   const custom = collect(await importExtensions(extensions));
   const extension = {
     commands: custom.commands.map(acceptOldCommandMembers),

@@ -10,7 +10,6 @@ import { findDifferences } from "../../../core/cluster/converge.ts";
 import type { Services } from "../../../core/run/services.ts";
 import { balancerUnit, certificateItems } from "../../../features/hosting/certificates/desired/site-certificate.ts";
 import type { Engine } from "../../../engine/engine.ts";
-import { createCertificateRequest, readSignedCertificate } from "../../../store/pki.ts";
 
 const deadlineMs = 30_000;
 
@@ -51,21 +50,27 @@ export function createCertificateJob(
     return records !== null;
   }
 
-  return maintainCertificates({
-    clock,
-    signal,
-    certificates: vault.sites,
-    readFile: (cluster) => vault.configuredFile(cluster),
-    createRequest: createCertificateRequest,
-    readSigned: readSignedCertificate,
-    order: (order, abort) => orderCertificate({ ...order, txtRecords }, abort),
-    findRenewal,
-    deactivateAccount,
-    fetchText,
-    hasZone,
-    isInstalled,
-    install,
-  });
+  let maintain: ((cluster: Cluster) => Promise<void>) | undefined;
+  return async (cluster) => {
+    // Imported only now: a bot that runs a single command has no jobs, and the certificate library is slow to load.
+    const { createCertificateRequest, readSignedCertificate } = await import("../../../store/pki.ts");
+    maintain ??= maintainCertificates({
+      clock,
+      signal,
+      certificates: vault.sites,
+      readFile: (cluster) => vault.configuredFile(cluster),
+      createRequest: createCertificateRequest,
+      readSigned: readSignedCertificate,
+      order: (order, abort) => orderCertificate({ ...order, txtRecords }, abort),
+      findRenewal,
+      deactivateAccount,
+      fetchText,
+      hasZone,
+      isInstalled,
+      install,
+    });
+    await maintain(cluster);
+  };
 }
 
 async function fetchText(domain: string, path: string, signal: AbortSignal): Promise<string> {
