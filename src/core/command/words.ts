@@ -20,7 +20,7 @@ export function findNearest(word: string, names: readonly string[]): string[] {
   const toleranceOf = (name: string) => Math.max(1, Math.floor(name.length / 4));
   const near = names
     .filter((name) => Math.abs(name.length - typed.length) <= toleranceOf(name))
-    .map((name) => ({ name, distance: editDistance(typed, name) }))
+    .map((name) => ({ name, distance: editDistance(typed, name, toleranceOf(name)) }))
     .filter(({ name, distance }) => distance <= toleranceOf(name));
   const least = Math.min(...near.map(({ distance }) => distance));
   return near.filter(({ distance }) => distance === least).map(({ name }) => name);
@@ -38,8 +38,8 @@ export function suggestName(typed: string, known: readonly string[]): string {
   return known.length === 0 || known.length > 12 ? "" : `; choose ${joinWithOr(known)}`;
 }
 
-/** Letters to add, remove, replace or swap with their neighbour. */
-function editDistance(a: string, b: string): number {
+/** Letters to add, remove, replace or swap with their neighbour. It stops counting beyond `limit`. */
+function editDistance(a: string, b: string, limit: number): number {
   const rows = [Array.from({ length: b.length + 1 }, (_, column) => column)];
   const at = (row: number, column: number) => rows[row]?.[column] ?? Infinity;
   for (let i = 1; i <= a.length; i += 1) {
@@ -50,6 +50,7 @@ function editDistance(a: string, b: string): number {
       const swapped = isSwapped ? at(i - 2, j - 2) + 1 : Infinity;
       rows[i]?.push(Math.min(at(i - 1, j) + 1, at(i, j - 1) + 1, at(i - 1, j - 1) + change, swapped));
     }
+    if (rows[i]?.every((distance) => distance > limit)) return Infinity;
   }
   return at(a.length, b.length);
 }
