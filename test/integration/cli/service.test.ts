@@ -9,6 +9,7 @@ import { installService, uninstallService } from "../../../src/cli/service/servi
 import { describeOutput } from "../../../src/cli/service/open-host.ts";
 import { isServiceMeant } from "../../../src/cli/service/service-bot.ts";
 import { goBack, update } from "../../../src/cli/service/update.ts";
+import { readFormatNumber } from "../../../src/store/sql/backup.ts";
 import { openState } from "../../../src/store/state.ts";
 import { freshDir, key } from "../../../harness/engine.ts";
 import {
@@ -184,13 +185,20 @@ describe("nonet update", () => {
     const stateDir = host.paths.state;
     expect((await update(host, writeInstallation(freshDir(), "2.0.0"))).join()).not.toContain("NONET_JSON_LAYOUT");
     expect(listUpgradeNotices(stateDir, {})).toEqual([]);
-    {
-      using store = new DatabaseSync(join(stateDir, "nonet.db"));
-      store.exec("pragma user_version = 17");
-    }
+    const file = join(stateDir, "nonet.db");
+    const setFormat = (format: number) => {
+      using store = new DatabaseSync(file);
+      store.exec(`pragma user_version = ${format}`);
+    };
+    const current = readFormatNumber(file);
+    setFormat(17);
+    host.onStart = () => setFormat(current);
     expect(listUpgradeNotices(stateDir, {})).toMatchObject([{ text: expect.stringContaining("NONET_JSON_LAYOUT=2") }]);
     expect(listUpgradeNotices(stateDir, { NONET_JSON_LAYOUT: "2" })).toEqual([]);
     expect((await update(host, writeInstallation(freshDir(), "3.0.0"))).join()).toContain("NONET_JSON_LAYOUT=2");
+
+    expect(listUpgradeNotices(stateDir, {})).toEqual([]);
+    expect((await update(host, writeInstallation(freshDir(), "4.0.0"))).join()).not.toContain("NONET_JSON_LAYOUT");
   });
 
   test("a broken package changes nothing, and the message says why in a line", async () => {

@@ -42,9 +42,12 @@ test("an upgrade for later installs the approved versions, asks nobody, and name
 });
 
 test("a drain for later runs although other rules have come and gone", async () => {
+  const readVerdict = async () => (await stage.type("/cluster status demo")).result.brief?.verdict;
   await stage.type("/firewall block demo 203.0.113.7 2h scans");
   const runId = await stage.schedule('/node drain demo web2 2h new disk at="in 3 hours"');
   await stage.type("/firewall block demo 203.0.113.8 scans");
+  expect(await readVerdict()).not.toContain("drained");
   expect((await finishInThreeHours(runId)).result).toMatchObject({ ok: true });
+  expect(await readVerdict()).toContain("web2 is drained");
   expect((await stage.type("/inspect iptables demo")).result.ok).toBe(true);
 });

@@ -1,12 +1,20 @@
 // @module-tag ci
 import { X509Certificate } from "node:crypto";
 import tls from "node:tls";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { createAccountKey } from "../../../../src/background/hosting/certificates/acme/account-key.ts";
 import { startAcmeClient } from "../../../../harness/acme-client.ts";
 import { present } from "../../../../harness/rendered-files.ts";
 
 const domains = ["shop.example.org", "www.shop.example.org"];
+
+/** The address of the account in whose name a request is signed (RFC 8555, 6.2). */
+function readAccount(body: unknown): string | undefined {
+  if (typeof body !== "string") return undefined;
+  const signed: { protected: string } = JSON.parse(body);
+  const header: { kid?: string } = JSON.parse(Buffer.from(signed.protected, "base64url").toString());
+  return header.kid;
+}
 
 describe.runIf(present("pebble"))("at a certificate authority", () => {
   let client: Awaited<ReturnType<typeof startAcmeClient>>;
@@ -14,12 +22,15 @@ describe.runIf(present("pebble"))("at a certificate authority", () => {
   afterAll(() => client.close());
 
   test("a certificate is ordered, with those it needs, and renewed by the same account", async () => {
+    using sent = vi.spyOn(globalThis, "fetch");
     for (const _ of [1, 2]) {
       const { certificate, key, until } = await client.order(domains, { email: "ops@example.org" });
       expect(certificate.match(/BEGIN CERTIFICATE/g)?.length).toBeGreaterThan(1);
       expect(until).toBeGreaterThan(Date.now());
       expect(() => tls.createSecureContext({ cert: certificate, key: key.reveal() })).not.toThrow();
     }
+    const accounts = sent.mock.calls.flatMap(([, request]) => readAccount(request?.body) ?? []);
+    expect(new Set(accounts).size).toBe(1);
   });
 
   test("an order of somebody else's account is refused, with the authority's reason", async () => {
