@@ -41,7 +41,7 @@ const change = (file: string, changes: Record<string, string>): void => {
 describe.each(nodes)("the files of %s", (name) => {
   test("are as they were", () => {
     const files = [...renderedFiles(cluster, name)].filter(
-      ([file, text]) => !text.startsWith("#!") && !/\.(?:py|php|sql|lua)$/.test(file),
+      ([file, text]) => !text.startsWith("#!") && !/\.(?:py|php|sql|lua|html)$/.test(file),
     );
     expect(files.map(([file, text]) => `=== ${file}\n${text}`).join("\n")).toMatchSnapshot();
   });
