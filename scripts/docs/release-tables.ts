@@ -7,7 +7,9 @@ export function formatReleaseTables(results: RowResults): string {
   const all = sections.flatMap(({ rows }) => rows).map(({ name }) => results[name]);
   const played = all.filter((result) => result !== undefined);
   const runs = Map.groupBy(played, ({ commit, hardware }) => `commit \`${commit}\` (${hardware})`);
-  const counts = [...runs].map(([where, own]) => `${own.filter(({ ok }) => ok).length} of ${own.length} passed on ${where}.`);
+  const counts = [...runs].map(
+    ([where, own]) => `${own.filter(({ ok }) => ok).length} of ${own.length} passed on ${where}.`,
+  );
   const open = all.length - played.length;
   const introduction = [
     `\`npm run release-check\` has ${all.length} rows, and a lost write fails it.`,

@@ -12,7 +12,10 @@ export function formatServingTables({ lines, machine }: Result): string {
     "fault" in line
       ? `of ${String(line["offered"])}, with ${String(line["fault"])} on one web server`
       : `at ${String(line["offered_per_s"])} a second, where the capacity is 10`;
-  const loads = Map.groupBy(lines.filter((line) => "served" in line), describeLoad);
+  const loads = Map.groupBy(
+    lines.filter((line) => "served" in line),
+    describeLoad,
+  );
   const served = [...loads].map(([load, own]) =>
     [load].concat(servers.map((server) => String(own.find((line) => line["server"] === server)?.["served"]))),
   );

@@ -11,7 +11,7 @@ export interface FileDestination {
 
 /**
  * A script that reads a file's content on its standard input and puts it in place: a private temporary file in the
- * same folder, checksum, owner, mode, atomic rename. Whatever stops it, the old file stays whole. A symbolic link at
+ * same folder, checksum, owner, mode, atomic rename. Whatever stops it, even a power cut, the file is whole. A symbolic link at
  * `path` is replaced, not followed.
  * @throws TypeError when the path is not that of a file from the root
  */
@@ -24,7 +24,7 @@ export function writeScript({ path, mode, owner, group }: FileDestination, conte
 t=$(mktemp ${`${folder}/.nonet.XXXXXXXX`})
 trap 'rm -f -- "$t"' EXIT
 trap 'exit 1' HUP INT TERM PIPE
-cat >"$t"
+dd of="$t" bs=64k conv=fsync status=none
 [ "$(sha256sum <"$t")" = ${`${sum}  -`} ] || { echo "the content did not arrive whole (checksum)" >&2; exit 1; }
 chown -- ${`${owner}:${group}`} "$t"
 chmod -- ${mode} "$t"

@@ -6,7 +6,8 @@ import { rows } from "./table.ts";
 
 const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
 const select = (name: string, ...words: string[]) => selectRows(rows, name, words).map((row) => row.name);
-const hasScript = (name: string) => ["ts", "sh"].some((kind) => existsSync(new URL(`../${name}.${kind}`, import.meta.url)));
+const hasScript = (name: string) =>
+  ["ts", "sh"].some((kind) => existsSync(new URL(`../${name}.${kind}`, import.meta.url)));
 
 /** How each promise of the README begins, and the rows that fail without it. */
 const promises = {
@@ -27,7 +28,11 @@ test("each promise of the README has rows", () => {
 
 test.each(["README.md", "docs/README.md"])("each command of %s has a row", (page) => {
   const table = rows.map(({ happens, holds }) => `${happens} ${holds}`).join();
-  expect(read(page).match(/`\/[a-z]+ [a-z]+/g)?.filter((command) => !table.includes(command))).toEqual([]);
+  expect(
+    read(page)
+      .match(/`\/[a-z]+ [a-z]+/g)
+      ?.filter((command) => !table.includes(command)),
+  ).toEqual([]);
 });
 
 test("rows have names of their own, and scripts that exist", () => {
@@ -36,7 +41,9 @@ test("rows have names of their own, and scripts that exist", () => {
 });
 
 test.each(
-  "addresses backups bad-day busy-database busy-site drill faults hosting pauses rekey restore rollout sale sites takeovers working-day".split(" "),
+  "addresses backups bad-day busy-database busy-site drill faults hosting pauses rekey restore rollout sale sites takeovers working-day".split(
+    " ",
+  ),
 )("the released trial %s selects rows", (name) => {
   expect(select(name)).not.toEqual([]);
 });

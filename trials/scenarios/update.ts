@@ -28,11 +28,13 @@ export async function interruptUpdate(lab: LabInUse) {
     type("/cluster build demo").then(() => harness.run(name, "touch /run/after-update").catch(String));
   const [hasTakenOver] = await Promise.all([cutPower(), build()]);
   const { commands } = await recover(harness);
+  const empty = await harness.run(name, "find /usr/lib/nonet /var/lib/nonet/previous -type f -empty");
   const built = await type("/cluster build demo");
   const written = await writers.finish();
   const restored = await withRestored(harness, before.until, (node, client) => sumTables(harness, node, client));
   const judged = judge({
     "the standby takes over": hasTakenOver,
+    "no file was left empty": empty === "",
     "the build can be finished": built.ok,
     "both databases have all writes": written.lost + written.duplicated === 0 && written.checked.length === 2,
     "the old backup restores": listDifferences(before.live, restored).length === 0,

@@ -60,7 +60,7 @@ export const keptCopies = operation({
     const dropped = known.filter((name) => !names.includes(name));
     const script = joinScripts([
       sh`set -e`,
-      ...added.map((name) => sh`mv -T ${untriedCopy} ${`${keptFolder}/${name}`}`),
+      ...added.map((name) => sh`sync ${untriedCopy}; mv -T ${untriedCopy} ${`${keptFolder}/${name}`}`),
       ...dropped.map((name) => sh`rm -f ${`${keptFolder}/${name}`}`),
       sh`rm -f ${untriedCopy} ${`${untriedCopy}.part`}`,
     ]);

@@ -33,7 +33,10 @@ for path in ${paths}; do
   mkdir -p ${folder}/files"\${path%/*}"
   cp -a -- "$path" ${folder}/files"$path"
 done
-echo saved >${`${folder}/${id}`}`),
+# A change that fails for a power cut is taken back from these copies, which that power cut would have left empty.
+sync --file-system ${folder}
+echo saved >${`${folder}/${id}`}
+sync ${`${folder}/${id}`} ${folder}`),
       ];
     }
     return [
@@ -42,7 +45,9 @@ for path in ${paths}; do
   if [ -f ${folder}/files"$path" ] || [ -L ${folder}/files"$path" ]; then
     # A file that is written again looks changed to its service.
     if cmp -s -- ${folder}/files"$path" "$path" && [ "$(stat -c %a%u:%g -- ${folder}/files"$path")" = "$(stat -c %a%u:%g -- "$path")" ]; then continue; fi
-    cp -a -- ${folder}/files"$path" "\${path%/*}/.nonet.previous" && mv -fT -- "\${path%/*}/.nonet.previous" "$path"
+    cp -a -- ${folder}/files"$path" "\${path%/*}/.nonet.previous"
+    sync --file-system "\${path%/*}"
+    mv -fT -- "\${path%/*}/.nonet.previous" "$path"
   else
     case $path in /etc/systemd/system/*.service | /etc/systemd/system/*.socket | /etc/systemd/system/*.timer)
       systemctl disable --now -- "\${path##*/}" 2>/dev/null || true
@@ -50,6 +55,7 @@ for path in ${paths}; do
     [ -d "$path" ] || rm -f -- "$path"
   fi
 done
+sync --file-system ${folder}
 systemctl daemon-reload
 echo restored >${`${folder}/${id}`}`),
     ];

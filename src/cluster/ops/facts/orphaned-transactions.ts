@@ -31,6 +31,7 @@ export const writePrivateFile = (path: string): Script => sh`set -e
 umask 077
 mkdir -p -m 0700 ${path.slice(0, path.lastIndexOf("/"))}
 cat >${`${path}.part`}
+sync ${`${path}.part`}
 mv -fT ${`${path}.part`} ${path}`;
 
 /** Which tables such a file changes and how often; the rows themselves stay on the node. */

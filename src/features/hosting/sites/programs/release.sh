@@ -70,6 +70,8 @@ END
     chmod 0400 "$target.new/.env"
     chown "site-$1" "$target.new/.env"
   fi
+  # After a power cut, a release with empty files would count as whole.
+  sync --file-system "$target.new"
   mv -T "$target.new" "$target"
   [ -e "$code/$1/releases/$2" ] || ln -sfn "$2$version" "$code/$1/releases/$2"
 }
