@@ -1,4 +1,3 @@
-import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { selectTests } from "./scripts/test-files.ts";
 import { TotalsReporter } from "./scripts/totals-reporter.ts";
@@ -22,35 +21,23 @@ const withServers = {
 };
 
 /**
- * Tests that share no modules with others. The helpers of what runs on nodes make a folder for each test file, and the
+ * Tests that share no modules with others. The helpers of what runs on nodes make a folder for each test file, and two
  * tests of the lab's API reconfigure the one HTTP client that Linode's package has.
  */
-const isolated = ["test/integration/{cluster,hosting/*}/programs/**/*.test.ts", "packages/lab/test/api/**/*.test.ts"];
+const isolated = [
+  "test/integration/{cluster,hosting/*}/programs/**/*.test.ts",
+  "packages/lab/test/api/{openapi,recordings}.test.ts",
+];
 
 /** Tests that boot the lab's machines. */
 const machines = ["test/system/lab/**/*.test.ts", "packages/lab/test/machines/**/*.test.ts"];
 
-const unit = {
-  test: {
-    name: "unit",
-    include: ["test/unit/**/*.test.ts", "{bench,trials}/**/*.test.ts"],
-    // A test takes a moment; this is for computers with much else to do.
-    testTimeout: 60_000,
-    hookTimeout: 60_000,
-    expect: withServers.expect,
-    // Half of the time would go into importing the same modules for each file.
-    isolate: false,
-    ...sideBySide,
-  },
-};
-
-const integration = {
-  // Extensions get the classes that the tests use.
-  resolve: { alias: { nonet: join(import.meta.dirname, "src/nonet.ts") } },
+/** Unit and integration tests are one project, because each project has its own workers, which load and compile all modules again. */
+const shared = {
   test: {
     ...withServers,
-    name: "integration",
-    include: ["test/integration/**/*.test.ts", "packages/*/test/**/*.test.ts"],
+    name: "shared",
+    include: ["test/{unit,integration}/**/*.test.ts", "packages/*/test/**/*.test.ts", "{bench,trials}/**/*.test.ts"],
     exclude: [...machines, ...isolated],
     isolate: false,
     restoreMocks: true,
@@ -85,10 +72,17 @@ export default defineConfig(({ mode }) => ({
   test: {
     ...selectTests(mode),
     tags: [{ name: "ci" }, { name: "full" }],
-    // Fewer garbage collections, for 200 MB more in each worker.
-    execArgv: ["--min-semi-space-size=64"],
+    // Node runs the modules as it does in a clone. Vite would transform each of them, and make a getter of every import.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
+    execArgv: [
+      // Fewer garbage collections, for a few hundred MB more in each worker.
+      "--min-semi-space-size=64",
+      "--initial-old-space-size=512",
+      // Once for each worker; `setupFiles` run again for each file.
+      `--import=${new URL("harness/quick-rsa-keys.ts", import.meta.url).href}`,
+    ],
     globalSetup: ["harness/own-settings.ts", "harness/temporary-folder.ts"],
     reporters: [["minimal", { summary: true }], new TotalsReporter(mode)],
-    projects: [unit, integration, { test: { ...withServers, name: "isolated", include: isolated } }, chaos, lab],
+    projects: [shared, { test: { ...withServers, name: "isolated", include: isolated } }, chaos, lab],
   },
 }));

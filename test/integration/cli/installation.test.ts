@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { scripts } from "../../../package.json" with { type: "json" };
+import packageJson from "../../../package.json" with { type: "json" };
 import { freshDir } from "../../../harness/engine.ts";
 
 const repository = join(import.meta.dirname, "../../..");
@@ -17,7 +17,7 @@ function createClone() {
   }
   const write = (file: string, text: string) => writeFileSync(join(clone, file), text);
   const manifest = { name: "nonet", version: "1.0.0", type: "module", bin: { nonet: "bin/nonet" } };
-  write("package.json", JSON.stringify({ ...manifest, files: ["bin"], scripts }, null, 2));
+  write("package.json", JSON.stringify({ ...manifest, files: ["bin"], scripts: packageJson.scripts }, null, 2));
   write("package-lock.json", JSON.stringify({ lockfileVersion: 3, packages: { "": manifest } }));
   write(
     "scripts/prepare.sh",
@@ -67,7 +67,9 @@ describe("a new clone", () => {
   });
 
   test("has no script that needs an installation without making it", () => {
-    const others = Object.entries(scripts).filter(([, line]) => !/^(scripts\/install\.sh && |npm run )/.test(line));
+    const others = Object.entries(packageJson.scripts).filter(
+      ([, line]) => !/^(scripts\/install\.sh && |npm run )/.test(line),
+    );
     expect(others.map(([name]) => name)).toEqual(["prepare", "postprepare", "prepack", "postpack"]);
   });
 });

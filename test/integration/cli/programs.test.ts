@@ -4,7 +4,7 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { version } from "../../../package.json" with { type: "json" };
+import packageJson from "../../../package.json" with { type: "json" };
 import { commands } from "../../../src/config/registry/registry.ts";
 import { compileCache } from "../../../harness/compile-cache.ts";
 import { programs } from "../../../src/cli/programs.ts";
@@ -41,6 +41,7 @@ test("all programs have help with examples", async () => {
 });
 
 test("the version names that of the package and the commit, in the terminal and in chat", async () => {
+  const { version } = packageJson;
   const commit = execFileSync("git", ["rev-parse", "--short=8", "HEAD"], { cwd: repository, encoding: "utf8" }).trim();
   const env = { PATH: process.env["PATH"] ?? "" };
   expect(await run(["--version"], env)).toEqual({ code: 0, out: `${version} (commit ${commit})\n`, err: "" });
