@@ -11,6 +11,7 @@ import { playbook, type Playbook } from "../src/core/run/playbook.ts";
 import type { Clock, Services } from "../src/core/run/services.ts";
 import { openEngine, type Engine, type EngineOptions } from "../src/engine/engine.ts";
 import { openState, type StorageLocation, type State } from "../src/store/state.ts";
+import { ensureStore } from "./empty-store.ts";
 
 /** Throws at every call. */
 const noCloud = new Proxy({} as Cloud, {
@@ -133,6 +134,7 @@ export async function openTestEngine(
     release = "",
   }: Options,
 ): Promise<TestEngine> {
+  if (location.databaseUrl === null) await ensureStore(location.stateDir);
   const state = await openState(location, { NONET_KEY: key }, clock.now);
   const services: Services = {
     cloud: noCloud,

@@ -1,5 +1,6 @@
+import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
-import { createServer } from "node:http";
+import { createServer, request as send } from "node:http";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -77,22 +78,20 @@ async function forward(bench: Bench, request: IncomingMessage, response: ServerR
     response.writeHead(trouble.status, { "content-type": "application/json", ...trouble.headers }).end(trouble.body);
     return;
   }
-  const headers = Object.fromEntries(
-    Object.entries(request.headers).flatMap(([name, value]) =>
-      typeof value === "string" && !["host", "connection", "content-length"].includes(name) ? [[name, value]] : [],
-    ),
-  );
-  const answer = await fetch(url, { method, headers, ...(body === "" ? {} : { body }) });
-  const answered = await answer.text();
+  // With `fetch`, the wire would cost more than the API behind it.
+  const headers = { ...passedHeaders(request), "content-length": Buffer.byteLength(body) };
+  const [answer] = (await once(send(url, { method, headers }).end(body), "response")) as [IncomingMessage];
+  const { statusCode = 502 } = answer;
+  const answered = await text(answer);
   if (trouble === "lose-answer") response.destroy();
-  else response.writeHead(answer.status, passedHeaders(answer.headers)).end(answered);
-  record(bench, request, url, body, answer.status, answered);
+  else response.writeHead(statusCode, passedHeaders(answer)).end(answered);
+  record(bench, request, url, body, statusCode, answered);
 }
 
-function passedHeaders(headers: Headers): Record<string, string> {
-  const entries = [...headers].filter(([name]) => !["connection", "content-length", "keep-alive"].includes(name));
-  return Object.fromEntries(entries);
-}
+const connectionHeaders = ["host", "connection", "content-length", "keep-alive", "transfer-encoding"];
+
+const passedHeaders = ({ headers }: IncomingMessage) =>
+  Object.fromEntries(Object.entries(headers).filter(([name]) => !connectionHeaders.includes(name)));
 
 function record(bench: Bench, request: IncomingMessage, url: URL, sent: string, status: number, body: string): void {
   const filter = request.headers["x-filter"];

@@ -1,3 +1,4 @@
+// @module-tag ci
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { present } from "../../../../../harness/rendered-files.ts";

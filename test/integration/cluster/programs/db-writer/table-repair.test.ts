@@ -1,3 +1,4 @@
+// @module-tag ci
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
