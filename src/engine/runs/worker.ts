@@ -125,14 +125,18 @@ async function waitForStore(store: Store, signal: AbortSignal): Promise<void> {
   }
 }
 
-/** In each poll, OpenWorkflow asks for a run for all free slots at once. The others need not ask if the first one gets none. */
+/** In each poll, OpenWorkflow asks for a run for all free slots at once. Here one slot asks, and two more for each that gets a run. */
 function skipEmptyClaims(backend: Backend): Backend {
-  let first: Promise<unknown> | undefined;
-  return wrapBackend(backend, async (name, params, call) => {
+  let claims: Promise<unknown>[] = [];
+  return wrapBackend(backend, (name, params, call) => {
     if (name !== "claimWorkflowRun") return call(params);
-    if (first !== undefined) return (await first) === null ? null : call(params);
-    first = call(params).finally(() => (first = undefined));
-    return first;
+    const earlier = claims[Math.floor((claims.length - 1) / 2)];
+    const claim =
+      earlier === undefined
+        ? call(params).finally(() => (claims = []))
+        : earlier.then((run) => (run === null ? null : call(params)));
+    claims.push(claim);
+    return claim;
   });
 }
 
