@@ -20,6 +20,7 @@ import { refuseNewSettings } from "../core/cluster/refused-settings.ts";
 import { refuseReservedNames } from "../core/cluster/reserved-names.ts";
 import type { ClusterStore } from "../core/run/services.ts";
 import type { Row, Store } from "./sql/store.ts";
+import { createJsonReader } from "./stored-json.ts";
 
 type BlueprintStore = Omit<ClusterStore, "inventory" | "saveInventory" | "forgetCluster" | "list" | "locks">;
 
@@ -129,7 +130,8 @@ export function createBlueprintStore(store: Store, at: () => string): BlueprintS
 const findNewest = (store: Store, name: string): Promise<Row | undefined> =>
   store.get("select version, json from blueprints where cluster = ? order by version desc limit 1", [name]);
 
-const parse = (row: Row | undefined): Blueprint | undefined => row && Blueprint.parse(JSON.parse(String(row["json"])));
+const readBlueprint = createJsonReader(Blueprint);
+const parse = (row: Row | undefined): Blueprint | undefined => row && readBlueprint(String(row["json"]));
 
 /** The configuration, but with the `known` sizes and region where it still says what it said `last`: people changed them in chat. */
 function keepScaled(configured: Blueprint, last: Blueprint, known: Blueprint): Blueprint {

@@ -6,6 +6,9 @@ import { createBlueprintStore } from "./blueprints.ts";
 import { listManualLocks } from "./manual-locks.ts";
 import { settleNodeStates } from "./node-states.ts";
 import type { Row, Store } from "./sql/store.ts";
+import { createJsonReader } from "./stored-json.ts";
+
+const readInventory = createJsonReader(Inventory);
 
 /** Stores blueprints, with all versions, and inventories. `now` is in milliseconds since 1970. */
 export function createClusterStore(store: Store, now: () => number): ClusterStore {
@@ -14,7 +17,7 @@ export function createClusterStore(store: Store, now: () => number): ClusterStor
     ...createBlueprintStore(store, at),
     inventory: async (name) => {
       const row = await store.get("select json from inventories where cluster = ?", [name]);
-      return row && settleNodeStates(store, Inventory.parse(JSON.parse(String(row["json"]))), now());
+      return row && settleNodeStates(store, readInventory(String(row["json"])), now());
     },
     saveInventory: async (inventory) => {
       await store.run(

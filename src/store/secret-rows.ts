@@ -31,8 +31,17 @@ export interface SecretRows {
 /** `now` is in milliseconds since 1970. */
 export function openSecretRows(store: Store, key: MasterKey, now: () => number): SecretRows {
   const at = () => new Date(now()).toISOString();
-  const read = (cluster: string, name: string, sealed: unknown): unknown =>
-    sealed instanceof Uint8Array ? decrypt(store, key, `${cluster}/${name}`, sealed) : undefined;
+  /** The last one of each name, because every inventory needs the host keys of all nodes. Any change of a row shows in its bytes. */
+  const decrypted = new Map<string, { readonly sealed: Uint8Array; readonly json: string }>();
+  const read = (cluster: string, name: string, sealed: unknown): unknown => {
+    if (!(sealed instanceof Uint8Array)) return undefined;
+    const path = `${cluster}/${name}`;
+    const last = decrypted.get(path);
+    if (last !== undefined && Buffer.compare(last.sealed, sealed) === 0) return JSON.parse(last.json);
+    const value = decrypt(store, key, path, sealed);
+    decrypted.set(path, { sealed, json: JSON.stringify(value) });
+    return value;
+  };
   return {
     load: async (cluster, name) => {
       const row = await store.get("select sealed from secrets where cluster = ? and name = ?", [cluster, name]);

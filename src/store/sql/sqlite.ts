@@ -84,10 +84,12 @@ export function createStatements(connection: DatabaseSync): Sql {
   // Compiling a statement takes longer than running it.
   const cache = new Map<string, StatementSync>();
   const prepare = (text: string): StatementSync => {
+    const known = cache.get(text);
+    if (known !== undefined) return known;
     const mayChangeSchema = !/^\s*(select|insert|update|delete|with)\b/i.test(text);
     if (mayChangeSchema || cache.size >= maxCachedStatements) cache.clear();
-    const statement = cache.get(text) ?? connection.prepare(text);
-    cache.set(text, statement);
+    const statement = connection.prepare(text);
+    if (!mayChangeSchema) cache.set(text, statement);
     return statement;
   };
   return {
