@@ -27,6 +27,9 @@ export function statesOf(simulated: SimulatedCluster, node: string, operation: s
   return found;
 }
 
+const findState = ({ states }: SimulatedCluster, node: string, operation: string, key: string) =>
+  states.get(node)?.get(stateName(operation, key)) as Record<string, unknown> | undefined;
+
 /** Sets a state of a node without a change by Nonet. */
 export function setState(
   simulated: SimulatedCluster,
@@ -44,7 +47,7 @@ export const statesOfRole = (simulated: SimulatedCluster, role: Role, operation:
 
 /** The content of a file; empty if it does not exist. */
 export function textOf(simulated: SimulatedCluster, node: string, path: string): string {
-  const found = statesOf(simulated, node, "file").find((file) => file["path"] === path);
+  const found = findState(simulated, node, "file", path);
   return found === undefined ? "" : reveal(found["content"] as MaybeSecret);
 }
 
@@ -97,7 +100,7 @@ export function isRunning(simulated: SimulatedCluster, node: string, unit: strin
     const bans = statesOfRole(simulated, "db", "resource ban");
     return !bans.some((ban) => ban["resource"] === "mariadb-clone" && ban["node"] === node && ban["banned"] === true);
   }
-  return statesOf(simulated, node, "systemd unit").some((state) => state["unit"] === name && state["running"] === true);
+  return findState(simulated, node, "systemd unit", name)?.["running"] === true;
 }
 
 /** The node with an address, which may be a floating one, and the address's network interface. */
@@ -105,7 +108,8 @@ export function nodeAt(simulated: SimulatedCluster, address: string): { node: No
   for (const role of pairRoles) {
     const floating = simulated.cluster.floating[role];
     if (floating.address !== address) continue;
-    const node = simulated.cluster.nodes.find(({ name }) => name === activeNodeOf(simulated, role));
+    const active = activeNodeOf(simulated, role);
+    const node = simulated.cluster.nodes.find(({ name }) => name === active);
     if (node !== undefined) return { node, nic: floating.nic };
   }
   for (const node of simulated.cluster.nodes) {
