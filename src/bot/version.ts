@@ -23,6 +23,9 @@ export function readCommit(): string | null {
   return existsSync(packagePath(commitFile)) ? readFileSync(packagePath(commitFile), "utf8").trim() : null;
 }
 
-export const readRelease = (): Release => ({ version: readVersion(), commit: readCommit() });
+let release: Release | undefined;
+
+/** The release that this process runs. It is read once, because that starts git. */
+export const readRelease = (): Release => (release ??= { version: readVersion(), commit: readCommit() });
 
 export const describeVersion = (): string => formatRelease(readRelease());

@@ -8,8 +8,8 @@ import { pluralize } from "../core/util/format.ts";
 import type { Secret } from "../core/util/secret.ts";
 import { cloudError, retryable, classifyError, type CallFailure, parseAnswer } from "./errors.ts";
 import { listSentSecrets, toLinodeCall, type LinodeCall } from "./linode-call.ts";
-import { readPages } from "./pages.ts";
-import { eventSchema, pageSchema } from "./schemas.ts";
+import { getPageSchema, readPages } from "./pages.ts";
+import { eventSchema } from "./schemas.ts";
 import { describeJob, LinodeWait } from "./wait.ts";
 
 /** How to reach the API. */
@@ -182,7 +182,7 @@ export class LinodeClient {
     schema: z.ZodType<T>,
     send: (params: { page: number; page_size: number }) => Promise<unknown>,
   ): Promise<T[]> {
-    const withItems = pageSchema.extend({ data: z.array(schema) });
+    const withItems = getPageSchema(schema);
     return readPages((page) => this.call(what, withItems, () => send({ page, page_size: 100 })));
   }
 

@@ -1,10 +1,22 @@
+import { z } from "zod";
 import { ignoreNotFound } from "./errors.ts";
+import { pageSchema } from "./schemas.ts";
 
 interface CollectionPage<T> {
   readonly data: readonly T[];
   readonly pages: number;
   /** How many items all pages have together. */
   readonly results?: number | undefined;
+}
+
+/** Zod compiles each schema at its first use, which takes longer than reading a page. */
+const pageSchemas = new WeakMap<z.ZodType, z.ZodType>();
+
+/** The schema of a page of these items. */
+export function getPageSchema<T>(item: z.ZodType<T>): z.ZodType<CollectionPage<T>> {
+  const schema = pageSchemas.get(item) ?? pageSchema.extend({ data: z.array(item) });
+  pageSchemas.set(item, schema);
+  return schema as z.ZodType<CollectionPage<T>>;
 }
 
 /** A collection that never rests, as in a large and busy account, is taken as it comes after so many new starts. */

@@ -192,16 +192,10 @@ function toPorts(list: string): Match {
   };
 }
 
-const sources = new WeakMap<Packet, Cidr>();
-
 function fromNetwork(text: string): Match {
   const network = parseRange(text);
   if (network === undefined) return () => undefined;
-  return (packet) => {
-    const source = sources.get(packet) ?? parseCidr(packet.source);
-    sources.set(packet, source);
-    return cidrContains(network, source);
-  };
+  return ({ source }) => cidrContains(network, source);
 }
 
 function toNetwork(text: string): Match {

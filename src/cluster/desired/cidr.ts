@@ -16,8 +16,10 @@ const maxParsed = 10_000;
 
 /** Reads `198.18.0.0/24`, `2001:db8::/64`, or an address alone. The text was checked by a schema before. */
 export function parseCidr(text: string): Cidr {
+  const known = parsed.get(text);
+  if (known !== undefined) return known;
   if (parsed.size >= maxParsed) parsed.clear();
-  const cidr = parsed.get(text) ?? parseNetwork(text);
+  const cidr = parseNetwork(text);
   parsed.set(text, cidr);
   return cidr;
 }

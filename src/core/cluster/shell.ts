@@ -24,7 +24,7 @@ type Value = string | number | Script | { readonly script: Script } | readonly s
 export function sh(text: TemplateStringsArray, ...values: readonly Value[]): Script {
   let script = "";
   text.raw.forEach((literal, index) => {
-    script += literal.replaceAll("\\`", "`").replaceAll("\\${", "${");
+    script += literal.includes("\\") ? literal.replaceAll("\\`", "`").replaceAll("\\${", "${") : literal;
     if (index < values.length) script += render(values[index] as Value);
   });
   return script as Script;

@@ -1,3 +1,4 @@
+import type MiniSearch from "minisearch";
 import { aliasesOf } from "./aliases.ts";
 import type { Command } from "./command.ts";
 import { isStopWord } from "./common-words.ts";
@@ -13,17 +14,28 @@ const bm25 = { k: 0, b: 0, d: 0 };
 
 /** The commands whose entries in the help match a text best. Among equals, those that change nothing come first. */
 export async function searchHelp(text: string, vocabulary: Vocabulary): Promise<Command[]> {
-  // Loaded here, so that valid commands start without it.
-  const { default: MiniSearch } = await import("minisearch");
   const commands = vocabulary.commands.toSorted((a, b) => Number(isReadOnly(b)) - Number(isReadOnly(a)));
-  const index = new MiniSearch({ fields: ["name", "entry"], processTerm: toStem });
-  index.addAll(commands.map((command, id) => ({ id, name: command.name, entry: listEntryWords(command).join(" ") })));
+  const index = await getIndex(commands);
   const terms = new Set(readSaidWords(text, vocabulary).flatMap(listTerms));
   return index
     .search([...terms].join(" "), { bm25 })
     .toSorted((a, b) => b.score - a.score || a.id - b.id)
     .slice(0, maxEntries)
     .flatMap(({ id }) => commands[Number(id)] ?? []);
+}
+
+/** Making an index takes far longer than searching it, and the commands are mostly those of the search before. */
+let last: { readonly commands: readonly Command[]; readonly index: MiniSearch } | undefined;
+
+async function getIndex(commands: readonly Command[]): Promise<MiniSearch> {
+  if (last?.commands.length === commands.length && last.commands.every((command, at) => command === commands[at]))
+    return last.index;
+  // Loaded here, so that valid commands start without it.
+  const { default: Index } = await import("minisearch");
+  const index = new Index({ fields: ["name", "entry"], processTerm: toStem });
+  index.addAll(commands.map((command, id) => ({ id, name: command.name, entry: listEntryWords(command).join(" ") })));
+  last = { commands, index };
+  return index;
 }
 
 /** The words of its names and of its summary, with their synonyms. */

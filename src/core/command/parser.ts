@@ -67,6 +67,7 @@ export function findCommand(text: string, commands: readonly Command[]): ParsedC
   );
   const findLongest = (named: readonly NamedCommand[]) =>
     named
+      .filter(({ name }) => name.startsWith(typed[0] ?? ""))
       .map(({ command, name }) => ({ command, parts: name.split(" ") }))
       .filter(({ parts }) => parts.every((part, at) => part === typed[at]))
       .toSorted((a, b) => b.parts.length - a.parts.length)[0];
@@ -85,7 +86,7 @@ interface NamedCommand {
 
 /** The aliases of these commands, but for those that an extension has as a name, or as a part of one. */
 export function listAliased(commands: readonly Command[]): NamedCommand[] {
-  const overlaps = (one: string, other: string) => `${one} `.startsWith(`${other} `);
+  const overlaps = (one: string, other: string) => (one[other.length] ?? " ") === " " && one.startsWith(other);
   return [...aliases].flatMap(([name, own]) => {
     const command = findBuiltIn(commands, own);
     const isTaken = commands.some((each) => overlaps(each.name, name) || overlaps(name, each.name));
