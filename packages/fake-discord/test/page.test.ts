@@ -1,5 +1,4 @@
 import { existsSync, readdirSync } from "node:fs";
-import { chromium } from "playwright-core";
 import { expect, test } from "vitest";
 import { ids } from "../src/sample.ts";
 import { build, discordFor, guildCommands, post, restFor } from "./harness.ts";
@@ -66,6 +65,8 @@ test.skipIf(browser === undefined)("a browser shows messages, and what the bot d
   const discord = await discordFor();
   await post(restFor(discord), { content: "the card" });
   discord.problems.push("something that Discord drops");
+  // Loading it takes longer than all other tests here.
+  const { chromium } = await import("playwright-core");
   await using chrome = await chromium.launch({ executablePath: browser ?? "", args: ["--no-sandbox"] });
   const page = await chrome.newPage();
   const errors: string[] = [];

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { Temporal } from "temporal-polyfill";
 import { expect, it } from "vitest";
+import { memoize } from "../../../../src/core/util/memoize.ts";
 import { siteRestore } from "../../../../playbooks/sites/site-restore.ts";
 import { nameTime } from "../../../../playbooks/sites/steps/copy-before-commands.ts";
 import { toFailure } from "../../../../src/core/util/errors.ts";
@@ -58,20 +59,25 @@ const printings: fc.Arbitrary<Printing> = fc
     return { at, zone, now: at + age };
   });
 
+const getZoneFormat = memoize(
+  (zone: string) =>
+    new Intl.DateTimeFormat("en-US", {
+      timeZone: zone,
+      timeZoneName: "longOffset",
+      hourCycle: "h23",
+      weekday: "long",
+      year: "numeric",
+      month: "2-digit",
+      day: "2-digit",
+      hour: "2-digit",
+      minute: "2-digit",
+      second: "2-digit",
+    }),
+);
+
 /** Prints with the directives of strftime. It asks `Intl`, so it shares no arithmetic with what is tested. */
 function strftime(format: string, { at, zone }: Printing): string {
-  const parts = new Intl.DateTimeFormat("en-US", {
-    timeZone: zone,
-    timeZoneName: "longOffset",
-    hourCycle: "h23",
-    weekday: "long",
-    year: "numeric",
-    month: "2-digit",
-    day: "2-digit",
-    hour: "2-digit",
-    minute: "2-digit",
-    second: "2-digit",
-  }).formatToParts(at);
+  const parts = getZoneFormat(zone).formatToParts(at);
   const part = (type: string) => parts.find((each) => each.type === type)?.value ?? "";
   const month = new Date(Date.UTC(2000, Number(part("month")) - 1)).toUTCString().slice(8, 11);
   const offset = part("timeZoneName").slice(3) || "+00:00";
