@@ -11,11 +11,12 @@ import type { Bot } from "../../../../src/bot/bot.ts";
 import { readConfig } from "../../../../src/config/config.ts";
 import { commands } from "../../../../src/config/registry/registry.ts";
 import { Secret } from "../../../../src/core/util/secret.ts";
-import * as sessions from "../../../../src/cluster/ops/facts/database-sessions.ts";
-import * as mail from "../../../../src/features/hosting/mail/ops/mail.ts";
+import { databaseSessions } from "../../../../src/cluster/ops/facts/database-sessions.ts";
+import { queuedMails } from "../../../../src/features/hosting/mail/ops/mail.ts";
 import { storeBackups } from "../../../../harness/backed-up-cluster.ts";
 import { openMeasuredEnvironment } from "../../../../harness/quick-environment.ts";
 import { openBotIn } from "../../../../harness/simulated-bot.ts";
+import { faultyAccess, noFaults, type NodeFaults } from "../../../../harness/two-chats/faults.ts";
 
 /** A bot with all features on simulated nodes, used by the admins alice and bob. */
 export interface Session {
@@ -56,8 +57,6 @@ const cluster = {
 
 export async function openSession(): Promise<Session> {
   skipShortWaits();
-  simulateHeldMail();
-  simulateLongQuery();
   const folder = await mkdtemp(join(tmpdir(), "nonet-surface-"));
   await writeFile(join(folder, "nonet.yaml"), configuration);
   const { accessConfig, web } = await readConfig({ NONET_CONFIG: join(folder, "nonet.yaml") }, commands);
@@ -69,7 +68,11 @@ export async function openSession(): Promise<Session> {
     mailPassword: new Secret("simulated-password"),
   };
   const environment = await openMeasuredEnvironment();
-  const open = () => openBotIn(environment, folder, cluster, settings);
+  const faults = noFaults();
+  simulateHeldMail(faults);
+  simulateLongQuery(faults);
+  const access = faultyAccess(environment.access, faults);
+  const open = () => openBotIn({ ...environment, access }, folder, cluster, settings);
   let { bot } = await open();
   const answers = new Map<string, readonly Result[]>();
   return {
@@ -98,18 +101,19 @@ export async function openSession(): Promise<Session> {
 }
 
 /** Gives the commands about mail something to work on. */
-function simulateHeldMail(): void {
-  const { mailCount, queuedMails } = mail;
+function simulateHeldMail({ facts }: NodeFaults): void {
   const held = JSON.stringify([{ state: "held", at: 0, to: ["ann@example.org"], subject: "Order", text: "" }]);
-  vi.spyOn(mail, "mailCount").mockImplementation((selection) => ({ ...mailCount(selection), simulate: () => "1" }));
-  vi.spyOn(mail, "queuedMails").mockImplementation((site) => ({ ...queuedMails(site), simulate: () => held }));
+  for (const web of ["web1", "web2", "web3"]) {
+    facts.set(`${web} mail count`, () => 1);
+    facts.set(`${web} queued mails`, () => queuedMails("shop").parse(held));
+  }
 }
 
 /** The same for the commands about database sessions. */
-function simulateLongQuery(): void {
+function simulateLongQuery({ facts }: NodeFaults): void {
   const session = ["session", 1234, "shop", "10.10.0.21:4000", "Query", 90, "", "SELECT 1", 1];
-  const fact = { ...sessions.databaseSessions, simulate: () => `${JSON.stringify(session)}\ncomplete\n` };
-  vi.spyOn(sessions, "databaseSessions", "get").mockReturnValue(fact);
+  const sessions = databaseSessions.parse(`${JSON.stringify(session)}\ncomplete\n`);
+  for (const db of ["db1", "db2"]) facts.set(`${db} database sessions`, () => sessions);
 }
 
 /** Playbooks wait for two seconds at most. Such waits move the clock instead. */
