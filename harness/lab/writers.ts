@@ -46,9 +46,6 @@ export interface WriterOptions {
 
 export type Writers = Awaited<ReturnType<typeof startWriters>>;
 
-/** What became of all acknowledged rows. */
-export type Written = Awaited<ReturnType<Writers["finish"]>>;
-
 /** It starts after the target that wants it, so that nothing waits for it when the node boots. */
 const describeUnit = (command: string): string => `[Unit]
 After=multi-user.target

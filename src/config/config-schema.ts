@@ -180,6 +180,13 @@ export const Environment = z.object({
       examples: ["198.51.100.9 50022 198.51.100.7 22"],
     })
     .optional(),
+  TZ: z
+    .string()
+    .meta({
+      description: "The time zone of Nonet's machine, if it is not that of the system.",
+      examples: ["Europe/Berlin"],
+    })
+    .optional(),
   NO_COLOR: z
     .string()
     .meta({ description: "Turns colours at the prompt off.", examples: ["1"] })

@@ -1,4 +1,5 @@
 import type { PlacedRow } from "./row.ts";
+import { alerts } from "./rows/alerts.ts";
 import { databases } from "./rows/databases.ts";
 import { failovers } from "./rows/failovers.ts";
 import { load } from "./rows/load.ts";
@@ -9,7 +10,7 @@ import { sites } from "./rows/sites.ts";
 import { storage } from "./rows/storage.ts";
 
 /** All that the release check plays, in its order. */
-export const sections = [setUp, failovers, databases, load, maintenance, sites, storage, own];
+export const sections = [setUp, alerts, failovers, databases, load, maintenance, sites, storage, own];
 
 export const rows: readonly PlacedRow[] = sections.flatMap((section) =>
   section.rows.map((row) => ({ ...row, lab: section.lab })),

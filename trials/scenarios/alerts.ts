@@ -2,16 +2,17 @@ import { setTimeout } from "node:timers/promises";
 import { strayRule } from "../../harness/first-day/team.ts";
 import { happens, underLoad, type Checks, type Operator } from "./under-load.ts";
 
-/** Waits for a notice that offers such a command, gives it, and waits for the all-clear. */
-async function followAlert({ listNotices, succeeds }: Operator, offer: RegExp): Promise<Checks> {
+/** Waits for a notice that offers such a command, gives it and what its failure offers, and waits for the all-clear. */
+async function followAlert({ harness, listNotices, succeeds }: Operator, offer: RegExp): Promise<Checks> {
   const findOffer = async () => {
     await setTimeout(2000);
     return (await listNotices()).flatMap(({ next }) => next).find((command) => offer.test(command));
   };
   if (!(await happens(360, async () => (await findOffer()) !== undefined)))
     return { "an alert offers a repair": false };
+  const { ok, next = [] } = await harness.answer((await findOffer()) ?? "");
   return {
-    "the repair succeeds": await succeeds((await findOffer()) ?? ""),
+    "the repair succeeds": ok || (await succeeds(next[0]?.command ?? "")),
     "the alert ends": await happens(360, async () => (await findOffer()) === undefined),
   };
 }
@@ -37,7 +38,7 @@ export const stopReplication = underLoad(async (operator) => {
   await harness.sql(`DELETE FROM ${table} WHERE i = 1`);
   return {
     "the inspection finds it": await happens(20, async () => !(await succeeds("/inspect replication demo"))),
-    ...(await followAlert(operator, /^\/repair standby /)),
+    ...(await followAlert(operator, /^\/node rejoin /)),
     "the rows are back": (await harness.sql(`SELECT COUNT(*) FROM ${table}`, name)) === "9999",
   };
 });

@@ -20,11 +20,10 @@ export const runDrill = (isHard: boolean) =>
     { seconds: isHard ? 60 : 10, mayFail: true },
   );
 
-/** Only Pacemaker's simulation finds the ban; the checks of a failover find the node in standby. */
 export const refuseDrills = underLoad(async ({ harness, run, succeeds, says }) => {
   const [{ name: lb }, { name: db }] = [await harness.standby("lb"), await harness.standby("db")];
   await run(lb, `crm_resource --ban --resource vip --node ${lb}`);
-  const banned = await says("/cluster drill demo hard", "no node would have the lb address");
+  const banned = await says("/cluster drill demo hard", `cli-ban-vip-on-${lb}`);
   await run(lb, `crm_resource --clear --resource vip --node ${lb}`);
   await run(db, `crm_standby --node ${db} --update on`);
   const inStandby = await says("/cluster drill demo hard", `${db} is in standby`);

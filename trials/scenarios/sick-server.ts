@@ -79,7 +79,10 @@ export async function sickenServer(lab: LabInUse, sicken: Sickness) {
 export async function breakSite(lab: LabInUse) {
   const { harness } = lab;
   const page = `${ownFiles(usualSites[0])}/index.php`;
-  const isReported = async () => (await listOpenAlerts(lab)).some(({ key }) => parseAlertKey(key).kind === "site down");
+  const isReported = async () =>
+    (await listOpenAlerts(lab)).some(
+      ({ key }) => parseAlertKey(key).kind === "site down" && key.includes(usualSites[0].name),
+    );
   const balancer = (await harness.active("lb")).name;
   const countEjections = async () =>
     Number(await harness.run(balancer, "grep -ac 'is ejected for store' /var/log/nginx/error.log || true"));

@@ -109,6 +109,7 @@ export async function lookAfterSites(lab: LabInUse) {
   const sites = ["shop", "blog"].map((name) => ({ name, domains: [`${name}.example.org`], cache: name === "shop" }));
   const domains = ["example.org", ...sites.flatMap((site) => site.domains)];
   const relay = await startRelay({ host: lab.operator, port: 2525, ...account, domains });
+  await using _ = { [Symbol.asyncDispose]: () => relay.close() };
   const play = async () => {
     const { succeeds } = createOperator(lab);
     await trustRelay(lab, relay, lab.webs);
@@ -125,5 +126,5 @@ export async function lookAfterSites(lab: LabInUse) {
     };
     return { ok: Object.values(parts).every(({ ok }) => ok), ...parts };
   };
-  return withKeys({ sites, mail: { relay: lab.operator, user: account.user } }, play)(lab).finally(() => relay.close());
+  return await withKeys({ sites, mail: { relay: lab.operator, user: account.user } }, play)(lab);
 }

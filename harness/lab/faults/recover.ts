@@ -36,7 +36,7 @@ const listOffers = ({ next = [] }: Result): string[] => next.map(({ command }) =
 export async function waitUntilInSync({ stateDir, status }: Harness, seconds: number): Promise<void> {
   const records = ["db", "nfs"].map((role) => `/var/lib/nonet-fencing/demo-${role}.json`);
   const listOutOfSync = ["sh", "-c", `grep --files-without-match '"ahead": {}' ${records.join(" ")} || true`];
-  await waitUntil(seconds, async () => (await onNode(stateDir, "admin1", listOutOfSync)) === "");
+  await waitUntil(seconds, async () => (await onNode(stateDir, "admin1", listOutOfSync).catch(String)) === "");
   // The nodes learn of it a moment later, and a command that is given before then would hide whether they manage alone.
   await waitUntil(10, async () => (await status()) === "consistent");
 }

@@ -9,8 +9,6 @@ import { beginOn } from "../on-nodes.ts";
 import { waitUntil } from "../open-lab.ts";
 import { usualSites } from "./sites.ts";
 
-export type FileUsers = Awaited<ReturnType<typeof openFileUsers>>;
-
 const [site] = usualSites;
 const readProgram = (name: string) => readFile(new URL(`../../workload/files/${name}`, import.meta.url), "utf8");
 const lockHolder = `#!/bin/sh

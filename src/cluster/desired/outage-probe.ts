@@ -12,6 +12,8 @@ import { statusSettings } from "./status-page.ts";
 
 const program = readNodeProgram("cluster/programs/probes/measure_outage.py");
 
+export const databaseDriverItem = desiredItem(apt, { packages: [databaseDriver], keepsOthers: true });
+
 /** On tmpfs, like the result: a node that was restarted has not measured the whole outage. */
 export const programPath = "/run/nonet/outage-meter";
 /** Longer than any failover takes. A measurement that a cancelled run left behind ends after it. */
@@ -39,8 +41,7 @@ function probesOf(cluster: Cluster, { node, alone }: ProbeNode): string[] {
 export function probeRunningStages(cluster: Cluster, prober: ProbeNode): Stage[] {
   const state = stateOf(cluster, prober, true);
   // A failover may come before the first build of this version.
-  const driver =
-    prober.node.role === "web" ? [desiredItem(apt, { packages: [databaseDriver], keepsOthers: true })] : [];
+  const driver = prober.node.role === "web" ? [databaseDriverItem] : [];
   return [
     { name: "measuring program", items: [...driver, fileItem(programPath, program)] },
     { name: "measuring", items: [desiredItem(outageProbe, state)] },

@@ -1,4 +1,3 @@
-import { addStrayRule } from "../../scenarios/alerts.ts";
 import { refuseDrills, runDrill } from "../../scenarios/drill.ts";
 import { bookWebServer, installUpdates, replaceWebServer, resizeDatabases } from "../../scenarios/maintenance.ts";
 import { rotateKeys } from "../../scenarios/rekey.ts";
@@ -21,18 +20,10 @@ export const maintenance: Section = {
   lab: "updated",
   rows: [
     {
-      name: "stray-rule",
-      happens: "somebody opens the database to the internet",
-      holds: "`/inspect iptables`, `/inspect all` and an alert find it; its button repairs it",
-      minutes: 2,
-      play: addStrayRule,
-      trials: ["working-day"],
-    },
-    {
       name: "drain-web",
       happens: "`/node drain` and `/node reboot` of a web server",
       holds: "no request fails; no alert",
-      minutes: 2.5,
+      minutes: 2,
       play: drainWeb,
       trials: ["working-day"],
     },
@@ -40,7 +31,7 @@ export const maintenance: Section = {
       name: "drain-db",
       happens: "the active database is drained",
       holds: "its peer serves; no alert",
-      minutes: 2,
+      minutes: 1.5,
       play: drainPair("db"),
       trials: ["working-day"],
     },
@@ -112,15 +103,15 @@ export const maintenance: Section = {
       name: "edited-settings",
       happens: "files of MariaDB, FRR and nginx were edited",
       holds: "a build restarts only what its plan names",
-      minutes: 1.5,
+      minutes: 2,
       play: undoEdits,
       trials: ["rollout"],
     },
     {
       name: "broken-settings",
-      happens: "their settings are wrong",
+      happens: "settings of MariaDB, FRR and nginx are wrong",
       holds: "the build fails, and changes nothing",
-      minutes: 2,
+      minutes: 3,
       play: breakSettings,
       trials: ["rollout"],
     },
@@ -135,7 +126,7 @@ export const maintenance: Section = {
       name: "grow-db",
       happens: "the databases get a larger plan",
       holds: "no request fails",
-      minutes: 2,
+      minutes: 1.5,
       play: resizeDatabases,
       trials: ["faults"],
     },
@@ -159,7 +150,7 @@ export const maintenance: Section = {
       name: "rekey",
       happens: "`/cluster rekey` after a break-in",
       holds: "old keys and passwords open nothing",
-      minutes: 2.5,
+      minutes: 3.5,
       play: rotateKeys,
       trials: ["bad-day"],
     },

@@ -88,7 +88,7 @@ export const storage: Section = {
     },
     {
       name: "inodes",
-      happens: "it uses up its inodes",
+      happens: "a site uses up its inodes",
       holds: "the other site is served",
       minutes: 1,
       play: withSlowPage(useUpInodes),
