@@ -24,6 +24,13 @@ async function occupy(sites: BusySites, site: string) {
 /** The queue counts as standing after a second. */
 const letStand = () => setTimeout(1500);
 
+/** Makes the queue log each request that joins it. On busy cores, that can be seconds after it was sent. */
+const logJoining = (text: string) =>
+  text.replace("table.insert(waiting, visit)", '$& ngx.log(ngx.ERR, "queued for ", ngx.var.host)');
+
+const waitUntilQueued = (sites: BusySites, site: string, count: number) =>
+  pollUntil(`${count} requests wait`, () => sites.readErrorLogs().split(`queued for ${site}.`).length > count);
+
 describe.runIf(canServe).each([12, 13])("the queue before PHP, on Debian %i", (debian) => {
   let sites: BusySites;
   beforeAll(async () => {
@@ -32,6 +39,7 @@ describe.runIf(canServe).each([12, 13])("the queue before PHP, on Debian %i", (d
       ["rush", "blog", "burst", "shop", "files", "stall", "gallery", "half", "poll", "cached", "killed", "hasty"],
       workers,
       2,
+      logJoining,
     );
   });
   closeAfterAll(() => sites);
@@ -45,6 +53,7 @@ describe.runIf(canServe).each([12, 13])("the queue before PHP, on Debian %i", (d
     sites.putFile("rush", "README", "text");
     const beside = [sites.ask("blog"), sites.ask("rush", "/style.css"), sites.ask("rush", "/README")];
     expect(countStatuses(await Promise.all(beside))).toEqual({ 200: 3 });
+    await waitUntilQueued(sites, "rush", 20);
     await letStand();
     leaving.abort();
     await left;
@@ -83,6 +92,7 @@ describe.runIf(canServe).each([12, 13])("the queue before PHP, on Debian %i", (d
       sites.ask("gallery", "/", { localAddress: "127.0.0.2" }),
       askPreviews(),
     ];
+    await waitUntilQueued(sites, "gallery", 101);
     await letStand();
     sites.putFile("gallery", "go0", "");
     expect((await other).status).toBe(200);
@@ -174,7 +184,7 @@ describe.runIf(canServe)("the limits of the queue", () => {
   const refusal = { status: 503, headers: { "retry-after": "5", "x-nonet-busy": "1" } };
   async function startFull(limit: string, value: number) {
     const sites = await startBusySites(13, ["shop"], workers, 1, (text) =>
-      text.replace(`${limit} =`, `$& ${value} --`),
+      logJoining(text).replace(`${limit} =`, `$& ${value} --`),
     );
     onTestFinished(sites.close);
     await occupy(sites, "shop");
@@ -193,6 +203,7 @@ describe.runIf(canServe)("the limits of the queue", () => {
     for (const name of ["oldest", "older", "newest"]) {
       if (answers.length > 0) await letStand();
       answers.push(sites.ask("shop", `/${name}`));
+      await waitUntilQueued(sites, "shop", answers.length);
     }
     expect(await answers[0]).toMatchObject(refusal);
     sites.putFile("shop", "go0", "");
