@@ -22,3 +22,15 @@ test.each<[string, UsedSettings, UsedSettings, string[]]>([
   const offers = compareSettings("demo", "db", readings, () => false).flatMap(({ next, more = [] }) => [next, ...more]);
   expect(offers.map((offer) => offer?.command)).toEqual(expected.map((node) => `/node replace demo ${node}`));
 });
+
+test.each([
+  ["web", "lua/php_queue.lua", 0],
+  ["lb", "lua/shared_passes.lua", 0],
+  ["web", "conf.d/own.conf", 1],
+] as const)("a new %s node beside an updated one that has %s makes %i alerts", (role, path, count) => {
+  const readings = [{ [`/etc/nginx/${path}`]: "content 1" }, {}].map((file, at) => ({
+    node: theNode(aCluster(), `${role}${at + 1}`),
+    settings: { file, image: {} },
+  }));
+  expect(compareSettings("demo", role, readings, () => false)).toHaveLength(count);
+});
