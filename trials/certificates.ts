@@ -18,12 +18,11 @@ const domains = {
   half: ["half.example.net", "refused.example.net"],
   refused: ["all-refused.example.net"],
 };
-const lab = await openLabInUse({
-  sites: Object.entries(domains).map(([name, of]) => ({ name, domains: of })),
-  ...{ lifeSeconds: 600, zones: ["example.org"] },
-});
+const lab = await openLabInUse({ lifeSeconds: 600, zones: ["example.org"] });
 const { rules } = lab.authority;
 rules.blocked = ["refused.example.net", "all-refused.example.net"];
+await lab.edit({ sites: Object.entries(domains).map(([name, of]) => ({ name, domains: of })) });
+await lab.harness.type("/cluster build demo");
 
 /** What visitors of a domain met, from the first certificate on that they trusted. */
 const visits = Object.values(domains)
@@ -77,6 +76,7 @@ const isWell = ({ domain, certificates, failures }: (typeof met)[number]) =>
     ? certificates === 0
     : certificates > minutes / 10 && !Object.keys(failures).some((message) => message.includes("certificate"));
 if (!met.every(isWell)) process.exitCode = 1;
-const status = await lab.type("/site status demo");
-report(status.said);
+await lab.type("/site status demo");
+// The closing check then shows that the alerts about refused domains end.
+[rules.blocked, rules.spoil] = [[], {}];
 await lab.finish();

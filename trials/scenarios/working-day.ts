@@ -8,6 +8,7 @@ import { type PairRole } from "../../src/core/cluster/cluster.ts";
 import { sftpUserExample } from "../../src/core/settings/sftp-user.ts";
 import { createOperator, happens, underLoad, type Checks } from "./under-load.ts";
 import { readSettings } from "../../packages/lab/src/settings.ts";
+import { backUp } from "../../harness/lab/in-use/compare-data.ts";
 
 const stranger = uplink(readSettings(process.env).net).visitors.at(-1) ?? "";
 
@@ -179,6 +180,7 @@ export const freeDisks = underLoad(async ({ lab, harness, run, ask, succeeds, sa
   await lab.type(`/repair disk demo ${active}`);
   const kept = await countLogs();
   checks["the standby still catches up"] = await succeeds(`/node rejoin demo ${standby}`);
+  await backUp(harness, "logs");
   await lab.type(`/repair disk demo ${active}`);
   return { ...checks, "then its binary logs go": (await countLogs()) < kept };
 });

@@ -60,7 +60,7 @@ export const failovers: Section = {
     },
     {
       name: "active-db-vlan",
-      happens: "it loses its VLAN",
+      happens: "the active database loses its VLAN",
       holds: "service in 20 s",
       minutes: 0.5,
       play: withstand(20, "active-db:no-vlan"),
@@ -84,7 +84,7 @@ export const failovers: Section = {
     },
     {
       name: "active-lb-vlan",
-      happens: "it loses its VLAN",
+      happens: "the active load balancer loses its VLAN",
       holds: "service in 15 s",
       minutes: 0.5,
       play: withstand(15, "active-lb:no-vlan"),

@@ -19,11 +19,19 @@ export const own: Section = {
       play: ["reported-faults", "--differential", "--seeds", "50"],
     },
     {
-      name: "unattended",
-      happens: "`/nights allow`, and a month of faults on simulated nodes",
+      name: "permits",
+      happens: "`/nights allow`, and faults at night on simulated nodes",
       holds: "Nonet starts only what it may",
-      minutes: 3,
+      minutes: 1,
+      play: ["simulated-nights", "--testNamePattern", "^permits"],
+    },
+    {
+      name: "unattended",
+      happens: "a month of nights with 100 faults, on simulated nodes",
+      holds: "Nonet starts only what it may",
+      minutes: 12,
       play: ["simulated-nights"],
+      isOnRequest: true,
     },
     {
       name: "debian-13",

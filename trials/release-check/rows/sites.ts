@@ -65,7 +65,7 @@ export const sites: Section = {
     },
     {
       name: "closing-check",
-      happens: "nothing more",
+      happens: "the cluster has been through all of the above",
       holds: "the closing check passes",
       minutes: 2,
       play: (lab) => lab.check(),

@@ -28,7 +28,7 @@ export const storage: Section = {
     },
     {
       name: "standby-nfs-power",
-      happens: "its standby loses power, and the API is down",
+      happens: "the standby storage node loses power, and the API is down",
       holds: "files wait 20 s at most",
       minutes: 3,
       play: keepFiles(20, "api:down", "standby-nfs:power"),
@@ -105,7 +105,7 @@ export const storage: Section = {
     },
     {
       name: "storage-check",
-      happens: "nothing more",
+      happens: "the cluster has been through all of the above",
       holds: "the closing check passes",
       minutes: 5,
       play: (lab) => lab.check(),
