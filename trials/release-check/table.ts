@@ -1,5 +1,6 @@
 import type { PlacedRow } from "./row.ts";
 import { alerts } from "./rows/alerts.ts";
+import { booked } from "./rows/booked.ts";
 import { databases } from "./rows/databases.ts";
 import { failovers } from "./rows/failovers.ts";
 import { load } from "./rows/load.ts";
@@ -10,7 +11,7 @@ import { sites } from "./rows/sites.ts";
 import { storage } from "./rows/storage.ts";
 
 /** All that the release check plays, in its order. */
-export const sections = [setUp, alerts, failovers, databases, load, maintenance, sites, storage, own];
+export const sections = [setUp, booked, alerts, failovers, databases, load, maintenance, sites, storage, own];
 
 export const rows: readonly PlacedRow[] = sections.flatMap((section) =>
   section.rows.map((row) => ({ ...row, lab: section.lab })),

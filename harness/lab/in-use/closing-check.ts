@@ -72,10 +72,12 @@ async function findPlannedChanges({ answer }: Harness): Promise<string[]> {
   return size?.creates === 0 && size.changes === 0 ? [] : [verdict, ...(table?.rows ?? []).map((row) => row.join(" "))];
 }
 
-/** The workload fills the binary log so fast that the disk of a database would be full in hours. That forecast is right, and no fault. */
+/** Writers and visitors would fill the lab's small disks in hours. That forecast is right, and no fault. */
 async function isForecast({ harness }: TrialLab, key: string): Promise<boolean> {
-  const node = /^disk (db\d) \/$/.exec(key)?.[1];
-  return node !== undefined && Number.parseInt(await harness.run(node, "df --output=pcent / | tail -1"), 10) < 70;
+  const [, node, path] = /^disk (\w+) (\/\S*)$/.exec(key) ?? [];
+  if (node === undefined || (path === "/" && !node.startsWith("db"))) return false;
+  const percents = (await harness.run(node, `df --output=pcent,ipcent ${path}`)).match(/\d+/g);
+  return percents?.every((percent) => Number(percent) < 70) === true;
 }
 
 /** Has every periodic check run anew, also where the trial has turned monitoring off, and gives alerts time to end. */

@@ -1,5 +1,5 @@
 import { refuseDrills, runDrill } from "../../scenarios/drill.ts";
-import { bookWebServer, installUpdates, replaceWebServer, resizeDatabases } from "../../scenarios/maintenance.ts";
+import { installUpdates, replaceWebServer, resizeDatabases } from "../../scenarios/maintenance.ts";
 import { rotateKeys } from "../../scenarios/rekey.ts";
 import { breakSettings, undoEdits } from "../../scenarios/rollout.ts";
 import {
@@ -7,7 +7,6 @@ import {
   drainPair,
   drainWeb,
   endSession,
-  failOverLater,
   freeDisks,
   letExpire,
   openPort,
@@ -84,14 +83,6 @@ export const maintenance: Section = {
       trials: ["working-day"],
     },
     {
-      name: "later",
-      happens: "a failover is booked",
-      holds: "it runs at its time",
-      minutes: 1,
-      play: failOverLater,
-      trials: ["working-day"],
-    },
-    {
       name: "own-settings",
       happens: "own keys, packages and settings in `nonet.yaml`",
       holds: "a replaced node gets them, too",
@@ -114,13 +105,6 @@ export const maintenance: Section = {
       minutes: 3,
       play: breakSettings,
       trials: ["rollout"],
-    },
-    {
-      name: "sale",
-      happens: "`/cluster scale` adds a web server for a time",
-      holds: "it comes and goes; no request fails",
-      minutes: 5,
-      play: bookWebServer,
     },
     {
       name: "grow-db",
