@@ -21,8 +21,8 @@ export async function startInLab(
   { cwd = "/", groups: more = [] }: { readonly cwd?: string; readonly groups?: readonly string[] } = {},
 ): Promise<ProcessRef> {
   const groups = await makeCgroup(join(names.cgroup(lab.id), String(machine)));
-  // Why a machine crashed stands only in the log of the start before.
-  await rename(log, `${log}.1`).catch(() => undefined);
+  // Why a machine crashed stands only in the log of that start, which may be several starts ago.
+  await rename(log, `${log}.${Date.now()}`).catch(() => undefined);
   const output = await open(log, "w");
   try {
     const child = spawn("sh", ["-ec", wrapper, "sh", ...groups, ...more, "--", ...command], {
