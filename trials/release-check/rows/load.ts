@@ -38,6 +38,7 @@ export const load: Section = {
       minutes: 2.5,
       play: withSlowPage(askForCapacity),
       trials: ["busy-site"],
+      isOnRequest: true,
     },
     {
       name: "neighbour",

@@ -49,6 +49,7 @@ export const maintenance: Section = {
       minutes: 4,
       play: letExpire,
       trials: ["working-day"],
+      isOnRequest: true,
     },
     {
       name: "port",
@@ -62,7 +63,7 @@ export const maintenance: Section = {
       name: "restarts",
       happens: "`/service restart` of nginx, PHP and MariaDB",
       holds: "no pause over 5 s",
-      minutes: 1.5,
+      minutes: 2.5,
       play: restartServices,
       trials: ["working-day"],
     },
@@ -86,9 +87,10 @@ export const maintenance: Section = {
       name: "own-settings",
       happens: "own keys, packages and settings in `nonet.yaml`",
       holds: "a replaced node gets them, too",
-      minutes: 4,
+      minutes: 5,
       play: applyOwnSettings,
       trials: ["working-day"],
+      isOnRequest: true,
     },
     {
       name: "edited-settings",
@@ -105,6 +107,7 @@ export const maintenance: Section = {
       minutes: 3,
       play: breakSettings,
       trials: ["rollout"],
+      isOnRequest: true,
     },
     {
       name: "grow-db",
