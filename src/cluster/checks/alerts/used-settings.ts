@@ -15,8 +15,8 @@ type Compared = Exclude<SettingSource, "invalid" | "image" | "untouched" | "pair
 
 /** All that may differ between the nodes of a role, beside the files that Nonet writes. */
 const mayDiffer: Readonly<Record<Compared, RegExp | null>> = {
-  // The machine's own keys and network, and what programs and editors leave behind. So do earlier versions of Nonet: their
-  // Lua modules stay for a build that is rolled back, and nothing else loads them.
+  // The machine's own keys and network, and what programs and editors leave behind. Lua modules of earlier versions of Nonet
+  // stay on updated nodes, because a build that is rolled back needs them.
   file: /nonet|^\/etc\/(ssh\/ssh_host_|corosync\/(qdevice|qnetd)\/|systemd\/network\/|default\/grub|nginx\/lua\/\w+\.lua$)|(~|\.(swp|sav|dpkg-\w+|ucf-\w+))$/,
   hold: null,
   corosync: /bindnetaddr$|exec_vlan$/,
