@@ -1,14 +1,18 @@
-import type { RowResults } from "../../trials/release-check/results.ts";
+import type { RowResult, RowResults } from "../../trials/release-check/results.ts";
 import { sections } from "../../trials/release-check/table.ts";
 import { markdownTable } from "./markdown-table.ts";
+
+const countByCommit = (results: readonly RowResult[]): string =>
+  [...Map.groupBy(results, ({ commit }) => commit)]
+    .map(([commit, own]) => `${own.filter(({ ok }) => ok).length} of ${own.length} at commit \`${commit}\``)
+    .join(", ");
 
 /** A table for each section of the release check, with the rows that measure something or have failed. */
 export function formatReleaseTables(results: RowResults): string {
   const all = sections.flatMap(({ rows }) => rows).map(({ name }) => results[name]);
   const played = all.filter((result) => result !== undefined);
-  const runs = Map.groupBy(played, ({ commit, hardware }) => `commit \`${commit}\` (${hardware})`);
-  const counts = [...runs].map(
-    ([where, own]) => `${own.filter(({ ok }) => ok).length} of ${own.length} passed on ${where}.`,
+  const counts = [...Map.groupBy(played, ({ hardware }) => hardware)].map(
+    ([hardware, own]) => `On ${hardware}, these passed: ${countByCommit(own)}.`,
   );
   const open = all.length - played.length;
   const introduction = [
