@@ -129,29 +129,57 @@ export async function hangNeighbour(lab: LabInUse) {
   };
 }
 
-/** Pages of one site that take all that they can get, for five seconds. */
-const greedyPages = {
-  connections: `mysqli_report(MYSQLI_REPORT_OFF);
-while ($taken[] = @mysqli_connect(getenv('DB_HOST'), getenv('DB_USERNAME'), getenv('DB_PASSWORD')));`,
-  memory: "ini_set('memory_limit', '-1'); for (;;) $taken[] = str_repeat('a', 1 << 20);",
-};
+/** Gives the cached site a page that takes all that it can get, and holds it for five seconds. */
+async function addGreedyPage(lab: LabInUse, name: string, code: string) {
+  const file = `${ownFiles(usualSites[1])}/${name}`;
+  await lab.harness.runOnWeb(`cat >${file}; chmod 644 ${file}`, `<?php ${code} sleep(5); http_response_code(507);`);
+  return {
+    ask: () => visit(lab, "news", `/${name}`, { method: "POST", patienceMs: 90_000 }),
+    [Symbol.asyncDispose]: async () => void (await lab.harness.runOnWeb(`rm ${file}`)),
+  };
+}
 
-/** Orders go on beside it. Containers may not enforce the limits of memory. */
-export async function useUp(lab: LabInUse, resource: keyof typeof greedyPages) {
-  const file = `${ownFiles(usualSites[1])}/${resource}.php`;
-  await lab.harness.runOnWeb(
-    `cat >${file}; chmod 644 ${file}`,
-    `<?php ${greedyPages[resource]} sleep(5); http_response_code(507);`,
-  );
+export async function useUpConnections(lab: LabInUse) {
+  const code = `mysqli_report(MYSQLI_REPORT_OFF);
+while ($taken[] = @mysqli_connect(getenv('DB_HOST'), getenv('DB_USERNAME'), getenv('DB_PASSWORD')));`;
+  await using page = await addGreedyPage(lab, "connections.php", code);
   const [greedy, neighbour] = await Promise.all([
-    sendLoadFor(15, 1, () => visit(lab, "news", `/${resource}.php`, { method: "POST", patienceMs: 30_000 })),
+    sendLoadFor(15, 1, page.ask),
     sendLoadFor(20, 4, () => placeOrder(lab)),
   ]);
-  await lab.harness.runOnWeb(`rm ${file}`);
   return {
-    ok: areAllServed(neighbour) && greedy.some(({ status }) => status === (resource === "memory" ? 502 : 507)),
+    ok: areAllServed(neighbour) && greedy.some(({ status }) => status === 507),
     greedy: countStatuses(greedy),
     neighbour: countStatuses(neighbour),
+    figure: describeAnswers(neighbour),
+  };
+}
+
+/**
+ * The site's own limit has to end the page, before the machine runs out. Containers may not enforce it. It is one request,
+ * because User Mode Linux needs minutes for the page faults of many.
+ */
+export async function useUpMemory(lab: LabInUse) {
+  const code = "ini_set('memory_limit', '-1'); for (;;) $taken[] = str_repeat('a', 1 << 20);";
+  await using page = await addGreedyPage(lab, "memory.php", code);
+  const readEvents = `awk '$1 == "oom" { print $2 }' /sys/fs/cgroup/sites.slice/sites-news.slice/memory.events.local`;
+  const countLimitsReached = async () => {
+    const counts = await Promise.all(lab.harness.listServingWebs().map((web) => lab.harness.run(web, readEvents)));
+    return counts.reduce((sum, count) => sum + Number(count), 0);
+  };
+  const before = await countLimitsReached();
+  const greedy = page.ask();
+  const neighbour = await sendLoadDuring(
+    () => greedy,
+    1,
+    () => placeOrder(lab),
+  );
+  const { status } = await greedy;
+  const limitsReached = (await countLimitsReached()) - before;
+  return {
+    ok: areAllServed(neighbour) && status === 502 && limitsReached > 0,
+    status,
+    limitsReached,
     figure: describeAnswers(neighbour),
   };
 }

@@ -4,7 +4,8 @@ import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
 import { waitUntil } from "../../harness/lab/open-lab.ts";
 import { paths } from "../../packages/lab/src/lab.ts";
 import type { Node } from "../../src/core/cluster/cluster.ts";
-import { underWriters } from "./under-writers.ts";
+import { underWriters, waitForTwoCopies } from "./under-writers.ts";
+import { databaseClient } from "../../harness/lab/cluster.ts";
 
 /** Takes a node's host down. Returns what boots it, because Linode's watchdog does so only five times in a quarter of an hour. */
 async function cutHost({ harness }: LabInUse, { name, linodeId }: Node): Promise<() => Promise<void>> {
@@ -33,6 +34,33 @@ export async function cutActive(lab: LabInUse) {
     ok: result.ok && (result.twoCopiesSeconds ?? Infinity) <= 60,
     wasLogCut: log.includes("truncated binlog"),
   };
+}
+
+/**
+ * The database that returns has rolled the large update back, so it receives that and the later one, in different GTID domains.
+ * Nobody else writes, because that would bring the large one to its disk.
+ */
+export async function updateAcrossTakeover(lab: LabInUse) {
+  const { harness } = lab;
+  await lab.countVisits(0);
+  const [first, second] = [await harness.active("db"), await harness.standby("db")];
+  const ask = ({ name }: Node, sql: string) => harness.sql(`USE site_store; ${sql}`, name);
+  const waitFor = async (source: Node) => `DO MASTER_GTID_WAIT('${await ask(source, "SELECT @@gtid_binlog_pos")}', 60)`;
+  await ask(first, "CREATE TABLE prices (id INT KEY) SELECT seq id, 100 cents FROM seq_1_to_50000; FLUSH ENGINE LOGS");
+  await ask(second, await waitFor(first));
+
+  const updateAndStop = `read -r pid </run/mysqld/mysqld.pid; ${databaseClient} site_store; kill -STOP "$pid"`;
+  await harness.run(first.name, updateAndStop, "UPDATE prices SET cents = 110");
+  const boot = await cutHost(lab, first);
+  await harness.takenOver("db", first);
+  await ask(second, "UPDATE prices SET cents = 999 WHERE id = 50000");
+  await boot();
+  await waitForTwoCopies(lab);
+
+  const readLast = `${await waitFor(second)}; SELECT GROUP_CONCAT(cents ORDER BY id) FROM prices WHERE id >= 49999`;
+  const prices = [await ask(first, readLast), await ask(second, readLast)];
+  await ask(second, "DROP TABLE prices");
+  return { ok: prices.every((cents) => cents === "110,999"), prices };
 }
 
 /** The active database boots after so many seconds without power. It may lose that again as soon as its peer sees it. */

@@ -12,6 +12,8 @@ mariadb --skip-ssl -Ne "SHOW STATUS LIKE 'Slave_running'" | grep -q ON`;
   return Promise.all(harness.names("db").map((node) => harness.run(node, isInSync))).then(Boolean, () => false);
 }
 
+export const waitForTwoCopies = (lab: LabInUse) => waitUntil(150, () => setTimeout(1000).then(() => hasTwoCopies(lab)));
+
 /** Plays a fault under writers. No write may be lost, and the pair must get its second copy back by itself. */
 export async function underWriters<Found extends { readonly ok: boolean }>(
   lab: LabInUse,
@@ -23,7 +25,7 @@ export async function underWriters<Found extends { readonly ok: boolean }>(
   await writers.waitForWrites(30);
   await writers.writeLarge();
   const found = await play(writers);
-  const twoCopiesSeconds = await waitUntil(150, () => setTimeout(1000).then(() => hasTwoCopies(lab)));
+  const twoCopiesSeconds = await waitForTwoCopies(lab);
   const written = await writers.finish();
   if (twoCopiesSeconds === null) await recover(lab.harness);
   const isWhole = written.lost + written.duplicated === 0 && twoCopiesSeconds !== null;

@@ -1,5 +1,11 @@
 import { cloneAgain, fillDisk } from "../../scenarios/bad-day.ts";
-import { cutBoth, cutOnlyCopy, returnDuringFencing, returnLink } from "../../scenarios/power-cuts.ts";
+import {
+  cutBoth,
+  cutOnlyCopy,
+  returnDuringFencing,
+  returnLink,
+  updateAcrossTakeover,
+} from "../../scenarios/power-cuts.ts";
 import { hangServer, sendGreedyQueries, stallServer } from "../../scenarios/slow-server.ts";
 import { repairKeyless } from "../../scenarios/tables.ts";
 import type { Section } from "../row.ts";
@@ -38,6 +44,14 @@ export const databases: Section = {
       holds: "writes go on in 30 s",
       minutes: 1,
       play: (lab) => returnDuringFencing(lab, 6, true),
+      trials: ["busy-database"],
+    },
+    {
+      name: "db-order",
+      happens: "a row is changed just before a power cut, and again after the takeover",
+      holds: "both databases end with the later value",
+      minutes: 1,
+      play: updateAcrossTakeover,
       trials: ["busy-database"],
     },
     {

@@ -1,4 +1,11 @@
-import { askForCapacity, hangNeighbour, sendBurst, sendCrowd, sendRush, useUp } from "../../scenarios/overload.ts";
+import {
+  askForCapacity,
+  hangNeighbour,
+  sendBurst,
+  sendCrowd,
+  sendRush,
+  useUpConnections,
+} from "../../scenarios/overload.ts";
 import { breakSite, sickenServer, sicknesses } from "../../scenarios/sick-server.ts";
 import { withSlowPage } from "../../scenarios/visitors.ts";
 import type { Section } from "../row.ts";
@@ -53,7 +60,7 @@ export const load: Section = {
       happens: "a site uses up its database connections",
       holds: "the other site is served",
       minutes: 0.5,
-      play: withSlowPage((lab) => useUp(lab, "connections")),
+      play: withSlowPage(useUpConnections),
       trials: ["busy-site"],
     },
     {

@@ -1,6 +1,6 @@
 import { runDrill } from "../../scenarios/drill.ts";
 import { keepFiles, withstand } from "../../scenarios/faults.ts";
-import { useUp, useUpInodes } from "../../scenarios/overload.ts";
+import { useUpInodes, useUpMemory } from "../../scenarios/overload.ts";
 import { playRemount } from "../../scenarios/remount.ts";
 import { withSlowPage } from "../../scenarios/visitors.ts";
 import { drainPair } from "../../scenarios/working-day.ts";
@@ -82,10 +82,10 @@ export const storage: Section = {
     },
     {
       name: "memory",
-      happens: "a site uses up its memory",
+      happens: "one page uses up the memory of its site",
       holds: "the other site is served",
       minutes: 1,
-      play: withSlowPage((lab) => useUp(lab, "memory")),
+      play: withSlowPage(useUpMemory),
       trials: ["busy-site"],
     },
     {
