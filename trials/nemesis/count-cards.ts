@@ -21,9 +21,12 @@ function isCalm(demoDir: string, since: number): boolean {
     .every(({ members }) => members.length > 0 && members.every((key) => alerts[key]?.open !== true));
 }
 
+/** Drift is due every five minutes, and then waits its turn: a round takes only one periodic check. */
+const allClearSeconds = 600;
+
 /** Waits for the all-clear, and lists the warnings and critical cards that monitoring has posted since then. */
 export async function countCards(demoDir: string, since: number) {
-  const calm = (await waitUntil(360, async () => isCalm(demoDir, since))) !== null;
+  const calm = (await waitUntil(allClearSeconds, async () => isCalm(demoDir, since))) !== null;
   const posted =
     "select title, resolved_at from notices where topic = 'watch' and severity <> 'info' and first_at >= ?";
   const rows = readStore(demoDir, posted, since);

@@ -60,7 +60,7 @@ export const own: Section = {
     },
     {
       name: "random-faults",
-      happens: "ten rounds of one or two random faults",
+      happens: "ten rounds of one or two random faults, of which those in the storage are skipped",
       holds: "what can serve does",
       minutes: 25,
       play: ["nemesis", "--rounds", "10"],
