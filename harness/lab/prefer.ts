@@ -16,9 +16,12 @@ export const switchChecks = (stateDir: string, verb: "START" | "STOP"): Promise<
  * what people notice would otherwise be the node's own waiting for those that have no part in it.
  * @param nice from -20, first of all, to 19. Machines with data on a disk, which go before others in the lab, have -10.
  */
-export async function prefer(stateDir: string, nodes: readonly string[], nice = -15): Promise<() => Promise<void>> {
+export async function raisePriority(
+  stateDir: string,
+  nodes: readonly string[],
+  nice: number,
+): Promise<() => Promise<void>> {
   const before = new Map<string, string>();
-  await switchChecks(stateDir, "STOP");
   const machines = await Promise.all(nodes.map((node) => findMachine(stateDir, node)));
   const trees = machines.map(async ({ process: own }) => (own === null ? [] : withChildren(own.pid)));
   // Visitors come from this process.
@@ -33,6 +36,15 @@ export async function prefer(stateDir: string, nodes: readonly string[], nice = 
   return async () => {
     // What has ended meanwhile needs nothing any more.
     for (const [file, had] of before) await writeFile(file, had).catch(() => undefined);
+  };
+}
+
+/** Raises their priority, and stops Nagios's checks, until the function it returns is called. */
+export async function prefer(stateDir: string, nodes: readonly string[], nice = -15): Promise<() => Promise<void>> {
+  await switchChecks(stateDir, "STOP");
+  const lowerPriority = await raisePriority(stateDir, nodes, nice);
+  return async () => {
+    await lowerPriority();
     await switchChecks(stateDir, "START");
   };
 }

@@ -1,14 +1,26 @@
 import type { Harness } from "./cluster.ts";
-import { prefer } from "./prefer.ts";
+import { prefer, raisePriority } from "./prefer.ts";
 import { ClusterName } from "../../src/core/cluster/blueprint.ts";
 import { openLabInUse, type LabInUse } from "./in-use/lab-in-use.ts";
 import { report } from "./open-lab.ts";
 import type { Stage } from "./faults/round.ts";
 import { startWriters, type WriterOptions, type Writers } from "./writers.ts";
 
+const storageNice = -10;
+const listOthers = ({ names }: Harness) => [...names("web"), ...names("db"), ...names("lb"), ...names("admin")];
+
 /** Puts all nodes level with the storage nodes, behind which web servers are too slow to answer, and stops Nagios's checks. */
-export const shareProcessor = ({ stateDir, names }: Harness) =>
-  prefer(stateDir, [...names("web"), ...names("db"), ...names("lb"), ...names("admin")], -10);
+export const shareProcessor = (harness: Harness) => prefer(harness.stateDir, listOthers(harness), storageNice);
+
+/** Keeps them level, also after they have restarted. Nagios goes on. */
+export async function keepNodesLevel(harness: Harness): Promise<AsyncDisposable> {
+  const stack = new AsyncDisposableStack();
+  const level = () => raisePriority(harness.stateDir, listOthers(harness), storageNice);
+  stack.defer(await level());
+  // A node that is being replaced cannot be found.
+  stack.use(setInterval(() => void level().catch(() => undefined), 10_000));
+  return stack;
+}
 
 interface StageOptions {
   /** Whether the cluster is made healthy first. */

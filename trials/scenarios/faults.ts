@@ -9,6 +9,7 @@ import { startWriters } from "../../harness/lab/writers.ts";
 import { pairRoles } from "../../src/core/cluster/cluster.ts";
 import { fillCommand } from "../nemesis/fill-command.ts";
 import { describeVisits, formatSeconds, underLoad } from "./under-load.ts";
+import { shareProcessor } from "../../harness/lab/stage.ts";
 
 /** The loss of a node may be felt only once its peer has noticed it. */
 const leastHoldMs = 12_000;
@@ -19,6 +20,8 @@ async function playEvents(lab: LabInUse, events: readonly string[], seconds: num
   const { commands = [], faults = [] } = Object.groupBy(events, (text) =>
     text.startsWith("/") ? "commands" : "faults",
   );
+  await using cleanup = new AsyncDisposableStack();
+  if (!harness.lab.isSmall) cleanup.defer(await shareProcessor(harness));
   const writers = await startWriters(harness, { rowsPerSecond: harness.lab.isSmall ? 20 : 1, filesPerSecond: 2 });
   const hold = async () => {
     for (const command of commands) await harness.type(await fillCommand(harness, command));
