@@ -10,9 +10,14 @@ import type { Stage } from "./round.ts";
 /** Faults that leave their node able to serve. */
 const harmless: readonly Kind[] = ["cut-peer", "cut-admin", "cut-replication", "lock-tables"];
 
+const listAble = (nodes: readonly string[], faults: readonly Fault[]): string[] =>
+  nodes.filter((node) => faults.every(({ target, kind }) => target !== node || harmless.includes(kind)));
+
 /** Seconds within which a pair serves again; storage also has the time of a planned move. */
 const limitSeconds = 30;
-/** For an emulated node. */
+/** Pacemaker's `dc-deadtime`: after its start, it waits so long for a leader before it elects one. */
+const electionSeconds = 20;
+/** For a node without KVM. */
 const bootSeconds = 180;
 
 /**
@@ -22,10 +27,9 @@ const bootSeconds = 180;
 export function mustServe(role: PairRole, faults: readonly Fault[], hasAllWrites: (node: string) => boolean): boolean {
   const nodes = [`${role}1`, `${role}2`];
   const kindsOn = (node: string) => faults.flatMap(({ target, kind }) => (target === node ? kind : []));
-  const isAble = (node: string) => kindsOn(node).every((kind) => harmless.includes(kind));
   const reachesAdmin = (node: string) => kindsOn("admin1").length === 0 && !kindsOn(node).includes("cut-admin");
   const areConnected = nodes.flatMap(kindsOn).every((kind) => kind === "cut-admin" || kind === "lock-tables");
-  return areConnected || nodes.some((node) => isAble(node) && reachesAdmin(node) && hasAllWrites(node));
+  return areConnected || listAble(nodes, faults).some((node) => reachesAdmin(node) && hasAllWrites(node));
 }
 
 function hasAllWrites(state: SyncState | undefined, node: string): boolean {
@@ -77,10 +81,8 @@ async function isDue(stage: Stage, role: PairRole, given: readonly Fault[]): Pro
   const { harness } = stage;
   const faults = [...given, ...(await listFenced(stage, role, given))];
   const states = new Map<string, SyncState>();
-  for (const node of role === "lb" ? [] : harness.names(role)) {
-    if (faults.some(({ target, kind }) => target === node && !harmless.includes(kind))) continue;
+  for (const node of role === "lb" ? [] : listAble(harness.names(role), faults))
     states.set(node, await readSyncState(stage, node));
-  }
   if (!mustServe(role, faults, (node) => hasAllWrites(states.get(node), node))) return false;
   return role !== "db" || !(await isWriterLocked(stage, faults));
 }
@@ -91,6 +93,17 @@ async function waitForService({ harness, writers, signal }: Stage, role: PairRol
   return (await waitUntil(seconds, isServed)) !== null;
 }
 
+/** Whether Pacemaker is stopped, or has only just started, on each node that could serve. */
+async function isStartingCold({ harness }: Stage, role: PairRole, faults: readonly Fault[]): Promise<boolean> {
+  const isSettled = `systemctl is-active pacemaker
+since=$(systemctl show --value --property ActiveEnterTimestamp --timestamp=unix pacemaker | tr -d @)
+[ $(($(date +%s) - since)) -gt ${electionSeconds} ]`;
+  const answers = await Promise.allSettled(
+    listAble(harness.names(role), faults).map((node) => harness.run(node, isSettled)),
+  );
+  return answers.every(({ status }) => status === "rejected");
+}
+
 /** Waits until each pair serves that must. Says which did not in time. */
 export async function findNeedlessOutages(
   stage: Stage,
@@ -99,7 +112,8 @@ export async function findNeedlessOutages(
 ): Promise<string[]> {
   const beside = faults.map(formatFault).join() || "no fault";
   const outages = pairRoles.map(async (role) => {
-    const seconds = limitSeconds + (role === "nfs" ? Math.round(moveSeconds) : 0);
+    const startSeconds = (await isStartingCold(stage, role, faults)) ? electionSeconds : 0;
+    const seconds = limitSeconds + startSeconds + (role === "nfs" ? Math.round(moveSeconds) : 0);
     // The record may have changed meanwhile, so that the node which is left must not serve after all.
     const isNeedless =
       (await isDue(stage, role, faults)) &&

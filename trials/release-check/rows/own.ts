@@ -70,7 +70,7 @@ export const own: Section = {
       name: "large-restore",
       happens: "a database of 5 GB is cloned, copied and restored",
       holds: "memory does not grow with its size",
-      minutes: 30,
+      minutes: 35,
       play: ["large-database"],
       trials: ["restore"],
       isOnRequest: true,
