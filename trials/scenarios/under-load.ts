@@ -42,7 +42,7 @@ export function createOperator(lab: LabInUse) {
 export type Operator = ReturnType<typeof createOperator>;
 
 interface Limits {
-  /** How long writes and pages may pause. */
+  /** How long writes, files and pages may pause. */
   readonly seconds?: number;
   /** Connections end when a balancer moves or a node fails. Otherwise no request may fail. */
   readonly mayFail?: boolean;
@@ -56,9 +56,11 @@ export const underLoad =
     await lab.countVisits();
     const checks = await work(createOperator(lab)).catch((error: unknown) => ({ [String(error)]: false }));
     const visits = await lab.countVisits();
+    // Cached pages and the database go on while real storage stands still.
+    const filesGapMs = lab.harness.lab.isSmall ? 0 : 1000 * (await writers.readGaps()).files;
     const written = await writers.finish();
     if (visits === undefined) throw new Error("no visitors came");
-    const gapMs = Math.max(visits.longestGapMs, written.longestGapMs);
+    const gapMs = Math.max(visits.longestGapMs, written.longestGapMs, filesGapMs);
     const judged = judge({
       ...checks,
       "no write is lost": written.lost + written.duplicated === 0,
