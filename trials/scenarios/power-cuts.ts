@@ -55,12 +55,12 @@ export async function updateAcrossTakeover(lab: LabInUse) {
   await harness.takenOver("db", first);
   await ask(second, "UPDATE prices SET cents = 999 WHERE id = 50000");
   await boot();
-  await waitForTwoCopies(lab);
+  const twoCopiesSeconds = await waitForTwoCopies(lab);
 
   const readLast = `${await waitFor(second)}; SELECT GROUP_CONCAT(cents ORDER BY id) FROM prices WHERE id >= 49999`;
   const prices = [await ask(first, readLast), await ask(second, readLast)];
   await ask(second, "DROP TABLE prices");
-  return { ok: prices.every((cents) => cents === "110,999"), prices };
+  return { ok: twoCopiesSeconds !== null && prices.every((cents) => cents === "110,999"), prices, twoCopiesSeconds };
 }
 
 /** The active database boots after so many seconds without power. It may lose that again as soon as its peer sees it. */
