@@ -65,21 +65,25 @@ async function staysFenced(stage: Stage, role: PairRole, node: string): Promise<
   return isFenced;
 }
 
-/** Without admin1, nobody boots a node that was fenced, so it counts as without power. One that has reset itself is waited for. */
-async function listFenced(stage: Stage, role: PairRole, faults: readonly Fault[]): Promise<Fault[]> {
+/**
+ * What outlasts a healed fault while admin1 is down. Nobody boots a node that was fenced, and a MariaDB that has failed to start cannot
+ * tell its peer which writes it has. A node that has reset itself is waited for.
+ */
+async function listAftereffects(stage: Stage, role: PairRole, faults: readonly Fault[]): Promise<Fault[]> {
   const hasFault = (node: string) => faults.some(({ target }) => target === node);
   if (!hasFault("admin1")) return [];
-  const found = stage.harness
-    .names(role)
-    .map(async (node) =>
-      !hasFault(node) && (await staysFenced(stage, role, node)) ? parseFault(`${node}:power`) : [],
-    );
+  const found = stage.harness.names(role).map(async (node) => {
+    if (hasFault(node)) return [];
+    if (await staysFenced(stage, role, node)) return parseFault(`${node}:power`);
+    const mariadb = await stage.harness.run(node, "systemctl is-failed mariadb").catch(() => "");
+    return mariadb.trim() === "failed" ? parseFault(`${node}:stop-mariadb`) : [];
+  });
   return (await Promise.all(found)).flat();
 }
 
 async function isDue(stage: Stage, role: PairRole, given: readonly Fault[]): Promise<boolean> {
   const { harness } = stage;
-  const faults = [...given, ...(await listFenced(stage, role, given))];
+  const faults = [...given, ...(await listAftereffects(stage, role, given))];
   const states = new Map<string, SyncState>();
   for (const node of role === "lb" ? [] : listAble(harness.names(role), faults))
     states.set(node, await readSyncState(stage, node));

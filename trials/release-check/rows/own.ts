@@ -63,7 +63,8 @@ export const own: Section = {
       happens: "ten rounds of one or two random faults, of which those in the storage are skipped",
       holds: "what can serve does",
       minutes: 25,
-      play: ["nemesis", "--rounds", "10"],
+      // With a new seed each time, a failed row could pass by drawing easier faults.
+      play: ["nemesis", "--rounds", "10", "--seed", "510533"],
       isOnRequest: true,
     },
     {
