@@ -60,9 +60,9 @@ export const own: Section = {
     },
     {
       name: "random-faults",
-      happens: "ten rounds of one or two random faults, of which those in the storage are skipped",
+      happens: "ten rounds of faults in the databases, admin1 and the API, drawn from a fixed seed",
       holds: "what can serve does",
-      minutes: 25,
+      minutes: 28,
       // With a new seed each time, a failed row could pass by drawing easier faults.
       play: ["nemesis", "--rounds", "10", "--seed", "510533"],
       isOnRequest: true,
