@@ -179,10 +179,10 @@ export function nfsCib(cluster: Cluster, access: FencingAccess | null): Cib {
             { name: "promote", timeout: "90s" },
             { name: "demote", timeout: "90s" },
             { name: "stop", timeout: "100s" },
-            // Two monitors of one resource must differ in their interval. They begin when a move is through: at once, they
-            // would take the time of what is started next.
-            { name: "monitor", interval: "29s", delay: "20s", timeout: `${monitorSeconds}s`, role: "Promoted" },
-            { name: "monitor", interval: "31s", delay: "20s", timeout: `${monitorSeconds}s`, role: "Unpromoted" },
+            // Two monitors of one resource must differ in their interval. They have no `start-delay`: Pacemaker waits for
+            // it before it plans anew, so a peer that returns during a takeover would keep the address from starting.
+            { name: "monitor", interval: "29s", timeout: `${monitorSeconds}s`, role: "Promoted" },
+            { name: "monitor", interval: "31s", timeout: `${monitorSeconds}s`, role: "Unpromoted" },
           ],
         },
         meta: {

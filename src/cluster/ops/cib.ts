@@ -11,8 +11,6 @@ export interface Primitive {
     readonly name: "start" | "stop" | "monitor" | "promote" | "demote";
     /** For `monitor` only. */
     readonly interval?: string;
-    /** How long the first `monitor` waits after the action before it. */
-    readonly delay?: string;
     readonly timeout: string;
     readonly role?: "Promoted" | "Unpromoted";
   }[];
@@ -87,8 +85,8 @@ function primitive(from: Primitive): Element {
   const agent = from.agent.split(":");
   const [type] = agent.slice(-1);
   const provider = agent.length === 3 ? agent[1] : undefined;
-  const operations = from.operations.map(({ name, interval = "0s", delay, timeout, role }) =>
-    element("op", { id: `${from.id}-${name}-${interval}`, name, interval, timeout, role, "start-delay": delay }),
+  const operations = from.operations.map(({ name, interval = "0s", timeout, role }) =>
+    element("op", { id: `${from.id}-${name}-${interval}`, name, interval, timeout, role }),
   );
   return element("primitive", { id: from.id, class: agent[0], provider, type }, [
     ...nvpairs("instance_attributes", `${from.id}-parameters`, from.parameters ?? {}),

@@ -137,6 +137,11 @@ const pairs: readonly { role: PairRole; cib: Cib; last: string }[] = [
   { role: "db", cib: dbCib(cluster, secrets.fencing), last: "vip" },
   { role: "nfs", cib: nfsCib(cluster, secrets.fencing), last: "drbd" },
 ];
+
+test.each(pairs)("no operation of $role has a delay, for which an interrupted takeover would wait", ({ cib }) => {
+  expect(pacemakerConfig(cib).resources).not.toContain("start-delay");
+});
+
 // Each of Pacemaker's tools takes a second on a busy machine.
 describe.runIf(present("crm_verify") && present("crm_simulate")).each(pairs)(
   "the resources of $role",
