@@ -269,7 +269,12 @@ stop_receiving() {
 
 # What was received is all there will be. The sync guard knows whether that includes every acknowledged write.
 start_alone() {
-  reason=$(/usr/lib/nonet/ask_sync_guard promote 15 2>&1) || failed "this node waits for its peer: $reason" || return
+  if ! reason=$(/usr/lib/nonet/ask_sync_guard promote 15 2>&1); then
+    # The peer takes the quorum when it returns, and waits until MariaDB has stopped here. Its dead connection can delay that stop.
+    kill_where "command = 'Binlog Dump' AND host <> 'localhost'" | local_sql >/dev/null
+    failed "this node waits for its peer: $reason"
+    return
+  fi
   status=$(stop_receiving "$peer")
   if echo "$status" | grep -q ' Slave_SQL_Running: Yes'; then
     received=$(echo "$status" | awk '$1 == "Gtid_IO_Pos:" { print $2 }')

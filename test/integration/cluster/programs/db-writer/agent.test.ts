@@ -1,4 +1,5 @@
 // @module-tag ci
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -158,6 +159,21 @@ describe.runIf(here)("two real servers", { timeout: 60_000 }, () => {
     const old = agent(2, "start");
     expect(old.code).toBe(1);
     expect(old.said).toContain("this node waits for its peer");
+  });
+
+  test("a node that has to wait ends the connection that its peer has left open", async () => {
+    const [log = ""] = sql(2, "SHOW MASTER STATUS").output.split("\t");
+    const login = [`--host=${pair.address(2)}`, `--port=${pair.port}`, "--user=replication", "--password=secret-r"];
+    const options = ["--no-defaults", ...login, "--read-from-remote-server", "--stop-never"];
+    using _ = spawn("mariadb-binlog", [...options, log], { stdio: "ignore" });
+    const countSenders = () =>
+      Number(sql(2, "SELECT COUNT(*) FROM information_schema.processlist WHERE command = 'Binlog Dump'").output);
+    await expect.poll(countSenders, { timeout: 20_000 }).toBe(1);
+    expect(agent(2, "start").code).toBe(1);
+    await expect.poll(countSenders, { timeout: 20_000 }).toBe(0);
+  });
+
+  test("the last writer goes on without its peer", async () => {
     await pair.start(1);
     await pair.kill(2);
     const last = agent(1, "start");
