@@ -17,13 +17,21 @@ export function listRealDifferences(approved: Plan, current: Plan): string[] {
       const lines = derived.has(name) ? [] : planned.changes.flatMap(splitIntoLines);
       return { name, text: canonicalJson([name, planned.disruption ?? null, lines]) };
     });
-  const [before, after] = [describeItems(approved), describeItems(current)];
+  const changes = current.changes.filter((change) => !isAddedDetail(approved, change));
+  const [before, after] = [describeItems(approved), describeItems({ ...current, changes })];
   const common = new Set(before.map(({ text }) => text)).intersection(new Set(after.map(({ text }) => text)));
   const items = new Set([...after, ...before].flatMap(({ name, text }) => (common.has(text) ? [] : name)));
   if (items.size > 0) return [...items];
   if (canonicalJson(before) !== canonicalJson(after)) return ["the order of its changes"];
   const isRestSame = planHash({ ...approved, changes: [] }) === planHash({ ...current, changes: [] });
   return isRestSame ? [] : ["its machines, price, risk or preconditions"];
+}
+
+/** A release may spread derived lines over more files of a node than the approved plan changes there, if that interrupts nothing. */
+function isAddedDetail(approved: Plan, { node, operation, key, isDerived, disruption }: PlannedChange): boolean {
+  const alike = approved.changes.filter((other) => other.node === node && other.operation === operation);
+  const isAdded = alike.length > 0 && alike.every((other) => other.key !== key);
+  return isAdded && isDerived === true && disruption === undefined;
 }
 
 /** One release listed the balancers' rules for a drain, which follow from the node's state. */

@@ -87,5 +87,6 @@ test.for(updates.filter(({ commit }) => hasCommit(commit)))(
     expect((await site.type(build)).result).toMatchObject({ ok: true });
     await expect.poll(async () => [await listNamed(site), await listAlerts(site)], patience).toEqual([[], []]);
     expect(await listFailures(late, noon + hourMs)).toEqual([]);
+    expect((await site.type("/cluster plan demo")).result.data).toMatchObject({ creates: 0, changes: 0 });
   },
 );

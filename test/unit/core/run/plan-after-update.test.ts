@@ -18,13 +18,20 @@ test.each<[string, Partial<Plan>]>([
   ["other lines that stay", { changes: [editFile("z\n", "z\nb\n", { digest: "2" })] }],
   ["only the line that changes", { changes: [editFile(null, "b")] }],
   ["other derived lines", { changes: [editFile(null, "c", { isDerived: true })] }],
+  ["derived lines in one more file", { changes: [edit, { ...edit, key: "/etc/b", isDerived: true }] }],
 ])("an approval holds for a plan with %s", (_, current) => {
   expect(listRealDifferences(approved, { ...approved, ...current })).toEqual([]);
 });
 
 test.each<[string, Partial<Plan>]>([
   ["another changed line", { changes: [editFile("a\n", "a\nc\n")] }],
-  ["one more item, although derived", { changes: [edit, { ...edit, node: "lb2", isDerived: true }] }],
+  ["one more file", { changes: [edit, { ...edit, key: "/etc/b" }] }],
+  [
+    "one more derived file that interrupts",
+    { changes: [edit, { ...edit, key: "/etc/b", isDerived: true, disruption: "pause" }] },
+  ],
+  ["one more kind of item, although derived", { changes: [edit, { ...edit, operation: "firewall", isDerived: true }] }],
+  ["one more node, although derived", { changes: [edit, { ...edit, node: "lb2", isDerived: true }] }],
   ["an interruption, although derived", { changes: [{ ...edit, disruption: "outage", isDerived: true }] }],
   ["an item fewer", { changes: [] }],
   ["an item twice", { changes: [edit, edit] }],
