@@ -206,9 +206,11 @@ describe.skipIf(reason !== null)("npm run demo", () => {
     await team.slack.until(() => team.slackCard("lb1 is isolated") !== undefined);
     await team.discord.until(() => team.discordCard("lb1 is isolated") !== undefined);
     console.log(`told in both chats after ${Math.round((Date.now() - cut) / 1000)} s`);
-    expect(JSON.stringify(team.slackCard("lb1 is isolated")?.blocks)).toContain("lb2");
+    // Its text changes while the node returns.
+    const card = team.slackCard("lb1 is isolated");
+    expect(JSON.stringify(card?.blocks)).toContain("lb2");
     await lab("fault", "lb1", "heal");
-    await team.slack.until(() => JSON.stringify(team.slackCard("lb1 is isolated")?.blocks).includes("lasted"));
+    await team.slack.until(() => JSON.stringify(card?.blocks).includes("lasted"));
   });
 
   it("takes everything down when the person leaves", async () => {

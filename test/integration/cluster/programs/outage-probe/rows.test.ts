@@ -118,7 +118,8 @@ describe.runIf(here)("a real server, with the account of the site", () => {
     const running = await startProgram("0f3a9c23", [`site=${settings}`]);
     await rows("nonet_meter_0f3a9c23", 10);
     const table = "site.nonet_meter_0f3a9c23";
-    sql(`DELETE FROM ${table} WHERE number IN (2, 3); INSERT INTO ${table} (number) VALUES (5)`);
+    // Writes overlap, so any number may be missing so far.
+    sql(`DELETE FROM ${table} ORDER BY id LIMIT 2; INSERT INTO ${table} (number) SELECT number FROM ${table} LIMIT 1`);
     const { all } = await running.end();
     expect(all.rows).toMatchObject({ lost: 2, duplicated: 1 });
   });
