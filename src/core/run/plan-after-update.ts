@@ -17,7 +17,7 @@ export function listRealDifferences(approved: Plan, current: Plan): string[] {
       const lines = derived.has(name) ? [] : planned.changes.flatMap(splitIntoLines);
       return { name, text: canonicalJson([name, planned.disruption ?? null, lines]) };
     });
-  const changes = current.changes.filter((change) => !isAddedDetail(approved, change));
+  const changes = current.changes.filter((change) => !isExtraDerivedFile(approved, change));
   const [before, after] = [describeItems(approved), describeItems({ ...current, changes })];
   const common = new Set(before.map(({ text }) => text)).intersection(new Set(after.map(({ text }) => text)));
   const items = new Set([...after, ...before].flatMap(({ name, text }) => (common.has(text) ? [] : name)));
@@ -28,10 +28,10 @@ export function listRealDifferences(approved: Plan, current: Plan): string[] {
 }
 
 /** A release may spread derived lines over more files of a node than the approved plan changes there, if that interrupts nothing. */
-function isAddedDetail(approved: Plan, { node, operation, key, isDerived, disruption }: PlannedChange): boolean {
+function isExtraDerivedFile(approved: Plan, { node, operation, key, isDerived, disruption }: PlannedChange): boolean {
   const alike = approved.changes.filter((other) => other.node === node && other.operation === operation);
   const isAdded = alike.length > 0 && alike.every((other) => other.key !== key);
-  return isAdded && isDerived === true && disruption === undefined;
+  return isAdded && operation === "file" && isDerived === true && disruption === undefined;
 }
 
 /** One release listed the balancers' rules for a drain, which follow from the node's state. */

@@ -42,3 +42,9 @@ test.each<[string, Partial<Plan>]>([
 ])("it does not for one with %s", (_, current) => {
   expect(listRealDifferences(approved, { ...approved, ...current })).toHaveLength(1);
 });
+
+test("an approval for one account does not hold for a second, although derived", () => {
+  const account = { ...edit, operation: "user", key: "shop" };
+  const changes = [account, { ...account, key: "blog", isDerived: true }];
+  expect(listRealDifferences({ ...approved, changes: [account] }, { ...approved, changes })).toHaveLength(1);
+});
