@@ -33,7 +33,8 @@ import { statusContent, statusPageFiles } from "../cluster/desired/status-page.t
 import { serviceFile } from "../cluster/desired/units.ts";
 import { storageConf, webConf } from "./web-conf.ts";
 import { roomFiles, roomUnit } from "../cluster/desired/web-room.ts";
-import { databaseDriverItem } from "../cluster/desired/outage-probe.ts";
+import { databaseDriver } from "../cluster/desired/debian.ts";
+import { apt } from "../cluster/ops/apt.ts";
 
 /** Numbers of sites begin behind it. */
 const webUserNumber = { uid: 19_999, gid: 19_999 };
@@ -86,7 +87,7 @@ export function webStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
     ...siteMailStages(cluster, node, secrets),
     ...logAgingStages,
     luaModuleStage,
-    { name: "database driver", items: [databaseDriverItem] },
+    { name: "database driver", items: [desiredItem(apt, { packages: [databaseDriver], keepsOthers: true })] },
     {
       name: "web configuration",
       items: placeDirectives(listOwnDirectives(cluster, "web"), [

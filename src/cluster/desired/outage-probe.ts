@@ -2,7 +2,6 @@ import type { Cluster, Node } from "../../core/cluster/cluster.ts";
 import type { Stage } from "../../core/cluster/converge.ts";
 import { readNodeProgram } from "../../core/cluster/node-program.ts";
 import { desiredItem } from "../../core/cluster/operation.ts";
-import { apt } from "../ops/apt.ts";
 import { fileItem } from "../ops/file.ts";
 import { outageProbe } from "../ops/outage-probe.ts";
 import { livenessPath } from "./nginx.ts";
@@ -11,8 +10,6 @@ import { databaseDriver } from "./debian.ts";
 import { statusSettings } from "./status-page.ts";
 
 const program = readNodeProgram("cluster/programs/probes/measure_outage.py");
-
-export const databaseDriverItem = desiredItem(apt, { packages: [databaseDriver], keepsOthers: true });
 
 /** On tmpfs, like the result: a node that was restarted has not measured the whole outage. */
 export const programPath = "/run/nonet/outage-meter";
@@ -40,10 +37,8 @@ function probesOf(cluster: Cluster, { node, alone }: ProbeNode): string[] {
 /** A node that measures: `admin1`, or a web server. */
 export function probeRunningStages(cluster: Cluster, prober: ProbeNode): Stage[] {
   const state = stateOf(cluster, prober, true);
-  // A failover may come before the first build of this version.
-  const driver = prober.node.role === "web" ? [databaseDriverItem] : [];
   return [
-    { name: "measuring program", items: [...driver, fileItem(programPath, program)] },
+    { name: "measuring program", items: [fileItem(programPath, program)] },
     { name: "measuring", items: [desiredItem(outageProbe, state)] },
   ];
 }
@@ -54,6 +49,7 @@ export function probeStoppedStages(cluster: Cluster, prober: ProbeNode): Stage[]
 }
 
 const stateOf = (cluster: Cluster, prober: ProbeNode, on: boolean) => {
-  const { id } = prober;
-  return { id, program: programPath, probes: probesOf(cluster, prober), seconds: mostSeconds, measuring: on };
+  const { id, node } = prober;
+  const state = { id, program: programPath, probes: probesOf(cluster, prober), seconds: mostSeconds, measuring: on };
+  return node.role === "web" ? { ...state, driver: databaseDriver } : state;
 };

@@ -2,7 +2,8 @@ import { z } from "zod";
 import type { Fact } from "../../core/cluster/fact.ts";
 import { operation } from "../../core/cluster/operation.ts";
 import type { OutageGap, Probe, ProbeName, WriteCounts } from "../../core/cluster/outage.ts";
-import { runScript, sh } from "../../core/cluster/shell.ts";
+import { joinScripts, runScript, sh } from "../../core/cluster/shell.ts";
+import { unpackIfMissing } from "./apt.ts";
 import { Path } from "./file.ts";
 import { unreadableFactError } from "./facts/unreadable-fact.ts";
 
@@ -13,6 +14,8 @@ const Meter = z.strictObject({
   program: Path,
   /** What it is given: `page=http://198.51.100.7/`. */
   probes: z.array(z.string()),
+  /** The package with the database driver. It is missing between an update and its build, and no plan of a failover installs it. */
+  driver: z.string().optional(),
   /** The measurement ends after this time. */
   seconds: z.int().positive(),
   measuring: z.boolean(),
@@ -21,6 +24,9 @@ type Meter = z.infer<typeof Meter>;
 
 const unitOf = (id: string): string => `nonet-meter-${id}.service`;
 const resultOf = (id: string): string => `/run/nonet/outage-${id}`;
+
+/** Where the program looks for a driver that is not installed. */
+const driverFolder = "/run/nonet/driver";
 
 /** Seconds to count its rows after SIGTERM: three times the timeout for an answer, and some for the rest. */
 const countingSeconds = 45;
@@ -43,7 +49,11 @@ else case $(systemctl is-active ${unitOf(want?.id ?? "")}) in active|activating|
     if (have === undefined && want.measuring) return [{ field: "outage", have: null, want: "measured" }];
     return have?.measuring === true && !want.measuring ? [{ field: "outage", have: "measured", want: "known" }] : [];
   },
-  apply: (want) => (want.measuring ? [runScript(start(want))] : [runScript(sh`systemctl stop ${unitOf(want.id)}`)]),
+  apply(want) {
+    if (!want.measuring) return [runScript(sh`systemctl stop ${unitOf(want.id)}`)];
+    const driver = want.driver === undefined ? [] : [unpackIfMissing(want.driver, driverFolder)];
+    return [runScript(joinScripts([...driver, start(want)]))];
+  },
 });
 
 // It notifies systemd when it has started, so a failed start is an error here. Debian mounts /run without the right to execute. What

@@ -86,6 +86,16 @@ describe.skipIf(reason !== null)("a cluster in the small lab", () => {
     expect(written.acknowledged).toBeGreaterThan(0);
   });
 
+  it("measures a failover where the database driver is missing, and does not install it", async () => {
+    await run("web1", "dpkg --remove python3-pymysql");
+    onTestFinished(async () => void (await run("web1", "apt-get update && apt-get -y install python3-pymysql")));
+    expect(await lab.harness.answer("/failover db demo")).toMatchObject({
+      ok: true,
+      data: { outage: { write: { over: true }, read: { over: true }, lost: 0 } },
+    });
+    expect(await run("web1", "find /run/nonet /usr/lib/python3 -name pymysql")).toMatch(/^\/run\/\S+\n$/);
+  });
+
   it("takes over from a database without power, which loses what it had not synced and no write", async () => {
     const { harness } = lab;
     const [writers, active] = [await openWriters(20), await harness.active("db")];
