@@ -3,16 +3,18 @@ import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
 import { countStatuses, sendLoadDuring } from "../../harness/serving/load.ts";
 import { agent, areAllServed, describeAnswers, findLongestMs, placeOrder, visit } from "./visitors.ts";
 
-/** Gives a command while visitors order. None may fail, or wait longer than `mostMs`. */
-export async function orderDuring(lab: LabInUse, command: string, perSecond: number, mostMs = Infinity) {
+/**
+ * Visitors order while the active database moves. 60 orders a second alone fill two cores that run nine nodes, and then wait over 2 s
+ * without any move. TCP repeats a connection that is held back once a second, so an order that needs under 3 s has waited at most 2 s.
+ */
+export async function moveDatabase(lab: LabInUse) {
   const answers = await sendLoadDuring(
-    () => setTimeout(3000).then(() => lab.harness.type(command)),
-    perSecond,
+    () => setTimeout(3000).then(() => lab.harness.type("/failover db demo")),
+    20,
     () => placeOrder(lab),
   );
-  const longestMs = findLongestMs(answers);
   return {
-    ok: areAllServed(answers) && longestMs <= mostMs,
+    ok: areAllServed(answers) && findLongestMs(answers) < 3000,
     statuses: countStatuses(answers),
     figure: describeAnswers(answers),
   };

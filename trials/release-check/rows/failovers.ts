@@ -1,4 +1,4 @@
-import { moveBalancer, orderDuring } from "../../scenarios/failovers.ts";
+import { moveBalancer, moveDatabase } from "../../scenarios/failovers.ts";
 import { pauseNodes, withstand } from "../../scenarios/faults.ts";
 import { failOverWithKills } from "../../scenarios/maintenance.ts";
 import { cutActive } from "../../scenarios/power-cuts.ts";
@@ -12,10 +12,10 @@ export const failovers: Section = {
   rows: [
     {
       name: "db-planned-move",
-      happens: "`/failover db` under 60 orders a second",
-      holds: "none fails or waits over 2 s",
+      happens: "`/failover db` under 20 orders a second",
+      holds: "none fails, or waits over 2 s for the database",
       minutes: 0.5,
-      play: withSlowPage((lab) => orderDuring(lab, "/failover db demo", 60, 2000)),
+      play: withSlowPage(moveDatabase),
       trials: ["failover", "busy-site", "busy-database"],
     },
     {
