@@ -1,16 +1,32 @@
 import { inventoryOf } from "../../harness/lab/demo.ts";
+import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
 import { runOf } from "../../harness/lab/killed-bot.ts";
 import { submit } from "../../src/chat/console/client.ts";
 import { machineOwner } from "../../src/config/state-dir.ts";
 import type { Card } from "../../src/core/cards/card.ts";
-import { happens, underLoad } from "./under-load.ts";
+import { createOperator, happens, underLoad, type Operator } from "./under-load.ts";
 
-export const bookWebServer = underLoad(async ({ lab, succeeds, says, serves }) => ({
-  booked: await succeeds("/cluster scale demo web 3 for 3m"),
-  "it serves": await happens(30, () => serves("web3")),
-  "it leaves by itself": await happens(900, () => !("web3" in inventoryOf(lab.demoDir).nodes)),
-  "that run ends": await happens(120, async () => !(await says("/runs list demo", '"state":"running"'))),
-}));
+const isRunning = ({ says }: Operator) => says("/runs list demo", '"state":"running"');
+
+/**
+ * The server leaves after ten minutes of low load. On two shared cores, the usual visitors and writers can make a web server wait too
+ * long for that. So they pause, as after a sale, until the removal begins.
+ */
+export async function bookWebServer(lab: LabInUse) {
+  const comes = await underLoad(async ({ succeeds, serves }) => ({
+    booked: await succeeds("/cluster scale demo web 3 for 3m"),
+    "it serves": await happens(30, () => serves("web3")),
+  }))(lab);
+  if (!comes.ok) return comes;
+
+  await lab.countVisits(0);
+  const hasBegun = await happens(1500, () => isRunning(createOperator(lab)));
+  return underLoad(async (operator) => ({
+    "the removal begins by itself": hasBegun,
+    "it leaves": await happens(300, () => !("web3" in inventoryOf(lab.demoDir).nodes)),
+    "that run ends": await happens(120, async () => !(await isRunning(operator))),
+  }))(lab);
+}
 
 export const resizeDatabases = underLoad(async ({ harness, succeeds }) => {
   const readPool = async () => Number(await harness.sql("SELECT @@innodb_buffer_pool_size"));

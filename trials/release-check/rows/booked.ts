@@ -11,7 +11,7 @@ export const booked: Section = {
       name: "sale",
       happens: "`/cluster scale` adds a web server for a time",
       holds: "it comes and goes; no request fails",
-      minutes: 5,
+      minutes: 14,
       play: bookWebServer,
     },
     {
