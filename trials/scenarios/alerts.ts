@@ -1,6 +1,20 @@
 import { setTimeout } from "node:timers/promises";
+import { z } from "zod";
 import { strayRule } from "../../harness/first-day/team.ts";
+import { isForecast } from "../../harness/lab/in-use/closing-check.ts";
+import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
 import { happens, underLoad, type Checks, type Operator } from "./under-load.ts";
+
+const OpenAlert = z.object({ key: z.string(), title: z.string(), severity: z.enum(["info", "warning", "critical"]) });
+export type OpenAlert = z.infer<typeof OpenAlert>;
+const Rounds = z.object({ rounds: z.array(z.object({ open: z.array(OpenAlert) })) });
+
+/** Without the forecasts for the lab's small disks, which come at any time, whatever is played. */
+export async function listOpenAlerts(lab: LabInUse): Promise<OpenAlert[]> {
+  const alerts = Rounds.parse((await lab.harness.answer("/watch status demo")).data).rounds.flatMap(({ open }) => open);
+  const areForecasts = await Promise.all(alerts.map(({ key }) => isForecast(lab, key)));
+  return alerts.filter((_, index) => !areForecasts[index]);
+}
 
 /** Waits for a notice that offers such a command, gives it and what its failure offers, and waits for the all-clear. */
 async function followAlert({ harness, listNotices, succeeds }: Operator, offer: RegExp): Promise<Checks> {

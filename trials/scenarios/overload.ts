@@ -1,6 +1,5 @@
 import { constants } from "node:os";
 import { setTimeout } from "node:timers/promises";
-import { z } from "zod";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
 import { usualSites } from "../../harness/lab/in-use/sites.ts";
 import { waitUntil } from "../../harness/lab/open-lab.ts";
@@ -10,6 +9,7 @@ import { parseAlertKey } from "../../src/core/monitoring/alert-kinds.ts";
 import { ownFiles } from "../../src/features/hosting/sites/ops/site-folders.ts";
 import { findConcerns } from "../../src/features/hosting/traffic/checks/load.ts";
 import { mayLackNodes } from "../../src/features/nights/checks/proofs.ts";
+import { listOpenAlerts, type OpenAlert } from "./alerts.ts";
 import { areAllServed, countServed, describeAnswers, findLongestMs, placeOrder, visit } from "./visitors.ts";
 import { nameResource } from "../../src/features/hosting/capacity/resources.ts";
 import type { Capacity } from "../../src/core/monitoring/capacity.ts";
@@ -18,16 +18,10 @@ import type { Capacity } from "../../src/core/monitoring/capacity.ts";
 const capacity = 10;
 const slowPath = "/slow.php?ms=2000";
 
-const Alert = z.object({ key: z.string(), title: z.string(), severity: z.enum(["info", "warning", "critical"]) });
-const Rounds = z.object({ rounds: z.array(z.object({ open: z.array(Alert) })) });
-
-export const listOpenAlerts = async ({ harness }: LabInUse) =>
-  Rounds.parse((await harness.answer("/watch status demo")).data).rounds.flatMap(({ open }) => open);
-
 /** Five times the capacity, until the alert comes. */
 export async function sendRush(lab: LabInUse) {
   let alertSeconds: number | null = null;
-  let alerts: z.infer<typeof Alert>[] = [];
+  let alerts: OpenAlert[] = [];
   const waitForAlert = async () => {
     alertSeconds = await waitUntil(120, async () => {
       await setTimeout(2000);

@@ -5,7 +5,7 @@ import { countStatuses, sendLoadDuring, type Answer } from "../../harness/servin
 import { fillSites, usualSites } from "../../harness/lab/in-use/sites.ts";
 import { parseAlertKey } from "../../src/core/monitoring/alert-kinds.ts";
 import { ownFiles } from "../../src/features/hosting/sites/ops/site-folders.ts";
-import { listOpenAlerts } from "./overload.ts";
+import { listOpenAlerts } from "./alerts.ts";
 import { describeAnswers, visit } from "./visitors.ts";
 
 /** Breaks web2, and returns what heals it. */

@@ -6,6 +6,7 @@ import { report } from "../../harness/lab/open-lab.ts";
 import { uplink } from "../../packages/lab/src/network.ts";
 import { type PairRole } from "../../src/core/cluster/cluster.ts";
 import { sftpUserExample } from "../../src/core/settings/sftp-user.ts";
+import { listOpenAlerts } from "./alerts.ts";
 import { createOperator, happens, underLoad, type Checks } from "./under-load.ts";
 import { readSettings } from "../../packages/lab/src/settings.ts";
 import { backUp } from "../../harness/lab/in-use/compare-data.ts";
@@ -22,13 +23,13 @@ const isReachable = (host: string, port: number) =>
 
 /** Works on a drained node for longer than monitoring and the node's own repairs need to react. */
 async function workUnnoticed(lab: LabInUse, node: string, script: string): Promise<Checks> {
-  const { run, says, listNotices } = createOperator(lab);
-  const listAlerts = async () => (await listNotices()).map(({ title }) => title);
-  const before = await listAlerts();
+  const { run, says } = createOperator(lab);
+  // By key: the title of an earlier alert may change at any time.
+  const before = new Set((await listOpenAlerts(lab)).map(({ key }) => key));
   await run(node, script);
   await setTimeout(60_000);
-  const alerts = (await listAlerts()).filter((title) => !before.includes(title));
-  report(`new alerts: ${alerts.join("; ") || "none"}`);
+  const alerts = (await listOpenAlerts(lab)).filter(({ key }) => !before.has(key));
+  report(`new alerts: ${alerts.map(({ title }) => title).join("; ") || "none"}`);
   return { "no alert": alerts.length === 0, "a build leaves it": await says("/cluster build demo", '"ok":true') };
 }
 

@@ -73,7 +73,7 @@ async function findPlannedChanges({ answer }: Harness): Promise<string[]> {
 }
 
 /** Writers and visitors would fill the lab's small disks in hours. That forecast is right, and no fault. */
-async function isForecast({ harness }: TrialLab, key: string): Promise<boolean> {
+export async function isForecast({ harness }: TrialLab, key: string): Promise<boolean> {
   const [, node, path] = /^disk (\w+) (\/\S*)$/.exec(key) ?? [];
   if (node === undefined || (path === "/" && !node.startsWith("db"))) return false;
   const percents = (await harness.run(node, `df --output=pcent,ipcent ${path}`)).match(/\d+/g);
