@@ -30,7 +30,9 @@ const timeoutMs = 240_000;
 export const databaseClient = `env PATH=${searchPath} mariadb`;
 
 /** What `/notices list` answers. */
-export const NoticeList = z.object({ notices: z.array(z.object({ title: z.string(), next: z.array(z.string()) })) });
+export const NoticeList = z.object({
+  notices: z.array(z.object({ id: z.string(), key: z.string(), title: z.string(), next: z.array(z.string()) })),
+});
 
 /** The demo in the lab, and what is done to it. */
 export type Harness = Awaited<ReturnType<typeof openHarness>>;

@@ -5,6 +5,7 @@ import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
 import { report } from "../../harness/lab/open-lab.ts";
 import { uplink } from "../../packages/lab/src/network.ts";
 import { type PairRole } from "../../src/core/cluster/cluster.ts";
+import { alertNoticeKey } from "../../src/core/monitoring/monitoring.ts";
 import { sftpUserExample } from "../../src/core/settings/sftp-user.ts";
 import { listOpenAlerts } from "./alerts.ts";
 import { createOperator, happens, underLoad, type Checks } from "./under-load.ts";
@@ -23,12 +24,16 @@ const isReachable = (host: string, port: number) =>
 
 /** Works on a drained node for longer than monitoring and the node's own repairs need to react. */
 async function workUnnoticed(lab: LabInUse, node: string, script: string): Promise<Checks> {
-  const { run, says } = createOperator(lab);
-  // By key: the title of an earlier alert may change at any time.
-  const before = new Set((await listOpenAlerts(lab)).map(({ key }) => key));
+  const { run, says, listNotices } = createOperator(lab);
+  // Alerts share cards, whose titles change at any time. So alerts are known by their key, and other notices by their id.
+  const listAlerts = async () => [
+    ...(await listOpenAlerts(lab)).map(({ key, title }) => ({ id: key, title })),
+    ...(await listNotices()).filter(({ key }) => !key.startsWith(alertNoticeKey("demo", ""))),
+  ];
+  const before = new Set((await listAlerts()).map(({ id }) => id));
   await run(node, script);
   await setTimeout(60_000);
-  const alerts = (await listOpenAlerts(lab)).filter(({ key }) => !before.has(key));
+  const alerts = (await listAlerts()).filter(({ id }) => !before.has(id));
   report(`new alerts: ${alerts.map(({ title }) => title).join("; ") || "none"}`);
   return { "no alert": alerts.length === 0, "a build leaves it": await says("/cluster build demo", '"ok":true') };
 }
