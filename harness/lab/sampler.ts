@@ -1,7 +1,21 @@
+import { isDeepStrictEqual } from "node:util";
+import { dayMs } from "../../src/core/util/time-units.ts";
 import { beginOn } from "./on-nodes.ts";
 
-/** When (milliseconds since 1970) a server said whether it takes writes. */
-export type Sample = readonly [at: number, writable: boolean];
+export interface ServerState {
+  readonly isWritable: boolean;
+  /** Its commits wait for the peer's confirmation, and do not give up. */
+  readonly waitsForPeer: boolean;
+  /** It receives from its peer, or tries to. */
+  readonly confirmsPeer: boolean;
+}
+
+/** The time is in milliseconds since 1970. */
+export type Sample = readonly [at: number, state: ServerState];
+
+export const sampleQuery = `SELECT ROUND(UNIX_TIMESTAMP(NOW(6)) * 1000), NOT @@read_only,
+  @@rpl_semi_sync_master_enabled AND @@rpl_semi_sync_master_wait_no_slave AND @@rpl_semi_sync_master_timeout > ${dayMs},
+  EXISTS (SELECT 1 FROM information_schema.processlist WHERE command = 'Slave_IO')`;
 
 /** Milliseconds between two samples up to which nothing else is assumed to have been between them. */
 const together = 100;
@@ -10,41 +24,44 @@ const together = 100;
 // started again when its server was.
 const program = `#!/bin/sh
 while :; do
-  yes 'SELECT ROUND(UNIX_TIMESTAMP(NOW(6)) * 1000), @@read_only; DO SLEEP(0.01);' |
+  yes "${sampleQuery}; DO SLEEP(0.01);" |
     mariadb --batch --skip-column-names --unbuffered >>"$1" 2>/dev/null
   sleep 0.01
 done
 `;
 
-/** Samples who may be written to, on both databases, until it is ended; their clocks are that of this machine. */
+/** Samples who can acknowledge writes, on both databases, until it is ended; their clocks are that of this machine. */
 export async function sampler(stateDir: string, nodes: readonly string[]) {
   const begun = await Promise.all(
     nodes.map((node) => beginOn(stateDir, node, "sampler", { text: program, persists: true })),
   );
   return async () => {
-    const [a, b] = await Promise.all(begun.map((one) => one.end().then(samplesIn, () => undefined)));
-    // What a node that is off has seen is not known.
-    if (a === undefined || b === undefined) return { samples: null, twoWriters: null, noWriterMs: null };
-    return {
-      samples: a.length + b.length,
-      twoWriters: overlaps(a, b),
-      noWriterMs: longestPause([...a, ...b].flatMap(([at, isWritable]) => (isWritable ? [at] : []))),
-    };
+    const [a = [], b = []] = await Promise.all(begun.map((one) => one.end().then(samplesIn, () => [])));
+    // Without samples, as from a node that is off, nothing is known.
+    return { twoWriters: a.length === 0 || b.length === 0 ? null : overlaps(a, b) };
   };
 }
 
-/** Lines of a time and `0` for writable; the last one may have been cut off by the loss of power. */
+/** Reads the answers to `sampleQuery`; the last one may have been cut off by the loss of power. */
 export function samplesIn(output: string): Sample[] {
-  return [...output.matchAll(/^(\d{13})\t([01])\n/gm)].map(([, at, readOnly]) => [Number(at), readOnly === "0"]);
+  return [...output.matchAll(/^(\d{13})\t([01])\t([01])\t([01])$/gm)].map(([, at, writable, waits, confirms]) => [
+    Number(at),
+    { isWritable: writable === "1", waitsForPeer: waits === "1", confirmsPeer: confirms === "1" },
+  ]);
 }
 
-/** How often one server was writable while the other one was: stretches of both that have a moment in common. */
+/** A server that is cut off stays writable until it learns of the takeover. What stops it is that nobody confirms its commits. */
+export const canAcknowledge = (server: ServerState, peer: ServerState): boolean =>
+  server.isWritable && (!server.waitsForPeer || peer.confirmsPeer);
+
+/** How often both servers could acknowledge writes at the same moment. */
 export function overlaps(a: readonly Sample[], b: readonly Sample[]): number {
   const others = segments(b);
-  return segments(a).reduce(
-    (count, one) => count + others.filter((other) => one.from <= other.to && other.from <= one.to).length,
-    0,
-  );
+  return segments(a).flatMap((one) =>
+    others
+      .filter((other) => one.from <= other.to && other.from <= one.to)
+      .filter((other) => canAcknowledge(one.state, other.state) && canAcknowledge(other.state, one.state)),
+  ).length;
 }
 
 /** The longest time between two moments that follow one another. */
@@ -53,14 +70,13 @@ export function longestPause(moments: readonly number[]): number {
   return ordered.reduce((longest, at, index) => Math.max(longest, at - (ordered[index - 1] ?? at)), 0);
 }
 
-/** The times in which a server was writable, from the first to the last sample that says so. */
-function segments(samples: readonly Sample[]): { from: number; to: number }[] {
-  const found: { from: number; to: number }[] = [];
-  let last: { from: number; to: number } | undefined;
-  for (const [at, writable] of samples) {
-    if (!writable) last = undefined;
-    else if (last !== undefined && at - last.to <= together) last.to = at;
-    else found.push((last = { from: at, to: at }));
+/** The times in which a server kept its state, from the first to the last sample that says so. */
+function segments(samples: readonly Sample[]) {
+  const found: { from: number; to: number; state: ServerState }[] = [];
+  for (const [at, state] of samples) {
+    const last = found.at(-1);
+    if (last !== undefined && at - last.to <= together && isDeepStrictEqual(last.state, state)) last.to = at;
+    else found.push({ from: at, to: at, state });
   }
   return found;
 }

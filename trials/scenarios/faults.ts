@@ -41,7 +41,7 @@ async function playEvents(lab: LabInUse, events: readonly string[], seconds: num
   }
 }
 
-/** Writes and pages go on within so many seconds, no write is lost, and the databases never both accept writes. */
+/** Writes and pages go on within so many seconds, no write is lost, and at most one database can acknowledge writes at a time. */
 export const withstand =
   (seconds: number, ...faults: string[]) =>
   async (lab: LabInUse) => {

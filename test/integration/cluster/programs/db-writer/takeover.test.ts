@@ -4,6 +4,7 @@ import { checkDatabaseVariables } from "../../../../../src/cluster/checks/alerts
 import { databaseVariables } from "../../../../../src/cluster/ops/facts/database-variables.ts";
 import { existsSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { canAcknowledge, sampleQuery, samplesIn } from "../../../../../harness/lab/sampler.ts";
 import { present } from "../../../../../harness/rendered-files.ts";
 import { eventually } from "../../../failover/takeover/guards.ts";
 import { startGuardedPair, type GuardedPair } from "./guarded-pair.ts";
@@ -19,6 +20,11 @@ describe.runIf(here)("two databases, one fault after the other", { timeout: 120_
   const demote = (index: Index) => expect(pair.agent(index, "stop")).toMatchObject({ code: 0 });
   const expectRefusal = (index: Index, reason: string) =>
     expect(pair.agent(index, "start")).toMatchObject({ code: 1, said: expect.stringContaining(reason) });
+  /** What the sampler of the release check says of db1 and db2. */
+  const sampleWriters = () => {
+    const [a, b] = ([1, 2] as const).map((index) => samplesIn(pair.query(index, sampleQuery))[0]?.[1]);
+    return a && b && [canAcknowledge(a, b), canAcknowledge(b, a)];
+  };
 
   beforeAll(async () => {
     pair = await startGuardedPair();
@@ -37,6 +43,7 @@ describe.runIf(here)("two databases, one fault after the other", { timeout: 120_
     expect(pair.resume(2).output).toBe("<5>Replicating from 127.0.1.1 again\n");
     await pair.untilBothReplicate();
     insert(1, 1);
+    expect(sampleWriters()).toEqual([true, false]);
     await eventually(() => expect(readRows(2)).toBe("1"));
   });
 
@@ -54,6 +61,7 @@ describe.runIf(here)("two databases, one fault after the other", { timeout: 120_
   test("a standby that lost its replication link waits for the writer that went on alone", async () => {
     pair.query(2, "STOP SLAVE IO_THREAD");
     insert(1, 3);
+    expect(sampleWriters()).toEqual([true, false]);
     expect(pair.guards.listAhead()).toEqual(["db1"]);
     await pair.kill(1);
     expectRefusal(2, "db1 may have acknowledged writes that db2 lacks");
@@ -116,6 +124,7 @@ describe.runIf(here)("two databases, one fault after the other", { timeout: 120_
     const others = await Promise.all(
       [98, 99].map((row) => pair.client(1, `SELECT 1; INSERT INTO site.t VALUES (${row})`)),
     );
+    expect(sampleWriters()).toEqual([false, false]);
     expect(pair.agent(1, "stop")).toMatchObject({ code: 0, said: expect.stringContaining("killing MariaDB") });
     for (const { ended } of [first, ...others]) expect(await ended).toEqual([1, null]);
     promote(2);
