@@ -6,7 +6,7 @@ export interface ServerState {
   readonly isWritable: boolean;
   /** Its commits wait for the peer's confirmation, and do not give up. */
   readonly waitsForPeer: boolean;
-  /** It receives from its peer, or tries to. */
+  /** It replicates from its peer, and confirms what it receives. */
   readonly confirmsPeer: boolean;
 }
 
@@ -15,7 +15,7 @@ export type Sample = readonly [at: number, state: ServerState];
 
 export const sampleQuery = `SELECT ROUND(UNIX_TIMESTAMP(NOW(6)) * 1000), NOT @@read_only,
   @@rpl_semi_sync_master_enabled AND @@rpl_semi_sync_master_wait_no_slave AND @@rpl_semi_sync_master_timeout > ${dayMs},
-  EXISTS (SELECT 1 FROM information_schema.processlist WHERE command = 'Slave_IO')`;
+  (SELECT variable_value = 'ON' FROM information_schema.global_status WHERE variable_name = 'Rpl_semi_sync_slave_status')`;
 
 /** Milliseconds between two samples up to which nothing else is assumed to have been between them. */
 const together = 100;
