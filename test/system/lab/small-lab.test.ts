@@ -9,7 +9,9 @@ import { onNode } from "../../../harness/lab/on-nodes.ts";
 import { openLabInUse, type LabInUse } from "../../../harness/lab/in-use/lab-in-use.ts";
 import { openSmallLab } from "../../../harness/lab/small-lab.ts";
 import { startWriters } from "../../../harness/lab/writers.ts";
+import { scriptOf, statesIn } from "../../../harness/read-state.ts";
 import { findLabObstacle } from "../../../packages/lab/src/host-check.ts";
+import { folderInView } from "../../../src/features/hosting/sites/ops/folder-in-view.ts";
 
 const reason = await findLabObstacle();
 if (reason !== null) console.log(`lab tests are skipped: ${reason}`);
@@ -51,6 +53,28 @@ describe.skipIf(reason !== null)("a cluster in the small lab", () => {
     const loops = [1, 2].map(() => spawn("sh", ["-c", "while :; do :; done"]));
     onTestFinished(() => loops.forEach((loop) => loop.kill()));
     expect(await lab.harness.status()).toBe("consistent");
+  });
+
+  it("shows PHP the storage only after the restart that follows the mount, however late that comes", async () => {
+    const want = { unit: "site-single_site-pages.service", path: "/srv/www", seen: true };
+    const overrides = "/run/systemd/system/nonet-content.service.d";
+    const readProcess = () => run("web2", `systemctl start ${want.unit}; systemctl show -P MainPID ${want.unit}`);
+    onTestFinished(async () => void (await run("web2", `rm -r ${overrides}; systemctl daemon-reload`)));
+    await run(
+      "web2",
+      `mkdir ${overrides}
+      sed -n 's/^ExecStart=[^"]*"/[Service]\\nExecStart=\\n&sleep 3; /p' /etc/systemd/system/nonet-content.service >${overrides}/late.conf
+      systemctl daemon-reload; systemctl restart nonet-content`,
+    );
+    for (const action of folderInView.apply(want, [], undefined))
+      if (action.kind === "run") await run("web2", action.script);
+    expect(statesIn(folderInView, await run("web2", scriptOf(folderInView, [want])), [want])).toEqual([want]);
+
+    const checkedProcess = await readProcess();
+    await expect
+      .poll(() => run("web2", "systemctl show -P SubState nonet-content"), { timeout: 30_000 })
+      .toBe("exited\n");
+    expect(await readProcess()).toBe(checkedProcess);
   });
 
   const conf = "/etc/mysql/mariadb.conf.d/90-nonet.cnf";

@@ -6,6 +6,11 @@ import { UnitName } from "../../../../cluster/ops/systemd.ts";
 
 const FolderInView = z.strictObject({ unit: UnitName, path: Path, seen: z.boolean() });
 
+/** `nonet-content` restarts PHP in the background after the mount. If it did so after this change, the check would find no process. */
+const waitForMountService = sh`for attempt in $(seq 300); do
+  case $(systemctl show --property SubState --value nonet-content.service) in running | auto-restart*) sleep 0.2 ;; *) break ;; esac
+done`;
+
 /**
  * Folder that is visible in the sandbox of a service. Bind mounts are fixed when the service starts, which may have
  * been before the storage was mounted or the folder created.
@@ -24,5 +29,7 @@ export const folderInView = operation({
     const lines = output.split("\n");
     return wants.map((want, index) => ({ ...want, seen: lines[index] === "yes" }));
   },
-  apply: ({ unit, path }) => [runScript(sh`mkdir -p -- ${path} && systemctl restart ${unit}`)],
+  apply: ({ unit, path }) => [
+    runScript(joinScripts([waitForMountService, sh`mkdir -p -- ${path} && systemctl restart ${unit}`])),
+  ],
 });
