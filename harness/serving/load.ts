@@ -7,6 +7,8 @@ import { setTimeout } from "node:timers/promises";
 export interface Answer {
   /** 0 if the visitor gave up, or the answer was cut off. */
   readonly status: number;
+  /** Why there is no status, such as `ECONNRESET`. */
+  readonly errorCode?: string | undefined;
   readonly headers: IncomingHttpHeaders;
   readonly body: string;
   /** When it was asked for, by `performance.now()`. */
@@ -37,15 +39,16 @@ export function askPage(url: string, { body, patienceMs = 90_000, ...rest }: Que
     ...rest,
   };
   return new Promise((resolve) => {
-    const end = (status = 0, headers = {}, page = "") =>
-      resolve({ status, headers, body: page, at, ms: performance.now() - at });
+    const end = (answer: Partial<Answer>) =>
+      resolve({ status: 0, headers: {}, body: "", ...answer, at, ms: performance.now() - at });
+    const fail = ({ code }: NodeJS.ErrnoException) => end({ errorCode: code });
     const request = (url.startsWith("https:") ? secure : plain)(url, options, (response) => {
       text(response).then(
-        (page) => end(response.statusCode, response.headers, page),
-        () => end(),
+        (page) => end({ status: response.statusCode ?? 0, headers: response.headers, body: page }),
+        fail,
       );
     });
-    request.on("error", () => end()).end(body);
+    request.on("error", fail).end(body);
   });
 }
 

@@ -1,6 +1,6 @@
 import { setTimeout } from "node:timers/promises";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
-import { countStatuses, sendLoadDuring } from "../../harness/serving/load.ts";
+import { countStatuses, sendLoadDuring, type Answer } from "../../harness/serving/load.ts";
 import { agent, areAllServed, describeAnswers, findLongestMs, placeOrder, visit } from "./visitors.ts";
 
 /**
@@ -20,17 +20,26 @@ export async function moveDatabase(lab: LabInUse) {
   };
 }
 
+/**
+ * A connection ends with the move, and browsers then ask again. Until the other balancer has announced the address, the router has no
+ * route to it, and says so. That may last a second at most.
+ */
+async function visitAcrossMove(lab: LabInUse, page: string): Promise<Answer> {
+  const first = await visit(lab, "news", page);
+  if (first.status !== 0) return first;
+  const second = await visit(lab, "news", page, { agent: false });
+  if (second.errorCode !== "ENETUNREACH") return second;
+  await setTimeout(1000);
+  return visit(lab, "news", page, { agent: false });
+}
+
 /** A public and a private page of a second each are in demand while the address moves to a balancer whose cache is empty. */
 export async function moveBalancer(lab: LabInUse) {
   const path = `/slow.php?ms=1000&run=${Date.now()}`;
   const moved = setTimeout(10_000)
     .then(() => lab.harness.type("/failover lb demo"))
     .then(() => setTimeout(3000));
-  // A connection ends with the move. Browsers then ask again.
-  const ask = async (page: string) => {
-    const answer = await visit(lab, "news", page);
-    return answer.status === 0 ? visit(lab, "news", page, { agent: false }) : answer;
-  };
+  const ask = (page: string) => visitAcrossMove(lab, page);
   const [shared, personal] = await Promise.all([
     sendLoadDuring(
       () => moved,
@@ -55,6 +64,7 @@ export async function moveBalancer(lab: LabInUse) {
     ok: areAllServed([...shared, ...personal]) && misses === 2 && privateMs < 2500 && isPrivate,
     statuses: countStatuses([...shared, ...personal]),
     figure: describeAnswers([...shared, ...personal]),
+    errorCodes: [...shared, ...personal].flatMap(({ errorCode }) => errorCode ?? []),
     misses,
     privateMs,
   };

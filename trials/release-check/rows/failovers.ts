@@ -21,7 +21,7 @@ export const failovers: Section = {
     {
       name: "lb-planned-move",
       happens: "`/failover lb` at a peak",
-      holds: "no visitor fails; a cached page is computed once",
+      holds: "a visitor who asks again is served; a cached page is computed once",
       minutes: 0.5,
       play: withSlowPage(moveBalancer),
       trials: ["failover", "busy-site"],
