@@ -16,6 +16,8 @@ export async function onNode(stateDir: string, node: string, command: readonly s
   return stdout;
 }
 
+const wantsFolder = "/etc/systemd/system/multi-user.target.wants";
+
 interface Program {
   readonly text: string;
   readonly words?: readonly string[];
@@ -61,6 +63,8 @@ WantedBy=multi-user.target
   );
   const start = `chmod 755 ${program}; systemctl daemon-reload; systemctl ${persists ? "enable --now --quiet" : "start"} ${unit}`;
   await onNode(stateDir, node, ["sh", "-c", start]);
+  // A power cut may follow at once, and takes what is only in the page cache.
+  if (persists) await onNode(stateDir, node, ["sync", program, file, wantsFolder]);
   return {
     read: () => onNode(stateDir, node, ["sh", "-c", `[ ! -e ${output} ] || cat ${output}`]),
     end: () => onNode(stateDir, node, ["sh", "-c", `${end}; cat ${output}`]),
