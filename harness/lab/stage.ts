@@ -12,10 +12,13 @@ const listOthers = ({ names }: Harness) => [...names("web"), ...names("db"), ...
 /** Puts all nodes level with the storage nodes, behind which web servers are too slow to answer, and stops Nagios's checks. */
 export const shareProcessor = (harness: Harness) => prefer(harness.stateDir, listOthers(harness), storageNice);
 
-/** Keeps them level, also after they have restarted. Nagios goes on. */
-export async function keepNodesLevel(harness: Harness): Promise<AsyncDisposable> {
+/**
+ * Raises the priority of this process, from which the visitors come. It shares one turn with the bot, and would otherwise stand still
+ * for seconds while the nodes run many scripts. With real storage, it also keeps all nodes level, even after a restart. Nagios goes on.
+ */
+export async function keepPriorities(harness: Harness): Promise<AsyncDisposable> {
   const stack = new AsyncDisposableStack();
-  const level = () => raisePriority(harness.stateDir, listOthers(harness), storageNice);
+  const level = () => raisePriority(harness.stateDir, harness.lab.isSmall ? [] : listOthers(harness), storageNice);
   stack.defer(await level());
   // A node that is being replaced cannot be found.
   stack.use(setInterval(() => void level().catch(() => undefined), 10_000));

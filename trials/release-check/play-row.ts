@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { recover } from "../../harness/lab/faults/recover.ts";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
 import type { Outcome, Row, Scenario } from "./row.ts";
-import { keepNodesLevel } from "../../harness/lab/stage.ts";
+import { keepPriorities } from "../../harness/lab/stage.ts";
 
 async function runTrial(words: readonly string[]): Promise<Outcome> {
   const command = [process.execPath, join(import.meta.dirname, "../../scripts/run-trial.ts"), ...words];
@@ -14,7 +14,7 @@ async function runTrial(words: readonly string[]): Promise<Outcome> {
 
 /** Each scenario has to leave a cluster that is healthy, or that the commands on its cards make so. */
 async function playScenario(play: Scenario, lab: LabInUse) {
-  await using _ = lab.harness.lab.isSmall ? undefined : await keepNodesLevel(lab.harness);
+  await using _ = await keepPriorities(lab.harness);
   await lab.countVisits();
   const outcome = await play(lab).catch((error: unknown) => ({ ok: false, error: String(error) }));
   if (!outcome.ok) await lab.healAll();
