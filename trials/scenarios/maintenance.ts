@@ -1,3 +1,4 @@
+import { setTimeout } from "node:timers/promises";
 import { inventoryOf } from "../../harness/lab/demo.ts";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
 import { runOf } from "../../harness/lab/killed-bot.ts";
@@ -10,7 +11,7 @@ const isRunning = ({ says }: Operator) => says("/runs list demo", '"state":"runn
 
 /**
  * The server leaves after ten minutes of low load. On two shared cores, the usual visitors and writers can make a web server wait too
- * long for that. So they pause, as after a sale, until the removal begins.
+ * long for that, so few come until the removal begins. Without any, the slow pages of an earlier fault would count for too much.
  */
 export async function bookWebServer(lab: LabInUse) {
   const comes = await underLoad(async ({ succeeds, serves }) => ({
@@ -19,8 +20,8 @@ export async function bookWebServer(lab: LabInUse) {
   }))(lab);
   if (!comes.ok) return comes;
 
-  await lab.countVisits(0);
-  const hasBegun = await happens(1500, () => isRunning(createOperator(lab)));
+  await lab.countVisits(2);
+  const hasBegun = await happens(1500, () => setTimeout(3000).then(() => isRunning(createOperator(lab))));
   return underLoad(async (operator) => ({
     "the removal begins by itself": hasBegun,
     "it leaves": await happens(300, () => !("web3" in inventoryOf(lab.demoDir).nodes)),
