@@ -16,18 +16,21 @@ export async function listOpenAlerts(lab: LabInUse): Promise<OpenAlert[]> {
   return alerts.filter((_, index) => !areForecasts[index]);
 }
 
+/** Firewalls are checked every five minutes, and such a check may wait some minutes for its turn. */
+const alertSeconds = 600;
+
 /** Waits for a notice that offers such a command, gives it and what its failure offers, and waits for the all-clear. */
 async function followAlert({ harness, listNotices, succeeds }: Operator, offer: RegExp): Promise<Checks> {
   const findOffer = async () => {
     await setTimeout(2000);
     return (await listNotices()).flatMap(({ next }) => next).find((command) => offer.test(command));
   };
-  if (!(await happens(360, async () => (await findOffer()) !== undefined)))
+  if (!(await happens(alertSeconds, async () => (await findOffer()) !== undefined)))
     return { "an alert offers a repair": false };
   const { ok, next = [] } = await harness.answer((await findOffer()) ?? "");
   return {
     "the repair succeeds": ok || (await succeeds(next[0]?.command ?? "")),
-    "the alert ends": await happens(360, async () => (await findOffer()) === undefined),
+    "the alert ends": await happens(alertSeconds, async () => (await findOffer()) === undefined),
   };
 }
 
