@@ -187,7 +187,7 @@ export async function openTrialLab({
       config = { ...config, clusters: describeClusters() };
       return restart();
     },
-    /** Does something while each periodic check comes within a minute. */
+    /** Does something while the periodic checks come one after the other, each in a round of its own. */
     async withQuickChecks(work: () => Promise<unknown>): Promise<void> {
       const { watch } = config;
       const every = Object.fromEntries(listPeriodicChecks(features).map(({ name }) => [name, 30]));

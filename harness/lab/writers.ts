@@ -24,12 +24,14 @@ const Count = z.object({ rows: Rows, files: z.object({ acknowledged: z.int(), lo
 /** Judges the copy that a client reaches on a node by the workload's history. */
 type CheckCopy = (node: string, client?: string) => Promise<Anomaly[]>;
 
-/** The writers of this process that have finished, by the name of their tables. */
-const finished = new Map<string, CheckCopy>();
+/** The writers of this process that have finished, by the id of their lab and the name of their tables. */
+const finishedByLab = new Map<string, Map<string, CheckCopy>>();
 
-/** Judges a copy by the histories of all writers that have finished, unless later ones have replaced their tables. */
-export const checkFinishedWriters: CheckCopy = async (node, client) =>
-  (await Promise.all(finished.values().map((checkCopy) => checkCopy(node, client)))).flat();
+/** Judges a copy by the histories of all writers that have finished in this lab, unless later ones have replaced their tables. */
+export async function checkFinishedWriters({ lab }: Harness, node: string, client?: string): Promise<Anomaly[]> {
+  const checks = [...(finishedByLab.get(lab.id)?.values() ?? [])];
+  return (await Promise.all(checks.map((checkCopy) => checkCopy(node, client)))).flat();
+}
 
 export interface WriterOptions {
   /** The web server; the last one when left out. */
@@ -63,7 +65,7 @@ WantedBy=multi-user.target
 
 /** Starts `writers.py` on a web server, where it outlasts restarts. Database and storage must serve. */
 export async function startWriters(
-  { stateDir, names, run: runOn }: Harness,
+  { lab, stateDir, names, run: runOn }: Harness,
   {
     node = names("web").at(-1) ?? "",
     label = node,
@@ -79,6 +81,8 @@ export async function startWriters(
   const command = `/usr/bin/python3 -BEs ${folder}/writers.py ${folder} ${statusSettings} ${contentPath} ${ownName} ${rowsPerSecond} ${filesPerSecond} ${busySessions} ${seed}`;
   const written: readonly ("rows" | "files")[] = filesPerSecond === 0 ? ["rows"] : ["rows", "files"];
   const unitFile = `/etc/systemd/system/${unit}.service`;
+  const finished = finishedByLab.get(lab.id) ?? new Map<string, CheckCopy>();
+  finishedByLab.set(lab.id, finished);
 
   async function readProgress() {
     const until = performance.now() + 120_000;

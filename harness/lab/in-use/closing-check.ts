@@ -102,13 +102,19 @@ async function findOpenAlerts(lab: TrialLab, seconds: number): Promise<string[]>
 }
 
 /**
+ * A round of monitoring runs one periodic check, so a turn through all of them takes four minutes where rounds are 10 s apart. The alert
+ * of a past event, such as a killed process, may begin at the end of one turn and last for the next.
+ */
+const findAlertSeconds = ({ lab }: Harness): number => (lab.isSmall ? 360 : 720);
+
+/**
  * What must hold at the end of every trial, once its visitors have left. Returns the problems by the part that found them, so all is
  * well if that is empty.
  */
 export async function runClosingCheck(
   lab: TrialLab,
   orders: Orders,
-  alertSeconds = 360,
+  alertSeconds = findAlertSeconds(lab.harness),
 ): Promise<Record<string, string[]>> {
   const { harness } = lab;
   const explain = (error: unknown) => [String(error)];

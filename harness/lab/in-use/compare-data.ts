@@ -107,7 +107,7 @@ export async function withRestored<T>(
 /** The tables in which the standby, and a restore of the latest point, differ from the active database; and the anomalies of all three. */
 export async function compareDatabases(harness: Harness) {
   const judge = (copy: string, node: string, client?: string) =>
-    checkFinishedWriters(node, client).then(
+    checkFinishedWriters(harness, node, client).then(
       (anomalies) => anomalies.slice(0, 10).map((anomaly) => `${copy}: ${formatAnomaly(anomaly)}`),
       (error: unknown) => [`${copy}: ${String(error)}`],
     );

@@ -109,7 +109,7 @@ export const storage: Section = {
       name: "storage-check",
       happens: "the cluster has been through all of the above",
       holds: "the closing check passes",
-      minutes: 5,
+      minutes: 9,
       play: (lab) => lab.check(),
     },
   ],
