@@ -12,6 +12,9 @@ type Obstacle = (typeof obstacles)[number];
 const listBans = ({ bans = [] }: PairStatus, node: string): string[] =>
   bans.flatMap((ban) => (ban.node === node && !ban.id.startsWith(drainConstraint) ? [ban.id] : []));
 
+const listRunning = ({ running }: PairStatus, node: string): string[] =>
+  Object.entries(running).flatMap(([resource, hosts]) => (hosts.some((host) => host.node === node) ? [resource] : []));
+
 /** As a node of the pair reports them. */
 export function findObstacles(status: PairStatus, node: string): Obstacle[] {
   const { promotable, online, exhausted = [] } = status;
@@ -31,22 +34,36 @@ const Obstacles = z.strictObject({
   obstacles: z.array(z.enum(obstacles)),
   /** Ids of the constraints. */
   bans: z.array(z.string()),
+  /** Ids of the resources that Pacemaker believes to run on the node. */
+  running: z.array(z.string()).optional(),
 });
+type Obstacles = z.infer<typeof Obstacles>;
 
 const removeConstraint = (id: string): Script =>
   sh`found=$(cibadmin -Q -A ${`//rsc_location[@id='${id}' or rule/@id='${id}']`}) && cibadmin --delete -o constraints --xml-text "$found"`;
 
-const removals: Readonly<Record<Obstacle, (node: string, bans: readonly string[]) => Script>> = {
+/**
+ * Has Pacemaker forget the failures and try again. A service may have died since its last health check, as MariaDB does
+ * when its hang is ended, and would count as a new failure a moment later. So what runs on the node is probed first.
+ * Nothing else is: a probe of the writer that fails on the standby would restart the writer on the active node.
+ */
+const forgetFailures = ({ node, running = [] }: Obstacles): Script =>
+  joinScripts([
+    // Pacemaker would count a start that is under way as failed, for ever.
+    sh`crm_resource --wait --timeout 60 || true`,
+    ...running.map((resource) => sh`crm_resource --refresh --resource ${resource} --node ${node}`),
+    sh`crm_resource --cleanup`,
+  ]);
+
+const removals: Readonly<Record<Obstacle, (have: Obstacles) => Script>> = {
   // An administrator sets one of the three, `/node reboot` the second.
-  standby: (node) => sh`crm_attribute --node ${node} --name standby --lifetime forever --delete || true
+  standby: ({ node }) => sh`crm_attribute --node ${node} --name standby --lifetime forever --delete || true
 crm_attribute --node ${node} --name standby --lifetime reboot --delete || true
 crm_attribute --node ${node} --name maintenance --lifetime forever --delete || true`,
   "maintenance mode": () => sh`crm_attribute --name maintenance-mode --update false`,
   // `crm resource ban` and `crm resource move` leave them behind.
-  constraints: (_node, bans) => joinScripts(bans.map(removeConstraint)),
-  // Pacemaker forgets the failures and tries again. It would count a start that is under way as failed, for ever.
-  "failed actions": () => sh`crm_resource --wait --timeout 60 || true
-crm_resource --cleanup`,
+  constraints: ({ bans }) => joinScripts(bans.map(removeConstraint)),
+  "failed actions": forgetFailures,
   // A crash of one of Pacemaker's daemons can lose it; the node tells all it has anew.
   "no promotion score": () => sh`attrd_updater --refresh`,
 };
@@ -59,13 +76,18 @@ const pacemakerObstacles = operation({
   read: () => pairStatus.script,
   parse(output, wants) {
     const status = pairStatus.parse(output);
-    return wants.map(({ node }) => ({ node, obstacles: findObstacles(status, node), bans: listBans(status, node) }));
+    return wants.map(({ node }) => ({
+      node,
+      obstacles: findObstacles(status, node),
+      bans: listBans(status, node),
+      running: listRunning(status, node),
+    }));
   },
-  diff: (have, want) => diffFields(have, want).filter(({ field }) => field !== "bans"),
-  apply: ({ node }, _changes, have) => [
+  diff: (have, want) => diffFields(have, want).filter(({ field }) => field === "obstacles"),
+  apply: (want, _changes, have) => [
     runScript(
       joinScripts([
-        ...(have?.obstacles ?? obstacles).map((one) => removals[one](node, have?.bans ?? [])),
+        ...(have?.obstacles ?? obstacles).map((one) => removals[one](have ?? want)),
         // Whether it can use the node now is seen once it has tried.
         sh`crm_resource --wait --timeout 60 || true`,
       ]),
