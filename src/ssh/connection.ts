@@ -74,6 +74,8 @@ export class PersistentConnection implements Connection {
   readonly #slots = createSemaphore(sessions);
   #link: Link | undefined;
   #opening: Promise<Link> | undefined;
+  /** Resolves once sshd has answered on the link, or that is gone. After a login it is silent until PAM has opened the session. */
+  #firstAnswer: Promise<void> = Promise.resolve();
   /** Why the node's own port did not answer. That the others do not either is no news. */
   #ownPortError: unknown;
 
@@ -177,8 +179,9 @@ export class PersistentConnection implements Connection {
 
   /** Aborts `silence` when the node gives no sign of life: it answers no pulse, or accepts no connection at the first try. */
   async #listen(silenceMs: number, signal: AbortSignal, silence: AbortController): Promise<void> {
-    const timeout = AbortSignal.timeout(silenceMs);
     const link = this.#open();
+    if (link !== undefined) await this.#firstAnswer;
+    const timeout = AbortSignal.timeout(silenceMs);
     try {
       if (link === undefined) await this.#reopen();
       else await pingOver(link, AbortSignal.any([signal, timeout]));
@@ -214,7 +217,9 @@ export class PersistentConnection implements Connection {
   #reopen(): Promise<Link> {
     this.#opening ??= (async () => {
       try {
-        return (this.#link = await this.#connect(this.port, this.#closed.signal));
+        const link = await this.#connect(this.port, this.#closed.signal);
+        this.#firstAnswer = pingOver(link, link.gone).catch(() => undefined);
+        return (this.#link = link);
       } catch (error) {
         const isUnreachable = toFailure(error).code === "unreachable";
         if (isUnreachable && this.port === this.#door.port) this.#ownPortError = error;

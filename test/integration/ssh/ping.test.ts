@@ -1,6 +1,8 @@
 // @module-tag ci
+import { setImmediate } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { sh } from "../../../src/core/cluster/shell.ts";
+import { PersistentConnection } from "../../../src/ssh/connection.ts";
 import { createFleet } from "../../../src/ssh/fleet.ts";
 import { cableTo } from "./proxy.ts";
 import { failure } from "./helpers.ts";
@@ -34,6 +36,28 @@ describe.skipIf(noSshd !== undefined)(`signs of life${noSshd === undefined ? "" 
     const { target } = await reached();
     const [said] = await target.read(reading(sh`sleep 1; echo late`), { signal, deadlineMs: 60_000, silenceMs: 500 });
     expect(said).toBe("late");
+  });
+
+  test("one that is slow to open its session after the login is waited for, also by a second call", async () => {
+    const cable = await cableTo(sshd.port);
+    const { key, user, hostKey } = sshd;
+    const loggedIn = Promise.withResolvers<() => void>();
+    const endpoint = { node: "web1", host: "127.0.0.1", port: cable.port, user, hostKey, key };
+    const connection = new PersistentConnection(endpoint, [], ({ kind }) => {
+      if (kind === "connect") loggedIn.resolve(cable.hold());
+    });
+    onTestFinished(() => {
+      connection.close();
+      cable.close();
+    });
+    const options = { signal, deadlineMs: 60_000, silenceMs: 500 };
+    const first = connection.pulse(options);
+    const release = await loggedIn.promise;
+    await setImmediate();
+    const second = connection.run({ script: "echo late", reads: true }, options);
+    setTimeout(release, 2 * options.silenceMs);
+    const [, { stdout }] = await Promise.all([first, second]);
+    expect(stdout).toMatch(/^late\n/);
   });
 
   test("a closed fleet opens no connection, which would keep its process alive", async () => {

@@ -6,6 +6,8 @@ export interface Cable {
   readonly port: number;
   /** As when the host loses its power: nothing is answered any more, not even a goodbye. */
   cut(): void;
+  /** Holds the host's answers back until the returned function is called. */
+  hold(): () => void;
   /** Resolves once a client that was cut off has destroyed its socket, and not only said goodbye. */
   readonly destroyed: Promise<void>;
   close(): void;
@@ -36,6 +38,10 @@ export async function cableTo(hostPort: number): Promise<Cable> {
         // What is sent after the other side's goodbye is refused once it has destroyed its socket.
         client.once("end", () => probes.push(setInterval(() => client.write("?"), 100)));
       }
+    },
+    hold() {
+      for (const [client, host] of pairs) host.unpipe(client);
+      return () => pairs.forEach(([client, host]) => host.pipe(client, { end: false }));
     },
     destroyed: destroyed.promise,
     close() {
