@@ -1,11 +1,11 @@
 // @module-tag ci
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { chmodSync, readFileSync, rmSync } from "node:fs";
+import { chmodSync, readFileSync, renameSync, rmSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { get } from "node:https";
 import { beforeAll, describe, expect, test } from "vitest";
-import { countStatuses, sendLoadFor } from "../../../../../../harness/serving/load.ts";
+import { askPage, countStatuses, sendLoadFor } from "../../../../../../harness/serving/load.ts";
 import { ownFiles } from "../../../../../../src/features/hosting/sites/ops/site-folders.ts";
 import { canServe, closeAfterAll, startBusySites, type BusySites } from "./busy-sites.ts";
 
@@ -21,7 +21,7 @@ const dropRoot = (text: string) =>
 describe.runIf(canServe).each([12, 13])("as on one plain server, on Debian %i", (debian) => {
   let sites: BusySites;
   beforeAll(async () => {
-    sites = await startBusySites(debian, ["shop", "cached", "work", "gone", "deaf", "cut"], 4, 1, dropRoot);
+    sites = await startBusySites(debian, ["shop", "cached", "work", "gone", "deaf", "cut", "busy"], 4, 1, dropRoot);
     for (const { root } of sites.webs) chmodSync(root, 0o755);
     for (const site of ["shop", "cached", "work"]) sites.putFile(site, "fault.php", sendHeaders);
   });
@@ -79,6 +79,25 @@ describe.runIf(canServe).each([12, 13])("as on one plain server, on Debian %i", 
     rmSync(sites.web1.root + missing, { recursive: true });
     expect((await post()).status).toBe(502);
   });
+
+  test.for(["/style.css", "/index.php", "/no/file"])(
+    "a busy web server that has just lost a site's files does not call %s missing",
+    async (path) => {
+      const folder = sites.web1.root + ownFiles({ name: "busy" });
+      const ask = () =>
+        askPage(`https://127.0.0.1:${sites.web1.port}${path}`, { headers: { host: "busy.example.org" } });
+      // It remembers file tests only for a moment, which one round can miss.
+      for (let round = 0; round < 10; round++) {
+        await expect
+          .poll(async () => countStatuses(await Promise.all(Array.from({ length: 8 }, ask))))
+          .toEqual({ 200: 8 });
+        renameSync(folder, `${folder}.lost`);
+        const { status } = await ask();
+        renameSync(`${folder}.lost`, folder);
+        expect(status).toBe(502);
+      }
+    },
+  );
 
   test.for(["shop", "cached"])("%s sends each event at once", async (site) => {
     const wait = "while (!file_exists(__DIR__ . '/seen')) usleep(20000);";

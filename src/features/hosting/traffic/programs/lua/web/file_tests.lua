@@ -22,10 +22,17 @@ local function remember(ask)
   end
 end
 
+--- Never remembered.
+---@param path string
+---@return boolean
+function file_tests.is_folder_now(path)
+  return ffi.C.access(path .. "/", F_OK) == 0
+end
+
 --- It follows all links, whoever owns them.
 ---@type fun(path: string): "folder"|"missing"|"other"
 file_tests.find_kind = remember(function(path)
-  if ffi.C.access(path .. "/", F_OK) == 0 then return "folder" end
+  if file_tests.is_folder_now(path) then return "folder" end
   return ffi.errno() == ENOENT and "missing" or "other"
 end)
 

@@ -1,7 +1,9 @@
 -- Written by Nonet. Tells when a request can skip the file tests of its site's `server` block. nginx opens every folder
 -- on the way to such a file, to check who owns a link. This follows all links in one system call, so it can only rule
 -- a file out: in any doubt, nginx decides.
-local find_kind = require("file_tests").find_kind
+local file_tests = require("file_tests")
+
+local find_kind = file_tests.find_kind
 
 local site_rules = {}
 
@@ -32,12 +34,13 @@ end
 ---@param upload_mark string?
 ---@return boolean
 local function can_skip(root, upload_mark)
+  -- With a remembered answer, a web server that has lost the files would answer 404 and the balancer would not ask the next.
+  if not file_tests.is_folder_now(root) then return false end
   if upload_mark and (may_exist(upload_mark) or may_exist(root .. "/public") or may_exist(root .. "/web")) then
     return false
   end
   local rules = root .. "/.nonet"
-  if may_exist(rules) then return not may_have_rule(rules) end
-  return find_kind(root) == "folder"
+  return not (may_exist(rules) and may_have_rule(rules))
 end
 
 --- Whether only the site's topmost index.php can answer: no folder has one of its own, and no WordPress network shares the file.
