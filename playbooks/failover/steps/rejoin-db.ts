@@ -38,7 +38,7 @@ import { waitForCheck, waitUntilTrue } from "../../steps/wait-until-true.ts";
 import { describeAcknowledgedWrites, LostWrites } from "../../../src/cluster/checks/sync/lost-writes.ts";
 import { checkReplaceable } from "./sync-record.ts";
 import { readApplier, stallMs } from "./catch-up.ts";
-import { formatDuration } from "../../../src/core/util/format.ts";
+import { formatDuration, toSingleLine } from "../../../src/core/util/format.ts";
 
 /** Milliseconds a database has to upgrade its system tables. */
 const upgradeMs = 3_600_000;
@@ -126,13 +126,13 @@ export async function synchronize(run: Run, pair: ReturningNode, how: string): P
   };
   await replicate(node);
   // MariaDB only sends to the active database once the other one has every transaction that the active one has received.
-  await waitForTransactions(run, pair, "catch up at first", (own, writer) => {
+  await waitForTransactions(run, pair, "catch up at first", [node], (own, writer) => {
     const missing = difference(positions(writer.applied), holdings(own));
     return { ok: missing.length === 0, missing, done: `No transaction is missing on ${node.name}.` };
   });
   await replicate(active);
   let goal: Positions | undefined;
-  await waitForTransactions(run, pair, "catch up", (own, writer) => {
+  await waitForTransactions(run, pair, "catch up", [node, active], (own, writer) => {
     // An active database with traffic is always ahead, so later writes do not count.
     goal ??= holdings(writer);
     const missing = difference(goal, holdings(own));
@@ -235,7 +235,14 @@ type CatchUpCheck = (
   writer: DatabaseState,
 ) => { readonly ok: boolean; readonly missing: readonly GtidRange[]; readonly done: string };
 
-async function waitForTransactions(run: Run, pair: ReturningNode, name: string, check: CatchUpCheck): Promise<void> {
+/** @param started the servers whose replication the run has started */
+async function waitForTransactions(
+  run: Run,
+  pair: ReturningNode,
+  name: string,
+  started: readonly Node[],
+  check: CatchUpCheck,
+): Promise<void> {
   const { cluster, node, from } = pair;
   await waitForCheck(
     run,
@@ -251,6 +258,7 @@ async function waitForTransactions(run: Run, pair: ReturningNode, name: string, 
       if (own.source?.applies === "No" && own.source.applyError) throw createApplyError(names, own.source.applyError);
       if (own.source?.receives === "No" && own.source.receiveError?.code === missingLogError)
         throw createApplyError(names, own.source.receiveError);
+      for (const replica of started) assertNotStopped(pair, replica, replica === node ? own : writer);
       const prefix = [own, writer].every(isReplicating) ? "" : "Replication does not run in both directions yet. ";
       const lacking = `${node.name} lacks ${countTransactions(missing)} transactions of ${from.name}.`;
       const applier = missing.length > 0 ? await readApplier(context, cluster, node, own) : undefined;
@@ -265,4 +273,20 @@ async function waitForTransactions(run: Run, pair: ReturningNode, name: string, 
     }),
     stallMs,
   );
+}
+
+/** A replication thread that has stopped does not start again during a run, so waiting for it cannot help. */
+function assertNotStopped({ cluster }: ReturningNode, replica: Node, { source }: DatabaseState): void {
+  if (source !== null && source.receives !== "No" && source.applies !== "No") return;
+  const error = source?.applyError ?? source?.receiveError;
+  throw new OpsError({
+    code: error ? "not_settled" : "replication_stopped",
+    node: replica.name,
+    message: error
+      ? `Its replication has stopped: ${toSingleLine(error.text, 300)} (error ${error.code}).`
+      : "Its replication has stopped without an error, as it does when MariaDB restarts.",
+    state: "The active database still accepts writes, but the standby cannot take over.",
+    hint: `/repair standby ${cluster.blueprint.name} starts it again.`,
+    next: [{ command: `/repair standby ${cluster.blueprint.name}`, label: "Repair the standby" }],
+  });
 }

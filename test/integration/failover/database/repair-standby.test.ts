@@ -209,6 +209,36 @@ describe("/repair standby", { timeout: 240_000 }, () => {
     },
   );
 
+  test("gives a new copy to a standby whose replication refuses to start after a power cut", full, async () => {
+    const bot = await openStandbyBot();
+    await bot.play([createRows("t", 5)]);
+    await bot.pair.kill(2);
+    bot.pair.on(2, "printf '5\\n./lost-relay.000009\\n4\\n\\n0\\n' >/var/lib/mysql/relay-log.info");
+    await bot.pair.start(2);
+    expect(bot.pair.on(2, "mariadb -e 'START SLAVE' 2>&1").output).toContain("ERROR 1201");
+    await bot.play([write("DELETE FROM t WHERE id = 1")]);
+    expect((await pressFirstButton(bot)).approvals.at(-1)).toMatchObject({ risk: "outage" });
+  });
+
+  test(
+    "fails at once if replication stops while the standby catches up, and the same command then finishes",
+    full,
+    async () => {
+      const bot = await openStandbyBot();
+      await bot.play([createRows("t", 5), damage("STOP SLAVE"), write("DELETE FROM t WHERE id = 1")]);
+      // The lock keeps the standby behind, so that the run has to wait for it.
+      await bot.pair.client(2, "LOCK TABLES site_shop.t READ; SELECT 1; DO SLEEP(600)");
+      const repairing = bot.give(repair);
+      await pollUntil("the run waits for the standby", async () =>
+        JSON.stringify((await bot.engine.latest("demo")).runs).includes("catch up at first"),
+      );
+      await bot.pair.kill(2);
+      await bot.pair.start(2);
+      expect((await repairing).failure).toMatchObject({ code: "replication_stopped", next: [{ command: repair }] });
+      await pressFirstButton(bot);
+    },
+  );
+
   test("lets a site write to a large MyISAM table and to a MEMORY table meanwhile", full, async () => {
     const bot = await openStandbyBot();
     await bot.play([
