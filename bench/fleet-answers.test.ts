@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { recordedCluster } from "../harness/fixtures/recorded.ts";
-import { statusFacts } from "../src/cluster/checks/collect/observe-cluster.ts";
-import { batchFacts } from "../src/cluster/ops/facts/batch.ts";
+import { statusFacts } from "../src/cluster/health/observe-cluster.ts";
+import { batchFacts } from "../src/core/cluster/batch-facts.ts";
 import { briefSeconds, listWitnesses } from "../src/features/hosting/availability/checks/ask-sites.ts";
 import { describeStatusPage } from "../src/features/hosting/availability/measured-sites.ts";
 import { siteProbes } from "../src/features/hosting/availability/ops/facts/site-probes.ts";

@@ -1,6 +1,6 @@
 import { submit } from "../src/chat/console/client.ts";
 import { readSettings } from "../packages/lab/src/settings.ts";
-import { livenessPath } from "../src/cluster/desired/nginx.ts";
+import { livenessPath } from "../src/cluster/nginx/desired/nginx.ts";
 import { machineOwner, socketPath } from "../src/config/state-dir.ts";
 import { inventoryOf, runningDemo } from "../harness/lab/demo.ts";
 import { prefer, switchChecks } from "../harness/lab/prefer.ts";

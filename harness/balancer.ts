@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import type { Cluster } from "../src/core/cluster/cluster.ts";
 import type { ClusterSecrets } from "../src/core/cluster/secrets.ts";
-import { trafficFolder } from "../src/cluster/desired/forwarding.ts";
+import { trafficFolder } from "../src/cluster/balancer/desired/forwarding.ts";
 import { trafficLogs } from "../src/features/hosting/traffic/ops/facts/site-logs.ts";
 import { flagsFolder } from "../src/features/hosting/traffic/ops/flag-files.ts";
 import { secrets as sample } from "./fixtures/cluster.ts";

@@ -1,8 +1,18 @@
 import { setTimeout } from "node:timers/promises";
-import { compareDatabases, fullPace, type ComparisonPace } from "../src/cluster/checks/tables/compare-databases.ts";
-import { gtidPosition, ownWrites, receiveCopy, seededData, sendCopy } from "../src/cluster/ops/database-copy.ts";
-import { copyPosition } from "../src/cluster/ops/facts/database-size.ts";
-import { positions, slavePosition } from "../src/cluster/ops/gtid.ts";
+import {
+  compareDatabases,
+  fullPace,
+  type ComparisonPace,
+} from "../src/cluster/database/checks/tables/compare-databases.ts";
+import {
+  gtidPosition,
+  ownWrites,
+  receiveCopy,
+  seededData,
+  sendCopy,
+} from "../src/cluster/database/ops/database-copy.ts";
+import { copyPosition } from "../src/cluster/database/ops/facts/database-size.ts";
+import { positions, slavePosition } from "../src/cluster/database/ops/gtid.ts";
 import { desiredItem } from "../src/core/cluster/operation.ts";
 import type { Node } from "../src/core/cluster/cluster.ts";
 import type { Fact } from "../src/core/cluster/fact.ts";

@@ -6,10 +6,10 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { applierSettings } from "../src/cluster/desired/db-accounts.ts";
-import { databaseUser } from "../src/cluster/ops/mariadb.ts";
-import { peerFile, replication } from "../src/cluster/ops/replication.ts";
-import { sessionSettings } from "../src/cluster/ops/session-settings.ts";
+import { applierSettings } from "../src/cluster/database/desired/db-accounts.ts";
+import { databaseUser } from "../src/cluster/database/ops/mariadb.ts";
+import { peerFile, replication } from "../src/cluster/database/ops/replication.ts";
+import { sessionSettings } from "../src/cluster/database/ops/session-settings.ts";
 import { readNodeProgram } from "../src/core/cluster/node-program.ts";
 import type { Fact } from "../src/core/cluster/fact.ts";
 import { desiredItem, type DesiredItem } from "../src/core/cluster/operation.ts";
@@ -52,7 +52,7 @@ async function installData(folder: string): Promise<void> {
 /** Installs the client of nodes in `bin` of a folder. It keeps the user of the test, and runs the `mariadb` that is in `PATH`. */
 function installClient(folder: string): void {
   const program = spawnSync("sh", ["-c", "command -v mariadb"], { encoding: "utf8" }).stdout.trim();
-  const client = readNodeProgram("cluster/programs/database/as_mysql.sh")
+  const client = readNodeProgram("cluster/database/programs/as_mysql.sh")
     .replace(/^program=.*/m, `program=${program}`)
     .replace(/^HOME=[^]*/m, 'exec "$program" "$@"\n');
   mkdirSync(join(folder, "bin"), { recursive: true });

@@ -5,10 +5,10 @@ import { nodesWith, pairRoles, type Cluster, type Role } from "../src/core/clust
 import { OpsError } from "../src/core/util/errors.ts";
 import type { Observed } from "../src/core/cluster/fact.ts";
 import type { Services } from "../src/core/run/services.ts";
-import type { BatchQuery } from "../src/cluster/ops/facts/batch.ts";
-import { syncGuardUnit, syncGuardUnitPath } from "../src/cluster/ops/facts/sync-state.ts";
-import { firewallRules } from "../src/cluster/desired/firewall.ts";
-import { requiredUnits } from "../src/cluster/desired/debian.ts";
+import type { BatchQuery } from "../src/core/cluster/batch-facts.ts";
+import { syncGuardUnit, syncGuardUnitPath } from "../src/cluster/pair/ops/facts/sync-state.ts";
+import { firewallRules } from "../src/cluster/firewall/desired/firewall.ts";
+import { requiredUnits } from "../src/cluster/machine/desired/debian.ts";
 import { listMeasuredSites } from "../src/features/hosting/availability/measured-sites.ts";
 import { ownAddress, type ProbeQuery } from "../src/features/hosting/availability/ops/facts/site-probes.ts";
 import { simulatedTarget } from "../src/sim/target.ts";

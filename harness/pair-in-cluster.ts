@@ -1,5 +1,5 @@
-import { changedTables } from "../src/cluster/ops/facts/changed-tables.ts";
-import { databaseState, type DatabaseState } from "../src/cluster/ops/facts/database.ts";
+import { changedTables } from "../src/cluster/database/ops/facts/changed-tables.ts";
+import { databaseState, type DatabaseState } from "../src/cluster/database/ops/facts/database.ts";
 import type { Cluster, Node } from "../src/core/cluster/cluster.ts";
 import type { DesiredItem } from "../src/core/cluster/operation.ts";
 import type { Target } from "../src/core/cluster/target.ts";

@@ -8,9 +8,9 @@ import type {
   TrafficDrawing,
 } from "../src/core/cards/drawing.ts";
 import type { Probe, ProbeName } from "../src/core/cluster/outage.ts";
-import { topologyDrawing } from "../src/cluster/checks/consistency/drawing.ts";
-import { clusterConsistency } from "../src/cluster/checks/consistency/rows.ts";
-import type { ClusterObservation } from "../src/cluster/checks/consistency/observation.ts";
+import { topologyDrawing } from "../src/cluster/health/consistency/drawing.ts";
+import { clusterConsistency } from "../src/cluster/health/consistency/rows.ts";
+import type { ClusterObservation } from "../src/cluster/observation/observation.ts";
 import { edit, off, seen, split, unreachable, widened } from "./fixtures/observations.ts";
 
 /** 25 November 2026, noon. */

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import type { Cluster } from "../src/core/cluster/cluster.ts";
 import { siteUser, type HostedSite } from "../src/core/settings/hosted-site.ts";
-import { contentPath } from "../src/cluster/desired/content.ts";
+import { contentPath } from "../src/cluster/storage/desired/content.ts";
 import { releaseCheckEndpoint } from "../src/features/hosting/sites/ops/site-release.ts";
 import { luaFolder } from "../src/features/hosting/traffic/desired/nginx-lua.ts";
 import { aCluster } from "./fixtures/cluster.ts";

@@ -1,7 +1,36 @@
 import { cruise, type IForbiddenRuleType } from "dependency-cruiser";
 
 const core = "src/core";
-const cluster = [core, "src/cluster/ops", "src/cluster/desired", "src/cluster/checks"];
+
+/** The subjects of `src/cluster`, each with the subjects that it builds on. */
+const subjects: Readonly<Record<string, readonly string[]>> = {
+  firewall: [],
+  machine: ["firewall"],
+  pair: ["firewall", "machine"],
+  nginx: ["machine"],
+  database: ["machine", "pair"],
+  storage: ["machine", "pair"],
+  balancer: ["machine", "pair"],
+  web: ["machine", "nginx", "database", "storage"],
+  admin: ["machine"],
+  outage: ["machine", "nginx", "storage", "web"],
+};
+/** The operations and the desired state of a subject, as a pattern. */
+const stateOf = (subject: string): string => `src/cluster/${subject}/(ops|desired)`;
+const checksOf = (subject: string): string => `src/cluster/${subject}/checks`;
+const observation = "src/cluster/observation";
+
+/** An observation holds facts of several subjects, and their checks judge it. So it lies between their state and their checks. */
+const clusterLayers: Readonly<Record<string, readonly string[]>> = Object.fromEntries([
+  ...Object.entries(subjects).map(([subject, bases]) => [stateOf(subject), [core, ...bases.map(stateOf)]]),
+  [observation, [core, ...Object.keys(subjects).map(stateOf)]],
+  ...Object.entries(subjects).map(([subject, bases]) => [
+    checksOf(subject),
+    [core, observation, stateOf(subject), ...bases.map(stateOf), ...bases.map(checksOf)],
+  ]),
+]);
+const health = "src/cluster/health";
+const cluster = [core, ...Object.keys(clusterLayers), health];
 const features = [...cluster, "src/features/hosting", "src/features/backups", "src/features/nights"];
 const bot = ["auth", "app", "render", "chat", "store", "engine", "monitor", "cloud", "ssh", "telemetry"].map(inSource);
 
@@ -20,9 +49,8 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   [core]: [],
 
   // The nine nodes, then what is built on them.
-  "src/cluster/ops": [core],
-  "src/cluster/desired": [core, "src/cluster/ops"],
-  "src/cluster/checks": [core, "src/cluster/ops", "src/cluster/desired"],
+  ...clusterLayers,
+  [health]: [core, ...Object.keys(clusterLayers)],
   "src/features/hosting": cluster,
   "src/features/backups": [...cluster, "src/features/hosting"],
   "src/features/nights": [...cluster, "src/features/hosting", "src/features/backups"],

@@ -62,7 +62,7 @@ export {
   describeStartTime as since,
   restartedSince as restarted,
   unitStartTime as startOf,
-} from "./cluster/ops/restart.ts";
+} from "./cluster/machine/ops/restart.ts";
 
 /** The keys of `site.database` whose names are taken. Extensions may give a blueprint without `sites`. */
 export const findReservedNames = ({ site, sites = [] }: Pick<Blueprint, "site"> & Partial<Pick<Blueprint, "sites">>) =>

@@ -8,7 +8,7 @@ export { loadCluster } from "../playbooks/steps/load-cluster.ts";
 export { inspectAfter, inspectBefore } from "../playbooks/inspect/steps/compare-inspections.ts";
 export { waitUntilServing } from "../playbooks/steps/wait-until-serving.ts";
 export { waitUntilTrue, type Condition } from "../playbooks/steps/wait-until-true.ts";
-export { convergeNode, readFact } from "./cluster/checks/collect/query-node.ts";
+export { convergeNode, readFact } from "./cluster/observation/query-node.ts";
 export {
   Blueprint,
   Cluster,
@@ -122,11 +122,11 @@ export {
   type FencingToken,
   type LastChange,
 } from "./core/cluster/target.ts";
-export { fileItem } from "./cluster/ops/file.ts";
-export { httpGet, type HttpAnswer } from "./cluster/ops/facts/http.ts";
-export { unitStates } from "./cluster/ops/facts/units.ts";
-export { describeStartTime, restart, restartedSince, unitStartTime } from "./cluster/ops/restart.ts";
-export { unitItem } from "./cluster/ops/systemd.ts";
+export { fileItem } from "./cluster/machine/ops/file.ts";
+export { httpGet, type HttpAnswer } from "./cluster/machine/ops/facts/http.ts";
+export { unitStates } from "./cluster/machine/ops/facts/units.ts";
+export { describeStartTime, restart, restartedSince, unitStartTime } from "./cluster/machine/ops/restart.ts";
+export { unitItem } from "./cluster/machine/ops/systemd.ts";
 export { fact } from "./sim/fact.ts";
 export * from "./deprecated.ts";
 // The members of these can also be used by their old names.

@@ -4,7 +4,7 @@ import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { activatePair, comparePair, waitForStandby } from "../harness/compared-pair.ts";
 import { openPair, type Pair } from "../harness/mariadb-pair.ts";
-import { fullPace, gentlePace, type ComparisonPace } from "../src/cluster/checks/tables/compare-databases.ts";
+import { fullPace, gentlePace, type ComparisonPace } from "../src/cluster/database/checks/tables/compare-databases.ts";
 
 /**
  * `npm run trial -- large-comparison [--small MB] [--large MB] [--tables N] [--writers N] [--pause MS] [--folder PATH]`: time and memory

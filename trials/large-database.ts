@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { startPair, type Pair } from "../harness/mariadb-pair.ts";
 import { addSite, type SiteOnPair } from "../harness/site-on-pair.ts";
-import { receiveCopy, seededData, sendCopy } from "../src/cluster/ops/database-copy.ts";
+import { receiveCopy, seededData, sendCopy } from "../src/cluster/database/ops/database-copy.ts";
 import { desiredItem } from "../src/core/cluster/operation.ts";
 import { backupSettings, backupTools } from "../src/features/backups/ops/backup-files.ts";
 import { receiveDump } from "../src/features/backups/ops/received-dump.ts";

@@ -9,7 +9,7 @@ import type { Card } from "../src/core/cards/card.ts";
 import { toFailure } from "../src/core/util/errors.ts";
 import { outageToJson } from "../src/core/cluster/outage.ts";
 import type { Result } from "../src/core/run/playbook.ts";
-import { livenessPath } from "../src/cluster/desired/nginx.ts";
+import { livenessPath } from "../src/cluster/nginx/desired/nginx.ts";
 import { openLabInUse } from "../harness/lab/in-use/lab-in-use.ts";
 import { report } from "../harness/lab/open-lab.ts";
 import { machineOwner, socketPath } from "../src/config/state-dir.ts";

@@ -1,20 +1,22 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { databaseMemory } from "../../src/cluster/ops/memory-settings.ts";
+import { databaseMemory } from "../../src/cluster/machine/ops/memory-settings.ts";
 import { desiredItem, type Operation } from "../../src/core/cluster/operation.ts";
 import { desiredState } from "../../src/roles/desired-state.ts";
 import { aCluster, secrets } from "../../harness/fixtures/cluster.ts";
 import { isLeftOut } from "../../harness/lab/left-out.ts";
 import { kinds, variablesOf } from "./variables.ts";
 
-const ops = join(import.meta.dirname, "../../src/cluster/ops");
+const ops = join(import.meta.dirname, "../../src/cluster");
 
 const isOperation = (value: unknown): value is Operation<object> =>
   typeof value === "object" && value !== null && "source" in value && "diff" in value && "apply" in value;
 
 test("every operation there is has a part in the comparison, or a reason", async () => {
-  const modules: object[] = await Promise.all(globSync("*.ts", { cwd: ops }).map((name) => import(join(ops, name))));
+  const modules: object[] = await Promise.all(
+    globSync("*/ops/*.ts", { cwd: ops }).map((name) => import(join(ops, name))),
+  );
   const operations = modules.flatMap((module) => Object.values(module)).filter(isOperation);
   expect(operations.length).toBeGreaterThan(30);
   expect(operations.filter((operation) => !kinds.has(operation)).map(({ name }) => name)).toEqual([]);

@@ -1,63 +1,63 @@
-import { drainRules } from "../../src/cluster/ops/drain-rules.ts";
-import { teamKeys } from "../../src/cluster/ops/team-keys.ts";
-import { freedSpace } from "../../src/cluster/ops/freed-space.ts";
-import { endedSession } from "../../src/cluster/ops/ended-session.ts";
-import { drainBan, drainMaintenance } from "../../src/cluster/ops/drain.ts";
-import { unmountedContent } from "../../src/cluster/ops/unmounted-content.ts";
-import { corosyncQuorum } from "../../src/cluster/ops/corosync-quorum.ts";
-import { savedFiles } from "../../src/cluster/ops/saved-files.ts";
-import { checkedFiles } from "../../src/cluster/ops/checked-files.ts";
+import { drainRules } from "../../src/cluster/firewall/ops/drain-rules.ts";
+import { teamKeys } from "../../src/cluster/machine/ops/team-keys.ts";
+import { freedSpace } from "../../src/cluster/machine/ops/freed-space.ts";
+import { endedSession } from "../../src/cluster/database/ops/ended-session.ts";
+import { drainBan, drainMaintenance } from "../../src/cluster/pair/ops/drain.ts";
+import { unmountedContent } from "../../src/cluster/storage/ops/unmounted-content.ts";
+import { corosyncQuorum } from "../../src/cluster/pair/ops/corosync-quorum.ts";
+import { savedFiles } from "../../src/cluster/machine/ops/saved-files.ts";
+import { checkedFiles } from "../../src/cluster/machine/ops/checked-files.ts";
 import type { DesiredItem, Operation } from "../../src/core/cluster/operation.ts";
 import { reveal, type MaybeSecret } from "../../src/core/util/secret.ts";
 import { quote, sh } from "../../src/core/cluster/shell.ts";
-import { apt, aptUpgrade, packageLists } from "../../src/cluster/ops/apt.ts";
+import { apt, aptUpgrade, packageLists } from "../../src/cluster/machine/ops/apt.ts";
 import { backupDeletion } from "../../src/features/backups/ops/backup-cleaning.ts";
 import { backupRepository } from "../../src/features/backups/ops/backup-repository.ts";
-import { ban } from "../../src/cluster/ops/ban.ts";
-import { confirmedDead } from "../../src/cluster/ops/confirmed-dead.ts";
-import { databaseMemory, phpWorkers } from "../../src/cluster/ops/memory-settings.ts";
-import { downtime } from "../../src/cluster/ops/downtime.ts";
-import { fencedPeer } from "../../src/cluster/ops/fenced-peer.ts";
-import { drbdLink, fenceConstraint } from "../../src/cluster/ops/drbd-link.ts";
-import { acceptedLoss } from "../../src/cluster/ops/accepted-loss.ts";
-import { drbdOptions } from "../../src/cluster/ops/drbd-options.ts";
-import { drbdSecret } from "../../src/cluster/ops/drbd-secret.ts";
-import { drbdResource, filesystem, storageSize } from "../../src/cluster/ops/drbd.ts";
-import { file } from "../../src/cluster/ops/file.ts";
+import { ban } from "../../src/cluster/pair/ops/ban.ts";
+import { confirmedDead } from "../../src/cluster/pair/ops/confirmed-dead.ts";
+import { databaseMemory, phpWorkers } from "../../src/cluster/machine/ops/memory-settings.ts";
+import { downtime } from "../../src/cluster/admin/ops/downtime.ts";
+import { fencedPeer } from "../../src/cluster/pair/ops/fenced-peer.ts";
+import { drbdLink, fenceConstraint } from "../../src/cluster/storage/ops/drbd-link.ts";
+import { acceptedLoss } from "../../src/cluster/pair/ops/accepted-loss.ts";
+import { drbdOptions } from "../../src/cluster/storage/ops/drbd-options.ts";
+import { drbdSecret } from "../../src/cluster/storage/ops/drbd-secret.ts";
+import { drbdResource, filesystem, storageSize } from "../../src/cluster/storage/ops/drbd.ts";
+import { file } from "../../src/cluster/machine/ops/file.ts";
 import { flagFile } from "../../src/features/hosting/traffic/ops/flag-files.ts";
 import { handedOverMail, movedMails, testMail } from "../../src/features/hosting/mail/ops/mail.ts";
 import { trialCopy } from "../../src/features/backups/ops/trial-copy.ts";
-import { hostname } from "../../src/cluster/ops/hostname.ts";
-import { firewall } from "../../src/cluster/ops/iptables.ts";
-import { keyFile } from "../../src/cluster/ops/key-file.ts";
+import { hostname } from "../../src/cluster/machine/ops/hostname.ts";
+import { firewall } from "../../src/cluster/firewall/ops/iptables.ts";
+import { keyFile } from "../../src/cluster/machine/ops/key-file.ts";
 import {
   connectionLimit,
   innodbStrictMode,
   database,
   databaseUser,
   slowQueryLog,
-} from "../../src/cluster/ops/mariadb.ts";
+} from "../../src/cluster/database/ops/mariadb.ts";
 import { folderInView } from "../../src/features/hosting/sites/ops/folder-in-view.ts";
 import { loadedDatabases } from "../../src/features/backups/ops/loaded-databases.ts";
 import { ownedLinks } from "../../src/features/hosting/sites/ops/owned-links.ts";
 import { removedCopy } from "../../src/features/hosting/sites/ops/removed-copy.ts";
 import { removedPages } from "../../src/features/hosting/traffic/ops/removed-pages.ts";
-import { outageProbe } from "../../src/cluster/ops/outage-probe.ts";
-import { publicAddress } from "../../src/cluster/ops/public-address.ts";
-import { network } from "../../src/cluster/ops/network.ts";
-import { authorityNickname, nssDatabase } from "../../src/cluster/ops/nss.ts";
-import { pacemaker } from "../../src/cluster/ops/pacemaker.ts";
-import { absent, closedFolder, createdFolder, directory } from "../../src/cluster/ops/paths.ts";
+import { outageProbe } from "../../src/cluster/outage/ops/outage-probe.ts";
+import { publicAddress } from "../../src/cluster/machine/ops/public-address.ts";
+import { network } from "../../src/cluster/machine/ops/network.ts";
+import { authorityNickname, nssDatabase } from "../../src/cluster/pair/ops/nss.ts";
+import { pacemaker } from "../../src/cluster/pair/ops/pacemaker.ts";
+import { absent, closedFolder, createdFolder, directory } from "../../src/cluster/machine/ops/paths.ts";
 import {
   builtRelease,
   deletedRelease,
   followedRelease,
   unpackedRelease,
 } from "../../src/features/hosting/sites/ops/site-release.ts";
-import { placement } from "../../src/cluster/ops/placement.ts";
-import { reboot } from "../../src/cluster/ops/reboot.ts";
-import { replication } from "../../src/cluster/ops/replication.ts";
-import { restart } from "../../src/cluster/ops/restart.ts";
+import { placement } from "../../src/cluster/pair/ops/placement.ts";
+import { reboot } from "../../src/cluster/machine/ops/reboot.ts";
+import { replication } from "../../src/cluster/database/ops/replication.ts";
+import { restart } from "../../src/cluster/machine/ops/restart.ts";
 import { restoredDatabases } from "../../src/features/backups/ops/restored-databases.ts";
 import { restoredFiles, restoredStorage } from "../../src/features/backups/ops/restored-files.ts";
 import {
@@ -67,33 +67,33 @@ import {
   ownWrites,
   seededData,
   upgradedTables,
-} from "../../src/cluster/ops/database-copy.ts";
-import { hostKey } from "../../src/cluster/ops/host-key.ts";
+} from "../../src/cluster/database/ops/database-copy.ts";
+import { hostKey } from "../../src/cluster/machine/ops/host-key.ts";
 import { removedSite, siteCopy } from "../../src/features/hosting/sites/ops/site-copy.ts";
 import { copiedFiles } from "../../src/features/hosting/sites/ops/site-files-copy.ts";
 import { siteTask } from "../../src/features/hosting/sites/ops/site-task.ts";
-import { keptCopies } from "../../src/cluster/ops/kept-copies.ts";
-import { sshd } from "../../src/cluster/ops/sshd.ts";
-import { nativePasswordHash } from "../../src/cluster/ops/sql.ts";
-import { standby } from "../../src/cluster/ops/standby.ts";
+import { keptCopies } from "../../src/cluster/database/ops/kept-copies.ts";
+import { sshd } from "../../src/cluster/machine/ops/sshd.ts";
+import { nativePasswordHash } from "../../src/cluster/database/ops/sql.ts";
+import { standby } from "../../src/cluster/pair/ops/standby.ts";
 import { startedBackup } from "../../src/features/backups/ops/started-backup.ts";
-import { statusRow } from "../../src/cluster/ops/status-row.ts";
+import { statusRow } from "../../src/cluster/web/ops/status-row.ts";
 import { stoppedBackup } from "../../src/features/backups/ops/stopped-backup.ts";
-import { unit } from "../../src/cluster/ops/systemd.ts";
+import { unit } from "../../src/cluster/machine/ops/systemd.ts";
 import {
   continuedSite,
   forgottenVersion,
   preparedVersion,
   servedVersion,
 } from "../../src/features/hosting/sites/ops/site-version.ts";
-import { timeZones } from "../../src/cluster/ops/time-zones.ts";
-import { unitFiles } from "../../src/cluster/ops/unit-files.ts";
-import { groupMember, user } from "../../src/cluster/ops/user.ts";
-import { mountOptions } from "../../src/cluster/ops/mount-options.ts";
-import { droppedDatabase } from "../../src/cluster/ops/dropped-database.ts";
-import { emptiedMemoryTables, strictApplier } from "../../src/cluster/ops/memory-tables.ts";
-import { tableKey } from "../../src/cluster/ops/table-key.ts";
-import { redoLog } from "../../src/cluster/ops/redo-log.ts";
+import { timeZones } from "../../src/cluster/database/ops/time-zones.ts";
+import { unitFiles } from "../../src/cluster/machine/ops/unit-files.ts";
+import { groupMember, user } from "../../src/cluster/machine/ops/user.ts";
+import { mountOptions } from "../../src/cluster/machine/ops/mount-options.ts";
+import { droppedDatabase } from "../../src/cluster/database/ops/dropped-database.ts";
+import { emptiedMemoryTables, strictApplier } from "../../src/cluster/database/ops/memory-tables.ts";
+import { tableKey } from "../../src/cluster/database/ops/table-key.ts";
+import { redoLog } from "../../src/cluster/database/ops/redo-log.ts";
 
 interface Place {
   readonly path: string;

@@ -1,8 +1,8 @@
-import type { Interfaces } from "../../src/cluster/ops/facts/address.ts";
-import type { DatabaseState } from "../../src/cluster/ops/facts/database.ts";
-import type { DrbdState } from "../../src/cluster/ops/facts/drbd.ts";
-import type { PairStatus } from "../../src/cluster/ops/facts/pacemaker-status.ts";
-import { fenceDevice } from "../../src/cluster/desired/fencing.ts";
+import type { Interfaces } from "../../src/cluster/machine/ops/facts/address.ts";
+import type { DatabaseState } from "../../src/cluster/database/ops/facts/database.ts";
+import type { DrbdState } from "../../src/cluster/storage/ops/facts/drbd.ts";
+import type { PairStatus } from "../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import { fenceDevice } from "../../src/cluster/pair/desired/fencing.ts";
 import { peerOf, type PairRole } from "../../src/core/cluster/cluster.ts";
 import type { SiteHealth } from "../../src/core/monitoring/site-health.ts";
 import { theNode } from "../fixtures/cluster.ts";

@@ -1,6 +1,6 @@
-import type { Alert } from "../../src/cluster/checks/alerts/alert.ts";
-import type { SiteSurvey } from "../../src/cluster/checks/collect/site-survey.ts";
-import { periodicCheck } from "../../src/cluster/checks/periodic-check.ts";
+import type { Alert } from "../../src/cluster/observation/alert.ts";
+import type { SiteSurvey } from "../../src/cluster/health/site-survey.ts";
+import { periodicCheck } from "../../src/cluster/observation/periodic-check.ts";
 import type { CheckRoundRecord } from "../../src/core/monitoring/monitoring.ts";
 import type { Notice } from "../../src/core/monitoring/notice.ts";
 import type { SiteHealth } from "../../src/core/monitoring/site-health.ts";

@@ -16,7 +16,7 @@ import type { Result } from "../../src/core/run/playbook.ts";
 import { readLab } from "../../packages/lab/src/lab.ts";
 import { uplink } from "../../packages/lab/src/network.ts";
 import { readSettings } from "../../packages/lab/src/settings.ts";
-import { contentPath } from "../../src/cluster/desired/content.ts";
+import { contentPath } from "../../src/cluster/storage/desired/content.ts";
 import { machineOwner, socketPath } from "../../src/config/state-dir.ts";
 import { inventoryOf } from "./demo.ts";
 import { parseFault, type Fault } from "./faults/fault.ts";

@@ -1,14 +1,14 @@
 import type { DesiredItem } from "../../src/core/cluster/operation.ts";
 import type { Services } from "../../src/core/run/services.ts";
-import { drbdOptions } from "../../src/cluster/ops/drbd-options.ts";
-import { drbdSecret } from "../../src/cluster/ops/drbd-secret.ts";
-import { drbdResource, filesystem } from "../../src/cluster/ops/drbd.ts";
+import { drbdOptions } from "../../src/cluster/storage/ops/drbd-options.ts";
+import { drbdSecret } from "../../src/cluster/storage/ops/drbd-secret.ts";
+import { drbdResource, filesystem } from "../../src/cluster/storage/ops/drbd.ts";
 import { folderInView } from "../../src/features/hosting/sites/ops/folder-in-view.ts";
 import { ownedLinks } from "../../src/features/hosting/sites/ops/owned-links.ts";
-import { mountOptions } from "../../src/cluster/ops/mount-options.ts";
-import { pacemaker } from "../../src/cluster/ops/pacemaker.ts";
-import { statusRow } from "../../src/cluster/ops/status-row.ts";
-import { contentPath } from "../../src/cluster/desired/content.ts";
+import { mountOptions } from "../../src/cluster/machine/ops/mount-options.ts";
+import { pacemaker } from "../../src/cluster/pair/ops/pacemaker.ts";
+import { statusRow } from "../../src/cluster/web/ops/status-row.ts";
+import { contentPath } from "../../src/cluster/storage/desired/content.ts";
 
 /**
  * What containers cannot have, because it needs modules of a kernel of their own: the replicated disk, the storage that is

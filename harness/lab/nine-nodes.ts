@@ -12,7 +12,7 @@ import type { Services } from "../../src/core/run/services.ts";
 import { Secret } from "../../src/core/util/secret.ts";
 import type { ClusterSecrets } from "../../src/core/cluster/secrets.ts";
 import { systemClock } from "../../src/engine/clock.ts";
-import { systems } from "../../src/cluster/desired/debian.ts";
+import { systems } from "../../src/cluster/machine/desired/debian.ts";
 import { openState, type State } from "../../src/store/state.ts";
 import { startLab, type RunningLab } from "../../packages/lab/src/daemon.ts";
 import { ensureImage } from "../../packages/lab/src/images.ts";

@@ -9,8 +9,8 @@ import { readMachine } from "../../packages/lab/src/lab.ts";
 import { realMachines } from "../../packages/lab/src/machines.ts";
 import { usualSystem } from "../../packages/lab/src/recipe.ts";
 import { teardown } from "../../packages/lab/src/teardown.ts";
-import { mountUnit } from "../../src/cluster/desired/content.ts";
-import { mountPoint, storage } from "../../src/cluster/desired/replicated-disk.ts";
+import { mountUnit } from "../../src/cluster/storage/desired/content.ts";
+import { mountPoint, storage } from "../../src/cluster/storage/desired/replicated-disk.ts";
 import type { Cluster, Node } from "../../src/core/cluster/cluster.ts";
 import { readNodeProgram } from "../../src/core/cluster/node-program.ts";
 import { nfsCib } from "../../src/roles/nfs.ts";
@@ -27,14 +27,14 @@ export type RealStorage = Awaited<ReturnType<typeof openRealStorage>>;
 
 const { resource, device, disk } = storage;
 
-const connectDisk = `${readNodeProgram("cluster/programs/shell/create_drbd_metadata.sh")}
+const connectDisk = `${readNodeProgram("cluster/storage/programs/create_drbd_metadata.sh")}
 mkdir -p ${mountPoint}
 udevadm wait ${disk}
 create_drbd_metadata ${resource} ${disk}
 drbdadm up ${resource}
 drbdadm wait-connect ${resource}`;
 
-const makeFileSystem = `${readNodeProgram("cluster/programs/shell/make_drbd_filesystem.sh")}
+const makeFileSystem = `${readNodeProgram("cluster/storage/programs/make_drbd_filesystem.sh")}
 make_drbd_filesystem ${resource} ${device} ext4 nfsinfo www`;
 
 /** The last byte of its address on the VLAN. */

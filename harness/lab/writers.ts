@@ -2,8 +2,8 @@ import { readFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { z } from "zod";
-import { contentPath } from "../../src/cluster/desired/content.ts";
-import { statusSettings } from "../../src/cluster/desired/status-page.ts";
+import { contentPath } from "../../src/cluster/storage/desired/content.ts";
+import { statusSettings } from "../../src/cluster/web/desired/status-page.ts";
 import { readNodeProgram } from "../../src/core/cluster/node-program.ts";
 import { findAnomalies, formatAnomaly, type Anomaly } from "../workload/checker.ts";
 import { parseHistory } from "../workload/history.ts";
@@ -208,7 +208,7 @@ timeout 120 sh -c 'until [ -e ${file} ]; do sleep 0.05; done'; cat ${file}`);
   }
 
   await stop();
-  await run(`mkdir ${folder} && cat >${folder}/probe.py`, readNodeProgram("cluster/programs/probes/measure_outage.py"));
+  await run(`mkdir ${folder} && cat >${folder}/probe.py`, readNodeProgram("cluster/outage/programs/measure_outage.py"));
   const copies = ["writers.py", "../workload/workload.py", "../workload/operations.py"].map(async (path) =>
     run(`cat >${folder}/${basename(path)}`, await readFile(new URL(path, import.meta.url), "utf8")),
   );

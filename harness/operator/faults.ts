@@ -1,4 +1,4 @@
-import { systems } from "../../src/cluster/desired/debian.ts";
+import { systems } from "../../src/cluster/machine/desired/debian.ts";
 import { nodesWith, pairRoles, type Node } from "../../src/core/cluster/cluster.ts";
 import { activeNodeOf, isRunning, type SimulatedCluster } from "../../src/sim/cluster-state.ts";
 import {

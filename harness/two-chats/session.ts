@@ -1,7 +1,7 @@
 import { ids } from "../../packages/fake-discord/src/sample.ts";
 import type { FakeMessage } from "../../packages/fake-slack/src/workspace.ts";
 import type { Camera } from "../screenshots.ts";
-import type { DatabaseState } from "../../src/cluster/ops/facts/database.ts";
+import type { DatabaseState } from "../../src/cluster/database/ops/facts/database.ts";
 import type { Harness } from "./harness.ts";
 import type { Team } from "./people.ts";
 

@@ -1,7 +1,7 @@
-import type { DatabaseState } from "../../src/cluster/ops/facts/database.ts";
-import type { DrbdState } from "../../src/cluster/ops/facts/drbd.ts";
-import type { Restarts } from "../../src/cluster/ops/facts/restarts.ts";
-import type { Updates } from "../../src/cluster/ops/facts/updates.ts";
+import type { DatabaseState } from "../../src/cluster/database/ops/facts/database.ts";
+import type { DrbdState } from "../../src/cluster/storage/ops/facts/drbd.ts";
+import type { Restarts } from "../../src/cluster/machine/ops/facts/restarts.ts";
+import type { Updates } from "../../src/cluster/machine/ops/facts/updates.ts";
 import { simulatedAnswers } from "../../src/sim/answers.ts";
 import { statesOf, stateName, type NodeState, type SimulatedCluster } from "../../src/sim/cluster-state.ts";
 import type { SimulatedFact } from "../../src/sim/cluster-facts.ts";

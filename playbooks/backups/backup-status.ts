@@ -17,7 +17,7 @@ import {
   unprotectedAdvice,
   type WatchedBackups,
 } from "../../src/features/backups/checks/alerts.ts";
-import type { DetailedCheckResult } from "../../src/cluster/checks/alerts/alert.ts";
+import type { DetailedCheckResult } from "../../src/cluster/observation/alert.ts";
 import { backedUpSites } from "../../src/features/backups/checks/backups.ts";
 import { observeBackups } from "../../src/features/backups/checks/observe-backups.ts";
 import { toIso } from "./steps/format-time.ts";

@@ -1,6 +1,6 @@
-import { listDrained } from "../../src/cluster/checks/drained-nodes.ts";
-import { requestFirstComparison } from "../../src/cluster/checks/tables/comparison.ts";
-import { findWayOut } from "../../src/cluster/checks/ways-out.ts";
+import { listDrained } from "../../src/cluster/health/drained-nodes.ts";
+import { requestFirstComparison } from "../../src/cluster/database/checks/tables/comparison.ts";
+import { findWayOut } from "../../src/cluster/observation/ways-out.ts";
 import { Blueprint, peerOf, type Cluster } from "../../src/core/cluster/cluster.ts";
 import { playbook, type Run } from "../../src/core/run/playbook.ts";
 import { findLockouts } from "../firewall/steps/needed-networks.ts";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { observeValue } from "../../src/cluster/checks/collect/query-node.ts";
+import { observeValue } from "../../src/cluster/observation/query-node.ts";
 import { clusterTag } from "../../src/core/cluster/cluster.ts";
 import { listGroupLabels } from "../steps/machines/labels.ts";
 import { sha256 } from "../../src/core/util/hash.ts";

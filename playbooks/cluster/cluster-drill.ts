@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { Drill, drillPlaybook, findLastDrill } from "../../src/cluster/checks/drill-results.ts";
+import { Drill, drillPlaybook, findLastDrill } from "../../src/cluster/health/drills/drill-results.ts";
 import { pairRoles, type Cluster } from "../../src/core/cluster/cluster.ts";
 import { OpsError, toFailure } from "../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../src/core/util/format.ts";

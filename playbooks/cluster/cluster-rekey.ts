@@ -3,9 +3,9 @@ import type { Cluster } from "../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
 import type { PlanDetails } from "../../src/core/run/plan.ts";
 import { playbook, type PlanContext } from "../../src/core/run/playbook.ts";
-import { isFine, summarizeFindings } from "../../src/cluster/checks/finding.ts";
-import { clusterConsistency } from "../../src/cluster/checks/consistency/rows.ts";
-import { observePatiently } from "../../src/cluster/checks/collect/observe-cluster.ts";
+import { isFine, summarizeFindings } from "../../src/cluster/observation/finding.ts";
+import { clusterConsistency } from "../../src/cluster/health/consistency/rows.ts";
+import { observePatiently } from "../../src/cluster/health/observe-cluster.ts";
 import { changeCluster } from "../node/steps/change-cluster.ts";
 import {
   describeRekey,

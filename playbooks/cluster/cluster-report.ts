@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { observeValue } from "../../src/cluster/checks/collect/query-node.ts";
+import { observeValue } from "../../src/cluster/observation/query-node.ts";
 import { playbook, type HelpfulResult } from "../../src/core/run/playbook.ts";
 import { Timezone } from "../../src/core/util/hours.ts";
 import { ownZone } from "../../src/core/util/moment.ts";

@@ -1,8 +1,8 @@
-import { findWayOut } from "../../src/cluster/checks/ways-out.ts";
+import { findWayOut } from "../../src/cluster/observation/ways-out.ts";
 import { joinWithAnd } from "../../src/core/util/format.ts";
-import type { ConsistencyRow } from "../../src/cluster/checks/consistency/observation.ts";
-import { nodeTable } from "../../src/cluster/checks/consistency/node-table.ts";
-import { isFine, remainingFindings, summarizeFindings } from "../../src/cluster/checks/finding.ts";
+import type { ConsistencyRow } from "../../src/cluster/observation/observation.ts";
+import { nodeTable } from "../../src/cluster/health/consistency/node-table.ts";
+import { isFine, remainingFindings, summarizeFindings } from "../../src/cluster/observation/finding.ts";
 import type { Table } from "../../src/core/cards/table.ts";
 import { findWorstState } from "../../src/core/monitoring/site-health.ts";
 import { playbook } from "../../src/core/run/playbook.ts";

@@ -1,9 +1,9 @@
 import { z } from "zod";
-import { convergeNode, queryFact } from "../../src/cluster/checks/collect/query-node.ts";
-import { ageOf, isClusterUser } from "../../src/cluster/checks/sessions.ts";
-import { endedSession } from "../../src/cluster/ops/ended-session.ts";
-import type { DatabaseSession } from "../../src/cluster/ops/facts/database-sessions.ts";
-import { unprotectedTables } from "../../src/cluster/ops/facts/unprotected-tables.ts";
+import { convergeNode, queryFact } from "../../src/cluster/observation/query-node.ts";
+import { ageOf, isClusterUser } from "../../src/cluster/database/checks/sessions.ts";
+import { endedSession } from "../../src/cluster/database/ops/ended-session.ts";
+import type { DatabaseSession } from "../../src/cluster/database/ops/facts/database-sessions.ts";
+import { unprotectedTables } from "../../src/cluster/database/ops/facts/unprotected-tables.ts";
 import type { Observed } from "../../src/core/cluster/fact.ts";
 import { desiredItem } from "../../src/core/cluster/operation.ts";
 import { playbook } from "../../src/core/run/playbook.ts";

@@ -4,10 +4,10 @@ import {
   formatName,
   fullPace,
   listTables,
-} from "../../src/cluster/checks/tables/compare-databases.ts";
-import { explainUncompared, nameTables } from "../../src/cluster/checks/tables/comparison-report.ts";
-import { loadComparison } from "../../src/cluster/checks/tables/comparison.ts";
-import { findWayOut } from "../../src/cluster/checks/ways-out.ts";
+} from "../../src/cluster/database/checks/tables/compare-databases.ts";
+import { explainUncompared, nameTables } from "../../src/cluster/database/checks/tables/comparison-report.ts";
+import { loadComparison } from "../../src/cluster/database/checks/tables/comparison.ts";
+import { findWayOut } from "../../src/cluster/observation/ways-out.ts";
 import type { Cluster } from "../../src/core/cluster/cluster.ts";
 import type { PlanDetails } from "../../src/core/run/plan.ts";
 import { playbook, type HelpfulResult, type PlanContext, type Run } from "../../src/core/run/playbook.ts";

@@ -1,8 +1,13 @@
 import { z } from "zod";
-import { convergeNode, readFact } from "../../src/cluster/checks/collect/query-node.ts";
-import { fileSystems } from "../../src/cluster/ops/facts/file-systems.ts";
-import { formatTableName, TableName, tableRisks, type TableRisk } from "../../src/cluster/ops/facts/table-risks.ts";
-import { tableKey } from "../../src/cluster/ops/table-key.ts";
+import { convergeNode, readFact } from "../../src/cluster/observation/query-node.ts";
+import { fileSystems } from "../../src/cluster/machine/ops/facts/file-systems.ts";
+import {
+  formatTableName,
+  TableName,
+  tableRisks,
+  type TableRisk,
+} from "../../src/cluster/database/ops/facts/table-risks.ts";
+import { tableKey } from "../../src/cluster/database/ops/table-key.ts";
 import { nodesWith, peerOf, type Cluster } from "../../src/core/cluster/cluster.ts";
 import { desiredItem } from "../../src/core/cluster/operation.ts";
 import { playbook, type PlanContext, type Run } from "../../src/core/run/playbook.ts";
@@ -13,7 +18,7 @@ import { clusterInput } from "../inspect/steps/inspection.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { findNode, loadCluster } from "../steps/load-cluster.ts";
 import { findActiveDatabase } from "./steps/read-sessions.ts";
-import { watchedDeadlineMs } from "../../src/cluster/ops/watch-progress.ts";
+import { watchedDeadlineMs } from "../../src/cluster/machine/ops/watch-progress.ts";
 import { createTableOption } from "./steps/table-option.ts";
 
 /** Gives tables without a key an invisible one, and converts outdated ones, a table at a time. */

@@ -1,5 +1,5 @@
 import { type Services } from "../../src/core/run/services.ts";
-import { cidrsOverlap, isHugeNetwork, parseCidr } from "../../src/cluster/desired/cidr.ts";
+import { cidrsOverlap, isHugeNetwork, parseCidr } from "../../src/cluster/firewall/desired/cidr.ts";
 import type { Cluster } from "../../src/core/cluster/cluster.ts";
 import type { Drain } from "../../src/core/cluster/temporary-rules.ts";
 import { freeText } from "../../src/core/command/option.ts";

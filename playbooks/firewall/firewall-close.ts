@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { findLastingOpenings } from "../../src/cluster/checks/rule-overlaps.ts";
+import { findLastingOpenings } from "../../src/cluster/firewall/checks/rule-overlaps.ts";
 import { roles } from "../../src/core/cluster/cluster.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { ruleRemoval } from "./steps/remove-rule.ts";

@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { findBlocks } from "../../src/cluster/checks/rule-overlaps.ts";
-import { describeExposure } from "../../src/cluster/desired/flows.ts";
-import { isHugeNetwork, parseCidr } from "../../src/cluster/desired/cidr.ts";
+import { findBlocks } from "../../src/cluster/firewall/checks/rule-overlaps.ts";
+import { describeExposure } from "../../src/cluster/firewall/desired/flows.ts";
+import { isHugeNetwork, parseCidr } from "../../src/cluster/firewall/desired/cidr.ts";
 import { roles, type Cluster } from "../../src/core/cluster/cluster.ts";
 import { deepEqual } from "../../src/core/cluster/operation.ts";
 import type { Drain } from "../../src/core/cluster/temporary-rules.ts";

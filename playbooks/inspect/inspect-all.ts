@@ -5,7 +5,7 @@ import {
   summarizeFindings,
   remainingFindings,
   type Finding,
-} from "../../src/cluster/checks/finding.ts";
+} from "../../src/cluster/observation/finding.ts";
 import type { Cluster } from "../../src/core/cluster/cluster.ts";
 import { playbook, type PlanContext } from "../../src/core/run/playbook.ts";
 import { drbdReport } from "./inspect-drbd.ts";
@@ -16,9 +16,9 @@ import { pacemakerReport } from "./inspect-pacemaker.ts";
 import { reportWithTables } from "./inspect-replication.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
 import { clusterInput, countFindings, findRepairs, listNext, InspectionReport } from "./steps/inspection.ts";
-import { fileSystems } from "../../src/cluster/ops/facts/file-systems.ts";
-import { observeCluster } from "../../src/cluster/checks/collect/observe-cluster.ts";
-import { clusterConsistency } from "../../src/cluster/checks/consistency/rows.ts";
+import { fileSystems } from "../../src/cluster/machine/ops/facts/file-systems.ts";
+import { observeCluster } from "../../src/cluster/health/observe-cluster.ts";
+import { clusterConsistency } from "../../src/cluster/health/consistency/rows.ts";
 import { joinWithAnd } from "../../src/core/util/format.ts";
 import { inspectTables } from "./steps/inspect-tables.ts";
 

@@ -1,7 +1,7 @@
 import { selectColumns } from "../../src/core/cards/table.ts";
-import { queryByName } from "../../src/cluster/checks/collect/query-node.ts";
-import { createFinding } from "../../src/cluster/checks/finding.ts";
-import { busyPrograms } from "../../src/cluster/ops/facts/processes.ts";
+import { queryByName } from "../../src/cluster/observation/query-node.ts";
+import { createFinding } from "../../src/cluster/observation/finding.ts";
+import { busyPrograms } from "../../src/cluster/machine/ops/facts/processes.ts";
 import { valueIfKnown } from "../../src/core/cluster/fact.ts";
 import { NodeName } from "../../src/core/command/option.ts";
 import { formatSize } from "../../src/core/util/format.ts";

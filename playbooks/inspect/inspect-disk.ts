@@ -1,9 +1,9 @@
-import { toFindings } from "../../src/cluster/checks/alerts/alert.ts";
-import { checkClusterDisks, percent } from "../../src/cluster/checks/alerts/disks.ts";
-import { queryByName } from "../../src/cluster/checks/collect/query-node.ts";
-import { mountPoint } from "../../src/cluster/desired/replicated-disk.ts";
-import { fileSystems } from "../../src/cluster/ops/facts/file-systems.ts";
-import { largestFiles, searchSeconds } from "../../src/cluster/ops/facts/largest-files.ts";
+import { toFindings } from "../../src/cluster/observation/alert.ts";
+import { checkClusterDisks, percent } from "../../src/cluster/health/alerts/disks.ts";
+import { queryByName } from "../../src/cluster/observation/query-node.ts";
+import { mountPoint } from "../../src/cluster/storage/desired/replicated-disk.ts";
+import { fileSystems } from "../../src/cluster/machine/ops/facts/file-systems.ts";
+import { largestFiles, searchSeconds } from "../../src/cluster/machine/ops/facts/largest-files.ts";
 import type { Cluster, Node } from "../../src/core/cluster/cluster.ts";
 import { valueIfKnown, type Observed } from "../../src/core/cluster/fact.ts";
 import { NodeName } from "../../src/core/command/option.ts";
@@ -11,7 +11,7 @@ import type { PlanContext } from "../../src/core/run/playbook.ts";
 import { formatSize } from "../../src/core/util/format.ts";
 import { findNode } from "../steps/load-cluster.ts";
 import { clusterInput, inspection, uniqueCommands, type InspectionReport } from "./steps/inspection.ts";
-import type { FileSystem } from "../../src/cluster/ops/facts/file-systems.ts";
+import type { FileSystem } from "../../src/cluster/machine/ops/facts/file-systems.ts";
 
 /** Shows how full the disks of all nodes are, or what fills those of one. */
 export const inspectDisk = inspection({

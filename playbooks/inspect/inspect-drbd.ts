@@ -1,15 +1,15 @@
 import { nodesWith, type Cluster } from "../../src/core/cluster/cluster.ts";
 import { valueIfKnown } from "../../src/core/cluster/fact.ts";
 import type { PlanContext } from "../../src/core/run/playbook.ts";
-import { drbdState } from "../../src/cluster/ops/facts/drbd.ts";
-import { pairStatus } from "../../src/cluster/ops/facts/pacemaker-status.ts";
-import { findDiskProblems } from "../../src/cluster/checks/disks.ts";
-import { findWayOut } from "../../src/cluster/checks/ways-out.ts";
-import { drbdTable } from "../../src/cluster/checks/drbd-report.ts";
-import { queryRole } from "../../src/cluster/checks/collect/query-node.ts";
+import { drbdState } from "../../src/cluster/storage/ops/facts/drbd.ts";
+import { pairStatus } from "../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import { findDiskProblems } from "../../src/cluster/storage/checks/disks.ts";
+import { findWayOut } from "../../src/cluster/observation/ways-out.ts";
+import { drbdTable } from "../../src/cluster/storage/checks/drbd-report.ts";
+import { queryRole } from "../../src/cluster/observation/query-node.ts";
 import { inspection, clusterInput, type InspectionReport } from "./steps/inspection.ts";
-import { syncState } from "../../src/cluster/ops/facts/sync-state.ts";
-import { findSyncProblems } from "../../src/cluster/checks/sync/problems.ts";
+import { syncState } from "../../src/cluster/pair/ops/facts/sync-state.ts";
+import { findSyncProblems } from "../../src/cluster/pair/checks/sync/problems.ts";
 
 export const inspectDrbd = inspection({
   name: "inspect drbd",

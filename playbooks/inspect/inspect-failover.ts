@@ -3,21 +3,21 @@ import { NodeName } from "../../src/core/command/option.ts";
 import { nodesWith, pairRoles, peerOf, type PairRole, type Cluster } from "../../src/core/cluster/cluster.ts";
 import { valueIfKnown } from "../../src/core/cluster/fact.ts";
 import type { PlanContext } from "../../src/core/run/playbook.ts";
-import { findReplicaProblems, describeLag, isAboutLag } from "../../src/cluster/checks/databases.ts";
-import { databaseState } from "../../src/cluster/ops/facts/database.ts";
-import { pairStatus } from "../../src/cluster/ops/facts/pacemaker-status.ts";
-import { simulateNodeFailure, type Transition } from "../../src/cluster/ops/facts/simulated-failover.ts";
-import { fenceDevice } from "../../src/cluster/desired/fencing.ts";
-import { createFinding, type Finding, degraded } from "../../src/cluster/checks/finding.ts";
-import { vip } from "../../src/cluster/desired/floating.ts";
-import { queryByName, slowQueryTimeouts, queryRole } from "../../src/cluster/checks/collect/query-node.ts";
+import { findReplicaProblems, describeLag, isAboutLag } from "../../src/cluster/database/checks/databases.ts";
+import { databaseState } from "../../src/cluster/database/ops/facts/database.ts";
+import { pairStatus } from "../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import { simulateNodeFailure, type Transition } from "../../src/cluster/pair/ops/facts/simulated-failover.ts";
+import { fenceDevice } from "../../src/cluster/pair/desired/fencing.ts";
+import { createFinding, type Finding, degraded } from "../../src/cluster/observation/finding.ts";
+import { vip } from "../../src/cluster/pair/desired/floating.ts";
+import { queryByName, slowQueryTimeouts, queryRole } from "../../src/cluster/observation/query-node.ts";
 import { inspection, clusterInput, reportUnknown, type InspectionReport } from "./steps/inspection.ts";
 import { findNode } from "../steps/load-cluster.ts";
 import { inspectTables } from "./steps/inspect-tables.ts";
-import { syncState } from "../../src/cluster/ops/facts/sync-state.ts";
-import { findSyncProblems } from "../../src/cluster/checks/sync/problems.ts";
-import { openTransactions } from "../../src/cluster/ops/facts/open-transactions.ts";
-import { describeApplier } from "../../src/cluster/checks/open-work.ts";
+import { syncState } from "../../src/cluster/pair/ops/facts/sync-state.ts";
+import { findSyncProblems } from "../../src/cluster/pair/checks/sync/problems.ts";
+import { openTransactions } from "../../src/cluster/database/ops/facts/open-transactions.ts";
+import { describeApplier } from "../../src/cluster/database/checks/open-work.ts";
 
 /** Simulates the death of a node in Pacemaker's scheduler; changes nothing. */
 export const inspectFailover = inspection({

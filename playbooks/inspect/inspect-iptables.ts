@@ -2,18 +2,18 @@ import type { Cluster, Node } from "../../src/core/cluster/cluster.ts";
 import { NodeName } from "../../src/core/command/option.ts";
 import { notObserved, valueIfKnown, type Observed } from "../../src/core/cluster/fact.ts";
 import type { PlanContext } from "../../src/core/run/playbook.ts";
-import { firewallState, type FirewallState } from "../../src/cluster/ops/facts/firewall.ts";
+import { firewallState, type FirewallState } from "../../src/cluster/firewall/ops/facts/firewall.ts";
 import {
   firewallReport,
   suggestFirewallRepair,
   type FirewallReport,
-} from "../../src/cluster/checks/firewall-report.ts";
-import { firewallRules } from "../../src/cluster/desired/firewall.ts";
-import { queryNode, slowQueryTimeouts } from "../../src/cluster/checks/collect/query-node.ts";
+} from "../../src/cluster/firewall/checks/firewall-report.ts";
+import { firewallRules } from "../../src/cluster/firewall/desired/firewall.ts";
+import { queryNode, slowQueryTimeouts } from "../../src/cluster/observation/query-node.ts";
 import { inspection, clusterInput, type InspectionReport } from "./steps/inspection.ts";
 import { findNode } from "../steps/load-cluster.ts";
 import { formatHunks } from "../../src/core/cards/diff-hunks.ts";
-import { diffFirewall } from "../../src/cluster/checks/firewall-diff.ts";
+import { diffFirewall } from "../../src/cluster/firewall/checks/firewall-diff.ts";
 
 /** Compares the firewall rules of nodes, running and saved for boot, with the declared ones, and explains each difference. */
 export const inspectIptables = inspection({

@@ -1,7 +1,7 @@
 import { pluralize } from "../../src/core/util/format.ts";
 import { z } from "zod";
-import { lastLogs } from "../../src/cluster/ops/facts/logs.ts";
-import { queryFact, slowQueryTimeouts } from "../../src/cluster/checks/collect/query-node.ts";
+import { lastLogs } from "../../src/cluster/machine/ops/facts/logs.ts";
+import { queryFact, slowQueryTimeouts } from "../../src/cluster/observation/query-node.ts";
 import { NodeName } from "../../src/core/command/option.ts";
 import { inspection, clusterInput, reportUnknown } from "./steps/inspection.ts";
 import { findNode } from "../steps/load-cluster.ts";

@@ -1,11 +1,11 @@
-import { summarizeFindings } from "../../src/cluster/checks/finding.ts";
-import { pairConsistency } from "../../src/cluster/checks/consistency/rows.ts";
+import { summarizeFindings } from "../../src/cluster/observation/finding.ts";
+import { pairConsistency } from "../../src/cluster/health/consistency/rows.ts";
 import type { Cluster } from "../../src/core/cluster/cluster.ts";
 import type { PlanContext } from "../../src/core/run/playbook.ts";
-import { formatFailure, formatFencing } from "../../src/cluster/ops/facts/pacemaker-status.ts";
+import { formatFailure, formatFencing } from "../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { valueIfKnown } from "../../src/core/cluster/fact.ts";
 import { inspection, clusterInput, type InspectionReport } from "./steps/inspection.ts";
-import { observeCluster } from "../../src/cluster/checks/collect/observe-cluster.ts";
+import { observeCluster } from "../../src/cluster/health/observe-cluster.ts";
 
 export const inspectPacemaker = inspection({
   name: "inspect pacemaker",

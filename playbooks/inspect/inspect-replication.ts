@@ -1,16 +1,16 @@
-import { databaseStates, providerMachine } from "../../src/cluster/checks/consistency/observation.ts";
-import { toFindings } from "../../src/cluster/checks/alerts/alert.ts";
-import { checkDatabaseVariables } from "../../src/cluster/checks/alerts/database-variables.ts";
-import { databaseVariables } from "../../src/cluster/ops/facts/database-variables.ts";
+import { databaseStates, providerMachine } from "../../src/cluster/observation/observation.ts";
+import { toFindings } from "../../src/cluster/observation/alert.ts";
+import { checkDatabaseVariables } from "../../src/cluster/database/checks/database-variables.ts";
+import { databaseVariables } from "../../src/cluster/database/ops/facts/database-variables.ts";
 import { nameSome } from "../../src/core/util/format.ts";
-import { unprotectedTables } from "../../src/cluster/ops/facts/unprotected-tables.ts";
+import { unprotectedTables } from "../../src/cluster/database/ops/facts/unprotected-tables.ts";
 import { z } from "zod";
 import type { Cluster } from "../../src/core/cluster/cluster.ts";
 import { notObserved, valueIfKnown } from "../../src/core/cluster/fact.ts";
 import type { Json } from "../../src/core/util/json.ts";
 import type { PlanContext } from "../../src/core/run/playbook.ts";
-import { databaseState, type DatabaseState } from "../../src/cluster/ops/facts/database.ts";
-import { pairStatus } from "../../src/cluster/ops/facts/pacemaker-status.ts";
+import { databaseState, type DatabaseState } from "../../src/cluster/database/ops/facts/database.ts";
+import { pairStatus } from "../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import {
   explainReplication,
   describeAbsence,
@@ -18,16 +18,16 @@ import {
   replicationChanges,
   replicationTable,
   toReplicationSnapshot,
-} from "../../src/cluster/checks/replication-report.ts";
-import { findDatabaseProblems } from "../../src/cluster/checks/databases.ts";
-import { type Finding, createFinding } from "../../src/cluster/checks/finding.ts";
-import { queryProvider } from "../../src/cluster/checks/collect/observe-cluster.ts";
-import { observeValue, queryRole } from "../../src/cluster/checks/collect/query-node.ts";
+} from "../../src/cluster/database/checks/replication-report.ts";
+import { findDatabaseProblems } from "../../src/cluster/database/checks/databases.ts";
+import { type Finding, createFinding } from "../../src/cluster/observation/finding.ts";
+import { queryProvider } from "../../src/cluster/health/observe-cluster.ts";
+import { observeValue, queryRole } from "../../src/cluster/observation/query-node.ts";
 import { compareTables, recallTables } from "../failover/steps/compare-tables.ts";
 import { inspection, clusterInput, type InspectionReport } from "./steps/inspection.ts";
 import { drawLag } from "../failover/steps/lag-chart.ts";
-import { syncState } from "../../src/cluster/ops/facts/sync-state.ts";
-import { findSyncProblems } from "../../src/cluster/checks/sync/problems.ts";
+import { syncState } from "../../src/cluster/pair/ops/facts/sync-state.ts";
+import { findSyncProblems } from "../../src/cluster/pair/checks/sync/problems.ts";
 
 /** Shows replication in both directions, and what has changed since the last inspection. */
 export const inspectReplication = inspection({

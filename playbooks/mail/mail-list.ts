@@ -1,4 +1,4 @@
-import { isFine } from "../../src/cluster/checks/finding.ts";
+import { isFine } from "../../src/cluster/observation/finding.ts";
 import { explainRefusal, findRefusal } from "../../src/features/hosting/mail/checks/alerts.ts";
 import { shortenMailAddress, maskLogText } from "../../src/features/hosting/traffic/visitor-privacy.ts";
 import { formatDateTime, toSingleLine, removeControls } from "../../src/core/util/format.ts";

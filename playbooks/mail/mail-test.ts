@@ -1,5 +1,5 @@
 import { explainRefusal } from "../../src/features/hosting/mail/checks/alerts.ts";
-import { readFact } from "../../src/cluster/checks/collect/query-node.ts";
+import { readFact } from "../../src/cluster/observation/query-node.ts";
 import { Condition, waitUntilTrue } from "../steps/wait-until-true.ts";
 import { testMail, mailOutcome } from "../../src/features/hosting/mail/ops/mail.ts";
 import { desiredItem } from "../../src/core/cluster/operation.ts";

@@ -1,10 +1,10 @@
-import { dbWriter } from "../../src/cluster/desired/floating.ts";
-import { isAhead, findCurrentRecord } from "../../src/cluster/checks/sync/record.ts";
-import { syncState } from "../../src/cluster/ops/facts/sync-state.ts";
-import { currentHolder } from "../../src/cluster/checks/readiness.ts";
+import { dbWriter } from "../../src/cluster/pair/desired/floating.ts";
+import { isAhead, findCurrentRecord } from "../../src/cluster/pair/checks/sync/record.ts";
+import { syncState } from "../../src/cluster/pair/ops/facts/sync-state.ts";
+import { currentHolder } from "../../src/cluster/pair/checks/readiness.ts";
 import { waitForCheck } from "../steps/wait-until-true.ts";
-import { pairStatus } from "../../src/cluster/ops/facts/pacemaker-status.ts";
-import { unitStates } from "../../src/cluster/ops/facts/units.ts";
+import { pairStatus } from "../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import { unitStates } from "../../src/cluster/machine/ops/facts/units.ts";
 import { z } from "zod";
 import {
   queryFact,
@@ -13,22 +13,22 @@ import {
   convergeNode,
   readFact,
   readNode,
-} from "../../src/cluster/checks/collect/query-node.ts";
+} from "../../src/cluster/observation/query-node.ts";
 import { nodesWith, clusterTag, peerOf, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
 import { isUnreachable, OpsError, toFailure } from "../../src/core/util/errors.ts";
 import { valueIfKnown, notObserved, type Observed } from "../../src/core/cluster/fact.ts";
 import { desiredItem } from "../../src/core/cluster/operation.ts";
 import { type Run, playbook, nodeStep, type PlanContext } from "../../src/core/run/playbook.ts";
-import { otherPairAddresses } from "../../src/cluster/desired/fencing.ts";
-import { confirmedDead } from "../../src/cluster/ops/confirmed-dead.ts";
-import { databaseState } from "../../src/cluster/ops/facts/database.ts";
-import { arpReplies } from "../../src/cluster/ops/facts/arp.ts";
-import { quorumState } from "../../src/cluster/ops/facts/quorum.ts";
+import { otherPairAddresses } from "../../src/cluster/pair/desired/fencing.ts";
+import { confirmedDead } from "../../src/cluster/pair/ops/confirmed-dead.ts";
+import { databaseState } from "../../src/cluster/database/ops/facts/database.ts";
+import { arpReplies } from "../../src/cluster/pair/ops/facts/arp.ts";
+import { quorumState } from "../../src/cluster/pair/ops/facts/quorum.ts";
 import { findNode, loadNode } from "../steps/load-cluster.ts";
 import { inspectAfter, inspectBefore } from "../inspect/steps/compare-inspections.ts";
 import { NodeName } from "../../src/core/command/option.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
-import { describeLostWrites, type LostWrites } from "../../src/cluster/checks/sync/lost-writes.ts";
+import { describeLostWrites, type LostWrites } from "../../src/cluster/pair/checks/sync/lost-writes.ts";
 import type { PlannedChange } from "../../src/core/run/plan.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { acceptLoss, findLoss, keepPlannedLoss } from "../failover/steps/accept-loss.ts";

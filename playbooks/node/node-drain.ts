@@ -1,5 +1,5 @@
-import { describeDrain } from "../../src/cluster/checks/drained-nodes.ts";
-import { findWayOut } from "../../src/cluster/checks/ways-out.ts";
+import { describeDrain } from "../../src/cluster/health/drained-nodes.ts";
+import { findWayOut } from "../../src/cluster/observation/ways-out.ts";
 import { peerOf, isLeftOut, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
 import type { Role } from "../../src/core/cluster/roles.ts";
 import { freeText, NodeName } from "../../src/core/command/option.ts";

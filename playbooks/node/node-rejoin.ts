@@ -1,9 +1,9 @@
-import { activeRoleLabels } from "../../src/cluster/checks/movable-resources.ts";
-import { isFine, summarizeFindings, type Finding } from "../../src/cluster/checks/finding.ts";
-import { findWayOut } from "../../src/cluster/checks/ways-out.ts";
-import { observeCluster } from "../../src/cluster/checks/collect/observe-cluster.ts";
-import { describeSite } from "../../src/cluster/checks/consistency/incident.ts";
-import { isRoleServed } from "../../src/cluster/checks/serving.ts";
+import { activeRoleLabels } from "../../src/cluster/pair/checks/movable-resources.ts";
+import { isFine, summarizeFindings, type Finding } from "../../src/cluster/observation/finding.ts";
+import { findWayOut } from "../../src/cluster/observation/ways-out.ts";
+import { observeCluster } from "../../src/cluster/health/observe-cluster.ts";
+import { describeSite } from "../../src/cluster/health/consistency/incident.ts";
+import { isRoleServed } from "../../src/cluster/observation/serving.ts";
 import type { PlanDetails } from "../../src/core/run/plan.ts";
 import { peerOf, roles, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
 import type { SuggestedCommand } from "../../src/core/command/action.ts";

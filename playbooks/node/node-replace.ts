@@ -28,17 +28,17 @@ import { addOutage } from "../steps/rollout/assess-rollout.ts";
 import { describePendingEdits } from "../steps/rollout/pending-edits.ts";
 import { withPeerSystem } from "./steps/upgrade-system.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
-import { queryFact, queryNode, slowQueryTimeouts } from "../../src/cluster/checks/collect/query-node.ts";
-import { databaseState } from "../../src/cluster/ops/facts/database.ts";
-import { drbdState } from "../../src/cluster/ops/facts/drbd.ts";
-import { updates } from "../../src/cluster/ops/facts/updates.ts";
-import type { LeaveAssessment } from "../../src/cluster/checks/leave-preconditions.ts";
+import { queryFact, queryNode, slowQueryTimeouts } from "../../src/cluster/observation/query-node.ts";
+import { databaseState } from "../../src/cluster/database/ops/facts/database.ts";
+import { drbdState } from "../../src/cluster/storage/ops/facts/drbd.ts";
+import { updates } from "../../src/cluster/machine/ops/facts/updates.ts";
+import type { LeaveAssessment } from "../../src/cluster/health/leave-preconditions.ts";
 import {
   assessDatabaseLoss,
   assessDiskLoss,
   assessNodeLoss,
   type DataLoss,
-} from "../../src/cluster/checks/replace-preconditions.ts";
+} from "../../src/cluster/health/replace-preconditions.ts";
 import { docsPath } from "../../src/core/command/command-line.ts";
 import { firstUpdatesNote } from "../steps/machines/update-new-machine.ts";
 

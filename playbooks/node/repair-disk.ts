@@ -1,8 +1,8 @@
 import { z } from "zod";
-import { checkDisks, findMoreRoom, percent } from "../../src/cluster/checks/alerts/disks.ts";
-import { queryRole, readFact } from "../../src/cluster/checks/collect/query-node.ts";
-import { fileSystems } from "../../src/cluster/ops/facts/file-systems.ts";
-import { Disposable, disposableFiles, freedSpace, type Usage } from "../../src/cluster/ops/freed-space.ts";
+import { checkDisks, findMoreRoom, percent } from "../../src/cluster/health/alerts/disks.ts";
+import { queryRole, readFact } from "../../src/cluster/observation/query-node.ts";
+import { fileSystems } from "../../src/cluster/machine/ops/facts/file-systems.ts";
+import { Disposable, disposableFiles, freedSpace, type Usage } from "../../src/cluster/machine/ops/freed-space.ts";
 import type { Cluster, Node } from "../../src/core/cluster/cluster.ts";
 import { valueIfKnown } from "../../src/core/cluster/fact.ts";
 import { desiredItem } from "../../src/core/cluster/operation.ts";

@@ -1,9 +1,9 @@
 import { z } from "zod";
-import { readNode } from "../../src/cluster/checks/collect/query-node.ts";
-import { requiredUnits } from "../../src/cluster/desired/debian.ts";
-import { replication } from "../../src/cluster/ops/replication.ts";
-import { restart, restartedSince, unitStartTime } from "../../src/cluster/ops/restart.ts";
-import { unit as unitOperation } from "../../src/cluster/ops/systemd.ts";
+import { readNode } from "../../src/cluster/observation/query-node.ts";
+import { requiredUnits } from "../../src/cluster/machine/desired/debian.ts";
+import { replication } from "../../src/cluster/database/ops/replication.ts";
+import { restart, restartedSince, unitStartTime } from "../../src/cluster/machine/ops/restart.ts";
+import { unit as unitOperation } from "../../src/cluster/machine/ops/systemd.ts";
 import { roles, isInService, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
 import type { Stage } from "../../src/core/cluster/converge.ts";
 import type { ClusterSecrets } from "../../src/core/cluster/secrets.ts";

@@ -3,7 +3,7 @@ import { listInService, type Cluster, type Node } from "../../src/core/cluster/c
 import { asProcedure } from "../../src/core/cluster/converge.ts";
 import { joinWithAnd } from "../../src/core/util/format.ts";
 import { nodeStep, playbook, type Run } from "../../src/core/run/playbook.ts";
-import { convergeNode, observeValue } from "../../src/cluster/checks/collect/query-node.ts";
+import { convergeNode, observeValue } from "../../src/cluster/observation/query-node.ts";
 import { balancerUnit, certificateItems } from "../../src/features/hosting/certificates/desired/site-certificate.ts";
 import { clusterInput } from "../inspect/steps/inspection.ts";
 import { loadAppliedCluster } from "../steps/load-cluster.ts";

@@ -12,7 +12,7 @@ import type { Services } from "../../src/core/run/services.ts";
 import { isManagedInFile } from "../../src/core/cluster/configured-sites.ts";
 import type { SiteVersion } from "../../src/features/hosting/sites/ops/site-version.ts";
 import { refuseReservedNames } from "../../src/core/cluster/reserved-names.ts";
-import { observeValue } from "../../src/cluster/checks/collect/query-node.ts";
+import { observeValue } from "../../src/cluster/observation/query-node.ts";
 import { joinLines, joinSentences } from "../steps/join-text.ts";
 import { deployRelease } from "./steps/deploy-release.ts";
 import { loadBlueprint, loadCluster } from "../steps/load-cluster.ts";

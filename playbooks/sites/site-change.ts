@@ -5,7 +5,7 @@ import { firstOf, loadBlueprint } from "../steps/load-cluster.ts";
 import { joinWithAnd } from "../../src/core/util/format.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { completeSite } from "../../src/core/settings/site-app.ts";
-import { findUploadMb } from "../../src/cluster/desired/own-directives.ts";
+import { findUploadMb } from "../../src/cluster/nginx/desired/own-directives.ts";
 import { findPhpProblem } from "../../src/features/hosting/sites/desired/php-value.ts";
 import { deepEqual } from "../../src/core/cluster/operation.ts";
 import { withChangedSite, withThisSite } from "../../src/core/cluster/cluster.ts";

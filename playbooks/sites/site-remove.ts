@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { convergeNode, observeValue, readFact } from "../../src/cluster/checks/collect/query-node.ts";
+import { convergeNode, observeValue, readFact } from "../../src/cluster/observation/query-node.ts";
 import {
   ClusterName,
   nodesWith,
@@ -14,7 +14,7 @@ import { siteDatabase, SiteName } from "../../src/core/settings/hosted-site.ts";
 import { desiredItem, type DesiredItem } from "../../src/core/cluster/operation.ts";
 import { nodeStep, playbook, type HelpfulResult, type PlanContext, type Run } from "../../src/core/run/playbook.ts";
 import { riskOfLoss } from "../../src/core/run/risk-of-loss.ts";
-import { droppedDatabase } from "../../src/cluster/ops/dropped-database.ts";
+import { droppedDatabase } from "../../src/cluster/database/ops/dropped-database.ts";
 import { joinWithAnd } from "../../src/core/util/format.ts";
 import { remainingDatabases } from "../../src/features/hosting/sites/ops/facts/site-databases.ts";
 import { removedSite } from "../../src/features/hosting/sites/ops/site-copy.ts";

@@ -1,6 +1,6 @@
-import { checkedFiles } from "../../src/cluster/ops/checked-files.ts";
+import { checkedFiles } from "../../src/cluster/machine/ops/checked-files.ts";
 import { z } from "zod";
-import { convergeNode, type WantedState } from "../../src/cluster/checks/collect/query-node.ts";
+import { convergeNode, type WantedState } from "../../src/cluster/observation/query-node.ts";
 import type { Cluster, Node } from "../../src/core/cluster/cluster.ts";
 import type { ConvergeResult } from "../../src/core/cluster/converge.ts";
 import type { Run, PlanContext, StepName, StepOutcome } from "../../src/core/run/playbook.ts";

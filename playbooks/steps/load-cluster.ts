@@ -1,4 +1,4 @@
-import { bootId } from "../../src/cluster/ops/reboot.ts";
+import { bootId } from "../../src/cluster/machine/ops/reboot.ts";
 import { findBuiltCluster } from "../../src/core/run/built-cluster.ts";
 import type { SuggestedCommand } from "../../src/core/command/action.ts";
 import { pluralize } from "../../src/core/util/format.ts";
@@ -19,8 +19,8 @@ import { OpsError } from "../../src/core/util/errors.ts";
 import type { PlanContext } from "../../src/core/run/playbook.ts";
 import type { Services } from "../../src/core/run/services.ts";
 import type { CloudNode } from "../../src/core/cluster/cloud.ts";
-import { observeValue, queryNode } from "../../src/cluster/checks/collect/query-node.ts";
-import { findWayOut, troubleOf } from "../../src/cluster/checks/ways-out.ts";
+import { observeValue, queryNode } from "../../src/cluster/observation/query-node.ts";
+import { findWayOut, troubleOf } from "../../src/cluster/observation/ways-out.ts";
 
 /** @throws OpsError `unknown_cluster` when `nonet.yaml` does not define it */
 export async function loadBlueprint({ services }: Pick<PlanContext, "services">, name: string): Promise<Blueprint> {

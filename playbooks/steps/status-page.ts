@@ -1,8 +1,8 @@
 import { joinWithAnd } from "../../src/core/util/format.ts";
 import { z } from "zod";
-import { queryFact, readNode } from "../../src/cluster/checks/collect/query-node.ts";
-import { type HttpAnswer, httpGet } from "../../src/cluster/ops/facts/http.ts";
-import { leftOut } from "../../src/cluster/ops/facts/left-out.ts";
+import { queryFact, readNode } from "../../src/cluster/observation/query-node.ts";
+import { type HttpAnswer, httpGet } from "../../src/cluster/machine/ops/facts/http.ts";
+import { leftOut } from "../../src/cluster/web/ops/facts/left-out.ts";
 import { isInService, nodesWith, type Cluster } from "../../src/core/cluster/cluster.ts";
 import { runInParallel, type PlanContext } from "../../src/core/run/playbook.ts";
 import { adminOf } from "./load-cluster.ts";

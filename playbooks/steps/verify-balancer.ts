@@ -1,5 +1,5 @@
-import { readFact } from "../../src/cluster/checks/collect/query-node.ts";
-import { httpGet } from "../../src/cluster/ops/facts/http.ts";
+import { readFact } from "../../src/cluster/observation/query-node.ts";
+import { httpGet } from "../../src/cluster/machine/ops/facts/http.ts";
 import { nodesWith, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
 import { nodeStep, type Run } from "../../src/core/run/playbook.ts";
 import { checkPages } from "./status-page.ts";

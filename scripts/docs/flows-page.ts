@@ -1,5 +1,5 @@
 import { roles, type Role } from "../../src/core/cluster/cluster.ts";
-import { flowMatrix, portWords, type Flow } from "../../src/cluster/desired/flows.ts";
+import { flowMatrix, portWords, type Flow } from "../../src/cluster/firewall/desired/flows.ts";
 import { markdownTable } from "./markdown-table.ts";
 
 /** What nodes begin to places outside of the cluster. The firewall lets every node begin anything; this is what for. */
@@ -42,7 +42,7 @@ A node accepts the connections below, and those that you open by \`firewall.open
 Packets of established connections, ICMP errors and IPv6 neighbour discovery are always accepted. On the VLAN, a database
 rejects other connections to port 3306 instead of dropping them.
 
-This page is written from \`src/cluster/desired/flows.ts\`.
+This page is written from \`src/cluster/firewall/desired/flows.ts\`.
 
 ${markdownTable([["from", "to", "what", "interface", "reason"], ...rows])}
 

@@ -13,8 +13,8 @@ import { describeFailure, OpsError, toFailure, type Failure } from "../core/util
 import { endSentence, joinWithAnd, pluralize, removeControls } from "../core/util/format.ts";
 import { chooseRegion, missingBackupScopesError, requireStorage } from "../../playbooks/backups/steps/backup-place.ts";
 import { checkAccount } from "../../playbooks/steps/machines/check-creation.ts";
-import { systems } from "../cluster/desired/debian.ts";
-import { fencingAccess } from "../cluster/desired/fencing.ts";
+import { systems } from "../cluster/machine/desired/debian.ts";
+import { fencingAccess } from "../cluster/pair/desired/fencing.ts";
 import { describeTokenEnds } from "../monitor/token-ends.ts";
 import { describePostgres } from "../store/sql/postgres.ts";
 import { checkService } from "./service/check.ts";

@@ -6,7 +6,7 @@ import { ChatConfig, ChatEnvironment } from "../chat/settings.ts";
 import { WebConfig } from "../chat/web/settings.ts";
 import { Blueprint, ClusterName } from "../core/cluster/cluster.ts";
 import { Token } from "../core/util/secret.ts";
-import { isLocalHost } from "../cluster/desired/cidr.ts";
+import { isLocalHost } from "../cluster/firewall/desired/cidr.ts";
 import { jsonLayouts } from "../core/cards/table.ts";
 
 /** Read before everything else, because access rules can name commands of extensions. */

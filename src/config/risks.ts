@@ -3,7 +3,7 @@ import type { z } from "zod";
 import type { ConfigProblem } from "../auth/access-config.ts";
 import { findIdleSettings, findRefusedSettings } from "../core/cluster/refused-settings.ts";
 import { findReservedNames } from "../core/cluster/reserved-names.ts";
-import { findHugeNetworks } from "../cluster/desired/flows.ts";
+import { findHugeNetworks } from "../cluster/firewall/desired/flows.ts";
 import type { ConfigFile } from "./config-schema.ts";
 
 /** Names in `site.database` that belong to others. */

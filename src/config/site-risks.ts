@@ -1,6 +1,6 @@
 import type { z } from "zod";
 import type { ConfigProblem } from "../auth/access-config.ts";
-import { findUploadMb } from "../cluster/desired/own-directives.ts";
+import { findUploadMb } from "../cluster/nginx/desired/own-directives.ts";
 import { readCommand, type HostedSite } from "../core/settings/hosted-site.ts";
 import { findPhpProblem } from "../features/hosting/sites/desired/php-value.ts";
 import type { ConfigFile } from "./config-schema.ts";

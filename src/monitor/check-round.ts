@@ -1,6 +1,6 @@
 import { weighRound } from "./weigh-round.ts";
 import { reportIncidents } from "./report-incidents.ts";
-import { checkHandOvers } from "../cluster/checks/alerts/hand-overs.ts";
+import { checkHandOvers } from "../cluster/pair/checks/hand-overs.ts";
 import { type AlertKind } from "../core/monitoring/alert-kinds.ts";
 import { yieldToEventLoop } from "../core/util/event-loop.ts";
 import type { Cluster } from "../core/cluster/cluster.ts";
@@ -17,24 +17,24 @@ import {
 } from "../core/monitoring/monitoring.ts";
 import { describeOutage } from "./visitor-impact.ts";
 import { findRecovery } from "./recovery.ts";
-import { isFine } from "../cluster/checks/finding.ts";
-import { topologyDrawing } from "../cluster/checks/consistency/drawing.ts";
-import { listSiteRows } from "../cluster/checks/consistency/visitors.ts";
-import { clusterConsistency } from "../cluster/checks/consistency/rows.ts";
-import type { ClusterObservation } from "../cluster/checks/consistency/observation.ts";
-import { mergeResults } from "../cluster/checks/alerts/alert.ts";
+import { isFine } from "../cluster/observation/finding.ts";
+import { topologyDrawing } from "../cluster/health/consistency/drawing.ts";
+import { listSiteRows } from "../cluster/health/consistency/visitors.ts";
+import { clusterConsistency } from "../cluster/health/consistency/rows.ts";
+import type { ClusterObservation } from "../cluster/observation/observation.ts";
+import { mergeResults } from "../cluster/observation/alert.ts";
 import {
   type CheckContext,
   updateAlerts,
   activeAlerts,
   type AlertStates,
   type AlertTransition,
-} from "../cluster/checks/alerts/alert-state.ts";
-import { checkRoleMoves } from "../cluster/checks/alerts/role-locations.ts";
-import { metricSamples, sampleMonitoringBreak, stateSamples } from "../cluster/checks/alerts/metrics.ts";
-import { checkConsistency } from "../cluster/checks/alerts/consistency.ts";
+} from "../cluster/health/alerts/alert-state.ts";
+import { checkRoleMoves } from "../cluster/health/alerts/role-locations.ts";
+import { metricSamples, sampleMonitoringBreak, stateSamples } from "../cluster/health/alerts/metrics.ts";
+import { checkConsistency } from "../cluster/health/alerts/consistency.ts";
 import { queryNodes, queryOtherSources, type NodeAnswer } from "./query-nodes.ts";
-import type { CheckStates } from "../cluster/checks/periodic-check.ts";
+import type { CheckStates } from "../cluster/observation/periodic-check.ts";
 import { listRechecks, markAllDue, evaluateChecks, nextDueCheck } from "./evaluate-checks.ts";
 import { nodesToSkip } from "./node-timeouts.ts";
 import { checkFailedReadings } from "./failed-readings.ts";

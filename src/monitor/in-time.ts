@@ -1,4 +1,4 @@
-import { observeValue } from "../cluster/checks/collect/query-node.ts";
+import { observeValue } from "../cluster/observation/query-node.ts";
 import type { Observed } from "../core/cluster/fact.ts";
 import type { StepContext } from "../core/run/playbook.ts";
 

@@ -1,42 +1,42 @@
-import { largestFiles } from "../cluster/ops/facts/largest-files.ts";
-import { checkDatabaseVariables } from "../cluster/checks/alerts/database-variables.ts";
-import { databaseVariables } from "../cluster/ops/facts/database-variables.ts";
+import { largestFiles } from "../cluster/machine/ops/facts/largest-files.ts";
+import { checkDatabaseVariables } from "../cluster/database/checks/database-variables.ts";
+import { databaseVariables } from "../cluster/database/ops/facts/database-variables.ts";
 import { valueIfKnown } from "../core/cluster/fact.ts";
 import { coarseMetrics, metrics, type MetricSample } from "../core/monitoring/metric-history.ts";
-import { certificates } from "../cluster/ops/facts/certificates.ts";
-import { clockState } from "../cluster/ops/facts/clock.ts";
-import { fileSystems } from "../cluster/ops/facts/file-systems.ts";
-import { firewallState } from "../cluster/ops/facts/firewall.ts";
-import { hostState } from "../cluster/ops/facts/host.ts";
-import { nagiosState } from "../cluster/ops/facts/nagios.ts";
-import { restarts } from "../cluster/ops/facts/restarts.ts";
-import { rootKeysFact } from "../cluster/ops/facts/root-keys.ts";
-import { siteShares } from "../cluster/ops/facts/site-shares.ts";
-import { updates } from "../cluster/ops/facts/updates.ts";
-import { firewallRules } from "../cluster/desired/firewall.ts";
+import { certificates } from "../cluster/machine/ops/facts/certificates.ts";
+import { clockState } from "../cluster/machine/ops/facts/clock.ts";
+import { fileSystems } from "../cluster/machine/ops/facts/file-systems.ts";
+import { firewallState } from "../cluster/firewall/ops/facts/firewall.ts";
+import { hostState } from "../cluster/machine/ops/facts/host.ts";
+import { nagiosState } from "../cluster/admin/ops/facts/nagios.ts";
+import { restarts } from "../cluster/machine/ops/facts/restarts.ts";
+import { rootKeysFact } from "../cluster/machine/ops/facts/root-keys.ts";
+import { siteShares } from "../cluster/storage/ops/facts/site-shares.ts";
+import { updates } from "../cluster/machine/ops/facts/updates.ts";
+import { firewallRules } from "../cluster/firewall/desired/firewall.ts";
 import {
   checkCertificates,
   checkSiteCertificates,
   checkStoredCertificates,
   watchedCertificates,
-} from "../cluster/checks/alerts/certificates.ts";
-import { checkApiTokens, findApiTokens } from "../cluster/checks/alerts/api-tokens.ts";
-import { checkClocks } from "../cluster/checks/alerts/clocks.ts";
-import { checkClusterDisks } from "../cluster/checks/alerts/disks.ts";
-import { checkFirewall } from "../cluster/checks/alerts/firewall.ts";
-import { checkHost, type PreviousHostState } from "../cluster/checks/alerts/hosts.ts";
-import { checkMaintenance } from "../cluster/checks/alerts/maintenance.ts";
-import { checkNagios } from "../cluster/checks/alerts/nagios.ts";
-import { checkRootKeys } from "../cluster/checks/alerts/root-keys.ts";
-import { checkSiteShares } from "../cluster/checks/alerts/site-shares.ts";
-import { checkPendingRestarts, checkUpdates } from "../cluster/checks/alerts/updates.ts";
+} from "../cluster/health/alerts/certificates.ts";
+import { checkApiTokens, findApiTokens } from "../cluster/health/alerts/api-tokens.ts";
+import { checkClocks } from "../cluster/machine/checks/clocks.ts";
+import { checkClusterDisks } from "../cluster/health/alerts/disks.ts";
+import { checkFirewall } from "../cluster/firewall/checks/firewall-alerts.ts";
+import { checkHost, type PreviousHostState } from "../cluster/machine/checks/hosts.ts";
+import { checkMaintenance } from "../cluster/health/alerts/maintenance.ts";
+import { checkNagios } from "../cluster/admin/checks/nagios.ts";
+import { checkRootKeys } from "../cluster/machine/checks/root-keys.ts";
+import { checkSiteShares } from "../cluster/storage/checks/site-shares.ts";
+import { checkPendingRestarts, checkUpdates } from "../cluster/machine/checks/updates.ts";
 import type { MonitoredFeature } from "./monitored-feature.ts";
 import { recordFreeSpace, type FreeSpace } from "./free-space.ts";
-import { periodicCheck, type PeriodicCheck } from "../cluster/checks/periodic-check.ts";
-import { checkTables } from "../cluster/checks/alerts/tables.ts";
-import { tableRisks } from "../cluster/ops/facts/table-risks.ts";
-import { checkRoom } from "../cluster/checks/alerts/room.ts";
-import { listRoomFacts, toRoomReading } from "../cluster/checks/room.ts";
+import { periodicCheck, type PeriodicCheck } from "../cluster/observation/periodic-check.ts";
+import { checkTables } from "../cluster/database/checks/table-risks.ts";
+import { tableRisks } from "../cluster/database/ops/facts/table-risks.ts";
+import { checkRoom } from "../cluster/health/alerts/room.ts";
+import { listRoomFacts, toRoomReading } from "../cluster/health/room.ts";
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;

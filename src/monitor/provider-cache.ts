@@ -1,8 +1,8 @@
 import type { Cluster } from "../core/cluster/cluster.ts";
 import type { Observed } from "../core/cluster/fact.ts";
 import type { Services } from "../core/run/services.ts";
-import { queryProvider } from "../cluster/checks/collect/observe-cluster.ts";
-import type { ProviderObservation } from "../cluster/checks/consistency/observation.ts";
+import { queryProvider } from "../cluster/health/observe-cluster.ts";
+import type { ProviderObservation } from "../cluster/observation/observation.ts";
 import { observeWithin } from "./in-time.ts";
 
 /** Milliseconds between two requests to Linode, which limits them for each account. */

@@ -1,12 +1,12 @@
 import { yieldToEventLoop } from "../core/util/event-loop.ts";
 import { peerOf, type Cluster, type Node } from "../core/cluster/cluster.ts";
 import { notObserved, valueIfKnown, type Fact, type Observed } from "../core/cluster/fact.ts";
-import { observeValue, queryNode, type NodeContext } from "../cluster/checks/collect/query-node.ts";
-import { toNodeObservation, statusFacts } from "../cluster/checks/collect/observe-cluster.ts";
-import { reachableCorosyncPeers } from "../cluster/ops/facts/corosync-peers.ts";
-import type { NodeObservation } from "../cluster/checks/consistency/observation.ts";
-import type { CheckReading, PeriodicCheck } from "../cluster/checks/periodic-check.ts";
-import type { SiteSurvey } from "../cluster/checks/collect/site-survey.ts";
+import { observeValue, queryNode, type NodeContext } from "../cluster/observation/query-node.ts";
+import { toNodeObservation, statusFacts } from "../cluster/health/observe-cluster.ts";
+import { reachableCorosyncPeers } from "../cluster/pair/ops/facts/corosync-peers.ts";
+import type { NodeObservation } from "../cluster/observation/observation.ts";
+import type { CheckReading, PeriodicCheck } from "../cluster/observation/periodic-check.ts";
+import type { SiteSurvey } from "../cluster/health/site-survey.ts";
 import { observeWithin } from "./in-time.ts";
 import { roundTimeouts } from "./node-timeouts.ts";
 import type { MonitorState, CheckRoundContext } from "./monitor-state.ts";

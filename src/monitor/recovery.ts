@@ -1,4 +1,4 @@
-import { activeAlerts } from "../cluster/checks/alerts/alert-state.ts";
+import { activeAlerts } from "../cluster/health/alerts/alert-state.ts";
 import { findScope } from "../core/monitoring/alert-kinds.ts";
 import type { ChangingRun } from "../core/monitoring/monitoring.ts";
 import type { MonitorState } from "./monitor-state.ts";

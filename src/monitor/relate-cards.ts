@@ -1,7 +1,7 @@
-import type { Alert } from "../cluster/checks/alerts/alert.ts";
-import { findTroubledRole, type Incident } from "../cluster/checks/alerts/incidents.ts";
-import type { ClusterObservation } from "../cluster/checks/consistency/observation.ts";
-import { isRoleServed } from "../cluster/checks/serving.ts";
+import type { Alert } from "../cluster/observation/alert.ts";
+import { findTroubledRole, type Incident } from "../cluster/health/alerts/incidents.ts";
+import type { ClusterObservation } from "../cluster/observation/observation.ts";
+import { isRoleServed } from "../cluster/observation/serving.ts";
 import type { Role } from "../core/cluster/cluster.ts";
 import type { SuggestedCommand } from "../core/command/action.ts";
 import { findScope } from "../core/monitoring/alert-kinds.ts";

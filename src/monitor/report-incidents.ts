@@ -1,4 +1,4 @@
-import type { Alert } from "../cluster/checks/alerts/alert.ts";
+import type { Alert } from "../cluster/observation/alert.ts";
 import {
   describeFlapping,
   describeState,
@@ -6,11 +6,11 @@ import {
   type AlertState,
   type AlertStates,
   type AlertTransition,
-} from "../cluster/checks/alerts/alert-state.ts";
-import { splitKinds } from "../cluster/checks/alerts/consequences.ts";
-import { findIncident, findTroubledRole, sortByCause, findRootCause } from "../cluster/checks/alerts/incidents.ts";
-import type { ClusterObservation } from "../cluster/checks/consistency/observation.ts";
-import { isRoleServed } from "../cluster/checks/serving.ts";
+} from "../cluster/health/alerts/alert-state.ts";
+import { splitKinds } from "../cluster/health/alerts/consequences.ts";
+import { findIncident, findTroubledRole, sortByCause, findRootCause } from "../cluster/health/alerts/incidents.ts";
+import type { ClusterObservation } from "../cluster/observation/observation.ts";
+import { isRoleServed } from "../cluster/observation/serving.ts";
 import { roles } from "../core/cluster/cluster.ts";
 import { findScope, parseAlertKey } from "../core/monitoring/alert-kinds.ts";
 import { alertNoticeKey, type CheckRoundRecord } from "../core/monitoring/monitoring.ts";

@@ -1,7 +1,7 @@
-import type { VisitorEffect } from "../cluster/checks/alerts/wording.ts";
-import { describeSite } from "../cluster/checks/consistency/incident.ts";
-import type { ClusterObservation } from "../cluster/checks/consistency/observation.ts";
-import { isRoleServed } from "../cluster/checks/serving.ts";
+import type { VisitorEffect } from "../cluster/observation/alert-wording.ts";
+import { describeSite } from "../cluster/health/consistency/incident.ts";
+import type { ClusterObservation } from "../cluster/observation/observation.ts";
+import { isRoleServed } from "../cluster/observation/serving.ts";
 import { roles } from "../core/cluster/cluster.ts";
 import { findWorstState, type SiteState } from "../core/monitoring/site-health.ts";
 

@@ -1,4 +1,4 @@
-import type { Alert } from "../cluster/checks/alerts/alert.ts";
+import type { Alert } from "../cluster/observation/alert.ts";
 import {
   aftermathMs,
   isAboutPages,
@@ -6,8 +6,8 @@ import {
   isFromNagios,
   listCauses,
   unservedKinds,
-} from "../cluster/checks/alerts/consequences.ts";
-import type { Incident } from "../cluster/checks/alerts/incidents.ts";
+} from "../cluster/health/alerts/consequences.ts";
+import type { Incident } from "../cluster/health/alerts/incidents.ts";
 import type { AlertKind } from "../core/monitoring/alert-kinds.ts";
 import { healingMs } from "../core/monitoring/monitoring.ts";
 

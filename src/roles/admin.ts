@@ -4,10 +4,10 @@ import type { Cluster, Node } from "../core/cluster/cluster.ts";
 import type { Stage } from "../core/cluster/converge.ts";
 import { desiredItem } from "../core/cluster/operation.ts";
 import type { ClusterSecrets } from "../core/cluster/secrets.ts";
-import { fileItem } from "../cluster/ops/file.ts";
-import { nssDatabase, qnetdDatabase } from "../cluster/ops/nss.ts";
-import { unitItem } from "../cluster/ops/systemd.ts";
-import { fencingServiceStages } from "../cluster/desired/fencing-service.ts";
+import { fileItem } from "../cluster/machine/ops/file.ts";
+import { nssDatabase, qnetdDatabase } from "../cluster/pair/ops/nss.ts";
+import { unitItem } from "../cluster/machine/ops/systemd.ts";
+import { fencingServiceStages } from "../cluster/pair/desired/fencing-service.ts";
 import { checksOf, nagiosPlugins } from "./nrpe.ts";
 
 const objects = "/etc/nagios4/nonet.cfg";

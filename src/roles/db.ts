@@ -1,7 +1,7 @@
 import { backupSettings, backupTools } from "../features/backups/ops/backup-files.ts";
-import { binaryLogStages } from "../cluster/desired/binary-logs.ts";
-import { absentItem } from "../cluster/ops/paths.ts";
-import { isSetByPeople, formatDatabaseSettings } from "../cluster/desired/own-settings.ts";
+import { binaryLogStages } from "../cluster/database/desired/binary-logs.ts";
+import { absentItem } from "../cluster/machine/ops/paths.ts";
+import { isSetByPeople, formatDatabaseSettings } from "../cluster/machine/desired/own-settings.ts";
 import {
   clientStage,
   checkServerSettings,
@@ -9,7 +9,7 @@ import {
   siteSettingsStage,
   accountStage,
   slowQueryStage,
-} from "../cluster/desired/db-accounts.ts";
+} from "../cluster/database/desired/db-accounts.ts";
 import { nodesWith, peerOf } from "../core/cluster/cluster.ts";
 import type { Cluster, Node } from "../core/cluster/cluster.ts";
 import type { Stage } from "../core/cluster/converge.ts";
@@ -17,26 +17,27 @@ import { readNodeProgram } from "../core/cluster/node-program.ts";
 import { desiredItem } from "../core/cluster/operation.ts";
 import { Secret } from "../core/util/secret.ts";
 import { type ClusterSecrets, type FencingAccess } from "../core/cluster/secrets.ts";
-import { clonedService, operationsOf, type Cib, type Primitive } from "../cluster/ops/cib.ts";
-import { databaseMemory } from "../cluster/ops/memory-settings.ts";
-import { fileItem } from "../cluster/ops/file.ts";
-import { ocfAgentItems, pacemakerConfig, pacemaker } from "../cluster/ops/pacemaker.ts";
-import { peerFile, replication } from "../cluster/ops/replication.ts";
-import { unitItem } from "../cluster/ops/systemd.ts";
-import { knownTimeZones } from "../cluster/ops/time-zones.ts";
-import { dropInItems, loadedUnitItem } from "../cluster/ops/unit-files.ts";
-import { corosyncStages, toolsFolder } from "../cluster/desired/corosync.ts";
-import { connectionHoldItems } from "../cluster/desired/connection-hold.ts";
-import { tableCacheItem } from "../cluster/desired/db-limits.ts";
-import { databaseLoadStages } from "../cluster/desired/db-load.ts";
-import { systems } from "../cluster/desired/debian.ts";
-import { defaultZoneStages, listZoneChecks } from "../cluster/desired/default-time-zone.ts";
-import { eventKeeperStages } from "../cluster/desired/event-keeper.ts";
-import { pairCib } from "../cluster/desired/fencing.ts";
-import { floatingAddress, vip, dbWriter } from "../cluster/desired/floating.ts";
-import { resumeProgram, resumeReplicationStages } from "../cluster/desired/resume-replication.ts";
-import { describeSyncGuard } from "../cluster/desired/sync-guard.ts";
-import { redoLogFileItem, redoLogStage } from "../cluster/desired/redo-log.ts";
+import { clonedService, operationsOf, type Cib, type Primitive } from "../cluster/pair/ops/cib.ts";
+import { databaseMemory } from "../cluster/machine/ops/memory-settings.ts";
+import { fileItem } from "../cluster/machine/ops/file.ts";
+import { ocfAgentItems, pacemakerConfig, pacemaker } from "../cluster/pair/ops/pacemaker.ts";
+import { peerFile, replication } from "../cluster/database/ops/replication.ts";
+import { unitItem } from "../cluster/machine/ops/systemd.ts";
+import { knownTimeZones } from "../cluster/database/ops/time-zones.ts";
+import { dropInItems, loadedUnitItem } from "../cluster/machine/ops/unit-files.ts";
+import { corosyncStages } from "../cluster/pair/desired/corosync.ts";
+import { connectionHoldItems } from "../cluster/database/desired/connection-hold.ts";
+import { tableCacheItem } from "../cluster/database/desired/db-limits.ts";
+import { databaseLoadStages } from "../cluster/database/desired/db-load.ts";
+import { systems } from "../cluster/machine/desired/debian.ts";
+import { defaultZoneStages, listZoneChecks } from "../cluster/database/desired/default-time-zone.ts";
+import { eventKeeperStages } from "../cluster/database/desired/event-keeper.ts";
+import { pairCib } from "../cluster/pair/desired/fencing.ts";
+import { floatingAddress, vip, dbWriter } from "../cluster/pair/desired/floating.ts";
+import { resumeProgram, resumeReplicationStages } from "../cluster/database/desired/resume-replication.ts";
+import { describeSyncGuard } from "../cluster/pair/desired/sync-guard.ts";
+import { redoLogFileItem, redoLogStage } from "../cluster/database/desired/redo-log.ts";
+import { toolsFolder } from "../cluster/machine/desired/tools-folder.ts";
 
 /**
  * The resource agent that makes one node of a database pair the active database. Both servers
@@ -50,18 +51,18 @@ import { redoLogFileItem, redoLogStage } from "../cluster/desired/redo-log.ts";
  *   `read_only=1`, each try bounded by `lock_wait_timeout`; what holds the lock too long is killed. Then the
  *   connections of clients are closed, while the address is still here. A server whose commits keep waiting is killed.
  */
-const dbWriterAgent = readNodeProgram("cluster/programs/pacemaker/db_writer.sh");
+const dbWriterAgent = readNodeProgram("cluster/database/programs/db_writer.sh");
 
-const acceptLoss = readNodeProgram("cluster/programs/database/accept_loss.sh");
-const watchServer = readNodeProgram("cluster/programs/database/watch_server.py");
+const acceptLoss = readNodeProgram("cluster/database/programs/accept_loss.sh");
+const watchServer = readNodeProgram("cluster/database/programs/watch_server.py");
 const requireDiskSpace = fileItem(
   `${toolsFolder}/require_disk_space`,
-  readNodeProgram("cluster/programs/database/require_disk_space.sh"),
+  readNodeProgram("cluster/database/programs/require_disk_space.sh"),
   { mode: "0755" },
 );
 const crashRecovery = fileItem(
   `${toolsFolder}/crash_recovery`,
-  readNodeProgram("cluster/programs/database/crash_recovery.sh"),
+  readNodeProgram("cluster/database/programs/crash_recovery.sh"),
   { mode: "0755" },
 );
 

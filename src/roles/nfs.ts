@@ -3,16 +3,16 @@ import type { Stage } from "../core/cluster/converge.ts";
 import { readNodeProgram } from "../core/cluster/node-program.ts";
 import { desiredItem } from "../core/cluster/operation.ts";
 import type { ClusterSecrets, FencingAccess } from "../core/cluster/secrets.ts";
-import { operationsOf, type Cib, type Primitive } from "../cluster/ops/cib.ts";
-import { drbdResource, filesystem } from "../cluster/ops/drbd.ts";
-import { fileItem } from "../cluster/ops/file.ts";
-import { ocfAgentItems, pacemakerConfig, pacemaker } from "../cluster/ops/pacemaker.ts";
-import { directoryItem, absentItem } from "../cluster/ops/paths.ts";
-import { unitItem } from "../cluster/ops/systemd.ts";
-import { dropInItems, loadedUnitItem } from "../cluster/ops/unit-files.ts";
-import { corosyncName, corosyncStages, toolsFolder } from "../cluster/desired/corosync.ts";
-import { pairCib } from "../cluster/desired/fencing.ts";
-import { floatingAddress } from "../cluster/desired/floating.ts";
+import { operationsOf, type Cib, type Primitive } from "../cluster/pair/ops/cib.ts";
+import { drbdResource, filesystem } from "../cluster/storage/ops/drbd.ts";
+import { fileItem } from "../cluster/machine/ops/file.ts";
+import { ocfAgentItems, pacemakerConfig, pacemaker } from "../cluster/pair/ops/pacemaker.ts";
+import { directoryItem, absentItem } from "../cluster/machine/ops/paths.ts";
+import { unitItem } from "../cluster/machine/ops/systemd.ts";
+import { dropInItems, loadedUnitItem } from "../cluster/machine/ops/unit-files.ts";
+import { corosyncName, corosyncStages } from "../cluster/pair/desired/corosync.ts";
+import { pairCib } from "../cluster/pair/desired/fencing.ts";
+import { floatingAddress } from "../cluster/pair/desired/floating.ts";
 import { siteQuotaStages } from "../features/hosting/sites/desired/site-quotas.ts";
 import {
   fencePeer,
@@ -22,9 +22,10 @@ import {
   diskVerificationStages,
   exportPath,
   mountPoint,
-} from "../cluster/desired/replicated-disk.ts";
-import { describeSyncGuard } from "../cluster/desired/sync-guard.ts";
-import { serviceFile, unitPath } from "../cluster/desired/units.ts";
+} from "../cluster/storage/desired/replicated-disk.ts";
+import { describeSyncGuard } from "../cluster/pair/desired/sync-guard.ts";
+import { serviceFile, unitPath } from "../cluster/machine/desired/units.ts";
+import { toolsFolder } from "../cluster/machine/desired/tools-folder.ts";
 
 const { resource, device, disk } = storage;
 
@@ -38,7 +39,7 @@ const connections = `${clientsFolder}/connections`;
  * A move of the storage waits for it, and small machines are slow at starting programs: this one starts few, and its
  * monitor none, where that of `Filesystem` alone starts 30.
  */
-const nfsContentAgent = readNodeProgram("cluster/programs/pacemaker/nfs_content.sh");
+const nfsContentAgent = readNodeProgram("cluster/storage/programs/nfs_content.sh");
 
 /**
  * Clients open no files during the grace period, in which they claim again what they had open or locked. It ends as soon
@@ -99,8 +100,8 @@ export function nfsStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
   const boot = "/etc/systemd/system/multi-user.target.wants";
   const guard = describeSyncGuard(cluster, node, { disk: resource, data: clientsFolder }, [
     ...ocfAgentItems("nfs_content", nfsContentAgent),
-    fileItem(fencePeer, readNodeProgram("cluster/programs/storage/fence_peer.sh"), { mode: "0755" }),
-    fileItem(`${toolsFolder}/accept_loss`, readNodeProgram("cluster/programs/storage/accept_loss.sh"), {
+    fileItem(fencePeer, readNodeProgram("cluster/storage/programs/fence_peer.sh"), { mode: "0755" }),
+    fileItem(`${toolsFolder}/accept_loss`, readNodeProgram("cluster/storage/programs/accept_loss.sh"), {
       mode: "0700",
     }),
   ]);
@@ -109,7 +110,7 @@ export function nfsStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
       name: "storage tools",
       items: [
         directoryItem(toolsFolder),
-        fileItem(powerOff, readNodeProgram("cluster/programs/storage/power_off_at_once.sh"), { mode: "0755" }),
+        fileItem(powerOff, readNodeProgram("cluster/storage/programs/power_off_at_once.sh"), { mode: "0755" }),
         powerOffService,
       ],
     },

@@ -1,4 +1,4 @@
-import { dropInItems, keepRetrying, loadedUnitItem } from "../cluster/ops/unit-files.ts";
+import { dropInItems, keepRetrying, loadedUnitItem } from "../cluster/machine/ops/unit-files.ts";
 import { nodesWith } from "../core/cluster/cluster.ts";
 import type { Cluster, Node, Role } from "../core/cluster/cluster.ts";
 import type { Stage } from "../core/cluster/converge.ts";
@@ -8,15 +8,15 @@ import { Secret } from "../core/util/secret.ts";
 import type { ClusterSecrets } from "../core/cluster/secrets.ts";
 import { listServedSites } from "../core/settings/served-site.ts";
 import { completeSite } from "../core/settings/site-app.ts";
-import { leftOutReport } from "../cluster/ops/facts/left-out.ts";
-import { fileItem } from "../cluster/ops/file.ts";
-import { directoryItem } from "../cluster/ops/paths.ts";
-import { unitItem } from "../cluster/ops/systemd.ts";
-import { monitorUser } from "../cluster/desired/db-accounts.ts";
-import { mountPoint } from "../cluster/desired/replicated-disk.ts";
+import { leftOutReport } from "../cluster/web/ops/facts/left-out.ts";
+import { fileItem } from "../cluster/machine/ops/file.ts";
+import { directoryItem } from "../cluster/machine/ops/paths.ts";
+import { unitItem } from "../cluster/machine/ops/systemd.ts";
+import { monitorUser } from "../cluster/database/desired/db-accounts.ts";
+import { mountPoint } from "../cluster/storage/desired/replicated-disk.ts";
 import { servedCode } from "../features/hosting/sites/ops/site-folders.ts";
-import { contentPath } from "../cluster/desired/content.ts";
-import { siteCheck } from "../cluster/ops/facts/nagios.ts";
+import { contentPath } from "../cluster/storage/desired/content.ts";
+import { siteCheck } from "../cluster/admin/ops/facts/nagios.ts";
 
 const checksFolder = "/usr/lib/nonet/checks";
 /** Where Debian has the plugins of Nagios. */
@@ -38,7 +38,7 @@ const script = (name: string, title: string, asRoot?: true): NrpeCheck => ({
   name,
   title,
   command: `${asRoot ? "sudo -n " : ""}${checksFolder}/${name}`,
-  script: readNodeProgram(`cluster/programs/nagios/${name}.sh`),
+  script: readNodeProgram(`cluster/admin/programs/${name}.sh`),
   ...(asRoot && { asRoot }),
 });
 

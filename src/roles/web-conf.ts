@@ -1,11 +1,11 @@
 import { nodesWith, type Cluster, type Node } from "../core/cluster/cluster.ts";
 import type { HostedSite } from "../core/settings/hosted-site.ts";
-import { contentPath } from "../cluster/desired/content.ts";
-import { systems } from "../cluster/desired/debian.ts";
+import { contentPath } from "../cluster/storage/desired/content.ts";
+import { systems } from "../cluster/machine/desired/debian.ts";
 import { completeSite } from "../core/settings/site-app.ts";
 import { siteDisk, uploadMark } from "../features/hosting/sites/ops/site-folders.ts";
 import { releaseCheckEndpoint } from "../features/hosting/sites/ops/site-release.ts";
-import { lastResortPort } from "../cluster/desired/flows.ts";
+import { lastResortPort } from "../cluster/firewall/desired/flows.ts";
 import {
   compression,
   longNames,
@@ -13,7 +13,7 @@ import {
   webHead,
   livenessPath,
   webCertificateFile,
-} from "../cluster/desired/nginx.ts";
+} from "../cluster/nginx/desired/nginx.ts";
 import {
   describePages,
   fileTypes,
@@ -41,8 +41,8 @@ import {
   requireWorker,
 } from "../features/hosting/traffic/desired/hand-back.ts";
 import { luaPath } from "../features/hosting/traffic/desired/nginx-lua.ts";
-import { renderHeaderBuffers } from "../cluster/desired/own-directives.ts";
-import { statusPage } from "../cluster/desired/status-page.ts";
+import { renderHeaderBuffers } from "../cluster/nginx/desired/own-directives.ts";
+import { statusPage } from "../cluster/web/desired/status-page.ts";
 
 /** Balancers always come by TLS; these say how the visitor came to them, for PHP. */
 const visitorMaps = `  map $http_x_forwarded_proto $visitor_https {

@@ -3,8 +3,8 @@ import type { Stage } from "../core/cluster/converge.ts";
 import type { ClusterSecrets } from "../core/cluster/secrets.ts";
 import { listServedSites } from "../core/settings/served-site.ts";
 import { monitoringStages } from "./admin.ts";
-import { firewallStage, hostsItem } from "../cluster/desired/base.ts";
-import { accountStage, siteSettingsStage } from "../cluster/desired/db-accounts.ts";
+import { firewallStage, hostsItem } from "../cluster/machine/desired/base.ts";
+import { accountStage, siteSettingsStage } from "../cluster/database/desired/db-accounts.ts";
 import { balancerStages } from "./lb.ts";
 import { webStages } from "./web.ts";
 

@@ -1,5 +1,5 @@
-import { placeDirectives } from "../cluster/desired/nginx-placement.ts";
-import { findUploadMb, listOwnDirectives } from "../cluster/desired/own-directives.ts";
+import { placeDirectives } from "../cluster/nginx/desired/nginx-placement.ts";
+import { findUploadMb, listOwnDirectives } from "../cluster/nginx/desired/own-directives.ts";
 import { logAgingStages } from "../features/hosting/traffic/desired/log-aging.ts";
 import { phpParametersItem } from "../features/hosting/sites/desired/php-parameters.ts";
 import { luaFolder, luaItems, luaModuleStage } from "../features/hosting/traffic/desired/nginx-lua.ts";
@@ -8,11 +8,11 @@ import { listInService, type Cluster, type Node } from "../core/cluster/cluster.
 import type { Stage } from "../core/cluster/converge.ts";
 import { desiredItem } from "../core/cluster/operation.ts";
 import { withKey, type ClusterSecrets } from "../core/cluster/secrets.ts";
-import { fileItem } from "../cluster/ops/file.ts";
+import { fileItem } from "../cluster/machine/ops/file.ts";
 import { ownedLinks } from "../features/hosting/sites/ops/owned-links.ts";
-import { directoryItem } from "../cluster/ops/paths.ts";
-import { unitItem } from "../cluster/ops/systemd.ts";
-import { groupMember, user } from "../cluster/ops/user.ts";
+import { directoryItem } from "../cluster/machine/ops/paths.ts";
+import { unitItem } from "../cluster/machine/ops/systemd.ts";
+import { groupMember, user } from "../cluster/machine/ops/user.ts";
 import {
   contentPath,
   mountFiles,
@@ -20,21 +20,21 @@ import {
   pagesFolder,
   sessionFolder,
   sessionPath,
-} from "../cluster/desired/content.ts";
-import { toolsFolder } from "../cluster/desired/corosync.ts";
+} from "../cluster/storage/desired/content.ts";
 import { releaseStages, siteFolders, siteStages } from "../features/hosting/sites/desired/hosted-sites.ts";
-import { webUser, webCertificateFile } from "../cluster/desired/nginx.ts";
-import { phpSettings, phpStages } from "../cluster/desired/php.ts";
+import { webUser, webCertificateFile } from "../cluster/nginx/desired/nginx.ts";
+import { phpSettings, phpStages } from "../cluster/web/desired/php.ts";
 import { sftpStages } from "../features/hosting/sites/desired/sftp.ts";
 import { webQuotaStages } from "../features/hosting/sites/desired/site-quotas.ts";
 import { siteJobStages } from "../features/hosting/sites/desired/site-jobs.ts";
 import { obsoletePoolsStage, storageVisibilityStage, phpFpmStages } from "../features/hosting/sites/desired/php-fpm.ts";
-import { statusContent, statusPageFiles } from "../cluster/desired/status-page.ts";
-import { serviceFile } from "../cluster/desired/units.ts";
+import { statusContent, statusPageFiles } from "../cluster/web/desired/status-page.ts";
+import { serviceFile } from "../cluster/machine/desired/units.ts";
 import { storageConf, webConf } from "./web-conf.ts";
-import { roomFiles, roomUnit } from "../cluster/desired/web-room.ts";
-import { databaseDriver } from "../cluster/desired/debian.ts";
-import { apt } from "../cluster/ops/apt.ts";
+import { roomFiles, roomUnit } from "../cluster/web/desired/web-room.ts";
+import { databaseDriver } from "../cluster/machine/desired/debian.ts";
+import { apt } from "../cluster/machine/ops/apt.ts";
+import { toolsFolder } from "../cluster/machine/desired/tools-folder.ts";
 
 /** Numbers of sites begin behind it. */
 const webUserNumber = { uid: 19_999, gid: 19_999 };

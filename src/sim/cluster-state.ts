@@ -1,4 +1,4 @@
-import { contentPath } from "../cluster/desired/content.ts";
+import { contentPath } from "../cluster/storage/desired/content.ts";
 import { pairRoles, type Role } from "../core/cluster/blueprint.ts";
 import { nodesWith, type Cluster, type Node, type PairRole } from "../core/cluster/cluster.ts";
 import type { DesiredItem } from "../core/cluster/operation.ts";

@@ -1,9 +1,9 @@
-import { freedSpace } from "../cluster/ops/freed-space.ts";
-import { movableResources } from "../cluster/checks/movable-resources.ts";
+import { freedSpace } from "../cluster/machine/ops/freed-space.ts";
+import { movableResources } from "../cluster/pair/checks/movable-resources.ts";
 import { nodesWith, pairRoles, type Node, type PairRole, type Role } from "../core/cluster/cluster.ts";
-import type { SqlError } from "../cluster/ops/facts/database.ts";
-import type { Placement } from "../cluster/ops/placement.ts";
-import type { FencingEvent } from "../cluster/ops/facts/pacemaker-status.ts";
+import type { SqlError } from "../cluster/database/ops/facts/database.ts";
+import type { Placement } from "../cluster/pair/ops/placement.ts";
+import type { FencingEvent } from "../cluster/pair/ops/facts/pacemaker-status.ts";
 import {
   stateName,
   activeNodeOf,

@@ -1,4 +1,4 @@
-import type { NodeLoad, ProcessorTicks } from "../cluster/ops/facts/load.ts";
+import type { NodeLoad, ProcessorTicks } from "../cluster/machine/ops/facts/load.ts";
 import type { Blueprint, Node, Role } from "../core/cluster/cluster.ts";
 import { estimateUsableMb, findLimit } from "../features/hosting/capacity/resources.ts";
 import { sumOf } from "../features/hosting/traffic/aggregate.ts";

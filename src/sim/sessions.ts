@@ -1,5 +1,5 @@
-import { endedSession } from "../cluster/ops/ended-session.ts";
-import type { DatabaseSession } from "../cluster/ops/facts/database-sessions.ts";
+import { endedSession } from "../cluster/database/ops/ended-session.ts";
+import type { DatabaseSession } from "../cluster/database/ops/facts/database-sessions.ts";
 import { nodesWith, type Node } from "../core/cluster/cluster.ts";
 import { siteDatabase } from "../core/settings/hosted-site.ts";
 import { activeNodeOf, statesOf, type SimulatedCluster } from "./cluster-state.ts";

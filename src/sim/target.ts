@@ -7,7 +7,7 @@ import { newMachineAnswers, simulatedAnswers } from "./answers.ts";
 import { grownStorage, isOnStorage, readFromStorage, type NodeState, type SimulatedCluster } from "./cluster-state.ts";
 import { applyDifference, readState } from "./changes.ts";
 import { fenceNode } from "./faults.ts";
-import { fencedPeer } from "../cluster/ops/fenced-peer.ts";
+import { fencedPeer } from "../cluster/pair/ops/fenced-peer.ts";
 import { docsPath } from "../core/command/command-line.ts";
 
 /** Duration of a simulated round trip in milliseconds: slow enough to follow the checklist. */

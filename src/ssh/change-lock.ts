@@ -22,7 +22,7 @@ export interface ChangeLock {
 const busyStatus = 75;
 const rejectedStatus = 77;
 
-const functions = readShellFunctions("cluster/programs/shell/lock_node.sh");
+const functions = readShellFunctions("cluster/machine/programs/lock_node.sh");
 
 /**
  * Opens the lock in the script's own shell. All that it starts inherits it, so it is held until the last process of

@@ -4,7 +4,7 @@ import { command, respond, type CommandContext } from "../../src/core/command/co
 import { desiredItem } from "../../src/core/cluster/operation.ts";
 import type { Run, StepContext } from "../../src/core/run/playbook.ts";
 import type { Target } from "../../src/core/cluster/target.ts";
-import { absent } from "../../src/cluster/ops/paths.ts";
+import { absent } from "../../src/cluster/machine/ops/paths.ts";
 import * as nonet from "../../src/nonet.ts";
 import { commandFor } from "../../src/deprecated.ts";
 import { acceptOldCommandMembers, acceptOldMembers, converge, playbook } from "../../src/deprecated-members.ts";

@@ -2,9 +2,9 @@ import { openFileUsers } from "../../harness/lab/in-use/file-users.ts";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
 import { waitUntil } from "../../harness/lab/open-lab.ts";
 import { countFailed } from "../../harness/lab/visitors.ts";
-import { mountUnit } from "../../src/cluster/desired/content.ts";
-import { unitPath } from "../../src/cluster/desired/units.ts";
-import { mountAnew } from "../../src/cluster/ops/mount-options.ts";
+import { mountUnit } from "../../src/cluster/storage/desired/content.ts";
+import { unitPath } from "../../src/cluster/machine/desired/units.ts";
+import { mountAnew } from "../../src/cluster/machine/ops/mount-options.ts";
 
 /** Those of Nonet 0.2.0. */
 const releasedOptions = "vers=4.2,hard,noatime,nosuid,nodev,acdirmin=3,acdirmax=3,_netdev";

@@ -12,9 +12,9 @@ import { Secret } from "../../src/core/util/secret.ts";
 import type { ClusterSecrets, KeyPair } from "../../src/core/cluster/secrets.ts";
 import type { Services } from "../../src/core/run/services.ts";
 import type { Target } from "../../src/core/cluster/target.ts";
-import { mountStage } from "../../src/cluster/desired/content.ts";
+import { mountStage } from "../../src/cluster/storage/desired/content.ts";
 import { dbStages } from "../../src/roles/db.ts";
-import { accountStage } from "../../src/cluster/desired/db-accounts.ts";
+import { accountStage } from "../../src/cluster/database/desired/db-accounts.ts";
 import { contentStages, webStages } from "../../src/roles/web.ts";
 import { report } from "../../harness/lab/open-lab.ts";
 

@@ -1,5 +1,5 @@
-import { livenessPath } from "../../../src/cluster/desired/nginx.ts";
-import { syncState, type SyncState } from "../../../src/cluster/ops/facts/sync-state.ts";
+import { livenessPath } from "../../../src/cluster/nginx/desired/nginx.ts";
+import { syncState, type SyncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
 import { pairRoles, type PairRole } from "../../../src/core/cluster/cluster.ts";
 import { onNode } from "../on-nodes.ts";
 import { waitUntil } from "../open-lab.ts";

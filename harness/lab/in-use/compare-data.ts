@@ -1,5 +1,5 @@
 import { searchPath } from "../../../src/core/cluster/shell.ts";
-import { exportPath } from "../../../src/cluster/desired/replicated-disk.ts";
+import { exportPath } from "../../../src/cluster/storage/desired/replicated-disk.ts";
 import { backupSettings, backupState, backupTools } from "../../../src/features/backups/ops/backup-files.ts";
 import { backupNotes } from "../../../src/features/backups/ops/facts/backup-notes.ts";
 import { restoredData } from "../../../src/features/backups/ops/restored-databases.ts";

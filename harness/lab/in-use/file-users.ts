@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
-import { contentPath } from "../../../src/cluster/desired/content.ts";
-import { exportPath } from "../../../src/cluster/desired/replicated-disk.ts";
+import { contentPath } from "../../../src/cluster/storage/desired/content.ts";
+import { exportPath } from "../../../src/cluster/storage/desired/replicated-disk.ts";
 import { siteUser } from "../../../src/core/settings/hosted-site.ts";
 import { ownFiles } from "../../../src/features/hosting/sites/ops/site-folders.ts";
 import { findFileAnomalies, isAnswered, parseFileHistory } from "../../workload/files/checker.ts";

@@ -1,4 +1,4 @@
-import { mountPoint } from "../../../src/cluster/desired/replicated-disk.ts";
+import { mountPoint } from "../../../src/cluster/storage/desired/replicated-disk.ts";
 import { plannedNodes, type Blueprint, type Role } from "../../../src/core/cluster/cluster.ts";
 import { coarseMetrics, metrics, type MetricSample } from "../../../src/core/monitoring/metric-history.ts";
 import { siteDatabase } from "../../../src/core/settings/hosted-site.ts";

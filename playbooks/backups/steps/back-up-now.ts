@@ -2,11 +2,11 @@ import { nodesWith, type Cluster } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
-import { convergeNode, interruptible, observeValue, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { clockState } from "../../../src/cluster/ops/facts/clock.ts";
+import { convergeNode, interruptible, observeValue, readFact } from "../../../src/cluster/observation/query-node.ts";
+import { clockState } from "../../../src/cluster/machine/ops/facts/clock.ts";
 import { startedBackup } from "../../../src/features/backups/ops/started-backup.ts";
 import { backupSources, findBackupRange, type BackupSource } from "./backup-range.ts";
-import { watchedDeadlineMs } from "../../../src/cluster/ops/watch-progress.ts";
+import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
 
 /** A job that started before the requested second may have to finish first, and then another one. */
 const maxAttempts = 3;

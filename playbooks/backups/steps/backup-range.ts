@@ -4,9 +4,9 @@ import { OpsError } from "../../../src/core/util/errors.ts";
 import { describeMoment, formatMoment, type Moment } from "../../../src/core/util/moment.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { judgeJob } from "../../../src/features/backups/checks/backups.ts";
-import { queryRole } from "../../../src/cluster/checks/collect/query-node.ts";
+import { queryRole } from "../../../src/cluster/observation/query-node.ts";
 import { backupNotes } from "../../../src/features/backups/ops/facts/backup-notes.ts";
-import { pairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
+import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { activeNodeOf } from "../../failover/steps/active-nodes.ts";
 

@@ -2,8 +2,8 @@ import { listInService, type Cluster } from "../../../src/core/cluster/cluster.t
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { formatSize } from "../../../src/core/util/format.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
-import { queryNode, slowQueryTimeouts } from "../../../src/cluster/checks/collect/query-node.ts";
-import { listRestoreNeeds, listRoomFacts, toRoomReading, type RestoreScope } from "../../../src/cluster/checks/room.ts";
+import { queryNode, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+import { listRestoreNeeds, listRoomFacts, toRoomReading, type RestoreScope } from "../../../src/cluster/health/room.ts";
 
 /**
  * Checks that the databases, the storage and the web servers have room for the restored data beside the current data. A node

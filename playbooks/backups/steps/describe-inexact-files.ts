@@ -1,4 +1,4 @@
-import { observeValue, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { observeValue, readFact } from "../../../src/cluster/observation/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { joinWithAnd, pluralize, toSingleLine } from "../../../src/core/util/format.ts";
 import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";

@@ -2,7 +2,7 @@ import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import { formatAgo } from "../../../src/core/util/format.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { observeBackups } from "../../../src/features/backups/checks/observe-backups.ts";
-import { observeValue } from "../../../src/cluster/checks/collect/query-node.ts";
+import { observeValue } from "../../../src/cluster/observation/query-node.ts";
 import { toIso } from "./format-time.ts";
 
 /** The backup columns of the table of sites; none without backups. */

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { observeValue } from "../../../src/cluster/checks/collect/query-node.ts";
+import { observeValue } from "../../../src/cluster/observation/query-node.ts";
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
 import { findBuiltCluster } from "../../../src/core/run/built-cluster.ts";

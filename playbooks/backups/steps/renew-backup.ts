@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { convergeNode, interruptible, observeValue, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { clockState } from "../../../src/cluster/ops/facts/clock.ts";
-import { watchedDeadlineMs } from "../../../src/cluster/ops/watch-progress.ts";
+import { convergeNode, interruptible, observeValue, readFact } from "../../../src/cluster/observation/query-node.ts";
+import { clockState } from "../../../src/cluster/machine/ops/facts/clock.ts";
+import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { convergeNode, interruptible, pipeNodes, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { convergeNode, interruptible, pipeNodes, readFact } from "../../../src/cluster/observation/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { findNearest } from "../../../src/core/command/words.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
@@ -25,7 +25,7 @@ import { joinSentences } from "../../steps/join-text.ts";
 import { runBackupJob } from "./back-up-now.ts";
 import { explainRestoreFailure, lacksRestorePoint } from "./restore-failure.ts";
 import { describeUnknownEvents } from "./restore-report.ts";
-import { watchedDeadlineMs } from "../../../src/cluster/ops/watch-progress.ts";
+import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
 
 /** Data of a site that is restored from the backups into a copy beside the site's other copies. */
 export interface RestoredCopy {

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { convergeNode, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { convergeNode, readFact } from "../../../src/cluster/observation/query-node.ts";
 import type { Cluster, Node, PairRole } from "../../../src/core/cluster/cluster.ts";
 import type { RestoringCluster } from "../../../src/core/cluster/backup-access.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
@@ -19,7 +19,7 @@ import { findNode } from "../../steps/load-cluster.ts";
 import { formatUtcTime } from "./format-time.ts";
 import { requireBackupAccess } from "./read-backups.ts";
 import { explainRestoreFailure, lacksRestorePoint } from "./restore-failure.ts";
-import { watchedDeadlineMs } from "../../../src/cluster/ops/watch-progress.ts";
+import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
 
 type RestoreTarget = Pick<RestoringCluster, "id" | "moment">;
 

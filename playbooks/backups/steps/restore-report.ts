@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { readFact } from "../../../src/cluster/observation/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import { siteDatabase, type HostedSite } from "../../../src/core/settings/hosted-site.ts";

@@ -7,7 +7,7 @@ import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
 import { hourMs, minuteMs } from "../../../src/core/util/time-units.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
-import { convergeNode, interruptible, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { convergeNode, interruptible, readFact } from "../../../src/cluster/observation/query-node.ts";
 import { trialCluster, trialStages } from "../../../src/roles/trial-machine.ts";
 import { servedContentStages } from "../../../src/roles/web.ts";
 import { newestBackups, type NewestBackups } from "../../../src/features/backups/ops/facts/newest-backups.ts";

@@ -1,6 +1,6 @@
 import { knownGapsSnapshot } from "../../../src/features/backups/stretches.ts";
 import { z } from "zod";
-import { connectNode } from "../../../src/cluster/checks/collect/query-node.ts";
+import { connectNode } from "../../../src/cluster/observation/query-node.ts";
 import { resolveBackupSettings, type BackupLock } from "../../../src/core/settings/backups.ts";
 import { nodesWith, plannedNodes, type Blueprint, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import type { Plan, PlannedChange } from "../../../src/core/run/plan.ts";

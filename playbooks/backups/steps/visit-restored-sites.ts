@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { observeValue } from "../../../src/cluster/checks/collect/query-node.ts";
+import { observeValue } from "../../../src/cluster/observation/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { singleSiteName } from "../../../src/core/cluster/site-certificates.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";

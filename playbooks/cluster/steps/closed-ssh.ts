@@ -1,9 +1,9 @@
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
-import { cidrContains, parseCidr } from "../../../src/cluster/desired/cidr.ts";
-import { addressesOn } from "../../../src/cluster/desired/flows.ts";
-import { firewall } from "../../../src/cluster/ops/iptables.ts";
+import { cidrContains, parseCidr } from "../../../src/cluster/firewall/desired/cidr.ts";
+import { addressesOn } from "../../../src/cluster/firewall/desired/flows.ts";
+import { firewall } from "../../../src/cluster/firewall/ops/iptables.ts";
 
 /** Networks from which SSH is allowed; planned rules may name machines that have no address yet. */
 const listSenders = (rules: string): string[] =>

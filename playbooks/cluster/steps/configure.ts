@@ -1,8 +1,8 @@
 import { isBrokenByChange } from "../../steps/rollout/revert-change.ts";
-import { corosyncKeyStage } from "../../../src/cluster/desired/corosync.ts";
-import { replicationStages } from "../../../src/cluster/desired/replicated-disk.ts";
-import { drbdSecret } from "../../../src/cluster/ops/drbd-secret.ts";
-import { pacemaker } from "../../../src/cluster/ops/pacemaker.ts";
+import { corosyncKeyStage } from "../../../src/cluster/pair/desired/corosync.ts";
+import { replicationStages } from "../../../src/cluster/storage/desired/replicated-disk.ts";
+import { drbdSecret } from "../../../src/cluster/storage/ops/drbd-secret.ts";
+import { pacemaker } from "../../../src/cluster/pair/ops/pacemaker.ts";
 import { nodesWith, type Cluster, type Node, type PairRole, type Role } from "../../../src/core/cluster/cluster.ts";
 import { nodeStep, runInSequence, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
 import { toFailure } from "../../../src/core/util/errors.ts";

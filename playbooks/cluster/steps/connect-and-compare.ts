@@ -1,7 +1,7 @@
-import { describeDrain } from "../../../src/cluster/checks/drained-nodes.ts";
+import { describeDrain } from "../../../src/cluster/health/drained-nodes.ts";
 import { isLeftAlone } from "../../steps/load-cluster.ts";
 import { z } from "zod";
-import { connectNode, observeValue } from "../../../src/cluster/checks/collect/query-node.ts";
+import { connectNode, observeValue } from "../../../src/cluster/observation/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { findDifferences } from "../../../src/core/cluster/converge.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";

@@ -1,4 +1,4 @@
-import type { DrillMove } from "../../../src/cluster/checks/drill-results.ts";
+import type { DrillMove } from "../../../src/cluster/health/drills/drill-results.ts";
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import { countRequests, probeLabels, type Outage } from "../../../src/core/cluster/outage.ts";
 import type { SuggestedCommand } from "../../../src/core/command/action.ts";

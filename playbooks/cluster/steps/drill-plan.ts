@@ -1,10 +1,10 @@
 import { z } from "zod";
-import { observePatiently } from "../../../src/cluster/checks/collect/observe-cluster.ts";
-import { clusterConsistency } from "../../../src/cluster/checks/consistency/rows.ts";
-import type { DrillMove } from "../../../src/cluster/checks/drill-results.ts";
-import { isFine, summarizeFindings } from "../../../src/cluster/checks/finding.ts";
-import { movableResources } from "../../../src/cluster/checks/movable-resources.ts";
-import type { PlannedRoleMove } from "../../../src/cluster/checks/move-preconditions.ts";
+import { observePatiently } from "../../../src/cluster/health/observe-cluster.ts";
+import { clusterConsistency } from "../../../src/cluster/health/consistency/rows.ts";
+import type { DrillMove } from "../../../src/cluster/health/drills/drill-results.ts";
+import { isFine, summarizeFindings } from "../../../src/cluster/observation/finding.ts";
+import { movableResources } from "../../../src/cluster/pair/checks/movable-resources.ts";
+import type { PlannedRoleMove } from "../../../src/cluster/pair/checks/move-preconditions.ts";
 import { pairRoles, type Cluster } from "../../../src/core/cluster/cluster.ts";
 import type { PlanDetails, PlannedChange } from "../../../src/core/run/plan.ts";
 import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.ts";

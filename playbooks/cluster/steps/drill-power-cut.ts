@@ -1,10 +1,10 @@
 import { z } from "zod";
-import { convergeNode, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import type { PlannedRoleMove } from "../../../src/cluster/checks/move-preconditions.ts";
-import { wayOutCommand } from "../../../src/cluster/checks/ways-out.ts";
-import { isFencingEnabled } from "../../../src/cluster/desired/fencing.ts";
-import { pairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
-import { fencedPeer, fencingSeconds, findLastFencing } from "../../../src/cluster/ops/fenced-peer.ts";
+import { convergeNode, readFact } from "../../../src/cluster/observation/query-node.ts";
+import type { PlannedRoleMove } from "../../../src/cluster/pair/checks/move-preconditions.ts";
+import { wayOutCommand } from "../../../src/cluster/observation/ways-out.ts";
+import { isFencingEnabled } from "../../../src/cluster/pair/desired/fencing.ts";
+import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import { fencedPeer, fencingSeconds, findLastFencing } from "../../../src/cluster/pair/ops/fenced-peer.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import type { Run, StepName } from "../../../src/core/run/playbook.ts";

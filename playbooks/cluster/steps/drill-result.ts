@@ -1,6 +1,6 @@
-import type { Drill, DrillMove } from "../../../src/cluster/checks/drill-results.ts";
-import { drillTable, nameMove } from "../../../src/cluster/checks/drill-table.ts";
-import { joinOutages } from "../../../src/cluster/checks/outage.ts";
+import type { Drill, DrillMove } from "../../../src/cluster/health/drills/drill-results.ts";
+import { drillTable, nameMove } from "../../../src/cluster/health/drills/drill-table.ts";
+import { joinOutages } from "../../../src/cluster/outage/checks/outage.ts";
 import { pairRoles, type Cluster } from "../../../src/core/cluster/cluster.ts";
 import { formatGap } from "../../../src/core/cluster/outage.ts";
 import type { HelpfulResult } from "../../../src/core/run/playbook.ts";

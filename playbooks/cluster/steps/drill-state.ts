@@ -1,8 +1,8 @@
 import { z } from "zod";
-import { observePatiently } from "../../../src/cluster/checks/collect/observe-cluster.ts";
-import { clusterConsistency } from "../../../src/cluster/checks/consistency/rows.ts";
-import { isFine, summarizeFindings } from "../../../src/cluster/checks/finding.ts";
-import { activeRoleLabels } from "../../../src/cluster/checks/movable-resources.ts";
+import { observePatiently } from "../../../src/cluster/health/observe-cluster.ts";
+import { clusterConsistency } from "../../../src/cluster/health/consistency/rows.ts";
+import { isFine, summarizeFindings } from "../../../src/cluster/observation/finding.ts";
+import { activeRoleLabels } from "../../../src/cluster/pair/checks/movable-resources.ts";
 import { nodesWith, pairRoles, type Cluster } from "../../../src/core/cluster/cluster.ts";
 import { SuggestedCommand } from "../../../src/core/command/action.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";

@@ -1,4 +1,4 @@
-import { cidrsOverlap, isHugeNetwork, parseCidr } from "../../../src/cluster/desired/cidr.ts";
+import { cidrsOverlap, isHugeNetwork, parseCidr } from "../../../src/cluster/firewall/desired/cidr.ts";
 import type { Blueprint } from "../../../src/core/cluster/cluster.ts";
 import type { ClusterStore, Services } from "../../../src/core/run/services.ts";
 import { Safeguard, type BotSafeguards } from "../../../src/core/settings/safeguards.ts";

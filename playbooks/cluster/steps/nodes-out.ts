@@ -1,5 +1,5 @@
-import { rootKeysStage } from "../../../src/cluster/desired/base.ts";
-import { teamKeys } from "../../../src/cluster/ops/team-keys.ts";
+import { rootKeysStage } from "../../../src/cluster/machine/desired/base.ts";
+import { teamKeys } from "../../../src/cluster/machine/ops/team-keys.ts";
 import { isDrained, isLeftOut, type Blueprint, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { deepEqual } from "../../../src/core/cluster/operation.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";

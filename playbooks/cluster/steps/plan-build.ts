@@ -17,9 +17,9 @@ import type { Plan, PlannedChange, PlanDetails } from "../../../src/core/run/pla
 import { removeEffects } from "../../../src/core/run/plan-effects.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import type { Services } from "../../../src/core/run/services.ts";
-import { systems } from "../../../src/cluster/desired/debian.ts";
+import { systems } from "../../../src/cluster/machine/desired/debian.ts";
 import { desiredState } from "../../../src/roles/desired-state.ts";
-import { describeExposure, findHugeNetworks } from "../../../src/cluster/desired/flows.ts";
+import { describeExposure, findHugeNetworks } from "../../../src/cluster/firewall/desired/flows.ts";
 import { joinSentences, listSentences } from "../../steps/join-text.ts";
 import { checkAvailability, describeUnknownPrices, monthlyTotal } from "../../steps/machines/availability.ts";
 import { describeClosedSsh } from "./closed-ssh.ts";

@@ -1,4 +1,4 @@
-import { requireInService } from "../../../src/cluster/checks/drained-nodes.ts";
+import { requireInService } from "../../../src/cluster/health/drained-nodes.ts";
 import { sha256 } from "../../../src/core/util/hash.ts";
 import { isInService, nodesWith, withWebCount, type Blueprint } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";

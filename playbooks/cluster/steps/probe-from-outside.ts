@@ -1,5 +1,5 @@
-import { reachabilityMismatches, type ExpectedPorts } from "../../../src/cluster/checks/reachability.ts";
-import { sftpPort } from "../../../src/cluster/desired/flows.ts";
+import { reachabilityMismatches, type ExpectedPorts } from "../../../src/cluster/firewall/checks/reachability.ts";
+import { sftpPort } from "../../../src/cluster/firewall/desired/flows.ts";
 import type { PortScanner } from "../../../src/core/run/services.ts";
 
 /** SSH and SFTP: open to some networks only, of which the bot's may be one. */

@@ -1,40 +1,40 @@
-import { listDrained } from "../../../src/cluster/checks/drained-nodes.ts";
-import { findCause, describeSite } from "../../../src/cluster/checks/consistency/incident.ts";
+import { listDrained } from "../../../src/cluster/health/drained-nodes.ts";
+import { findCause, describeSite } from "../../../src/cluster/health/consistency/incident.ts";
 import { SiteHealth } from "../../../src/core/monitoring/site-health.ts";
 import { z } from "zod";
 import { describeLock } from "../../../src/core/cards/run-queue-position.ts";
 import type { TopologyDrawing } from "../../../src/core/cards/drawing.ts";
 import { SuggestedCommand } from "../../../src/core/command/action.ts";
 import { Table } from "../../../src/core/cards/table.ts";
-import { findWorstLevel, isFine, summarizeFindings, type Finding } from "../../../src/cluster/checks/finding.ts";
-import { topologyDrawing } from "../../../src/cluster/checks/consistency/drawing.ts";
-import { clusterConsistency } from "../../../src/cluster/checks/consistency/rows.ts";
+import { findWorstLevel, isFine, summarizeFindings, type Finding } from "../../../src/cluster/observation/finding.ts";
+import { topologyDrawing } from "../../../src/cluster/health/consistency/drawing.ts";
+import { clusterConsistency } from "../../../src/cluster/health/consistency/rows.ts";
 import { parseAlertKey } from "../../../src/core/monitoring/alert-kinds.ts";
-import { listSiteRows, listUpstreamRows } from "../../../src/cluster/checks/consistency/visitors.ts";
-import { activeUpstreams } from "../../../src/cluster/ops/facts/nginx-upstreams.ts";
+import { listSiteRows, listUpstreamRows } from "../../../src/cluster/health/consistency/visitors.ts";
+import { activeUpstreams } from "../../../src/cluster/balancer/ops/facts/nginx-upstreams.ts";
 import { describeBackups } from "../../../src/features/backups/checks/observe-backups.ts";
-import { observeValue } from "../../../src/cluster/checks/collect/query-node.ts";
+import { observeValue } from "../../../src/cluster/observation/query-node.ts";
 import { findSiteHelp } from "../../../src/features/hosting/availability/checks/site-alerts.ts";
 import { observeWithSites } from "../../../src/features/hosting/availability/checks/survey-sites.ts";
 import { listOpenProblems, type ActiveAlert, type CheckRound } from "../../../src/core/monitoring/monitoring.ts";
 import { formatDuration, formatUtcTime } from "../../../src/core/util/format.ts";
-import { ConsistencyRow, type ClusterObservation } from "../../../src/cluster/checks/consistency/observation.ts";
+import { ConsistencyRow, type ClusterObservation } from "../../../src/cluster/observation/observation.ts";
 import {
   alertKeyOf,
   diskSpaceRows,
   helpfulCommands,
   leftOutRows,
-} from "../../../src/cluster/checks/alerts/consistency.ts";
-import { findWayOut } from "../../../src/cluster/checks/ways-out.ts";
-import { fileSystems } from "../../../src/cluster/ops/facts/file-systems.ts";
-import { leftOut } from "../../../src/cluster/ops/facts/left-out.ts";
-import { nodeTable } from "../../../src/cluster/checks/consistency/node-table.ts";
-import { hostState } from "../../../src/cluster/ops/facts/host.ts";
+} from "../../../src/cluster/health/alerts/consistency.ts";
+import { findWayOut } from "../../../src/cluster/observation/ways-out.ts";
+import { fileSystems } from "../../../src/cluster/machine/ops/facts/file-systems.ts";
+import { leftOut } from "../../../src/cluster/web/ops/facts/left-out.ts";
+import { nodeTable } from "../../../src/cluster/health/consistency/node-table.ts";
+import { hostState } from "../../../src/cluster/machine/ops/facts/host.ts";
 import {
   describeFailoverProofs,
   FailoverProofs,
   findFailoverProofs,
-} from "../../../src/cluster/checks/failover-proofs.ts";
+} from "../../../src/cluster/health/drills/failover-proofs.ts";
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { Bookings, readBookings } from "./read-bookings.ts";

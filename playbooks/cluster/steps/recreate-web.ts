@@ -1,4 +1,4 @@
-import { requireInService } from "../../../src/cluster/checks/drained-nodes.ts";
+import { requireInService } from "../../../src/cluster/health/drained-nodes.ts";
 import { Cluster, clusterTag, type Node } from "../../../src/core/cluster/cluster.ts";
 import type { PlanDetails } from "../../../src/core/run/plan.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";

@@ -1,4 +1,4 @@
-import { describeFailoverProofs } from "../../../src/cluster/checks/failover-proofs.ts";
+import { describeFailoverProofs } from "../../../src/cluster/health/drills/failover-proofs.ts";
 import type { AvailabilityDrawing } from "../../../src/core/cards/drawing.ts";
 import type { Table } from "../../../src/core/cards/table.ts";
 import type { Observed } from "../../../src/core/cluster/fact.ts";

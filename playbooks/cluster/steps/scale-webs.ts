@@ -1,7 +1,7 @@
 import { withoutDrainRule } from "../../../src/core/cluster/temporary-rules.ts";
-import { observeValue, convergeNode } from "../../../src/cluster/checks/collect/query-node.ts";
+import { observeValue, convergeNode } from "../../../src/cluster/observation/query-node.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
-import { unmountedContent } from "../../../src/cluster/ops/unmounted-content.ts";
+import { unmountedContent } from "../../../src/cluster/storage/ops/unmounted-content.ts";
 import { handOverMail } from "../../mail/steps/hand-over-mail.ts";
 import {
   createCluster,

@@ -1,26 +1,26 @@
-import { isExcusedBy, listDrained } from "../../../src/cluster/checks/drained-nodes.ts";
-import { identifyNagiosCheck } from "../../../src/cluster/checks/alerts/nagios.ts";
+import { isExcusedBy, listDrained } from "../../../src/cluster/health/drained-nodes.ts";
+import { identifyNagiosCheck } from "../../../src/cluster/admin/checks/nagios.ts";
 import type { SuggestedCommand } from "../../../src/core/command/action.ts";
 import type { Fact } from "../../../src/core/cluster/fact.ts";
 import { pluralize } from "../../../src/core/util/format.ts";
 import { isInService, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { type Run, type PlanContext, runInParallel } from "../../../src/core/run/playbook.ts";
-import { isFine, summarizeFindings } from "../../../src/cluster/checks/finding.ts";
-import { findProblems } from "../../../src/cluster/checks/collect/observe-cluster.ts";
+import { isFine, summarizeFindings } from "../../../src/cluster/observation/finding.ts";
+import { findProblems } from "../../../src/cluster/health/observe-cluster.ts";
 import { formatChecked, type LastInspection } from "../../inspect/steps/compare-inspections.ts";
 import { adminOf, loadCurrentStates } from "../../steps/load-cluster.ts";
 import { fetchPages } from "../../steps/status-page.ts";
 import { waitUntilTrue, Condition } from "../../steps/wait-until-true.ts";
-import { checkName, nagiosState } from "../../../src/cluster/ops/facts/nagios.ts";
-import { listeningPorts } from "../../../src/cluster/ops/facts/listening-ports.ts";
-import { scan } from "../../../src/cluster/ops/facts/scan.ts";
+import { checkName, nagiosState } from "../../../src/cluster/admin/ops/facts/nagios.ts";
+import { listeningPorts } from "../../../src/cluster/firewall/ops/facts/listening-ports.ts";
+import { scan } from "../../../src/cluster/firewall/ops/facts/scan.ts";
 import {
   reachabilityMismatches,
   expectedPorts,
   portsToScan,
   type Origin,
-} from "../../../src/cluster/checks/reachability.ts";
-import { readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+} from "../../../src/cluster/firewall/checks/reachability.ts";
+import { readFact } from "../../../src/cluster/observation/query-node.ts";
 import { probeFromOutside } from "./probe-from-outside.ts";
 
 export interface VerificationResult {

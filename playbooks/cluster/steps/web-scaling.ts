@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { readFact } from "../../../src/cluster/observation/query-node.ts";
 import {
   createCluster,
   clusterTag,
@@ -16,7 +16,7 @@ import {
 import type { CloudNode } from "../../../src/core/cluster/cloud.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.ts";
-import { activeUpstreams } from "../../../src/cluster/ops/facts/nginx-upstreams.ts";
+import { activeUpstreams } from "../../../src/cluster/balancer/ops/facts/nginx-upstreams.ts";
 import { loadAppliedBlueprint } from "../../steps/load-cluster.ts";
 
 /** What changes with another number of web servers. */

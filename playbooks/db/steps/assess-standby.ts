@@ -1,10 +1,10 @@
-import { observeCluster } from "../../../src/cluster/checks/collect/observe-cluster.ts";
-import { queryRole, slowQueryTimeouts } from "../../../src/cluster/checks/collect/query-node.ts";
-import { databaseStates } from "../../../src/cluster/checks/consistency/observation.ts";
-import { findDatabaseProblems, isAboutLag } from "../../../src/cluster/checks/databases.ts";
-import { nameTables } from "../../../src/cluster/checks/tables/comparison-report.ts";
-import { loadComparison } from "../../../src/cluster/checks/tables/comparison.ts";
-import { databaseState, type DatabaseState } from "../../../src/cluster/ops/facts/database.ts";
+import { observeCluster } from "../../../src/cluster/health/observe-cluster.ts";
+import { queryRole, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+import { databaseStates } from "../../../src/cluster/observation/observation.ts";
+import { findDatabaseProblems, isAboutLag } from "../../../src/cluster/database/checks/databases.ts";
+import { nameTables } from "../../../src/cluster/database/checks/tables/comparison-report.ts";
+import { loadComparison } from "../../../src/cluster/database/checks/tables/comparison.ts";
+import { databaseState, type DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
 import { peerOf, type Cluster } from "../../../src/core/cluster/cluster.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";

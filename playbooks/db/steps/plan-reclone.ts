@@ -1,9 +1,9 @@
-import { readNode } from "../../../src/cluster/checks/collect/query-node.ts";
-import { databaseFiles } from "../../../src/cluster/ops/facts/database-files.ts";
-import { unprotectedTables } from "../../../src/cluster/ops/facts/unprotected-tables.ts";
-import { memoryTables } from "../../../src/cluster/ops/memory-tables.ts";
-import { replacedRowsFolder } from "../../../src/cluster/ops/replaced-rows.ts";
-import { listDifferences, loadComparison } from "../../../src/cluster/checks/tables/comparison.ts";
+import { readNode } from "../../../src/cluster/observation/query-node.ts";
+import { databaseFiles } from "../../../src/cluster/database/ops/facts/database-files.ts";
+import { unprotectedTables } from "../../../src/cluster/database/ops/facts/unprotected-tables.ts";
+import { memoryTables } from "../../../src/cluster/database/ops/memory-tables.ts";
+import { replacedRowsFolder } from "../../../src/cluster/database/ops/replaced-rows.ts";
+import { listDifferences, loadComparison } from "../../../src/cluster/database/checks/tables/comparison.ts";
 import type { Node } from "../../../src/core/cluster/cluster.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";

@@ -1,7 +1,7 @@
-import { queryRole, slowQueryTimeouts, queryFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { databaseSessions, type DatabaseSession } from "../../../src/cluster/ops/facts/database-sessions.ts";
-import { interfaces } from "../../../src/cluster/ops/facts/address.ts";
-import { addressHolders } from "../../../src/cluster/checks/consistency/observation.ts";
+import { queryRole, slowQueryTimeouts, queryFact } from "../../../src/cluster/observation/query-node.ts";
+import { databaseSessions, type DatabaseSession } from "../../../src/cluster/database/ops/facts/database-sessions.ts";
+import { interfaces } from "../../../src/cluster/machine/ops/facts/address.ts";
+import { addressHolders } from "../../../src/cluster/observation/observation.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";

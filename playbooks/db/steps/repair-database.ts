@@ -1,10 +1,10 @@
 import { z } from "zod";
-import { convergeNode, queryFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { canCatchUp, divergence } from "../../../src/cluster/checks/divergence.ts";
-import { dataFolder } from "../../../src/cluster/ops/database-copy.ts";
-import { databaseState } from "../../../src/cluster/ops/facts/database.ts";
-import { usableNode } from "../../../src/cluster/ops/pacemaker-obstacles.ts";
-import { missingLogError } from "../../../src/cluster/ops/replication.ts";
+import { convergeNode, queryFact } from "../../../src/cluster/observation/query-node.ts";
+import { canCatchUp, divergence } from "../../../src/cluster/database/checks/divergence.ts";
+import { dataFolder } from "../../../src/cluster/database/ops/database-copy.ts";
+import { databaseState } from "../../../src/cluster/database/ops/facts/database.ts";
+import { usableNode } from "../../../src/cluster/pair/ops/pacemaker-obstacles.ts";
+import { missingLogError } from "../../../src/cluster/database/ops/replication.ts";
 import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import { nodeStep, type Run } from "../../../src/core/run/playbook.ts";

@@ -1,18 +1,18 @@
 import { z } from "zod";
-import { observeValue, pipeNodes, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { observeValue, pipeNodes, readFact } from "../../../src/cluster/observation/query-node.ts";
 import {
   compareDatabases,
   formatName,
   fullPace,
   listTables,
-} from "../../../src/cluster/checks/tables/compare-databases.ts";
+} from "../../../src/cluster/database/checks/tables/compare-databases.ts";
 import {
   locateReplacedFiles,
   printRowHashes,
   replacedRowsFolder,
   savedRowFiles,
   saveOwnRows,
-} from "../../../src/cluster/ops/replaced-rows.ts";
+} from "../../../src/cluster/database/ops/replaced-rows.ts";
 import { nodeStep, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { nameSome } from "../../../src/core/util/format.ts";
 import { backUpBinaryLogs } from "../../backups/steps/last-backup.ts";

@@ -1,10 +1,10 @@
-import { queryFact, readFact, slowQueryTimeouts } from "../../../src/cluster/checks/collect/query-node.ts";
-import { describeLag } from "../../../src/cluster/checks/databases.ts";
-import { lastWritten } from "../../../src/cluster/checks/db-move-preconditions.ts";
-import { describeApplier, markProgress } from "../../../src/cluster/checks/open-work.ts";
-import { hasApplied } from "../../../src/cluster/ops/facts/applied-position.ts";
-import { databaseState, type DatabaseState } from "../../../src/cluster/ops/facts/database.ts";
-import { openTransactions, type OpenTransaction } from "../../../src/cluster/ops/facts/open-transactions.ts";
+import { queryFact, readFact, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+import { describeLag } from "../../../src/cluster/database/checks/databases.ts";
+import { lastWritten } from "../../../src/cluster/database/checks/db-move-preconditions.ts";
+import { describeApplier, markProgress } from "../../../src/cluster/database/checks/open-work.ts";
+import { hasApplied } from "../../../src/cluster/database/ops/facts/applied-position.ts";
+import { databaseState, type DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
+import { openTransactions, type OpenTransaction } from "../../../src/cluster/database/ops/facts/open-transactions.ts";
 import { peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";

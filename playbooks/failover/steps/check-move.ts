@@ -1,4 +1,4 @@
-import { requireInService } from "../../../src/cluster/checks/drained-nodes.ts";
+import { requireInService } from "../../../src/cluster/health/drained-nodes.ts";
 import { z } from "zod";
 import { pluralize } from "../../../src/core/util/format.ts";
 import {
@@ -18,26 +18,26 @@ import {
   queryRole,
   slowQueryTimeouts,
   observeValue,
-} from "../../../src/cluster/checks/collect/query-node.ts";
-import { clockState } from "../../../src/cluster/ops/facts/clock.ts";
-import { isPacemakerIdle } from "../../../src/cluster/ops/facts/pacemaker-idle.ts";
-import { fenceTrial } from "../../../src/cluster/ops/facts/fence-trial.ts";
-import { pairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
-import { quorumState } from "../../../src/cluster/ops/facts/quorum.ts";
-import { fenceAgentPath } from "../../../src/cluster/desired/fencing.ts";
-import { fenceDevice, isFencingEnabled } from "../../../src/cluster/desired/fencing.ts";
+} from "../../../src/cluster/observation/query-node.ts";
+import { clockState } from "../../../src/cluster/machine/ops/facts/clock.ts";
+import { isPacemakerIdle } from "../../../src/cluster/pair/ops/facts/pacemaker-idle.ts";
+import { fenceTrial } from "../../../src/cluster/pair/ops/facts/fence-trial.ts";
+import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import { quorumState } from "../../../src/cluster/pair/ops/facts/quorum.ts";
+import { fenceAgentPath } from "../../../src/cluster/pair/desired/fencing.ts";
+import { fenceDevice, isFencingEnabled } from "../../../src/cluster/pair/desired/fencing.ts";
 import {
   checkMovePreconditions,
   type PlannedRoleMove,
   type PairObservation,
-} from "../../../src/cluster/checks/move-preconditions.ts";
-import { Precondition } from "../../../src/cluster/checks/precondition.ts";
-import { findWayOut } from "../../../src/cluster/checks/ways-out.ts";
+} from "../../../src/cluster/pair/checks/move-preconditions.ts";
+import { Precondition } from "../../../src/cluster/observation/precondition.ts";
+import { findWayOut } from "../../../src/cluster/observation/ways-out.ts";
 import { findWayBack, firstOf, loadCurrentState } from "../../steps/load-cluster.ts";
 import { waitUntilTrue } from "../../steps/wait-until-true.ts";
 import { activeNodeOf } from "./active-nodes.ts";
-import { syncState } from "../../../src/cluster/ops/facts/sync-state.ts";
-import { findCurrentRecord, isAhead, isDataRole } from "../../../src/cluster/checks/sync/record.ts";
+import { syncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
+import { findCurrentRecord, isAhead, isDataRole } from "../../../src/cluster/pair/checks/sync/record.ts";
 
 /** Preconditions of a failover that only one role has. */
 export type RoleChecks = (

@@ -1,23 +1,23 @@
 import { z } from "zod";
-import { createFinding, type Finding } from "../../../src/cluster/checks/finding.ts";
+import { createFinding, type Finding } from "../../../src/cluster/observation/finding.ts";
 import {
   compareDatabases,
   fullPace,
   type ComparisonContext,
-} from "../../../src/cluster/checks/tables/compare-databases.ts";
+} from "../../../src/cluster/database/checks/tables/compare-databases.ts";
 import {
   diffTables,
   explainFailure,
   listComparisonFindings,
   nameTables,
-} from "../../../src/cluster/checks/tables/comparison-report.ts";
+} from "../../../src/cluster/database/checks/tables/comparison-report.ts";
 import {
   listDifferences,
   loadComparison,
   type TableComparison,
-} from "../../../src/cluster/checks/tables/comparison.ts";
-import { readChanges } from "../../../src/cluster/checks/tables/migrations.ts";
-import { findWayOut } from "../../../src/cluster/checks/ways-out.ts";
+} from "../../../src/cluster/database/checks/tables/comparison.ts";
+import { readChanges } from "../../../src/cluster/database/checks/tables/migrations.ts";
+import { findWayOut } from "../../../src/cluster/observation/ways-out.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { SuggestedCommand } from "../../../src/core/command/action.ts";
 import type { Run, PlanContext } from "../../../src/core/run/playbook.ts";

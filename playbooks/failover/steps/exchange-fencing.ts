@@ -3,9 +3,9 @@ import type { Stage } from "../../../src/core/cluster/converge.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
-import { connectNode, convergeNode, observeValue, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { isFencingEnabled, ownToken } from "../../../src/cluster/desired/fencing.ts";
-import { newAgentTrial } from "../../../src/cluster/ops/facts/fence-trial.ts";
+import { connectNode, convergeNode, observeValue, readFact } from "../../../src/cluster/observation/query-node.ts";
+import { isFencingEnabled, ownToken } from "../../../src/cluster/pair/desired/fencing.ts";
+import { newAgentTrial } from "../../../src/cluster/pair/ops/facts/fence-trial.ts";
 import type { PostponedStage } from "../../steps/converge-step.ts";
 
 /** The agent tries for 10 s. */

@@ -1,18 +1,24 @@
 import { z } from "zod";
-import { connectNode, pipeNodes, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { connectNode, pipeNodes, readFact } from "../../../src/cluster/observation/query-node.ts";
 import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { Fact } from "../../../src/core/cluster/fact.ts";
 import { formatSize } from "../../../src/core/util/format.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import type { Run, PlanContext } from "../../../src/core/run/playbook.ts";
-import { sendCompleteCopy } from "../../../src/cluster/ops/database-copy.ts";
-import { databaseFiles, packedShare } from "../../../src/cluster/ops/facts/database-files.ts";
-import { fileSystems } from "../../../src/cluster/ops/facts/file-systems.ts";
-import { keptCopies, keptFolder, receiveUntried, sendUntried, tryCopy } from "../../../src/cluster/ops/kept-copies.ts";
+import { sendCompleteCopy } from "../../../src/cluster/database/ops/database-copy.ts";
+import { databaseFiles, packedShare } from "../../../src/cluster/database/ops/facts/database-files.ts";
+import { fileSystems } from "../../../src/cluster/machine/ops/facts/file-systems.ts";
+import {
+  keptCopies,
+  keptFolder,
+  receiveUntried,
+  sendUntried,
+  tryCopy,
+} from "../../../src/cluster/database/ops/kept-copies.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { adminOf } from "../../steps/load-cluster.ts";
-import { estimateTemporaryServer } from "../../../src/cluster/checks/room.ts";
+import { estimateTemporaryServer } from "../../../src/cluster/health/room.ts";
 
 /** The admin node keeps no copies of the databases. */
 export const noCopies = desiredItem(keptCopies, { names: [] });

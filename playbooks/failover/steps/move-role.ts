@@ -1,19 +1,19 @@
-import { convergeNode, readFact, uninterruptible } from "../../../src/cluster/checks/collect/query-node.ts";
+import { convergeNode, readFact, uninterruptible } from "../../../src/cluster/observation/query-node.ts";
 import { nodesWith, peerOf, type Cluster, type Node, type PairRole } from "../../../src/core/cluster/cluster.ts";
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { desiredItem, type DesiredItem } from "../../../src/core/cluster/operation.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
-import { isPacemakerIdle } from "../../../src/cluster/ops/facts/pacemaker-idle.ts";
-import { formatFailure, pairStatus, type PairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
-import { placement } from "../../../src/cluster/ops/placement.ts";
-import type { PlannedRoleMove } from "../../../src/cluster/checks/move-preconditions.ts";
-import { movableResources, activeRoleLabels } from "../../../src/cluster/checks/movable-resources.ts";
-import { currentHolder, isAgentWorking } from "../../../src/cluster/checks/readiness.ts";
+import { isPacemakerIdle } from "../../../src/cluster/pair/ops/facts/pacemaker-idle.ts";
+import { formatFailure, pairStatus, type PairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import { placement } from "../../../src/cluster/pair/ops/placement.ts";
+import type { PlannedRoleMove } from "../../../src/cluster/pair/checks/move-preconditions.ts";
+import { movableResources, activeRoleLabels } from "../../../src/cluster/pair/checks/movable-resources.ts";
+import { currentHolder, isAgentWorking } from "../../../src/cluster/pair/checks/readiness.ts";
 import { firstOf } from "../../steps/load-cluster.ts";
 import type { RoleChecks } from "./check-move.ts";
 import { waitUntilTrue, type Condition } from "../../steps/wait-until-true.ts";
 import { joinSentences } from "../../steps/join-text.ts";
-import { watchedDeadlineMs } from "../../../src/cluster/ops/watch-progress.ts";
+import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
 
 export interface RoleMove {
   readonly checks: RoleChecks;

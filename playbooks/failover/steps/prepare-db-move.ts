@@ -1,11 +1,6 @@
-import {
-  convergeNode,
-  queryRole,
-  readFact,
-  slowQueryTimeouts,
-} from "../../../src/cluster/checks/collect/query-node.ts";
-import { describeCatchUp } from "../../../src/cluster/checks/db-move-preconditions.ts";
-import type { PlannedRoleMove } from "../../../src/cluster/checks/move-preconditions.ts";
+import { convergeNode, queryRole, readFact, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+import { describeCatchUp } from "../../../src/cluster/database/checks/db-move-preconditions.ts";
+import type { PlannedRoleMove } from "../../../src/cluster/pair/checks/move-preconditions.ts";
 import {
   describeLongWork,
   listBlockers,
@@ -13,11 +8,11 @@ import {
   markProgress,
   nameSessions,
   restSeconds,
-} from "../../../src/cluster/checks/open-work.ts";
-import { isClusterUser } from "../../../src/cluster/checks/sessions.ts";
-import { endedSession } from "../../../src/cluster/ops/ended-session.ts";
-import { databaseState } from "../../../src/cluster/ops/facts/database.ts";
-import { openTransactions, type OpenTransaction } from "../../../src/cluster/ops/facts/open-transactions.ts";
+} from "../../../src/cluster/database/checks/open-work.ts";
+import { isClusterUser } from "../../../src/cluster/database/checks/sessions.ts";
+import { endedSession } from "../../../src/cluster/database/ops/ended-session.ts";
+import { databaseState } from "../../../src/cluster/database/ops/facts/database.ts";
+import { openTransactions, type OpenTransaction } from "../../../src/cluster/database/ops/facts/open-transactions.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";

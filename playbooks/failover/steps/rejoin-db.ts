@@ -1,14 +1,14 @@
 import { asProcedure } from "../../../src/core/cluster/converge.ts";
 import { z } from "zod";
-import { convergeNode, readFact, readNode } from "../../../src/cluster/checks/collect/query-node.ts";
+import { convergeNode, readFact, readNode } from "../../../src/cluster/observation/query-node.ts";
 import { compareContent, type RejoinOutcome, type ReturningNode } from "./compare-tables.ts";
 import type { Node } from "../../../src/core/cluster/cluster.ts";
 import { docsPath } from "../../../src/core/command/command-line.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { procedureItem, desiredItem } from "../../../src/core/cluster/operation.ts";
 import { nodeStep, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
-import { databaseSize, copyPosition } from "../../../src/cluster/ops/facts/database-size.ts";
-import { databaseState, isReplicating, type DatabaseState } from "../../../src/cluster/ops/facts/database.ts";
+import { databaseSize, copyPosition } from "../../../src/cluster/database/ops/facts/database-size.ts";
+import { databaseState, isReplicating, type DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
 import {
   difference,
   holdings,
@@ -19,11 +19,11 @@ import {
   formatGtidRange,
   type GtidRange,
   type Positions,
-} from "../../../src/cluster/ops/gtid.ts";
-import { gtidPosition, oldData, ownWrites, upgradedTables } from "../../../src/cluster/ops/database-copy.ts";
-import { emptiedMemoryTables, strictApplier } from "../../../src/cluster/ops/memory-tables.ts";
-import { createApplyError, missingLogError } from "../../../src/cluster/ops/replication.ts";
-import { unitItem } from "../../../src/cluster/ops/systemd.ts";
+} from "../../../src/cluster/database/ops/gtid.ts";
+import { gtidPosition, oldData, ownWrites, upgradedTables } from "../../../src/cluster/database/ops/database-copy.ts";
+import { emptiedMemoryTables, strictApplier } from "../../../src/cluster/database/ops/memory-tables.ts";
+import { createApplyError, missingLogError } from "../../../src/cluster/database/ops/replication.ts";
+import { unitItem } from "../../../src/cluster/machine/ops/systemd.ts";
 import { peerAccessStage, replicationStage } from "../../../src/roles/db.ts";
 import {
   canCatchUp,
@@ -31,11 +31,11 @@ import {
   locateOrphans,
   ReplicaHistory,
   type Divergence,
-} from "../../../src/cluster/checks/divergence.ts";
+} from "../../../src/cluster/database/checks/divergence.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { allowDatabase, confirmReseed, checkDiskSpace, reseed, saveOrphans, type RejoinPhase } from "./reseed.ts";
 import { waitForCheck, waitUntilTrue } from "../../steps/wait-until-true.ts";
-import { describeAcknowledgedWrites, LostWrites } from "../../../src/cluster/checks/sync/lost-writes.ts";
+import { describeAcknowledgedWrites, LostWrites } from "../../../src/cluster/pair/checks/sync/lost-writes.ts";
 import { checkReplaceable } from "./sync-record.ts";
 import { readApplier, stallMs } from "./catch-up.ts";
 import { formatDuration, toSingleLine } from "../../../src/core/util/format.ts";

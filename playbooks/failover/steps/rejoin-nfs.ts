@@ -1,23 +1,23 @@
 import { z } from "zod";
-import { convergeNode, readNode } from "../../../src/cluster/checks/collect/query-node.ts";
+import { convergeNode, readNode } from "../../../src/cluster/observation/query-node.ts";
 import type { Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import { nodeStep, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
-import { drbdLink, fenceConstraint } from "../../../src/cluster/ops/drbd-link.ts";
-import { diskUse, drbdState } from "../../../src/cluster/ops/facts/drbd.ts";
-import { storage } from "../../../src/cluster/desired/replicated-disk.ts";
+import { drbdLink, fenceConstraint } from "../../../src/cluster/storage/ops/drbd-link.ts";
+import { diskUse, drbdState } from "../../../src/cluster/storage/ops/facts/drbd.ts";
+import { storage } from "../../../src/cluster/storage/desired/replicated-disk.ts";
 import {
   nextDiskStep,
   whyNotDiscard,
   sidesTable,
   DiskNextStep,
   DiskSide,
-} from "../../../src/cluster/checks/split-brain.ts";
+} from "../../../src/cluster/storage/checks/split-brain.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import type { RejoinOutcome, ReturningNode } from "./compare-tables.ts";
 import { waitForCheck, waitUntilTrue } from "../../steps/wait-until-true.ts";
-import { describeAcknowledgedWrites } from "../../../src/cluster/checks/sync/lost-writes.ts";
+import { describeAcknowledgedWrites } from "../../../src/cluster/pair/checks/sync/lost-writes.ts";
 import { checkReplaceable } from "./sync-record.ts";
 
 const { resource } = storage;

@@ -7,21 +7,21 @@ import {
   readFact,
   readNode,
   uninterruptible,
-} from "../../../src/cluster/checks/collect/query-node.ts";
+} from "../../../src/cluster/observation/query-node.ts";
 import { toFailure, OpsError } from "../../../src/core/util/errors.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import { nodeStep, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { formatSize, nameSome, pluralize } from "../../../src/core/util/format.ts";
-import { ban } from "../../../src/cluster/ops/ban.ts";
-import { databaseSize } from "../../../src/cluster/ops/facts/database-size.ts";
-import { databaseState } from "../../../src/cluster/ops/facts/database.ts";
+import { ban } from "../../../src/cluster/pair/ops/ban.ts";
+import { databaseSize } from "../../../src/cluster/database/ops/facts/database-size.ts";
+import { databaseState } from "../../../src/cluster/database/ops/facts/database.ts";
 import {
   decodeBinlog,
   writePrivateFile,
   affectedTables,
   AffectedTables,
-} from "../../../src/cluster/ops/facts/orphaned-transactions.ts";
-import { countTransactions, formatGtidRange, type GtidRange } from "../../../src/cluster/ops/gtid.ts";
+} from "../../../src/cluster/database/ops/facts/orphaned-transactions.ts";
+import { countTransactions, formatGtidRange, type GtidRange } from "../../../src/cluster/database/ops/gtid.ts";
 import {
   sendSample,
   receiveSample,
@@ -29,21 +29,21 @@ import {
   seededData,
   copyFormats,
   hasZstd,
-} from "../../../src/cluster/ops/database-copy.ts";
-import type { Divergence, OrphanLocation } from "../../../src/cluster/checks/divergence.ts";
+} from "../../../src/cluster/database/ops/database-copy.ts";
+import type { Divergence, OrphanLocation } from "../../../src/cluster/database/checks/divergence.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { waitForCheck } from "../../steps/wait-until-true.ts";
 import type { ReturningNode } from "./compare-tables.ts";
-import { describeAcknowledgedWrites, type LostWrites } from "../../../src/cluster/checks/sync/lost-writes.ts";
+import { describeAcknowledgedWrites, type LostWrites } from "../../../src/cluster/pair/checks/sync/lost-writes.ts";
 import { checkReplaceable } from "./sync-record.ts";
-import { computeRecloneNeed, estimateTemporaryServer, type RoomNeed } from "../../../src/cluster/checks/room.ts";
-import { databaseFiles, uncopyableTables } from "../../../src/cluster/ops/facts/database-files.ts";
-import { watchedDeadlineMs } from "../../../src/cluster/ops/watch-progress.ts";
-import { blockingFinding } from "../../../src/cluster/checks/precondition.ts";
-import { refuseGoingAlone } from "../../../src/cluster/checks/sync/preconditions.ts";
-import { forgetComparison } from "../../../src/cluster/checks/tables/comparison.ts";
-import { findWayOut } from "../../../src/cluster/checks/ways-out.ts";
-import { syncState } from "../../../src/cluster/ops/facts/sync-state.ts";
+import { computeRecloneNeed, estimateTemporaryServer, type RoomNeed } from "../../../src/cluster/health/room.ts";
+import { databaseFiles, uncopyableTables } from "../../../src/cluster/database/ops/facts/database-files.ts";
+import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
+import { blockingFinding } from "../../../src/cluster/observation/precondition.ts";
+import { refuseGoingAlone } from "../../../src/cluster/pair/checks/sync/preconditions.ts";
+import { forgetComparison } from "../../../src/cluster/database/checks/tables/comparison.ts";
+import { findWayOut } from "../../../src/cluster/observation/ways-out.ts";
+import { syncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
 import { sh } from "../../../src/core/cluster/shell.ts";
 
 /**

@@ -1,17 +1,21 @@
 import { type Observed } from "../../../src/core/cluster/fact.ts";
-import { mountPoint } from "../../../src/cluster/desired/replicated-disk.ts";
-import { type DiskHolder, diskHolders } from "../../../src/cluster/ops/facts/disk-holders.ts";
+import { mountPoint } from "../../../src/cluster/storage/desired/replicated-disk.ts";
+import { type DiskHolder, diskHolders } from "../../../src/cluster/storage/ops/facts/disk-holders.ts";
 import { isInService, nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { runInParallel, nodeStep, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { pluralize } from "../../../src/core/util/format.ts";
-import { queryFact, queryRole, readFact, slowQueryTimeouts } from "../../../src/cluster/checks/collect/query-node.ts";
-import { drbdState } from "../../../src/cluster/ops/facts/drbd.ts";
-import { smallFiles } from "../../../src/cluster/ops/facts/small-files.ts";
-import { findDiskProblems } from "../../../src/cluster/checks/disks.ts";
-import { isFine, summarizeFindings } from "../../../src/cluster/checks/finding.ts";
-import type { PlannedRoleMove } from "../../../src/cluster/checks/move-preconditions.ts";
-import { type CheckOutcome, blockingFinding, type Precondition } from "../../../src/cluster/checks/precondition.ts";
-import { canary, canaryPath } from "../../../src/cluster/desired/content.ts";
+import { queryFact, queryRole, readFact, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+import { drbdState } from "../../../src/cluster/storage/ops/facts/drbd.ts";
+import { smallFiles } from "../../../src/cluster/machine/ops/facts/small-files.ts";
+import { findDiskProblems } from "../../../src/cluster/storage/checks/disks.ts";
+import { isFine, summarizeFindings } from "../../../src/cluster/observation/finding.ts";
+import type { PlannedRoleMove } from "../../../src/cluster/pair/checks/move-preconditions.ts";
+import {
+  type CheckOutcome,
+  blockingFinding,
+  type Precondition,
+} from "../../../src/cluster/observation/precondition.ts";
+import { canary, canaryPath } from "../../../src/cluster/storage/desired/content.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { moveRole, type RoleMove } from "./move-role.ts";
 import type { Condition } from "../../steps/wait-until-true.ts";

@@ -1,11 +1,11 @@
 import { toFailure, OpsError, isUnreachable } from "../../../src/core/util/errors.ts";
-import { connectNode, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { activeRoleLabels } from "../../../src/cluster/checks/movable-resources.ts";
+import { connectNode, readFact } from "../../../src/cluster/observation/query-node.ts";
+import { activeRoleLabels } from "../../../src/cluster/pair/checks/movable-resources.ts";
 import { nodesWith, type Cluster, type Node, type PairRole } from "../../../src/core/cluster/cluster.ts";
 import { findDifferences } from "../../../src/core/cluster/converge.ts";
 import { runInParallel, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
-import { interfaces } from "../../../src/cluster/ops/facts/address.ts";
-import type { PlannedRoleMove } from "../../../src/cluster/checks/move-preconditions.ts";
+import { interfaces } from "../../../src/cluster/machine/ops/facts/address.ts";
+import type { PlannedRoleMove } from "../../../src/cluster/pair/checks/move-preconditions.ts";
 import { firstOf } from "../../steps/load-cluster.ts";
 import { checkMove, moveToNode } from "./check-move.ts";
 import { roleItem, type RoleMove, type RolePostcondition } from "./move-role.ts";

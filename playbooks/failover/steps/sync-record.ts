@@ -1,17 +1,17 @@
-import { queryFact, queryRole } from "../../../src/cluster/checks/collect/query-node.ts";
-import { findAcknowledgedWrites, type LostWrites } from "../../../src/cluster/checks/sync/lost-writes.ts";
+import { queryFact, queryRole } from "../../../src/cluster/observation/query-node.ts";
+import { findAcknowledgedWrites, type LostWrites } from "../../../src/cluster/pair/checks/sync/lost-writes.ts";
 import {
   findCurrentRecord,
   findLastRecord,
   formatSince,
   isDataRole,
   needsPeer,
-} from "../../../src/cluster/checks/sync/record.ts";
-import { wayOutCommand } from "../../../src/cluster/checks/ways-out.ts";
+} from "../../../src/cluster/pair/checks/sync/record.ts";
+import { wayOutCommand } from "../../../src/cluster/observation/ways-out.ts";
 import { isSetUp, peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
-import { syncState } from "../../../src/cluster/ops/facts/sync-state.ts";
+import { syncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
 import type { ReturningNode } from "./compare-tables.ts";
 
 /** Whether the peer of a node reports that it cannot take over without it. */

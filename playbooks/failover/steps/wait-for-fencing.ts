@@ -1,10 +1,10 @@
-import { queryFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { awaitsShutdown, findCurrentRecord, isDataRole } from "../../../src/cluster/checks/sync/record.ts";
-import { wayOutCommand } from "../../../src/cluster/checks/ways-out.ts";
+import { queryFact } from "../../../src/cluster/observation/query-node.ts";
+import { awaitsShutdown, findCurrentRecord, isDataRole } from "../../../src/cluster/pair/checks/sync/record.ts";
+import { wayOutCommand } from "../../../src/cluster/observation/ways-out.ts";
 import { peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
-import { syncState } from "../../../src/cluster/ops/facts/sync-state.ts";
+import { syncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
 import { findProviderMachine } from "../../steps/load-cluster.ts";
 import { waitUntilTrue } from "../../steps/wait-until-true.ts";
 

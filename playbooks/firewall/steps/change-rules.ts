@@ -1,9 +1,9 @@
-import { connectNode, observeValue } from "../../../src/cluster/checks/collect/query-node.ts";
+import { connectNode, observeValue } from "../../../src/cluster/observation/query-node.ts";
 import { type SuggestedCommand } from "../../../src/core/command/action.ts";
 import { unresponsiveMs } from "../../../src/core/cluster/target.ts";
 import { findDifferences, type Stage } from "../../../src/core/cluster/converge.ts";
-import { firewallStage } from "../../../src/cluster/desired/base.ts";
-import type { Overlap } from "../../../src/cluster/checks/rule-overlaps.ts";
+import { firewallStage } from "../../../src/cluster/machine/desired/base.ts";
+import type { Overlap } from "../../../src/cluster/firewall/checks/rule-overlaps.ts";
 import { isInService, type Node, nodesWith, type Cluster, type Role } from "../../../src/core/cluster/cluster.ts";
 import {
   hasEnded,

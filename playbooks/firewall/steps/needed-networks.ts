@@ -1,4 +1,4 @@
-import { findBlocks, type NamedNetwork, type Overlap } from "../../../src/cluster/checks/rule-overlaps.ts";
+import { findBlocks, type NamedNetwork, type Overlap } from "../../../src/cluster/firewall/checks/rule-overlaps.ts";
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import type { Services } from "../../../src/core/run/services.ts";
 import { listProxyNetworks } from "../../../src/features/hosting/traffic/proxy-addresses.ts";

@@ -1,5 +1,5 @@
 import type { z } from "zod";
-import type { Overlap } from "../../../src/cluster/checks/rule-overlaps.ts";
+import type { Overlap } from "../../../src/cluster/firewall/checks/rule-overlaps.ts";
 import type { Cluster, ClusterName } from "../../../src/core/cluster/cluster.ts";
 import { hasEnded } from "../../../src/core/cluster/temporary-rules.ts";
 import { playbook } from "../../../src/core/run/playbook.ts";

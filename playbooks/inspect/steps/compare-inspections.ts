@@ -1,4 +1,4 @@
-import { excuseFindings, listDrained } from "../../../src/cluster/checks/drained-nodes.ts";
+import { excuseFindings, listDrained } from "../../../src/cluster/health/drained-nodes.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import { z } from "zod";
 import {
@@ -11,11 +11,11 @@ import {
 import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
 import { formatHunks, type DiffHunk } from "../../../src/core/cards/diff-hunks.ts";
 import type { Result, Run, PlanContext } from "../../../src/core/run/playbook.ts";
-import { ipFamilies } from "../../../src/cluster/ops/facts/firewall.ts";
-import { diffRules } from "../../../src/cluster/checks/firewall-diff.ts";
-import { isFine, summarizeFindings, Finding } from "../../../src/cluster/checks/finding.ts";
-import { findDifferences } from "../../../src/cluster/checks/tables/comparison-report.ts";
-import { loadComparison } from "../../../src/cluster/checks/tables/comparison.ts";
+import { ipFamilies } from "../../../src/cluster/firewall/ops/facts/firewall.ts";
+import { diffRules } from "../../../src/cluster/firewall/checks/firewall-diff.ts";
+import { isFine, summarizeFindings, Finding } from "../../../src/cluster/observation/finding.ts";
+import { findDifferences } from "../../../src/cluster/database/checks/tables/comparison-report.ts";
+import { loadComparison } from "../../../src/cluster/database/checks/tables/comparison.ts";
 import { loadCurrentStates } from "../../steps/load-cluster.ts";
 import { readFirewalls, checkFirewalls } from "../inspect-iptables.ts";
 import { replicationReport } from "../inspect-replication.ts";

@@ -1,7 +1,7 @@
-import { toFindings } from "../../../src/cluster/checks/alerts/alert.ts";
-import { checkTables } from "../../../src/cluster/checks/alerts/tables.ts";
-import { queryRole, slowQueryTimeouts } from "../../../src/cluster/checks/collect/query-node.ts";
-import { tableRisks } from "../../../src/cluster/ops/facts/table-risks.ts";
+import { toFindings } from "../../../src/cluster/observation/alert.ts";
+import { checkTables } from "../../../src/cluster/database/checks/table-risks.ts";
+import { queryRole, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+import { tableRisks } from "../../../src/cluster/database/ops/facts/table-risks.ts";
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import type { InspectionReport } from "./inspection.ts";

@@ -7,11 +7,11 @@ import { playbook, type Access, type HelpfulResult, type PlanContext } from "../
 import type { Services } from "../../../src/core/run/services.ts";
 import { Table } from "../../../src/core/cards/table.ts";
 import { pluralize } from "../../../src/core/util/format.ts";
-import { isFine, summarizeFindings, remainingFindings, Finding } from "../../../src/cluster/checks/finding.ts";
-import { helpfulCommands } from "../../../src/cluster/checks/alerts/consistency.ts";
-import { observeCluster } from "../../../src/cluster/checks/collect/observe-cluster.ts";
-import type { ClusterObservation } from "../../../src/cluster/checks/consistency/observation.ts";
-import { fileSystems } from "../../../src/cluster/ops/facts/file-systems.ts";
+import { isFine, summarizeFindings, remainingFindings, Finding } from "../../../src/cluster/observation/finding.ts";
+import { helpfulCommands } from "../../../src/cluster/health/alerts/consistency.ts";
+import { observeCluster } from "../../../src/cluster/health/observe-cluster.ts";
+import type { ClusterObservation } from "../../../src/cluster/observation/observation.ts";
+import { fileSystems } from "../../../src/cluster/machine/ops/facts/file-systems.ts";
 import { loadCluster } from "../../steps/load-cluster.ts";
 import { warnIf } from "../../../src/core/cards/result-state.ts";
 

@@ -1,5 +1,5 @@
-import { bootId } from "../../../src/cluster/ops/reboot.ts";
-import { readFact, convergeNode } from "../../../src/cluster/checks/collect/query-node.ts";
+import { bootId } from "../../../src/cluster/machine/ops/reboot.ts";
+import { readFact, convergeNode } from "../../../src/cluster/observation/query-node.ts";
 import { unlessUnreachable } from "../../sites/steps/ask-web-server.ts";
 import { handedOverMail } from "../../../src/features/hosting/mail/ops/mail.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";

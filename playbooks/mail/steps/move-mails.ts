@@ -6,7 +6,7 @@ import { sumOf } from "../../../src/features/hosting/traffic/aggregate.ts";
 import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { joinSentences } from "../../steps/join-text.ts";
-import { queryRole, slowQueryTimeouts, convergeNode } from "../../../src/cluster/checks/collect/query-node.ts";
+import { queryRole, slowQueryTimeouts, convergeNode } from "../../../src/cluster/observation/query-node.ts";
 import type { PlanDetails } from "../../../src/core/run/plan.ts";
 import { findServedSite } from "../../../src/core/settings/served-site.ts";
 import { findMoment, formatMoment } from "../../../src/core/util/moment.ts";

@@ -1,4 +1,4 @@
-import { describeDrain, listDrained } from "../../../src/cluster/checks/drained-nodes.ts";
+import { describeDrain, listDrained } from "../../../src/cluster/health/drained-nodes.ts";
 import { splitSentence } from "../../../src/core/cards/run-question.ts";
 import { planUpgrade } from "../../node/steps/plan-upgrade.ts";
 import { allNodes } from "../../../src/core/run/unattended-runs.ts";
@@ -6,7 +6,7 @@ import { isUpdateNight } from "../../../src/core/settings/nights.ts";
 import { findNode } from "../../steps/load-cluster.ts";
 import { nameSome, formatDuration } from "../../../src/core/util/format.ts";
 import { planScaling } from "../../cluster/steps/plan-scale.ts";
-import { observeValue } from "../../../src/cluster/checks/collect/query-node.ts";
+import { observeValue } from "../../../src/cluster/observation/query-node.ts";
 import { hourMs, minuteMs } from "../../../src/core/util/time-units.ts";
 import {
   inDoubt,

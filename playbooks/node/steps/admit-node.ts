@@ -1,12 +1,12 @@
 import { z } from "zod";
-import { diskSpaceRows, findHelp } from "../../../src/cluster/checks/alerts/consistency.ts";
-import { observeCluster } from "../../../src/cluster/checks/collect/observe-cluster.ts";
-import { nodeConsistency } from "../../../src/cluster/checks/consistency/rows.ts";
-import { findWayOut } from "../../../src/cluster/checks/ways-out.ts";
-import { fileSystems } from "../../../src/cluster/ops/facts/file-systems.ts";
+import { diskSpaceRows, findHelp } from "../../../src/cluster/health/alerts/consistency.ts";
+import { observeCluster } from "../../../src/cluster/health/observe-cluster.ts";
+import { nodeConsistency } from "../../../src/cluster/health/consistency/rows.ts";
+import { findWayOut } from "../../../src/cluster/observation/ways-out.ts";
+import { fileSystems } from "../../../src/cluster/machine/ops/facts/file-systems.ts";
 import { isDrained, isInService, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { SuggestedCommand } from "../../../src/core/command/action.ts";
-import { degraded, isFine, summarizeFindings, type Finding } from "../../../src/cluster/checks/finding.ts";
+import { degraded, isFine, summarizeFindings, type Finding } from "../../../src/cluster/observation/finding.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
 import { endSentence, joinWithAnd } from "../../../src/core/util/format.ts";
 import { findNode, isPairRole, loadCurrentState, loadCurrentStates } from "../../steps/load-cluster.ts";
@@ -15,7 +15,7 @@ import { listAvoiding, listBypassing } from "./balancers.ts";
 import { listBrokenSites, namePagesUnit, waitUntilHealthy, type HealthBaseline } from "./node-health.ts";
 import { enforceState, setServiceState } from "./service-state.ts";
 import { catchUp } from "../../failover/steps/catch-up.ts";
-import { isAboutLag } from "../../../src/cluster/checks/databases.ts";
+import { isAboutLag } from "../../../src/cluster/database/checks/databases.ts";
 
 /** Whether a node is back, and otherwise what leads on. Earlier versions failed the step instead, and stored nothing. */
 const Admission = Condition.extend({ next: z.array(SuggestedCommand) }).default({ ok: true, sentence: "", next: [] });

@@ -5,18 +5,18 @@ import {
   queryFact,
   readFact,
   slowQueryTimeouts,
-} from "../../../src/cluster/checks/collect/query-node.ts";
-import { drainRulesItem } from "../../../src/cluster/desired/firewall.ts";
-import { livenessPath } from "../../../src/cluster/desired/nginx.ts";
-import { httpGet } from "../../../src/cluster/ops/facts/http.ts";
-import { leftOut } from "../../../src/cluster/ops/facts/left-out.ts";
+} from "../../../src/cluster/observation/query-node.ts";
+import { drainRulesItem } from "../../../src/cluster/firewall/desired/firewall.ts";
+import { livenessPath } from "../../../src/cluster/nginx/desired/nginx.ts";
+import { httpGet } from "../../../src/cluster/machine/ops/facts/http.ts";
+import { leftOut } from "../../../src/cluster/web/ops/facts/left-out.ts";
 import {
   activeUpstreams,
   balancerConfPath,
   balancerConfText,
   unmarkServer,
-} from "../../../src/cluster/ops/facts/nginx-upstreams.ts";
-import { fileItem } from "../../../src/cluster/ops/file.ts";
+} from "../../../src/cluster/balancer/ops/facts/nginx-upstreams.ts";
+import { fileItem } from "../../../src/cluster/machine/ops/file.ts";
 import { isInService, listInService, nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { asProcedure } from "../../../src/core/cluster/converge.ts";
 import { valueIfKnown } from "../../../src/core/cluster/fact.ts";

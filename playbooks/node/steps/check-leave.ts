@@ -1,5 +1,5 @@
-import { requireInService } from "../../../src/cluster/checks/drained-nodes.ts";
-import { bootId } from "../../../src/cluster/ops/reboot.ts";
+import { requireInService } from "../../../src/cluster/health/drained-nodes.ts";
+import { bootId } from "../../../src/cluster/machine/ops/reboot.ts";
 import {
   isInService,
   nodesWith,
@@ -13,26 +13,26 @@ import { OpsError } from "../../../src/core/util/errors.ts";
 import type { Fact } from "../../../src/core/cluster/fact.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import { runInParallel, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
-import { queryByName, queryFact, slowQueryTimeouts } from "../../../src/cluster/checks/collect/query-node.ts";
-import { drbdState } from "../../../src/cluster/ops/facts/drbd.ts";
-import { activeUpstreams } from "../../../src/cluster/ops/facts/nginx-upstreams.ts";
-import { httpGet } from "../../../src/cluster/ops/facts/http.ts";
-import { pairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
-import { quorumState } from "../../../src/cluster/ops/facts/quorum.ts";
+import { queryByName, queryFact, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+import { drbdState } from "../../../src/cluster/storage/ops/facts/drbd.ts";
+import { activeUpstreams } from "../../../src/cluster/balancer/ops/facts/nginx-upstreams.ts";
+import { httpGet } from "../../../src/cluster/machine/ops/facts/http.ts";
+import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import { quorumState } from "../../../src/cluster/pair/ops/facts/quorum.ts";
 import {
   checkAdminLeave,
   checkPairLeave,
   checkWebLeave,
   LeaveAssessment,
   type StandIn,
-} from "../../../src/cluster/checks/leave-preconditions.ts";
+} from "../../../src/cluster/health/leave-preconditions.ts";
 import { planMove, moveToNode } from "../../failover/steps/check-move.ts";
 import { findWayBack, isPairRole, findNode, loadCurrentStates } from "../../steps/load-cluster.ts";
 import { plannedDrain, plannedFailover } from "../../steps/rollout/assess-rollout.ts";
 import { findMissing } from "../../steps/status-page.ts";
 import { roleMoves } from "../../failover/steps/switch-over.ts";
-import { syncState } from "../../../src/cluster/ops/facts/sync-state.ts";
-import { isDataRole } from "../../../src/cluster/checks/sync/record.ts";
+import { syncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
+import { isDataRole } from "../../../src/cluster/pair/checks/sync/record.ts";
 import { failoverImpact } from "../../failover/steps/failover-impact.ts";
 import { listAvoiding } from "./balancers.ts";
 import { joinSentences } from "../../steps/join-text.ts";

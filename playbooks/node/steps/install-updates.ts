@@ -1,11 +1,11 @@
 import { z } from "zod";
-import { readFact, readNode } from "../../../src/cluster/checks/collect/query-node.ts";
+import { readFact, readNode } from "../../../src/cluster/observation/query-node.ts";
 import { type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import { runInParallel, type HelpfulResult, nodeStep, type Run } from "../../../src/core/run/playbook.ts";
 import { nameSome, joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
-import { packageLists, aptUpgrade, upgradeDeadlineMs as deadlineMs } from "../../../src/cluster/ops/apt.ts";
-import { withoutOldKernels } from "../../../src/cluster/ops/old-kernels.ts";
+import { packageLists, aptUpgrade, upgradeDeadlineMs as deadlineMs } from "../../../src/cluster/machine/ops/apt.ts";
+import { withoutOldKernels } from "../../../src/cluster/machine/ops/old-kernels.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { loadCluster } from "../../steps/load-cluster.ts";
 import { changeCluster } from "./change-cluster.ts";
@@ -19,10 +19,10 @@ import {
   listUpgradable,
   describeSkipped,
 } from "./pending-updates.ts";
-import { restarts } from "../../../src/cluster/ops/facts/restarts.ts";
-import { deadSources, type Update } from "../../../src/cluster/ops/facts/updates.ts";
-import { restartedSince, unitStartTime } from "../../../src/cluster/ops/restart.ts";
-import { findDueRestarts } from "../../../src/cluster/checks/alerts/updates.ts";
+import { restarts } from "../../../src/cluster/machine/ops/facts/restarts.ts";
+import { deadSources, type Update } from "../../../src/cluster/machine/ops/facts/updates.ts";
+import { restartedSince, unitStartTime } from "../../../src/cluster/machine/ops/restart.ts";
+import { findDueRestarts } from "../../../src/cluster/machine/checks/updates.ts";
 import { restartMachine } from "../../steps/machines/restart-machine.ts";
 import { returnLeftOut } from "./return-to-service.ts";
 

@@ -1,5 +1,5 @@
 import { clusterTag, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
-import { findWayOut } from "../../../src/cluster/checks/ways-out.ts";
+import { findWayOut } from "../../../src/cluster/observation/ways-out.ts";
 import type { PlanDetails } from "../../../src/core/run/plan.ts";
 import { nodeStep, type HelpfulResult, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";

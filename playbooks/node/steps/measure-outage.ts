@@ -5,10 +5,14 @@ import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { shortId } from "../../../src/core/cards/run-summary.ts";
 import { describeDisruption, formatOutage, Outage, outageToJson } from "../../../src/core/cluster/outage.ts";
 import type { HelpfulResult, Run, PlanContext, StepName } from "../../../src/core/run/playbook.ts";
-import { convergeNode, observeValue, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { probeMeasurement, type ProbeMeasurement } from "../../../src/cluster/ops/outage-probe.ts";
-import { joinOutages, combineOutage, type PhaseOutage } from "../../../src/cluster/checks/outage.ts";
-import { probeStoppedStages, probeRunningStages, type ProbeNode } from "../../../src/cluster/desired/outage-probe.ts";
+import { convergeNode, observeValue, readFact } from "../../../src/cluster/observation/query-node.ts";
+import { probeMeasurement, type ProbeMeasurement } from "../../../src/cluster/outage/ops/outage-probe.ts";
+import { joinOutages, combineOutage, type PhaseOutage } from "../../../src/cluster/outage/checks/outage.ts";
+import {
+  probeStoppedStages,
+  probeRunningStages,
+  type ProbeNode,
+} from "../../../src/cluster/outage/desired/outage-probe.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { joinLines } from "../../steps/join-text.ts";
 

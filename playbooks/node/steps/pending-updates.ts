@@ -1,14 +1,14 @@
 import { z } from "zod";
-import { listDrained } from "../../../src/cluster/checks/drained-nodes.ts";
+import { listDrained } from "../../../src/cluster/health/drained-nodes.ts";
 import { isDrained, nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { Observed } from "../../../src/core/cluster/fact.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.ts";
-import { queryNode, type QueryTimeouts } from "../../../src/cluster/checks/collect/query-node.ts";
-import { restarts } from "../../../src/cluster/ops/facts/restarts.ts";
-import { heldPackages, updates, Update } from "../../../src/cluster/ops/facts/updates.ts";
-import { findDueRestarts, DueRestarts } from "../../../src/cluster/checks/alerts/updates.ts";
+import { queryNode, type QueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+import { restarts } from "../../../src/cluster/machine/ops/facts/restarts.ts";
+import { heldPackages, updates, Update } from "../../../src/cluster/machine/ops/facts/updates.ts";
+import { findDueRestarts, DueRestarts } from "../../../src/cluster/machine/checks/updates.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 
 /** Updates and restarts that a node needs. */

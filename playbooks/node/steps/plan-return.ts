@@ -1,7 +1,7 @@
-import { queryFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { describeHostRepair, findWayOut, troubleOf } from "../../../src/cluster/checks/ways-out.ts";
-import { pairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
-import { findObstacles } from "../../../src/cluster/ops/pacemaker-obstacles.ts";
+import { queryFact } from "../../../src/cluster/observation/query-node.ts";
+import { describeHostRepair, findWayOut, troubleOf } from "../../../src/cluster/observation/ways-out.ts";
+import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import { findObstacles } from "../../../src/cluster/pair/ops/pacemaker-obstacles.ts";
 import { isInService, peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import type { PlanDetails, PlannedChange } from "../../../src/core/run/plan.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";

@@ -11,10 +11,10 @@ import { OpsError } from "../../../src/core/util/errors.ts";
 import type { PlannedChange, PlanDetails } from "../../../src/core/run/plan.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
-import { observePatiently } from "../../../src/cluster/checks/collect/observe-cluster.ts";
-import { isFine, summarizeFindings } from "../../../src/cluster/checks/finding.ts";
-import { nodeConsistency } from "../../../src/cluster/checks/consistency/rows.ts";
-import type { ClusterObservation } from "../../../src/cluster/checks/consistency/observation.ts";
+import { observePatiently } from "../../../src/cluster/health/observe-cluster.ts";
+import { isFine, summarizeFindings } from "../../../src/cluster/observation/finding.ts";
+import { nodeConsistency } from "../../../src/cluster/health/consistency/rows.ts";
+import type { ClusterObservation } from "../../../src/cluster/observation/observation.ts";
 import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { findNode, loadCluster } from "../../steps/load-cluster.ts";
@@ -29,7 +29,7 @@ import {
 } from "./pending-updates.ts";
 import { planLeave } from "./check-leave.ts";
 import { backInService, plannedState } from "./service-state.ts";
-import { isAboutLag } from "../../../src/cluster/checks/databases.ts";
+import { isAboutLag } from "../../../src/cluster/database/checks/databases.ts";
 import { describeDatabaseMove } from "../../failover/steps/prepare-db-move.ts";
 
 /**

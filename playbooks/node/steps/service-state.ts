@@ -1,8 +1,8 @@
-import { convergeNode, queryFact, slowQueryTimeouts } from "../../../src/cluster/checks/collect/query-node.ts";
-import { movableResources } from "../../../src/cluster/checks/movable-resources.ts";
-import { drainRulesItem } from "../../../src/cluster/desired/firewall.ts";
-import { drainBan, drainMaintenance, drainMarkItem } from "../../../src/cluster/ops/drain.ts";
-import { pairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
+import { convergeNode, queryFact, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+import { movableResources } from "../../../src/cluster/pair/checks/movable-resources.ts";
+import { drainRulesItem } from "../../../src/cluster/firewall/desired/firewall.ts";
+import { drainBan, drainMaintenance, drainMarkItem } from "../../../src/cluster/pair/ops/drain.ts";
+import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import {
   isDrained,
   isInService,

@@ -1,8 +1,8 @@
 import { z } from "zod";
-import { convergeNode } from "../../../src/cluster/checks/collect/query-node.ts";
-import { describeDrain } from "../../../src/cluster/checks/drained-nodes.ts";
-import type { LeaveAssessment } from "../../../src/cluster/checks/leave-preconditions.ts";
-import { standbyItem } from "../../../src/cluster/ops/standby.ts";
+import { convergeNode } from "../../../src/cluster/observation/query-node.ts";
+import { describeDrain } from "../../../src/cluster/health/drained-nodes.ts";
+import type { LeaveAssessment } from "../../../src/cluster/health/leave-preconditions.ts";
+import { standbyItem } from "../../../src/cluster/pair/ops/standby.ts";
 import { peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import type { Drain } from "../../../src/core/cluster/temporary-rules.ts";
 import type { Run } from "../../../src/core/run/playbook.ts";

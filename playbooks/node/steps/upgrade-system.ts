@@ -13,8 +13,8 @@ import {
 import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
 import type { PlanDetails } from "../../../src/core/run/plan.ts";
 import type { PlanContext, HelpfulResult, Run } from "../../../src/core/run/playbook.ts";
-import { observePatiently } from "../../../src/cluster/checks/collect/observe-cluster.ts";
-import { systems } from "../../../src/cluster/desired/debian.ts";
+import { observePatiently } from "../../../src/cluster/health/observe-cluster.ts";
+import { systems } from "../../../src/cluster/machine/desired/debian.ts";
 import { activeNodes } from "../../failover/steps/active-nodes.ts";
 import { changeNodes } from "./change-nodes.ts";
 import { planLeave } from "./check-leave.ts";

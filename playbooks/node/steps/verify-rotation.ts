@@ -1,4 +1,4 @@
-import { connectNode } from "../../../src/cluster/checks/collect/query-node.ts";
+import { connectNode } from "../../../src/cluster/observation/query-node.ts";
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import { findDifferences } from "../../../src/core/cluster/converge.ts";
 import { runInParallel, type Run } from "../../../src/core/run/playbook.ts";

@@ -1,9 +1,9 @@
-import { convergeNode } from "../../../src/cluster/checks/collect/query-node.ts";
+import { convergeNode } from "../../../src/cluster/observation/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { toFailure } from "../../../src/core/util/errors.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import type { Run } from "../../../src/core/run/playbook.ts";
-import { downtime } from "../../../src/cluster/ops/downtime.ts";
+import { downtime } from "../../../src/cluster/admin/ops/downtime.ts";
 import { adminOf } from "../../steps/load-cluster.ts";
 
 /** Limits the downtime in case the bot crashes before removing it. */

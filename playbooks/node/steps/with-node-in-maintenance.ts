@@ -1,8 +1,8 @@
-import { queryFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { requiredUnits } from "../../../src/cluster/desired/debian.ts";
-import { pairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
-import { unitStates } from "../../../src/cluster/ops/facts/units.ts";
-import { standbyItem } from "../../../src/cluster/ops/standby.ts";
+import { queryFact } from "../../../src/cluster/observation/query-node.ts";
+import { requiredUnits } from "../../../src/cluster/machine/desired/debian.ts";
+import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import { unitStates } from "../../../src/cluster/machine/ops/facts/units.ts";
+import { standbyItem } from "../../../src/cluster/pair/ops/standby.ts";
 import { isDrained, peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { nodeStep, type Run } from "../../../src/core/run/playbook.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
@@ -17,7 +17,7 @@ import { checkLeave, checkPause } from "./check-leave.ts";
 import type { HealthBaseline } from "./node-health.ts";
 import { takeOut, toLeftOutError } from "./take-out.ts";
 import { withNagiosDowntime } from "./with-nagios-downtime.ts";
-import { isAgentWorking } from "../../../src/cluster/checks/readiness.ts";
+import { isAgentWorking } from "../../../src/cluster/pair/checks/readiness.ts";
 
 /**
  * Takes a node out of service during `work`, if the cluster runs without it, and returns it afterwards. One that a person has drained

@@ -1,6 +1,6 @@
-import { listOwnPackages } from "../../../src/cluster/desired/base.ts";
-import { requiredUnits, systems } from "../../../src/cluster/desired/debian.ts";
-import { unit as unitOperation, type Unit } from "../../../src/cluster/ops/systemd.ts";
+import { listOwnPackages } from "../../../src/cluster/machine/desired/base.ts";
+import { requiredUnits, systems } from "../../../src/cluster/machine/desired/debian.ts";
+import { unit as unitOperation, type Unit } from "../../../src/cluster/machine/ops/systemd.ts";
 import type { Cluster, Node, Role } from "../../../src/core/cluster/cluster.ts";
 import type { Disruption } from "../../../src/core/cluster/disruption.ts";
 import type { ClusterSecrets } from "../../../src/core/cluster/secrets.ts";

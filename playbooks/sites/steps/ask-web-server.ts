@@ -2,7 +2,7 @@ import { Node, listInService, type Cluster } from "../../../src/core/cluster/clu
 import { isUnreachable, OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { notObserved, type Fact, type Observed } from "../../../src/core/cluster/fact.ts";
 import type { Run, PlanContext } from "../../../src/core/run/playbook.ts";
-import { observeValue, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { observeValue, readFact } from "../../../src/cluster/observation/query-node.ts";
 import { siteCopyNames } from "../../../src/features/hosting/sites/ops/site-copy.ts";
 
 /**

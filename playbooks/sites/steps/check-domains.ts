@@ -3,7 +3,7 @@ import { type Cluster } from "../../../src/core/cluster/cluster.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";
 import { type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
-import { observeValue } from "../../../src/cluster/checks/collect/query-node.ts";
+import { observeValue } from "../../../src/cluster/observation/query-node.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { describeLostDomains, describeProxiedDomains, findUnusedNames, inspectDomains } from "./inspect-domains.ts";
 

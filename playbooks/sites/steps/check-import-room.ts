@@ -2,9 +2,9 @@ import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cl
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { formatSize } from "../../../src/core/util/format.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
-import { observeValue, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { exportPath } from "../../../src/cluster/desired/replicated-disk.ts";
-import { fileSystems } from "../../../src/cluster/ops/facts/file-systems.ts";
+import { observeValue, readFact } from "../../../src/cluster/observation/query-node.ts";
+import { exportPath } from "../../../src/cluster/storage/desired/replicated-disk.ts";
+import { fileSystems } from "../../../src/cluster/machine/ops/facts/file-systems.ts";
 import type { ArchiveInspection } from "../../../src/features/hosting/sites/ops/facts/archive-inspection.ts";
 
 /**

@@ -14,7 +14,7 @@ import { versionLink } from "../../../src/features/hosting/sites/ops/site-versio
 import { describeFurtherDumps, type SiteDatabases } from "./further-databases.ts";
 import { copyStaysUntil, packWithAllDatabases } from "./site-copies.ts";
 import { changeStorage } from "./site-versions.ts";
-import { watchedDeadlineMs } from "../../../src/cluster/ops/watch-progress.ts";
+import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
 
 /** Timestamp in the names of releases and copies, in UTC: `2026-12-21-083112`. */
 export const nameTime = (time: number): string =>

@@ -19,7 +19,7 @@ import { joinLines } from "../../steps/join-text.ts";
 import { findNode } from "../../steps/load-cluster.ts";
 import { runInSite } from "./run-in-site.ts";
 import { deployAgain, findCommit, prepareRelease, readReleases, serveRelease } from "./site-releases.ts";
-import { readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { readFact } from "../../../src/cluster/observation/query-node.ts";
 
 /** The build itself may take 15 minutes. */
 const buildDeadlineMs = 20 * minuteMs;

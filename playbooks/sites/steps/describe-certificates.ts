@@ -2,8 +2,8 @@ import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import type { Services } from "../../../src/core/run/services.ts";
 import { assignCertificates, groupDomains } from "../../../src/core/cluster/site-certificates.ts";
-import { dayOf } from "../../../src/cluster/checks/alerts/certificates.ts";
-import { createFinding, type Finding } from "../../../src/cluster/checks/finding.ts";
+import { dayOf } from "../../../src/cluster/health/alerts/certificates.ts";
+import { createFinding, type Finding } from "../../../src/cluster/observation/finding.ts";
 
 interface CertificateDescription {
   /** `until 2027-03-01`, or the domains of a site that have no certificate. */

@@ -1,4 +1,4 @@
-import { readNode } from "../../../src/cluster/checks/collect/query-node.ts";
+import { readNode } from "../../../src/cluster/observation/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { siteDatabase, type HostedSite } from "../../../src/core/settings/hosted-site.ts";

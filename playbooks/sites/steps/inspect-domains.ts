@@ -2,7 +2,7 @@ import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import type { DomainRecord } from "../../../src/core/cluster/cloud.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
-import { observeValue, readNode } from "../../../src/cluster/checks/collect/query-node.ts";
+import { observeValue, readNode } from "../../../src/cluster/observation/query-node.ts";
 import { describeMovedMail, findMovedMail } from "../../../src/features/hosting/mail/checks/moved-mail.ts";
 import { domainAddresses } from "../../../src/features/hosting/sites/ops/facts/domain-addresses.ts";
 import { mailRecords } from "../../../src/features/hosting/mail/ops/facts/mail-records.ts";

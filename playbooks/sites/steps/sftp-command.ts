@@ -1,5 +1,5 @@
 import { siteUser, type HostedSite } from "../../../src/core/settings/hosted-site.ts";
-import { sftpPort } from "../../../src/cluster/desired/flows.ts";
+import { sftpPort } from "../../../src/cluster/firewall/desired/flows.ts";
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 
 /** SFTP command for the files of a site. It uses the IP address, because the domain may still point to the old host. */

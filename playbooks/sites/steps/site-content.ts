@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { observeValue, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { observeValue, readFact } from "../../../src/cluster/observation/query-node.ts";
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";

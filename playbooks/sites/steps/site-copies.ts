@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { convergeNode } from "../../../src/cluster/checks/collect/query-node.ts";
+import { convergeNode } from "../../../src/cluster/observation/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";
 import { desiredItem, type DesiredItem } from "../../../src/core/cluster/operation.ts";
@@ -20,7 +20,7 @@ import { askWebServer, chooseWebServer } from "./ask-web-server.ts";
 import { convergeStep, type StepLabel } from "../../steps/converge-step.ts";
 import { formatDatabases, readSiteDatabases, type SiteDatabases } from "./further-databases.ts";
 import { isLostDatabaseError, waitForDatabase } from "./lost-database.ts";
-import { watchedDeadlineMs } from "../../../src/cluster/ops/watch-progress.ts";
+import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
 
 type CopiedSite = Pick<HostedSite, "name" | "source">;
 

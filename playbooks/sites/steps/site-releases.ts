@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { convergeNode, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { convergeNode, readFact } from "../../../src/cluster/observation/query-node.ts";
 import type { SuggestedCommand } from "../../../src/core/command/action.ts";
 import { nodesWith, listInService, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
@@ -9,7 +9,7 @@ import { procedureItem, desiredItem, type Change, type DesiredItem } from "../..
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import { nodeStep, type HelpfulResult, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
 import type { Services } from "../../../src/core/run/services.ts";
-import { fileItem } from "../../../src/cluster/ops/file.ts";
+import { fileItem } from "../../../src/cluster/machine/ops/file.ts";
 import { siteAnswer } from "../../../src/features/hosting/sites/ops/facts/site-answer.ts";
 import { siteReleases, type SiteReleases } from "../../../src/features/hosting/sites/ops/facts/site-releases.ts";
 import {

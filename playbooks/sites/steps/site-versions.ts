@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { convergeNode, observeValue, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { convergeNode, observeValue, readFact } from "../../../src/cluster/observation/query-node.ts";
 import { nodesWith, listInService, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
@@ -8,8 +8,8 @@ import { siteDatabase, type HostedSite } from "../../../src/core/settings/hosted
 import { desiredItem, type DesiredItem } from "../../../src/core/cluster/operation.ts";
 import { nodeStep, type Run } from "../../../src/core/run/playbook.ts";
 import { completeSite } from "../../../src/core/settings/site-app.ts";
-import { contentPath } from "../../../src/cluster/desired/content.ts";
-import { exportPath } from "../../../src/cluster/desired/replicated-disk.ts";
+import { contentPath } from "../../../src/cluster/storage/desired/content.ts";
+import { exportPath } from "../../../src/cluster/storage/desired/replicated-disk.ts";
 import { compiledCode } from "../../../src/features/hosting/sites/ops/facts/compiled-code.ts";
 import { siteDatabases } from "../../../src/features/hosting/sites/ops/facts/site-databases.ts";
 import { siteFiles } from "../../../src/features/hosting/sites/ops/site-folders.ts";

@@ -1,5 +1,5 @@
-import { accountStage, siteSettingsStage } from "../../../src/cluster/desired/db-accounts.ts";
-import { mountPoint } from "../../../src/cluster/desired/replicated-disk.ts";
+import { accountStage, siteSettingsStage } from "../../../src/cluster/database/desired/db-accounts.ts";
+import { mountPoint } from "../../../src/cluster/storage/desired/replicated-disk.ts";
 import { withoutSite, type Blueprint, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import type { Stage } from "../../../src/core/cluster/converge.ts";
 import type { ClusterSecrets } from "../../../src/core/cluster/secrets.ts";

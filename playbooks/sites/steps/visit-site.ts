@@ -1,7 +1,7 @@
 import { listInService, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";
 import { nodeStep, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
-import { observeValue, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { observeValue, readFact } from "../../../src/cluster/observation/query-node.ts";
 import { siteAnswer, SiteAnswer } from "../../../src/features/hosting/sites/ops/facts/site-answer.ts";
 import { findOverloaded } from "../../../src/features/hosting/availability/checks/find-overloaded.ts";
 import { listMeasuredSites } from "../../../src/features/hosting/availability/measured-sites.ts";

@@ -12,8 +12,8 @@ import { OpsError } from "../../../src/core/util/errors.ts";
 import type { Plan } from "../../../src/core/run/plan.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
-import { fencingAccess } from "../../../src/cluster/desired/fencing.ts";
-import { dataCentres, routeServers } from "../../../src/cluster/desired/route-servers.ts";
+import { fencingAccess } from "../../../src/cluster/pair/desired/fencing.ts";
+import { dataCentres, routeServers } from "../../../src/cluster/balancer/desired/route-servers.ts";
 
 /** Monthly prices by `priceKey`. */
 export type Prices = ReadonlyMap<string, NodePrice>;

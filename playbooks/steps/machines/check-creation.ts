@@ -3,7 +3,7 @@ import { plannedNodes, systemFor, type Blueprint } from "../../../src/core/clust
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { Plan } from "../../../src/core/run/plan.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
-import { systems } from "../../../src/cluster/desired/debian.ts";
+import { systems } from "../../../src/cluster/machine/desired/debian.ts";
 import { checkStock, type Prices } from "./availability.ts";
 import { checkAdmission, listOrders, readAccountRegions } from "./region-admission.ts";
 

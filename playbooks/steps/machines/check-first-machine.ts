@@ -1,9 +1,9 @@
-import { readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { readFact } from "../../../src/cluster/observation/query-node.ts";
 import type { Blueprint, Node, NodePlan } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
-import { systems } from "../../../src/cluster/desired/debian.ts";
-import { imageProblems } from "../../../src/cluster/ops/facts/image-problems.ts";
+import { systems } from "../../../src/cluster/machine/desired/debian.ts";
+import { imageProblems } from "../../../src/cluster/machine/ops/facts/image-problems.ts";
 import { waitForNewMachine } from "./wait-for-ssh.ts";
 
 /** apt tries each mirror twice, for 20 s. */

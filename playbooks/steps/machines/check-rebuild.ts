@@ -3,7 +3,7 @@ import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
-import { observeValue } from "../../../src/cluster/checks/collect/query-node.ts";
+import { observeValue } from "../../../src/cluster/observation/query-node.ts";
 import { machineSpec } from "./create.ts";
 import { listCopies } from "../../failover/steps/keep-copy.ts";
 import { findProviderMachine } from "../load-cluster.ts";

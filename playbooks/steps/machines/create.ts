@@ -18,8 +18,8 @@ import { OpsError, toFailure, type Failure } from "../../../src/core/util/errors
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import { runInParallel, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
 import type { Services } from "../../../src/core/run/services.ts";
-import { cloudConfig } from "../../../src/cluster/desired/base.ts";
-import { systems } from "../../../src/cluster/desired/debian.ts";
+import { cloudConfig } from "../../../src/cluster/machine/desired/base.ts";
+import { systems } from "../../../src/cluster/machine/desired/debian.ts";
 import { isLeftAlone, isPairRole } from "../load-cluster.ts";
 import { groupLabel, vlanLabel } from "./labels.ts";
 import { checkFirstMachine } from "./check-first-machine.ts";

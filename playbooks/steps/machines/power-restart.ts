@@ -1,11 +1,11 @@
-import { currentHolder } from "../../../src/cluster/checks/readiness.ts";
-import { queryFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { findWayOut } from "../../../src/cluster/checks/ways-out.ts";
+import { currentHolder } from "../../../src/cluster/pair/checks/readiness.ts";
+import { queryFact } from "../../../src/cluster/observation/query-node.ts";
+import { findWayOut } from "../../../src/cluster/observation/ways-out.ts";
 import { type Cluster, type Node, peerOf } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { PlanDetails } from "../../../src/core/run/plan.ts";
 import { nodeStep, type PlanContext, type HelpfulResult, type Run } from "../../../src/core/run/playbook.ts";
-import { pairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
+import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { joinSentences } from "../join-text.ts";
 import { bootNode, returnToService } from "../../node/steps/return-to-service.ts";
 import { findProviderMachine } from "../load-cluster.ts";

@@ -1,6 +1,6 @@
-import { firewallStage } from "../../../src/cluster/desired/base.ts";
-import { fencingServiceStages } from "../../../src/cluster/desired/fencing-service.ts";
-import { balancerConfPath } from "../../../src/cluster/ops/facts/nginx-upstreams.ts";
+import { firewallStage } from "../../../src/cluster/machine/desired/base.ts";
+import { fencingServiceStages } from "../../../src/cluster/pair/desired/fencing-service.ts";
+import { balancerConfPath } from "../../../src/cluster/balancer/ops/facts/nginx-upstreams.ts";
 import { nodesWith, listInService, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
 import { balancerStages } from "../../../src/roles/lb.ts";

@@ -1,4 +1,4 @@
-import { observeValue } from "../../../src/cluster/checks/collect/query-node.ts";
+import { observeValue } from "../../../src/cluster/observation/query-node.ts";
 import type { Blueprint, NodePlan } from "../../../src/core/cluster/cluster.ts";
 import type { CloudNode } from "../../../src/core/cluster/cloud.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";

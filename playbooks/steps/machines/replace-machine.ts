@@ -5,9 +5,9 @@ import { peerOf, type Cluster, type Node } from "../../../src/core/cluster/clust
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import { nodeStep, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
-import { queryFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { ban } from "../../../src/cluster/ops/ban.ts";
-import { pairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
+import { queryFact } from "../../../src/cluster/observation/query-node.ts";
+import { ban } from "../../../src/cluster/pair/ops/ban.ts";
+import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { convergeStep } from "../converge-step.ts";
 import { mountContent, setUpNodes } from "../../cluster/steps/configure.ts";
 import { isPairRole } from "../load-cluster.ts";

@@ -1,10 +1,10 @@
-import { tableCacheConf } from "../../../src/cluster/desired/db-limits.ts";
-import { systems } from "../../../src/cluster/desired/debian.ts";
-import { databaseMemory, phpWorkers } from "../../../src/cluster/ops/memory-settings.ts";
+import { tableCacheConf } from "../../../src/cluster/database/desired/db-limits.ts";
+import { systems } from "../../../src/cluster/machine/desired/debian.ts";
+import { databaseMemory, phpWorkers } from "../../../src/cluster/machine/ops/memory-settings.ts";
 import { asProcedure, type Stage } from "../../../src/core/cluster/converge.ts";
 import type { ClusterSecrets } from "../../../src/core/cluster/secrets.ts";
 import { phpWorkerStages } from "../../../src/features/hosting/sites/desired/php-fpm.ts";
-import { uninterruptible } from "../../../src/cluster/checks/collect/query-node.ts";
+import { uninterruptible } from "../../../src/cluster/observation/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { nodeStep, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { desiredState } from "../../../src/roles/desired-state.ts";
@@ -15,7 +15,7 @@ import { shutDown } from "./replace-machine.ts";
 import { findProviderMachine } from "../load-cluster.ts";
 import { canShareGroup } from "./web-groups.ts";
 import { waitForSsh } from "./wait-for-ssh.ts";
-import { redoLogConf } from "../../../src/cluster/desired/redo-log.ts";
+import { redoLogConf } from "../../../src/cluster/database/desired/redo-log.ts";
 
 /**
  * Gives the machine of a node that is out of service the Linode plan and the storage disk of the blueprint. Its data, id and

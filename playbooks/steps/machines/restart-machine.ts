@@ -5,8 +5,8 @@ import { isUnreachable, OpsError, toFailure } from "../../../src/core/util/error
 import { nodeStep, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
 import type { Target } from "../../../src/core/cluster/target.ts";
 import { pluralize } from "../../../src/core/util/format.ts";
-import { connectNode, observeValue, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { bootId, rebooted } from "../../../src/cluster/ops/reboot.ts";
+import { connectNode, observeValue, readFact } from "../../../src/cluster/observation/query-node.ts";
+import { bootId, rebooted } from "../../../src/cluster/machine/ops/reboot.ts";
 import { bootFinished } from "./wait-for-ssh.ts";
 
 /** A Linode restarts within a minute; a service that does not stop can delay that for minutes. */

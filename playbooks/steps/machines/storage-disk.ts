@@ -1,13 +1,13 @@
 import { z } from "zod";
-import { convergeNode } from "../../../src/cluster/checks/collect/query-node.ts";
+import { convergeNode } from "../../../src/cluster/observation/query-node.ts";
 import type { Cloud, CloudContext, CloudNode } from "../../../src/core/cluster/cloud.ts";
 import { clusterTag, type Blueprint, type Cluster } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import type { Run } from "../../../src/core/run/playbook.ts";
 import { formatStorage } from "../../../src/core/cluster/wanted-size.ts";
-import { storage } from "../../../src/cluster/desired/replicated-disk.ts";
-import { storageSize } from "../../../src/cluster/ops/drbd.ts";
+import { storage } from "../../../src/cluster/storage/desired/replicated-disk.ts";
+import { storageSize } from "../../../src/cluster/storage/ops/drbd.ts";
 import { findActiveNode } from "../../failover/steps/active-nodes.ts";
 
 /** A machine at Linode, with the MB of its storage disk; `null` if it has none. */

@@ -1,8 +1,8 @@
-import { convergeNode, readFact } from "../../../src/cluster/checks/collect/query-node.ts";
-import { networkItem, publicAddressItem } from "../../../src/cluster/desired/base.ts";
-import { upgradeDeadlineMs } from "../../../src/cluster/ops/apt.ts";
-import { firstUpdateState, updatedImage } from "../../../src/cluster/ops/first-updates.ts";
-import { bootId } from "../../../src/cluster/ops/reboot.ts";
+import { convergeNode, readFact } from "../../../src/cluster/observation/query-node.ts";
+import { networkItem, publicAddressItem } from "../../../src/cluster/machine/desired/base.ts";
+import { upgradeDeadlineMs } from "../../../src/cluster/machine/ops/apt.ts";
+import { firstUpdateState, updatedImage } from "../../../src/cluster/machine/ops/first-updates.ts";
+import { bootId } from "../../../src/cluster/machine/ops/reboot.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { procedureItem } from "../../../src/core/cluster/operation.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";

@@ -1,4 +1,4 @@
-import { readFact } from "../../../src/cluster/checks/collect/query-node.ts";
+import { readFact } from "../../../src/cluster/observation/query-node.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import type { Fact } from "../../../src/core/cluster/fact.ts";

@@ -1,4 +1,4 @@
-import { pacemaker } from "../../../src/cluster/ops/pacemaker.ts";
+import { pacemaker } from "../../../src/cluster/pair/ops/pacemaker.ts";
 import type { Role } from "../../../src/core/cluster/cluster.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";

@@ -1,4 +1,4 @@
-import { drbdResource } from "../../../src/cluster/ops/drbd.ts";
+import { drbdResource } from "../../../src/cluster/storage/ops/drbd.ts";
 import { revertChange } from "./revert-change.ts";
 import { checkLeave } from "../../node/steps/check-leave.ts";
 import { shortId } from "../../../src/core/cards/run-summary.ts";

@@ -1,9 +1,9 @@
 import { type PlannedChange } from "../../../src/core/run/plan.ts";
-import { listDrift } from "../../../src/cluster/checks/alerts/drift.ts";
-import { readFact, type NodeContext } from "../../../src/cluster/checks/collect/query-node.ts";
+import { listDrift } from "../../../src/cluster/health/alerts/drift.ts";
+import { readFact, type NodeContext } from "../../../src/cluster/observation/query-node.ts";
 import { type Services } from "../../../src/core/run/services.ts";
-import { firewallStage } from "../../../src/cluster/desired/base.ts";
-import { itemStates } from "../../../src/cluster/ops/facts/item-states.ts";
+import { firewallStage } from "../../../src/cluster/machine/desired/base.ts";
+import { itemStates } from "../../../src/cluster/machine/ops/facts/item-states.ts";
 import { type Cluster, isInService, joinInventory, type Node } from "../../../src/core/cluster/cluster.ts";
 import { desiredState } from "../../../src/roles/desired-state.ts";
 

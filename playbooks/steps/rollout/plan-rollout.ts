@@ -1,6 +1,6 @@
-import { connectNode } from "../../../src/cluster/checks/collect/query-node.ts";
-import { explainFirewallChanges } from "../../../src/cluster/checks/firewall-diff.ts";
-import { firewall } from "../../../src/cluster/ops/iptables.ts";
+import { connectNode } from "../../../src/cluster/observation/query-node.ts";
+import { explainFirewallChanges } from "../../../src/cluster/firewall/checks/firewall-diff.ts";
+import { firewall } from "../../../src/cluster/firewall/ops/iptables.ts";
 import { roles, isDrained, isInService, peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { compareStates, disruptionOf, predictChanges, type Stage } from "../../../src/core/cluster/converge.ts";
 import { deepEqual, type DesiredItem } from "../../../src/core/cluster/operation.ts";

@@ -4,15 +4,15 @@ import {
   convergeNode,
   queryFact,
   slowQueryTimeouts,
-} from "../../../src/cluster/checks/collect/query-node.ts";
-import { checkedFilesItem } from "../../../src/cluster/ops/checked-files.ts";
-import { pairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
-import { file, File } from "../../../src/cluster/ops/file.ts";
-import { keyFile } from "../../../src/cluster/ops/key-file.ts";
-import { databaseMemory, phpWorkers } from "../../../src/cluster/ops/memory-settings.ts";
-import { absent, directory } from "../../../src/cluster/ops/paths.ts";
-import { savedFilesItem } from "../../../src/cluster/ops/saved-files.ts";
-import { unit } from "../../../src/cluster/ops/systemd.ts";
+} from "../../../src/cluster/observation/query-node.ts";
+import { checkedFilesItem } from "../../../src/cluster/machine/ops/checked-files.ts";
+import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import { file, File } from "../../../src/cluster/machine/ops/file.ts";
+import { keyFile } from "../../../src/cluster/machine/ops/key-file.ts";
+import { databaseMemory, phpWorkers } from "../../../src/cluster/machine/ops/memory-settings.ts";
+import { absent, directory } from "../../../src/cluster/machine/ops/paths.ts";
+import { savedFilesItem } from "../../../src/cluster/machine/ops/saved-files.ts";
+import { unit } from "../../../src/cluster/machine/ops/systemd.ts";
 import {
   isInService,
   nodesWith,

@@ -4,10 +4,10 @@ import {
   convergeNode,
   observeValue,
   uninterruptible,
-} from "../../../src/cluster/checks/collect/query-node.ts";
-import { replication } from "../../../src/cluster/ops/replication.ts";
-import { savedFilesItem } from "../../../src/cluster/ops/saved-files.ts";
-import type { Unit } from "../../../src/cluster/ops/systemd.ts";
+} from "../../../src/cluster/observation/query-node.ts";
+import { replication } from "../../../src/cluster/database/ops/replication.ts";
+import { savedFilesItem } from "../../../src/cluster/machine/ops/saved-files.ts";
+import type { Unit } from "../../../src/cluster/machine/ops/systemd.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { asProcedure, type Stage } from "../../../src/core/cluster/converge.ts";
 import type { DesiredItem } from "../../../src/core/cluster/operation.ts";

@@ -1,9 +1,9 @@
 import { z } from "zod";
-import { queryByName, slowQueryTimeouts } from "../../../src/cluster/checks/collect/query-node.ts";
-import { currentHolder } from "../../../src/cluster/checks/readiness.ts";
-import { mountUnit } from "../../../src/cluster/desired/content.ts";
-import { pairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
-import { unitStates } from "../../../src/cluster/ops/facts/units.ts";
+import { queryByName, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+import { currentHolder } from "../../../src/cluster/pair/checks/readiness.ts";
+import { mountUnit } from "../../../src/cluster/storage/desired/content.ts";
+import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import { unitStates } from "../../../src/cluster/machine/ops/facts/units.ts";
 import { isInService, nodesWith, type Cluster, type Role } from "../../../src/core/cluster/cluster.ts";
 import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";

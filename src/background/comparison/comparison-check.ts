@@ -1,8 +1,12 @@
-import { checkObserved, checkResult, type Alert } from "../../cluster/checks/alerts/alert.ts";
-import { periodicCheck } from "../../cluster/checks/periodic-check.ts";
-import { diffTables, explainUncompared, nameTables } from "../../cluster/checks/tables/comparison-report.ts";
-import { listDifferences, loadComparison, type TableComparison } from "../../cluster/checks/tables/comparison.ts";
-import { findWayOut } from "../../cluster/checks/ways-out.ts";
+import { checkObserved, checkResult, type Alert } from "../../cluster/observation/alert.ts";
+import { periodicCheck } from "../../cluster/observation/periodic-check.ts";
+import { diffTables, explainUncompared, nameTables } from "../../cluster/database/checks/tables/comparison-report.ts";
+import {
+  listDifferences,
+  loadComparison,
+  type TableComparison,
+} from "../../cluster/database/checks/tables/comparison.ts";
+import { findWayOut } from "../../cluster/observation/ways-out.ts";
 import { identifyAlert } from "../../core/monitoring/alert-kinds.ts";
 import { loadAttempt } from "./job.ts";
 

@@ -1,7 +1,11 @@
 import { z } from "zod";
-import { compareDatabases, compareNamed, gentlePace } from "../../cluster/checks/tables/compare-databases.ts";
-import { explainFailure } from "../../cluster/checks/tables/comparison-report.ts";
-import { loadComparison, loadComparisonRequest, type TableComparison } from "../../cluster/checks/tables/comparison.ts";
+import { compareDatabases, compareNamed, gentlePace } from "../../cluster/database/checks/tables/compare-databases.ts";
+import { explainFailure } from "../../cluster/database/checks/tables/comparison-report.ts";
+import {
+  loadComparison,
+  loadComparisonRequest,
+  type TableComparison,
+} from "../../cluster/database/checks/tables/comparison.ts";
 import { isInService, nodesWith, type Cluster } from "../../core/cluster/cluster.ts";
 import { activeRun } from "../../core/monitoring/monitoring.ts";
 import type { Services } from "../../core/run/services.ts";

@@ -1,11 +1,11 @@
-import { compareNamed, gentlePace } from "../../cluster/checks/tables/compare-databases.ts";
+import { compareNamed, gentlePace } from "../../cluster/database/checks/tables/compare-databases.ts";
 import {
   changesSnapshot,
   loadChanges,
   readChanges,
   type ChangedTable,
   type DefinitionChanges,
-} from "../../cluster/checks/tables/migrations.ts";
+} from "../../cluster/database/checks/tables/migrations.ts";
 import type { Cluster } from "../../core/cluster/cluster.ts";
 import { OpsError } from "../../core/util/errors.ts";
 import { createSemaphore } from "../../core/util/semaphore.ts";

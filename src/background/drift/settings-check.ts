@@ -1,21 +1,21 @@
 import { listManaged } from "../../../playbooks/steps/rollout/find-drift.ts";
-import { type Alert } from "../../cluster/checks/alerts/alert.ts";
+import { type Alert } from "../../cluster/observation/alert.ts";
 import { basename } from "node:path";
 import {
   checkValidity,
   compareSettings,
   listUncompared,
   type SettingsReading,
-} from "../../cluster/checks/alerts/used-settings.ts";
-import { periodicCheck } from "../../cluster/checks/periodic-check.ts";
-import { checkServerSettings } from "../../cluster/desired/db-accounts.ts";
-import { systems } from "../../cluster/desired/debian.ts";
-import { usedSettings } from "../../cluster/ops/facts/used-settings.ts";
+} from "../../cluster/machine/checks/used-settings.ts";
+import { periodicCheck } from "../../cluster/observation/periodic-check.ts";
+import { checkServerSettings } from "../../cluster/database/desired/db-accounts.ts";
+import { systems } from "../../cluster/machine/desired/debian.ts";
+import { usedSettings } from "../../cluster/machine/ops/facts/used-settings.ts";
 import { type Role, isInService, nodesWith, roles, type Node } from "../../core/cluster/cluster.ts";
 import { readShellFunctions } from "../../core/cluster/node-program.ts";
 import { joinScripts, sh } from "../../core/cluster/shell.ts";
 
-const validatePhp = readShellFunctions("cluster/programs/shell/validate_php.sh");
+const validatePhp = readShellFunctions("cluster/web/programs/validate_php.sh");
 
 function listValidators({ role, os }: Node): Record<string, readonly string[]> {
   // Not Corosync, whose test writes to the journal that it has exited; all of its files are compared as drift.

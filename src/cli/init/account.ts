@@ -4,7 +4,7 @@ import { listOrders } from "../../../playbooks/steps/machines/region-admission.t
 import type { Cloud, CloudContext } from "../../core/cluster/cloud.ts";
 import { defaultSystem, type Blueprint } from "../../core/cluster/cluster.ts";
 import { OpsError } from "../../core/util/errors.ts";
-import { systems } from "../../cluster/desired/debian.ts";
+import { systems } from "../../cluster/machine/desired/debian.ts";
 
 /**
  * What Linode would hold against new machines of this cluster today, apart from its regions. These are warnings: they are

@@ -6,10 +6,17 @@ export interface Sources {
   readonly list: (folder: string) => readonly string[];
 }
 
-/** Any program may import the packages in here, and the modules beside itself. */
+/** The library that every program may import. */
 const sharedFolder = "cluster/programs";
 
 const getFolder = (file: string): string => file.replace(/\/[^/]*$/, "");
+
+/** Where a program's imports are looked up: beside it, in the `programs` folder that it is in, and in the library. */
+const listImportFolders = (file: string): string[] => [
+  getFolder(file),
+  getFolder(file).replace(/(?<=\/programs)\/.*/, ""),
+  sharedFolder,
+];
 
 /** Most programs share their modules, and all are bundled at each start. So each text is searched and quoted once. */
 const findImports = memoize((text: string) => ({
@@ -36,7 +43,7 @@ export function bundlePython(file: string, { read, list }: Sources): string {
   const files = new Map<string, string>();
   const pending = new Set(listNeeds("", program));
   for (const path of pending) {
-    const root = [getFolder(file), sharedFolder].find((folder) => list(folder).includes(path.replace(/\/.*/, "")));
+    const root = listImportFolders(file).find((folder) => list(folder).includes(path.replace(/\/.*/, "")));
     if (root === undefined) continue;
     const text = read(`${root}/${path}`);
     files.set(path, text);

@@ -4,12 +4,12 @@ import { OpsError } from "../../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import { desiredItem, type DesiredItem } from "../../../src/core/cluster/operation.ts";
 import type { Target } from "../../../src/core/cluster/target.ts";
-import { fenceAgentPath, fenceDevice, ownToken } from "../../../src/cluster/desired/fencing.ts";
-import { fenceTrial } from "../../../src/cluster/ops/facts/fence-trial.ts";
-import { syncGuardUnitPath } from "../../../src/cluster/ops/facts/sync-state.ts";
-import { fileItem } from "../../../src/cluster/ops/file.ts";
-import { absent } from "../../../src/cluster/ops/paths.ts";
-import { unitItem } from "../../../src/cluster/ops/systemd.ts";
+import { fenceAgentPath, fenceDevice, ownToken } from "../../../src/cluster/pair/desired/fencing.ts";
+import { fenceTrial } from "../../../src/cluster/pair/ops/facts/fence-trial.ts";
+import { syncGuardUnitPath } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
+import { fileItem } from "../../../src/cluster/machine/ops/file.ts";
+import { absent } from "../../../src/cluster/machine/ops/paths.ts";
+import { unitItem } from "../../../src/cluster/machine/ops/systemd.ts";
 import { builtStage } from "../main/cluster-harness.ts";
 
 const harness = await builtStage();

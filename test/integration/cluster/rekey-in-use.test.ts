@@ -1,7 +1,7 @@
 // @module-tag ci
 import { expect, test } from "vitest";
 import { aSite } from "../../../harness/fixtures/cluster.ts";
-import { fileItem } from "../../../src/cluster/ops/file.ts";
+import { fileItem } from "../../../src/cluster/machine/ops/file.ts";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";
 import { findDifferences } from "../../../src/core/cluster/converge.ts";
 import { Secret } from "../../../src/core/util/secret.ts";

@@ -1,7 +1,7 @@
 // @module-tag ci
 import { expect, it } from "vitest";
 import { findDifferences } from "../../../src/core/cluster/converge.ts";
-import { unitItem } from "../../../src/cluster/ops/systemd.ts";
+import { unitItem } from "../../../src/cluster/machine/ops/systemd.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { builtStage, titles } from "../main/cluster-harness.ts";
 

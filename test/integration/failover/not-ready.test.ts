@@ -1,9 +1,9 @@
 // @module-tag ci
 import { expect, test } from "vitest";
-import { databaseVariables } from "../../../src/cluster/ops/facts/database-variables.ts";
-import { databaseState } from "../../../src/cluster/ops/facts/database.ts";
-import { firewallState } from "../../../src/cluster/ops/facts/firewall.ts";
-import { pairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
+import { databaseVariables } from "../../../src/cluster/database/ops/facts/database-variables.ts";
+import { databaseState } from "../../../src/cluster/database/ops/facts/database.ts";
+import { firewallState } from "../../../src/cluster/firewall/ops/facts/firewall.ts";
+import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import type { Fact } from "../../../src/core/cluster/fact.ts";
 import { builtStage } from "../main/cluster-harness.ts";
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { checkConsistency } from "../../../src/cluster/checks/alerts/consistency.ts";
+import { checkConsistency } from "../../../src/cluster/health/alerts/consistency.ts";
 import { parseAlertKey } from "../../../src/core/monitoring/alert-kinds.ts";
-import { causeOfLoss, isConsequence } from "../../../src/cluster/checks/alerts/consequences.ts";
-import { trackLosses, weighAlerts, type NodeLosses } from "../../../src/cluster/checks/alerts/lost-nodes.ts";
+import { causeOfLoss, isConsequence } from "../../../src/cluster/health/alerts/consequences.ts";
+import { trackLosses, weighAlerts, type NodeLosses } from "../../../src/cluster/health/alerts/lost-nodes.ts";
 import { aloneSince, createReport } from "../../../harness/fixtures/sync-state.ts";
 import { buildSyncStage } from "./sync-harness.ts";
 

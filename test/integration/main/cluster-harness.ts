@@ -20,10 +20,10 @@ import { demoConfigFor } from "../../../packages/demo/src/environment.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
 import { openQuickEnvironment } from "../../../harness/quick-environment.ts";
-import { httpGet } from "../../../src/cluster/ops/facts/http.ts";
-import { outageProbe } from "../../../src/cluster/ops/outage-probe.ts";
-import { programPath } from "../../../src/cluster/desired/outage-probe.ts";
-import type { BatchQuery } from "../../../src/cluster/ops/facts/batch.ts";
+import { httpGet } from "../../../src/cluster/machine/ops/facts/http.ts";
+import { outageProbe } from "../../../src/cluster/outage/ops/outage-probe.ts";
+import { programPath } from "../../../src/cluster/outage/desired/outage-probe.ts";
+import type { BatchQuery } from "../../../src/core/cluster/batch-facts.ts";
 
 interface FinishedRun {
   readonly runId: string;

@@ -1,8 +1,8 @@
 // @module-tag ci
 import { expect, test } from "vitest";
 import { findCommand, readOptions } from "../../../src/core/command/parser.ts";
-import { leftOut } from "../../../src/cluster/ops/facts/left-out.ts";
-import type { Updates } from "../../../src/cluster/ops/facts/updates.ts";
+import { leftOut } from "../../../src/cluster/web/ops/facts/left-out.ts";
+import type { Updates } from "../../../src/cluster/machine/ops/facts/updates.ts";
 import { openRegistry } from "../../../src/config/registry/registry.ts";
 import { freshDir } from "../../../harness/engine.ts";
 import type { WatchedNodes } from "../../../harness/monitored-nodes.ts";

@@ -3,8 +3,8 @@ import { expect, test } from "vitest";
 import { freshDir, never } from "../../../harness/engine.ts";
 import { createComparisonJob } from "../../../src/background/comparison/job.ts";
 import { features } from "../../../src/bot/features.ts";
-import { requestFirstComparison } from "../../../src/cluster/checks/tables/comparison.ts";
-import type { PieceSum } from "../../../src/cluster/ops/facts/table-sums.ts";
+import { requestFirstComparison } from "../../../src/cluster/database/checks/tables/comparison.ts";
+import type { PieceSum } from "../../../src/cluster/database/ops/facts/table-sums.ts";
 import { listPeriodicChecks } from "../../../src/monitor/periodic-checks.ts";
 import { failOver, openWatched } from "./monitored-bot.ts";
 

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { freshDir, never } from "../../../harness/engine.ts";
 import { features } from "../../../src/bot/features.ts";
-import type { DatabaseState } from "../../../src/cluster/ops/facts/database.ts";
+import type { DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
 import { listPeriodicChecks } from "../../../src/monitor/periodic-checks.ts";
 import { openWatched } from "./monitored-bot.ts";
 

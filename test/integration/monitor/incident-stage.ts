@@ -1,10 +1,10 @@
 import { freshDir } from "../../../harness/engine.ts";
 import { aloneSince, createReport } from "../../../harness/fixtures/sync-state.ts";
 import type { WatchedNodes } from "../../../harness/monitored-nodes.ts";
-import type { DatabaseState } from "../../../src/cluster/ops/facts/database.ts";
-import type { FileSystem } from "../../../src/cluster/ops/facts/file-systems.ts";
-import { fileSystems } from "../../../src/cluster/ops/facts/file-systems.ts";
-import type { PairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
+import type { DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
+import type { FileSystem } from "../../../src/cluster/machine/ops/facts/file-systems.ts";
+import { fileSystems } from "../../../src/cluster/machine/ops/facts/file-systems.ts";
+import type { PairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { selectNotices } from "../../../src/engine/notices/notice-row.ts";
 import type { MonitorState } from "../../../src/monitor/monitor-state.ts";
 import type { StorageLocation } from "../../../src/store/state.ts";

@@ -1,8 +1,8 @@
 import { type Cluster, type Node, nodesWith } from "../../../src/core/cluster/cluster.ts";
-import type { DatabaseState } from "../../../src/cluster/ops/facts/database.ts";
-import type { NodeLoad } from "../../../src/cluster/ops/facts/load.ts";
-import type { NagiosCheck, NagiosState } from "../../../src/cluster/ops/facts/nagios.ts";
-import type { PairStatus } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
+import type { DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
+import type { NodeLoad } from "../../../src/cluster/machine/ops/facts/load.ts";
+import type { NagiosCheck, NagiosState } from "../../../src/cluster/admin/ops/facts/nagios.ts";
+import type { PairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { noTraffic, type Traffic } from "../../../src/features/hosting/traffic/ops/facts/site-logs.ts";
 import { day, minute, second } from "./clock.ts";
 import { findPeer, takeoverMs, type World } from "./world.ts";

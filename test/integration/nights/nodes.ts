@@ -3,7 +3,7 @@ import { OpsError } from "../../../src/core/util/errors.ts";
 import type { Fact } from "../../../src/core/cluster/fact.ts";
 import type { ClusterStore, Services } from "../../../src/core/run/services.ts";
 import type { Target } from "../../../src/core/cluster/target.ts";
-import type { BatchQuery } from "../../../src/cluster/ops/facts/batch.ts";
+import type { BatchQuery } from "../../../src/core/cluster/batch-facts.ts";
 import { simulatedAnswers } from "../../../src/sim/answers.ts";
 import { type SimulatedCluster, stateKeptByPeers } from "../../../src/sim/cluster-state.ts";
 import { simulatedTarget } from "../../../src/sim/target.ts";

@@ -1,4 +1,4 @@
-import type { FencingEvent } from "../../../src/cluster/ops/facts/pacemaker-status.ts";
+import type { FencingEvent } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { stateName, type NodeState } from "../../../src/sim/cluster-state.ts";
 import { type MovedClock, second } from "./clock.ts";
 

@@ -6,9 +6,9 @@ import { linodeCloud } from "../../../src/cloud/linode.ts";
 import { readConfig } from "../../../src/config/config.ts";
 import type { Card } from "../../../src/core/cards/card.ts";
 import { consoleCaller } from "../../../src/core/command/caller.ts";
-import { observeCluster } from "../../../src/cluster/checks/collect/observe-cluster.ts";
+import { observeCluster } from "../../../src/cluster/health/observe-cluster.ts";
 import { Blueprint, joinInventory, plannedNodes, type PairRole } from "../../../src/core/cluster/cluster.ts";
-import { fileSystems } from "../../../src/cluster/ops/facts/file-systems.ts";
+import { fileSystems } from "../../../src/cluster/machine/ops/facts/file-systems.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { Result } from "../../../src/core/run/playbook.ts";
 import type { Clock, Services } from "../../../src/core/run/services.ts";
@@ -24,8 +24,8 @@ import { demoConfigFor } from "../../../packages/demo/src/environment.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
 import { openMeasuredEnvironment } from "../../../harness/quick-environment.ts";
-import type { ArpReplies } from "../../../src/cluster/ops/facts/arp.ts";
-import type { BatchQuery } from "../../../src/cluster/ops/facts/batch.ts";
+import type { ArpReplies } from "../../../src/cluster/pair/ops/facts/arp.ts";
+import type { BatchQuery } from "../../../src/core/cluster/batch-facts.ts";
 
 type Change = (value: never) => unknown;
 

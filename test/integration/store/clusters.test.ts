@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";
 import { HostedSite } from "../../../src/core/settings/hosted-site.ts";
-import { monitorUser, replicationUser } from "../../../src/cluster/desired/db-accounts.ts";
+import { monitorUser, replicationUser } from "../../../src/cluster/database/desired/db-accounts.ts";
 import { newKeyPair } from "../../../src/store/login-keys.ts";
 import { openState } from "../../../src/store/state.ts";
 import { freshDir } from "../../../harness/engine.ts";

@@ -1,8 +1,8 @@
 // @module-tag full
 import { expect, test } from "vitest";
-import { fileItem } from "../../../src/cluster/ops/file.ts";
-import { unitItem } from "../../../src/cluster/ops/systemd.ts";
-import { teamKeys } from "../../../src/cluster/ops/team-keys.ts";
+import { fileItem } from "../../../src/cluster/machine/ops/file.ts";
+import { unitItem } from "../../../src/cluster/machine/ops/systemd.ts";
+import { teamKeys } from "../../../src/cluster/machine/ops/team-keys.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import { sftpUserExample } from "../../../src/core/settings/sftp-user.ts";
 import { listButtons, openStateStage } from "./node-state-harness.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { firewall } from "../../../src/cluster/ops/iptables.ts";
+import { firewall } from "../../../src/cluster/firewall/ops/iptables.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";
 import { builtStage } from "../main/cluster-harness.ts";

@@ -1,6 +1,6 @@
 import { expect } from "vitest";
 import { listServers } from "../../../playbooks/steps/status-page.ts";
-import { httpGet } from "../../../src/cluster/ops/facts/http.ts";
+import { httpGet } from "../../../src/cluster/machine/ops/facts/http.ts";
 import type { Blueprint } from "../../../src/core/cluster/cluster.ts";
 import type { DesiredItem } from "../../../src/core/cluster/operation.ts";
 import type { Result } from "../../../src/core/run/playbook.ts";

@@ -1,7 +1,7 @@
 // @module-tag ci
 import { expect, test } from "vitest";
-import { drainBan, drainMaintenance } from "../../../src/cluster/ops/drain.ts";
-import { unitItem } from "../../../src/cluster/ops/systemd.ts";
+import { drainBan, drainMaintenance } from "../../../src/cluster/pair/ops/drain.ts";
+import { unitItem } from "../../../src/cluster/machine/ops/systemd.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import { listButtons, openStateStage } from "./node-state-harness.ts";
 

@@ -15,8 +15,8 @@ import { usualSystem } from "../../../packages/lab/src/recipe.ts";
 import type { Settings } from "../../../packages/lab/src/settings.ts";
 import { teardown } from "../../../packages/lab/src/teardown.ts";
 import { keyPair, machine, ownSettings, sshdAnswers } from "../../../harness/lab/own-lab.ts";
-import { imageProblems } from "../../../src/cluster/ops/facts/image-problems.ts";
-import { publicAddress } from "../../../src/cluster/ops/public-address.ts";
+import { imageProblems } from "../../../src/cluster/machine/ops/facts/image-problems.ts";
+import { publicAddress } from "../../../src/cluster/machine/ops/public-address.ts";
 
 describe.skipIf((await findLabObstacle()) !== null)("the network of a new machine", { timeout: 240_000 }, () => {
   let settings: Settings;

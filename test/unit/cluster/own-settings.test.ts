@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { formatDatabaseSettings, isSetByPeople } from "../../../src/cluster/desired/own-settings.ts";
-import { describeExposure } from "../../../src/cluster/desired/flows.ts";
-import { maskValues } from "../../../src/cluster/ops/mask-values.ts";
-import { removeOtherChains } from "../../../src/cluster/ops/other-chains.ts";
+import { formatDatabaseSettings, isSetByPeople } from "../../../src/cluster/machine/desired/own-settings.ts";
+import { describeExposure } from "../../../src/cluster/firewall/desired/flows.ts";
+import { maskValues } from "../../../src/cluster/database/ops/mask-values.ts";
+import { removeOtherChains } from "../../../src/cluster/firewall/ops/other-chains.ts";
 import { aCluster } from "../../../harness/fixtures/cluster.ts";
 
 test.each([

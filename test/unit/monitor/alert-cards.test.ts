@@ -10,7 +10,7 @@ import {
 } from "../../../harness/alerts/role-faults.ts";
 import { faults, playScene } from "../../../harness/alerts/scenes.ts";
 import { cluster, createAlertStage, type Fault } from "../../../harness/alerts/stage.ts";
-import { findWording } from "../../../src/cluster/checks/alerts/wording.ts";
+import { findWording } from "../../../src/cluster/observation/alert-wording.ts";
 import { noticeCard } from "../../../src/core/cards/notice-card.ts";
 import { fitsPhone } from "../../../src/core/cards/title-width.ts";
 import { listKinds } from "../../../src/core/monitoring/alert-kinds.ts";

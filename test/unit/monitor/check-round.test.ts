@@ -8,7 +8,7 @@ import { initialMonitorState, type MonitorState } from "../../../src/monitor/mon
 import { runCheckRound } from "../../../src/monitor/check-round.ts";
 import { watchedNodes } from "../../../harness/monitored-nodes.ts";
 import { aCluster } from "../../../harness/fixtures/cluster.ts";
-import type { FirewallState } from "../../../src/cluster/ops/facts/firewall.ts";
+import type { FirewallState } from "../../../src/cluster/firewall/ops/facts/firewall.ts";
 import { features } from "../../../src/bot/features.ts";
 
 const periodicChecks = listPeriodicChecks(features);

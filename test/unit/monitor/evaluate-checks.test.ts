@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { nextDueCheck } from "../../../src/monitor/evaluate-checks.ts";
-import type { CheckStates } from "../../../src/cluster/checks/periodic-check.ts";
+import type { CheckStates } from "../../../src/cluster/observation/periodic-check.ts";
 import { listPeriodicChecks } from "../../../src/monitor/periodic-checks.ts";
 import { features } from "../../../src/bot/features.ts";
 

@@ -3,7 +3,7 @@ import { checkRegions } from "../../../playbooks/steps/machines/availability.ts"
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";
 import type { CloudRegion } from "../../../src/core/cluster/cloud.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
-import { routeServers } from "../../../src/cluster/desired/route-servers.ts";
+import { routeServers } from "../../../src/cluster/balancer/desired/route-servers.ts";
 
 const region = (id: string, ...capabilities: string[]): CloudRegion => ({
   ...{ id, label: id, status: "ok", resolvers: [], maxPlacementGroups: null, maxGroupMembers: 5 },

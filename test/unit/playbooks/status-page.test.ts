@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { checkPages } from "../../../playbooks/steps/status-page.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
-import type { HttpAnswer } from "../../../src/cluster/ops/facts/http.ts";
-import { leftOut } from "../../../src/cluster/ops/facts/left-out.ts";
+import type { HttpAnswer } from "../../../src/cluster/machine/ops/facts/http.ts";
+import { leftOut } from "../../../src/cluster/web/ops/facts/left-out.ts";
 import { aCluster } from "../../../harness/fixtures/cluster.ts";
 import { watchedNodes } from "../../../harness/monitored-nodes.ts";
 

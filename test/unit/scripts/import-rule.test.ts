@@ -21,7 +21,7 @@ it.each([
   ["src/engine/engine.ts", "src/features/nights/records.ts"],
   ["src/chat/slack/card.ts", "src/features/hosting/mail/ops/mail.ts"],
   ["src/core/cards/card.ts", "src/features/backups/retention.ts"],
-  ["src/cluster/desired/base.ts", "src/features/hosting/sites/ops/site-folders.ts"],
+  ["src/cluster/machine/desired/base.ts", "src/features/hosting/sites/ops/site-folders.ts"],
   ["src/features/hosting/sites/checks/site.ts", "src/features/backups/retention.ts"],
   ["src/features/backups/retention.ts", "src/background/backups/job.ts"],
   ["src/features/backups/retention.ts", "playbooks/backups/backup-test.ts"],

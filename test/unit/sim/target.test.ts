@@ -4,7 +4,7 @@ import { withFencingToken } from "../../../src/core/run/fencing-token.ts";
 import { desiredItem, operation } from "../../../src/core/cluster/operation.ts";
 import { sh } from "../../../src/core/cluster/shell.ts";
 import type { FencingToken } from "../../../src/core/cluster/target.ts";
-import { readCanary } from "../../../src/cluster/ops/facts/database.ts";
+import { readCanary } from "../../../src/cluster/database/ops/facts/database.ts";
 import { simulatedTarget } from "../../../src/sim/target.ts";
 import { aCluster, theNode } from "../../../harness/fixtures/cluster.ts";
 

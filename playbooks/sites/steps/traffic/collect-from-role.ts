@@ -1,5 +1,5 @@
-import { queryRole, slowQueryTimeouts } from "../../../../src/cluster/checks/collect/query-node.ts";
-import { createFinding, type Finding } from "../../../../src/cluster/checks/finding.ts";
+import { queryRole, slowQueryTimeouts } from "../../../../src/cluster/observation/query-node.ts";
+import { createFinding, type Finding } from "../../../../src/cluster/observation/finding.ts";
 import type { Role } from "../../../../src/core/cluster/blueprint.ts";
 import type { Cluster } from "../../../../src/core/cluster/cluster.ts";
 import type { Fact } from "../../../../src/core/cluster/fact.ts";

@@ -8,7 +8,7 @@ import {
   totalTraffic,
 } from "../../../../src/features/hosting/traffic/checks/traffic.ts";
 import { filesOnStorage } from "../site-versions.ts";
-import { siteShares } from "../../../../src/cluster/ops/facts/site-shares.ts";
+import { siteShares } from "../../../../src/cluster/storage/ops/facts/site-shares.ts";
 import { siteUsage } from "../../../../src/features/hosting/sites/ops/facts/site-usage.ts";
 import { collectFromRole } from "./collect-from-role.ts";
 import { readTraffic } from "./read-traffic.ts";
@@ -16,8 +16,8 @@ import type { ServedSite } from "../../../../src/core/settings/served-site.ts";
 import { formatDateTime, formatSize, formatLatency, pluralize } from "../../../../src/core/util/format.ts";
 import { valueIfKnown } from "../../../../src/core/cluster/fact.ts";
 import { activeFlags, findPauses } from "../../../../src/features/hosting/traffic/ops/flag-files.ts";
-import { queryRole } from "../../../../src/cluster/checks/collect/query-node.ts";
-import { createFinding, type Finding } from "../../../../src/cluster/checks/finding.ts";
+import { queryRole } from "../../../../src/cluster/observation/query-node.ts";
+import { createFinding, type Finding } from "../../../../src/cluster/observation/finding.ts";
 import type { Cluster } from "../../../../src/core/cluster/cluster.ts";
 import type { PlanContext } from "../../../../src/core/run/playbook.ts";
 import { dayMs, minuteMs } from "../../../../src/core/util/time-units.ts";

@@ -1,10 +1,10 @@
 import { z } from "zod";
 import { valueIfKnown } from "../../../../src/core/cluster/fact.ts";
-import { queryNode } from "../../../../src/cluster/checks/collect/query-node.ts";
+import { queryNode } from "../../../../src/cluster/observation/query-node.ts";
 import { siteVersions } from "../../../../src/features/hosting/sites/ops/site-version.ts";
 import { siteReleases } from "../../../../src/features/hosting/sites/ops/facts/site-releases.ts";
 import type { ServedSite } from "../../../../src/core/settings/served-site.ts";
-import { activeRoleLabels } from "../../../../src/cluster/checks/movable-resources.ts";
+import { activeRoleLabels } from "../../../../src/cluster/pair/checks/movable-resources.ts";
 import { stateMetrics } from "../../../../src/core/monitoring/metric-history.ts";
 import { pairRoles } from "../../../../src/core/cluster/blueprint.ts";
 import type { TimeRange } from "../../../../src/features/hosting/traffic/ops/facts/site-logs.ts";

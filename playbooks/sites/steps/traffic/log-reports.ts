@@ -1,4 +1,4 @@
-import { hideSecrets } from "../../../../src/cluster/ops/facts/logs.ts";
+import { hideSecrets } from "../../../../src/cluster/machine/ops/facts/logs.ts";
 import { maskLogText, shortenAddress } from "../../../../src/features/hosting/traffic/visitor-privacy.ts";
 import { mergeBy, sumCounts, sumOf } from "../../../../src/features/hosting/traffic/aggregate.ts";
 import { mentionTurnedAway, totalTraffic } from "../../../../src/features/hosting/traffic/checks/traffic.ts";

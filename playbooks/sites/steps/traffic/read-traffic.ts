@@ -5,7 +5,7 @@ import {
   siteTraffic,
 } from "../../../../src/features/hosting/traffic/ops/facts/site-logs.ts";
 import type { ServedSite } from "../../../../src/core/settings/served-site.ts";
-import type { Finding } from "../../../../src/cluster/checks/finding.ts";
+import type { Finding } from "../../../../src/cluster/observation/finding.ts";
 import { collectFromRole } from "./collect-from-role.ts";
 import type { Cluster } from "../../../../src/core/cluster/cluster.ts";
 import type { PlanContext } from "../../../../src/core/run/playbook.ts";

@@ -3,7 +3,7 @@ import type { PlannedChange } from "../../../../src/core/run/plan.ts";
 import { formatDateTime } from "../../../../src/core/util/format.ts";
 import { Duration } from "../../../../src/core/util/duration.ts";
 import { OpsError } from "../../../../src/core/util/errors.ts";
-import { convergeNode } from "../../../../src/cluster/checks/collect/query-node.ts";
+import { convergeNode } from "../../../../src/cluster/observation/query-node.ts";
 import { unlessUnreachable } from "../ask-web-server.ts";
 import { z } from "zod";
 import { dayMs } from "../../../../src/core/util/time-units.ts";

@@ -12,7 +12,7 @@ import {
   checkResult,
   type Alert,
   type DetailedCheckResult,
-} from "../../../cluster/checks/alerts/alert.ts";
+} from "../../../cluster/observation/alert.ts";
 import type { Safeguard } from "../../../core/settings/safeguards.ts";
 
 /** Age at which a backup is late. It leaves room for a failover or a slow quarter of an hour. */

@@ -4,7 +4,7 @@ import { takesBackups, readBackupRecords, readDeclined } from "./observe-backups
 import type { BackupSummary } from "../../../core/monitoring/monitoring.ts";
 import { hourMs, minuteMs } from "../../../core/util/time-units.ts";
 import { backupNotes } from "../ops/facts/backup-notes.ts";
-import { periodicCheck, type CheckStates } from "../../../cluster/checks/periodic-check.ts";
+import { periodicCheck, type CheckStates } from "../../../cluster/observation/periodic-check.ts";
 
 /** Longest gap between two checks. A longer one means that the bot was off or not monitoring. */
 const maxGapMs = hourMs;

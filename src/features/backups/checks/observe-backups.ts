@@ -15,7 +15,7 @@ import { KnownGaps, knownGapsSnapshot } from "../stretches.ts";
 import { backupNotes } from "../ops/facts/backup-notes.ts";
 import { checkBackups, summarizeCheck, type BackupRecords, type WatchedBackups } from "./alerts.ts";
 import { judgeBackups } from "./backups.ts";
-import { queryNode, type NodeContext } from "../../../cluster/checks/collect/query-node.ts";
+import { queryNode, type NodeContext } from "../../../cluster/observation/query-node.ts";
 
 export const takesBackups = ({ role }: Pick<Node, "role">): boolean => role === "db" || role === "nfs";
 

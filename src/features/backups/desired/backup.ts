@@ -6,17 +6,17 @@ import { listNodePrograms, readNodeProgram } from "../../../core/cluster/node-pr
 import { desiredItem } from "../../../core/cluster/operation.ts";
 import { Secret } from "../../../core/util/secret.ts";
 import type { ClusterSecrets } from "../../../core/cluster/secrets.ts";
-import { apt } from "../../../cluster/ops/apt.ts";
+import { apt } from "../../../cluster/machine/ops/apt.ts";
 import { backupSettings, backupState, backupTools } from "../ops/backup-files.ts";
 import { repositoryItem } from "../ops/backup-repository.ts";
-import { fileItem } from "../../../cluster/ops/file.ts";
-import { directoryItem } from "../../../cluster/ops/paths.ts";
-import { peerFile } from "../../../cluster/ops/replication.ts";
+import { fileItem } from "../../../cluster/machine/ops/file.ts";
+import { directoryItem } from "../../../cluster/machine/ops/paths.ts";
+import { peerFile } from "../../../cluster/database/ops/replication.ts";
 import { stoppedBackup } from "../ops/stopped-backup.ts";
-import { toolsFolder } from "../../../cluster/desired/corosync.ts";
 import { exactDumpItems } from "../../hosting/sites/desired/site-programs.ts";
-import { exportPath } from "../../../cluster/desired/replicated-disk.ts";
-import { timerItems } from "../../../cluster/desired/units.ts";
+import { exportPath } from "../../../cluster/storage/desired/replicated-disk.ts";
+import { timerItems } from "../../../cluster/machine/desired/units.ts";
+import { toolsFolder } from "../../../cluster/machine/desired/tools-folder.ts";
 
 /** The lab's image has these too, even for clusters without backups. */
 export const backupPackages = ["restic"] as const;

@@ -5,7 +5,7 @@ import { desiredItem, type DesiredItem } from "../../../core/cluster/operation.t
 import { includeScript, runScript, sh } from "../../../core/cluster/shell.ts";
 import { Secret } from "../../../core/util/secret.ts";
 import { backupSettings, backupState, backupTools } from "./backup-files.ts";
-import { lineOperation } from "../../../cluster/ops/operation-helpers.ts";
+import { lineOperation } from "../../../core/cluster/operation-helpers.ts";
 
 const BackupRepository = z.strictObject({
   kind: z.enum(["databases", "files"]),

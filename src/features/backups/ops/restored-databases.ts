@@ -3,7 +3,7 @@ import type { Fact } from "../../../core/cluster/fact.ts";
 import { operation } from "../../../core/cluster/operation.ts";
 import { includeScript, runScript, sh, type Script } from "../../../core/cluster/shell.ts";
 import { backupSettings, backupTools } from "./backup-files.ts";
-import { parseJsonOutput } from "../../../cluster/ops/facts/unreadable-fact.ts";
+import { parseJsonOutput } from "../../../core/cluster/unreadable-fact.ts";
 import { exactDump } from "../../hosting/sites/ops/exact-dump.ts";
 
 /** Data directory of the temporary server that backups are restored into, next to the live data. */

@@ -4,10 +4,10 @@ import { SiteName, type HostedSite } from "../../../core/settings/hosted-site.ts
 import { operation } from "../../../core/cluster/operation.ts";
 import { includeScript, runScript, sh, type Script } from "../../../core/cluster/shell.ts";
 import { backupSettings, backupTools } from "./backup-files.ts";
-import { parseJsonOutput, unreadableFactError } from "../../../cluster/ops/facts/unreadable-fact.ts";
-import { lineOperation } from "../../../cluster/ops/operation-helpers.ts";
+import { parseJsonOutput, unreadableFactError } from "../../../core/cluster/unreadable-fact.ts";
+import { lineOperation } from "../../../core/cluster/operation-helpers.ts";
 import { onStorage, SiteVersion, versionLink } from "../../hosting/sites/ops/site-version.ts";
-import { watchProgress } from "../../../cluster/ops/watch-progress.ts";
+import { watchProgress } from "../../../cluster/machine/ops/watch-progress.ts";
 
 /** Name of a restored copy, after its point in time in UTC: `restored-2026-12-22-103200`. */
 const RestoredName = z.string().regex(/^restored-\d{4}-\d\d-\d\d-\d{6}$/);

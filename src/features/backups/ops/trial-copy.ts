@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { siteStorage } from "../../hosting/sites/ops/site-folders.ts";
 import { sh, runScript } from "../../../core/cluster/shell.ts";
-import { lineOperation } from "../../../cluster/ops/operation-helpers.ts";
+import { lineOperation } from "../../../core/cluster/operation-helpers.ts";
 import { SiteVersion, versionFolder } from "../../hosting/sites/ops/site-version.ts";
 import { SiteName } from "../../../core/settings/hosted-site.ts";
 

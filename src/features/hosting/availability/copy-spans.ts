@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { readFact, type NodeContext } from "../../../cluster/checks/collect/query-node.ts";
+import { readFact, type NodeContext } from "../../../cluster/observation/query-node.ts";
 import { nodesWith, type Cluster } from "../../../core/cluster/cluster.ts";
 import { recordedSpans } from "./ops/facts/recorded-spans.ts";
 

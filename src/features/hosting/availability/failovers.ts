@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { canMoveRole } from "../../../cluster/checks/alerts/moving-runs.ts";
-import { DrillMove, drillPlaybook } from "../../../cluster/checks/drill-results.ts";
+import { canMoveRole } from "../../../cluster/health/alerts/moving-runs.ts";
+import { DrillMove, drillPlaybook } from "../../../cluster/health/drills/drill-results.ts";
 import { nodesWith, pairRoles, type Cluster, type PairRole } from "../../../core/cluster/cluster.ts";
 import type { Outage, Probe } from "../../../core/cluster/outage.ts";
 import type { PastRun, Period } from "../../../core/monitoring/availability.ts";

@@ -1,4 +1,4 @@
-import { findFailoverProofs, type FailoverProofs } from "../../../cluster/checks/failover-proofs.ts";
+import { findFailoverProofs, type FailoverProofs } from "../../../cluster/health/drills/failover-proofs.ts";
 import type { Cluster, PairRole } from "../../../core/cluster/cluster.ts";
 import type { Period } from "../../../core/monitoring/availability.ts";
 import type { Services } from "../../../core/run/services.ts";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { queryFact, queryRole, type NodeContext } from "../../../cluster/checks/collect/query-node.ts";
+import { queryFact, queryRole, type NodeContext } from "../../../cluster/observation/query-node.ts";
 import { nodesWith, type Cluster } from "../../../core/cluster/cluster.ts";
 import { valueIfKnown } from "../../../core/cluster/fact.ts";
 import { nameSites } from "../../../core/monitoring/site-health.ts";

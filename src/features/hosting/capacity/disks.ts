@@ -1,4 +1,4 @@
-import { mountPoint } from "../../../cluster/desired/replicated-disk.ts";
+import { mountPoint } from "../../../cluster/storage/desired/replicated-disk.ts";
 import type { Cluster } from "../../../core/cluster/cluster.ts";
 import type { DiskForecast } from "../../../core/monitoring/capacity.ts";
 import { metrics, type MetricHistory, type MetricPoint } from "../../../core/monitoring/metric-history.ts";

@@ -1,4 +1,4 @@
-import type { NodeLoad } from "../../../cluster/ops/facts/load.ts";
+import type { NodeLoad } from "../../../cluster/machine/ops/facts/load.ts";
 import type { Blueprint, Role } from "../../../core/cluster/blueprint.ts";
 import type { Resource, ResourceUse, MemoryUse } from "../../../core/monitoring/capacity.ts";
 import { listServedSites } from "../../../core/settings/served-site.ts";

@@ -1,4 +1,4 @@
-import { cidrContains, parseCidr } from "../../../cluster/desired/cidr.ts";
+import { cidrContains, parseCidr } from "../../../cluster/firewall/desired/cidr.ts";
 import { cloudflare } from "../../../core/settings/proxies.ts";
 import { cloudflareNetworks } from "./desired/published-networks.ts";
 

@@ -1,15 +1,15 @@
-import { listSiteRows } from "../../../cluster/checks/consistency/visitors.ts";
+import { listSiteRows } from "../../../cluster/health/consistency/visitors.ts";
 import { observeWithSites } from "../../hosting/availability/checks/survey-sites.ts";
 import { parseAlertKey, type AlertSubject } from "../../../core/monitoring/alert-kinds.ts";
-import { causeOfLoss, isConsequence } from "../../../cluster/checks/alerts/consequences.ts";
-import { reachableCorosyncPeers } from "../../../cluster/ops/facts/corosync-peers.ts";
-import { arpReplies } from "../../../cluster/ops/facts/arp.ts";
+import { causeOfLoss, isConsequence } from "../../../cluster/health/alerts/consequences.ts";
+import { reachableCorosyncPeers } from "../../../cluster/pair/ops/facts/corosync-peers.ts";
+import { arpReplies } from "../../../cluster/pair/ops/facts/arp.ts";
 import { valueIfKnown } from "../../../core/cluster/fact.ts";
-import { openTerminals } from "../../../cluster/ops/facts/load.ts";
-import { observeValue, queryFact, queryByName, connectNode } from "../../../cluster/checks/collect/query-node.ts";
-import { isRoleServed } from "../../../cluster/checks/serving.ts";
+import { openTerminals } from "../../../cluster/machine/ops/facts/load.ts";
+import { observeValue, queryFact, queryByName, connectNode } from "../../../cluster/observation/query-node.ts";
+import { isRoleServed } from "../../../cluster/observation/serving.ts";
 import { roles } from "../../../core/cluster/blueprint.ts";
-import { checkConsistency } from "../../../cluster/checks/alerts/consistency.ts";
+import { checkConsistency } from "../../../cluster/health/alerts/consistency.ts";
 import { findConcerns } from "../../hosting/traffic/checks/load.ts";
 import { joinWithAnd } from "../../../core/util/format.ts";
 import { minuteMs } from "../../../core/util/time-units.ts";
@@ -18,7 +18,7 @@ import {
   type ClusterObservation,
   providerMachine,
   observationsOfRole,
-} from "../../../cluster/checks/consistency/observation.ts";
+} from "../../../cluster/observation/observation.ts";
 import type { PlanContext } from "../../../core/run/playbook.ts";
 
 /** Reason why a task is not known to be safe. */

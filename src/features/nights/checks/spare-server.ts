@@ -1,4 +1,4 @@
-import { describeDrain, listDrained } from "../../../cluster/checks/drained-nodes.ts";
+import { describeDrain, listDrained } from "../../../cluster/health/drained-nodes.ts";
 import type { Cluster } from "../../../core/cluster/cluster.ts";
 import type { CheckRound } from "../../../core/monitoring/monitoring.ts";
 import { formatDuration } from "../../../core/util/format.ts";

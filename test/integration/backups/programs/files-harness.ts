@@ -10,7 +10,7 @@ import { FakeObjectStorage } from "../../../../packages/fake-object-storage/src/
 import { siteUser } from "../../../../src/core/settings/hosted-site.ts";
 import type { DesiredItem } from "../../../../src/core/cluster/operation.ts";
 import type { Script } from "../../../../src/core/cluster/shell.ts";
-import { contentPath } from "../../../../src/cluster/desired/content.ts";
+import { contentPath } from "../../../../src/cluster/storage/desired/content.ts";
 import { siteFolders } from "../../../../src/features/hosting/sites/desired/hosted-sites.ts";
 import { backupSettings, backupTools } from "../../../../src/features/backups/ops/backup-files.ts";
 import { BackupNote } from "../../../../src/features/backups/ops/facts/backup-notes.ts";

@@ -14,16 +14,20 @@ exec /bin/mv "$@"`;
 
 test.each([
   {
-    program: "compare_watched",
+    program: "machine/programs/compare_watched",
     call: `list_unchanged ./run/nonet 'ActiveState=active\nInactiveExitTimestamp=@9999999999' '' '0\tnginx\tid\tnginx.conf'`,
     cache: /read\/id@9999999999$/,
   },
-  { program: "installed_packages", call: "installed_packages ./run/nonet/marker tree tree", cache: /marker$/ },
-  { program: "read_nss_database", call: "read_nss_database nss own CA", cache: /certificates\/[\d.]+$/ },
+  {
+    program: "machine/programs/installed_packages",
+    call: "installed_packages ./run/nonet/marker tree tree",
+    cache: /marker$/,
+  },
+  { program: "pair/programs/read_nss_database", call: "read_nss_database nss own CA", cache: /certificates\/[\d.]+$/ },
 ])("$program answers while monitoring reads the same node", ({ program, call, cache }) => {
   const root = mkdtempSync(join(tmpdir(), "nonet-reads-"));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  const functions = readShellFunctions(`cluster/programs/shell/${program}.sh`);
+  const functions = readShellFunctions(`cluster/${program}.sh`);
   const files = {
     "/read.sh": `${functions.replaceAll(/\/run\/nonet|\/var\/lib\/dpkg/g, ".$&")}\n${call}`,
     "/bin/mv": interruptedMove,

@@ -21,7 +21,7 @@ function prepareStart(seconds: number, isPeerPromoted: boolean) {
     "bin/crm_mon": isPeerPromoted ? `echo 'ocf:nonet:db_writer pending="Starting"'` : "",
   };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text, { mode: 0o700 });
-  const program = readNodeProgram("cluster/programs/database/crash_recovery.sh");
+  const program = readNodeProgram("cluster/database/programs/crash_recovery.sh");
   const input = program.replaceAll(/\/usr\/lib\/nonet|\/run\/nonet-sync-guard/g, folder);
   execFileSync("sh", ["-s", "prepare", folder], { input });
   return {

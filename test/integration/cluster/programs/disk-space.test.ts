@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
 import { readNodeProgram } from "../../../../src/core/cluster/node-program.ts";
 
-const program = readNodeProgram("cluster/programs/database/require_disk_space.sh");
+const program = readNodeProgram("cluster/database/programs/require_disk_space.sh");
 
 test.runIf(process.getuid?.() === 0).each([
   { file: "ibdata1", mb: 16, status: 0, left: "ibdata1" },

@@ -5,11 +5,11 @@ import { expect, test } from "vitest";
 import { freshDir } from "../../../../harness/engine.ts";
 import { aCluster, secrets, theNode } from "../../../../harness/fixtures/cluster.ts";
 import { present } from "../../../../harness/rendered-files.ts";
-import { firewallRules } from "../../../../src/cluster/desired/firewall.ts";
-import { drainRules, findDrainRules } from "../../../../src/cluster/ops/drain-rules.ts";
-import { drainMaintenance } from "../../../../src/cluster/ops/drain.ts";
-import { normalizeRules } from "../../../../src/cluster/ops/facts/firewall.ts";
-import { pacemaker, pacemakerConfig, waitForPacemakerLeader } from "../../../../src/cluster/ops/pacemaker.ts";
+import { firewallRules } from "../../../../src/cluster/firewall/desired/firewall.ts";
+import { drainRules, findDrainRules } from "../../../../src/cluster/firewall/ops/drain-rules.ts";
+import { drainMaintenance } from "../../../../src/cluster/pair/ops/drain.ts";
+import { normalizeRules } from "../../../../src/cluster/firewall/ops/facts/firewall.ts";
+import { pacemaker, pacemakerConfig, waitForPacemakerLeader } from "../../../../src/cluster/pair/ops/pacemaker.ts";
 import { quote, type Action } from "../../../../src/core/cluster/shell.ts";
 import { dbCib } from "../../../../src/roles/db.ts";
 

@@ -6,19 +6,21 @@ import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { freshDir } from "../../../../harness/engine.ts";
 import { address, openPair } from "../../../../harness/mariadb-pair.ts";
 import { present } from "../../../../harness/rendered-files.ts";
-import { endedSession } from "../../../../src/cluster/ops/ended-session.ts";
-import { databaseSessions } from "../../../../src/cluster/ops/facts/database-sessions.ts";
-import { databaseState } from "../../../../src/cluster/ops/facts/database.ts";
-import { itemStates } from "../../../../src/cluster/ops/facts/item-states.ts";
-import { largestFiles } from "../../../../src/cluster/ops/facts/largest-files.ts";
-import { teamKeys } from "../../../../src/cluster/ops/team-keys.ts";
+import { endedSession } from "../../../../src/cluster/database/ops/ended-session.ts";
+import { databaseSessions } from "../../../../src/cluster/database/ops/facts/database-sessions.ts";
+import { databaseState } from "../../../../src/cluster/database/ops/facts/database.ts";
+import { itemStates } from "../../../../src/cluster/machine/ops/facts/item-states.ts";
+import { largestFiles } from "../../../../src/cluster/machine/ops/facts/largest-files.ts";
+import { teamKeys } from "../../../../src/cluster/machine/ops/team-keys.ts";
 import { readShellFunctions, readNodeProgram } from "../../../../src/core/cluster/node-program.ts";
 import { desiredItem } from "../../../../src/core/cluster/operation.ts";
 import { sh } from "../../../../src/core/cluster/shell.ts";
 import { reveal } from "../../../../src/core/util/secret.ts";
 
 const runPython = (name: string, ...words: string[]) =>
-  execFileSync("python3", ["-c", readNodeProgram(`cluster/programs/disk/${name}.py`), ...words], { encoding: "utf8" });
+  execFileSync("python3", ["-c", readNodeProgram(`cluster/machine/programs/${name}.py`), ...words], {
+    encoding: "utf8",
+  });
 
 function fillFolder(megabytes: Readonly<Record<string, number>>): string {
   const root = freshDir();
@@ -85,7 +87,7 @@ test("files are listed where they are not as their package has installed them", 
   fs.symlinkSync("/dev/null", `${root}/etc/nginx/masked`);
   const conffiles = [same, edited, gone].map((path) => ` ${root}${path} d41d8cd98f00b204e9800998ecf8427e\n`).join("");
   fs.writeFileSync(join(root, "status"), `Package: nginx\nStatus: hold ok installed\nConffiles:\n${conffiles}`);
-  const functions = readShellFunctions("cluster/programs/shell/list_own_files.sh")
+  const functions = readShellFunctions("cluster/machine/programs/list_own_files.sh")
     .replace("/var/lib/dpkg", root)
     .replace("/var/lib/ucf/hashfile", "");
   const output = execFileSync("sh", ["-c", `${functions}\nlist_own_files ${root}/etc/nginx`], { encoding: "utf8" });
@@ -154,7 +156,7 @@ describe.runIf(present("mariadbd"))("on MariaDB", async () => {
   });
 
   test("binary logs go only when the peer and the backups have them", async () => {
-    const program = readNodeProgram("cluster/programs/database/trim_binary_logs.py");
+    const program = readNodeProgram("cluster/database/programs/trim_binary_logs.py");
     const backups = join(pair.root, "position.py");
     const trim = (action: string, peer = address(2)) => {
       pair.on(1, sh`touch -d '1 hour ago' ${pair.data(1)}/*.0*`);

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { reveal } from "../../../../src/core/util/secret.ts";
-import { databaseMemory } from "../../../../src/cluster/ops/memory-settings.ts";
+import { databaseMemory } from "../../../../src/cluster/machine/ops/memory-settings.ts";
 import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
 import { present, validate } from "../../../../harness/rendered-files.ts";
 

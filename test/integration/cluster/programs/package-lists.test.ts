@@ -15,7 +15,7 @@ const packages = "Package: tree\nVersion: 1\nArchitecture: all\nFilename: tree.d
 const vendor = "http://127.0.0.1:1/vendor";
 
 function fetchLists() {
-  const script = `${readShellFunctions("cluster/programs/shell/fetch_package_lists.sh")}\nfetch_package_lists ${root}/dead`;
+  const script = `${readShellFunctions("cluster/machine/programs/fetch_package_lists.sh")}\nfetch_package_lists ${root}/dead`;
   return spawnSync("sh", ["-euc", script], {
     env: { PATH: process.env["PATH"], APT_CONFIG: `${root}/apt.conf` },
     encoding: "utf8",

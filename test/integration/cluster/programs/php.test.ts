@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
-import { phpWorkers } from "../../../../src/cluster/ops/memory-settings.ts";
+import { phpWorkers } from "../../../../src/cluster/machine/ops/memory-settings.ts";
 import { reveal } from "../../../../src/core/util/secret.ts";
 import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
 import { scriptOf, statesIn } from "../../../../harness/read-state.ts";

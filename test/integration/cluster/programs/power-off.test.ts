@@ -6,7 +6,7 @@ import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { expect, it, onTestFinished } from "vitest";
 
-const program = resolve("src/cluster/programs/storage/power_off_at_once.sh");
+const program = resolve("src/cluster/storage/programs/power_off_at_once.sh");
 
 /** Whether a storage node is powered off when its unit is stopped, told by programs that stand in for its own. */
 async function isPoweredOff(system: string, quorate: string): Promise<boolean> {

@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import type { PairRole } from "../../../../src/core/cluster/cluster.ts";
 import { Secret } from "../../../../src/core/util/secret.ts";
-import type { Cib } from "../../../../src/cluster/ops/cib.ts";
-import { waitForPacemakerLeader, pacemakerConfig, pacemaker } from "../../../../src/cluster/ops/pacemaker.ts";
+import type { Cib } from "../../../../src/cluster/pair/ops/cib.ts";
+import { waitForPacemakerLeader, pacemakerConfig, pacemaker } from "../../../../src/cluster/pair/ops/pacemaker.ts";
 import { dbCib } from "../../../../src/roles/db.ts";
 import { lbCib } from "../../../../src/roles/lb.ts";
 import { nfsCib } from "../../../../src/roles/nfs.ts";
-import { movableResources } from "../../../../src/cluster/checks/movable-resources.ts";
+import { movableResources } from "../../../../src/cluster/pair/checks/movable-resources.ts";
 import { roleItem } from "../../../../playbooks/failover/steps/move-role.ts";
 import { aCluster, aSite, secrets, theNode } from "../../../../harness/fixtures/cluster.ts";
 import {

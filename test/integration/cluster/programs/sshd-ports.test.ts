@@ -19,7 +19,7 @@ os.wait()
 test.runIf(process.getuid?.() === 0 && ["ss", "python3", "unshare"].every(present))(
   "the ports of sshd are those for other hosts, in both families, and not those of other programs",
   () => {
-    const script = `${readNodeProgram("cluster/programs/shell/print_sshd_ports.sh")}\nprint_sshd_ports`;
+    const script = `${readNodeProgram("cluster/machine/programs/print_sshd_ports.sh")}\nprint_sshd_ports`;
     const isolated = 'mount -t tmpfs none /run && ip link set lo up && exec python3 -c "$0" "$1"';
     const output = execFileSync("unshare", ["--net", "--mount", "sh", "-c", isolated, servers, script]);
     expect(String(output)).toBe("ports 22 322\n");

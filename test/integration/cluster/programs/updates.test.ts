@@ -9,10 +9,10 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
 import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
 import { present } from "../../../../harness/rendered-files.ts";
-import { aptConf } from "../../../../src/cluster/ops/apt.ts";
-import { usedSettings } from "../../../../src/cluster/ops/facts/used-settings.ts";
-import { firstUpdateState, updatedImage } from "../../../../src/cluster/ops/first-updates.ts";
-import { withoutOldKernels } from "../../../../src/cluster/ops/old-kernels.ts";
+import { aptConf } from "../../../../src/cluster/machine/ops/apt.ts";
+import { usedSettings } from "../../../../src/cluster/machine/ops/facts/used-settings.ts";
+import { firstUpdateState, updatedImage } from "../../../../src/cluster/machine/ops/first-updates.ts";
+import { withoutOldKernels } from "../../../../src/cluster/machine/ops/old-kernels.ts";
 import type { Fact } from "../../../../src/core/cluster/fact.ts";
 import type { DesiredItem } from "../../../../src/core/cluster/operation.ts";
 

@@ -9,7 +9,7 @@ import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { nodesWith, type Node } from "../../../../src/core/cluster/cluster.ts";
 import { readNodeProgram } from "../../../../src/core/cluster/node-program.ts";
-import { firewallRules } from "../../../../src/cluster/desired/firewall.ts";
+import { firewallRules } from "../../../../src/cluster/firewall/desired/firewall.ts";
 import { createWebCertificate, generateSecrets } from "../../../../src/store/generate.ts";
 import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
 import { startBalancer } from "../../../../harness/balancer.ts";
@@ -57,7 +57,7 @@ async function watch(node: Node, network: readonly string[], disk: string) {
   const program = join(disk, "watch_room.py");
   writeFileSync(
     program,
-    readNodeProgram("cluster/programs/web/watch_room.py").replace("time.sleep(5)", "time.sleep(0.5)"),
+    readNodeProgram("cluster/web/programs/watch_room.py").replace("time.sleep(5)", "time.sleep(0.5)"),
   );
   const report = join(folder, "why");
   const watcher = start(network, "python3", "-IS", program, node.privateIp ?? "", "2", report);

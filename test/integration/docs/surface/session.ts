@@ -11,7 +11,7 @@ import type { Bot } from "../../../../src/bot/bot.ts";
 import { readConfig } from "../../../../src/config/config.ts";
 import { commands } from "../../../../src/config/registry/registry.ts";
 import { Secret } from "../../../../src/core/util/secret.ts";
-import { databaseSessions } from "../../../../src/cluster/ops/facts/database-sessions.ts";
+import { databaseSessions } from "../../../../src/cluster/database/ops/facts/database-sessions.ts";
 import { queuedMails } from "../../../../src/features/hosting/mail/ops/mail.ts";
 import { storeBackups } from "../../../../harness/backed-up-cluster.ts";
 import { openMeasuredEnvironment } from "../../../../harness/quick-environment.ts";

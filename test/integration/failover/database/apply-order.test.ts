@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { openPair } from "../../../../harness/mariadb-pair.ts";
 import { present } from "../../../../harness/rendered-files.ts";
-import { hasApplied } from "../../../../src/cluster/ops/facts/applied-position.ts";
+import { hasApplied } from "../../../../src/cluster/database/ops/facts/applied-position.ts";
 
 test.runIf(present("mariadbd"))(
   "a database that returns applies writes from before and after a takeover in their order",

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
 import { activatePair, comparePair, waitForStandby } from "../../../../harness/compared-pair.ts";
 import { openPair, type Pair } from "../../../../harness/mariadb-pair.ts";
-import { diffTables } from "../../../../src/cluster/checks/tables/comparison-report.ts";
-import type { ComparedTable } from "../../../../src/cluster/checks/tables/comparison.ts";
-import { pieceSums, type Piece, type SumRequest } from "../../../../src/cluster/ops/facts/table-sums.ts";
+import { diffTables } from "../../../../src/cluster/database/checks/tables/comparison-report.ts";
+import type { ComparedTable } from "../../../../src/cluster/database/checks/tables/comparison.ts";
+import { pieceSums, type Piece, type SumRequest } from "../../../../src/cluster/database/ops/facts/table-sums.ts";
 
 const [ci, full] = [
   { tags: "ci", timeout: 180_000 },

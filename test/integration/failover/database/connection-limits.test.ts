@@ -1,6 +1,6 @@
 // @module-tag full
 import { expect, onTestFinished, test } from "vitest";
-import { accountStage } from "../../../../src/cluster/desired/db-accounts.ts";
+import { accountStage } from "../../../../src/cluster/database/desired/db-accounts.ts";
 import { sitePassword } from "../../../../src/core/cluster/secrets.ts";
 import { aCluster, aSite, secrets } from "../../../../harness/fixtures/cluster.ts";
 import { address, startPair } from "../../../../harness/mariadb-pair.ts";

@@ -9,9 +9,9 @@ import {
   seededData,
   sendCompleteCopy,
   upgradedTables,
-} from "../../../../src/cluster/ops/database-copy.ts";
-import { copyPosition } from "../../../../src/cluster/ops/facts/database-size.ts";
-import { keptCopies, receiveUntried, sendUntried, tryCopy } from "../../../../src/cluster/ops/kept-copies.ts";
+} from "../../../../src/cluster/database/ops/database-copy.ts";
+import { copyPosition } from "../../../../src/cluster/database/ops/facts/database-size.ts";
+import { keptCopies, receiveUntried, sendUntried, tryCopy } from "../../../../src/cluster/database/ops/kept-copies.ts";
 import { present } from "../../../../harness/rendered-files.ts";
 import { openPair, type Pair } from "../../../../harness/mariadb-pair.ts";
 

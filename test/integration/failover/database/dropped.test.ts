@@ -1,9 +1,9 @@
 // @module-tag ci
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { desiredItem } from "../../../../src/core/cluster/operation.ts";
-import { accountStage } from "../../../../src/cluster/desired/db-accounts.ts";
+import { accountStage } from "../../../../src/cluster/database/desired/db-accounts.ts";
 import { sitePassword } from "../../../../src/core/cluster/secrets.ts";
-import { droppedDatabase } from "../../../../src/cluster/ops/dropped-database.ts";
+import { droppedDatabase } from "../../../../src/cluster/database/ops/dropped-database.ts";
 import { remainingDatabases } from "../../../../src/features/hosting/sites/ops/facts/site-databases.ts";
 import { aCluster, aSite, secrets } from "../../../../harness/fixtures/cluster.ts";
 import { present } from "../../../../harness/rendered-files.ts";

@@ -4,14 +4,20 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { toFailure } from "../../../../src/core/util/errors.ts";
 import { desiredItem } from "../../../../src/core/cluster/operation.ts";
-import { databaseSize, copyPosition } from "../../../../src/cluster/ops/facts/database-size.ts";
-import { databaseState, isReplicating } from "../../../../src/cluster/ops/facts/database.ts";
+import { databaseSize, copyPosition } from "../../../../src/cluster/database/ops/facts/database-size.ts";
+import { databaseState, isReplicating } from "../../../../src/cluster/database/ops/facts/database.ts";
 import {
   decodeBinlog,
   writePrivateFile,
   affectedTables,
-} from "../../../../src/cluster/ops/facts/orphaned-transactions.ts";
-import { difference, holdings, unionPositions, positions, slavePosition } from "../../../../src/cluster/ops/gtid.ts";
+} from "../../../../src/cluster/database/ops/facts/orphaned-transactions.ts";
+import {
+  difference,
+  holdings,
+  unionPositions,
+  positions,
+  slavePosition,
+} from "../../../../src/cluster/database/ops/gtid.ts";
 import {
   gtidPosition,
   oldData,
@@ -19,8 +25,8 @@ import {
   receiveCopy,
   seededData,
   sendCopy,
-} from "../../../../src/cluster/ops/database-copy.ts";
-import { divergence, locateOrphans, type ReplicaHistory } from "../../../../src/cluster/checks/divergence.ts";
+} from "../../../../src/cluster/database/ops/database-copy.ts";
+import { divergence, locateOrphans, type ReplicaHistory } from "../../../../src/cluster/database/checks/divergence.ts";
 import { present } from "../../../../harness/rendered-files.ts";
 import { openPair, type Pair } from "../../../../harness/mariadb-pair.ts";
 

@@ -5,10 +5,10 @@ import { describe, expect, test } from "vitest";
 import { pollUntil } from "../../../../harness/poll-until.ts";
 import { startWorkload, workloadAccount } from "../../../../harness/workload/on-pair.ts";
 import { describeDoubtfulTables } from "../../../../playbooks/failover/steps/compare-tables.ts";
-import { compareDatabases } from "../../../../src/cluster/checks/tables/compare-databases.ts";
-import { loadComparison } from "../../../../src/cluster/checks/tables/comparison.ts";
-import { databaseState } from "../../../../src/cluster/ops/facts/database.ts";
-import { innodbStrictMode } from "../../../../src/cluster/ops/mariadb.ts";
+import { compareDatabases } from "../../../../src/cluster/database/checks/tables/compare-databases.ts";
+import { loadComparison } from "../../../../src/cluster/database/checks/tables/comparison.ts";
+import { databaseState } from "../../../../src/cluster/database/ops/facts/database.ts";
+import { innodbStrictMode } from "../../../../src/cluster/database/ops/mariadb.ts";
 import { desiredItem } from "../../../../src/core/cluster/operation.ts";
 import { openStandbyBot, pressFirstButton, type StandbyBot } from "./standby-bot.ts";
 

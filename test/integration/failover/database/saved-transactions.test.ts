@@ -2,15 +2,15 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { locateOrphans, type ReplicaHistory } from "../../../../src/cluster/checks/divergence.ts";
+import { locateOrphans, type ReplicaHistory } from "../../../../src/cluster/database/checks/divergence.ts";
 import { docsPath } from "../../../../src/core/command/command-line.ts";
-import { gtidPosition, receiveCopy, seededData, sendCopy } from "../../../../src/cluster/ops/database-copy.ts";
+import { gtidPosition, receiveCopy, seededData, sendCopy } from "../../../../src/cluster/database/ops/database-copy.ts";
 import { desiredItem } from "../../../../src/core/cluster/operation.ts";
-import { databaseSize } from "../../../../src/cluster/ops/facts/database-size.ts";
-import { databaseState } from "../../../../src/cluster/ops/facts/database.ts";
-import { decodeBinlog, writePrivateFile } from "../../../../src/cluster/ops/facts/orphaned-transactions.ts";
-import { formatGtidRange } from "../../../../src/cluster/ops/gtid.ts";
-import { watchProgress } from "../../../../src/cluster/ops/watch-progress.ts";
+import { databaseSize } from "../../../../src/cluster/database/ops/facts/database-size.ts";
+import { databaseState } from "../../../../src/cluster/database/ops/facts/database.ts";
+import { decodeBinlog, writePrivateFile } from "../../../../src/cluster/database/ops/facts/orphaned-transactions.ts";
+import { formatGtidRange } from "../../../../src/cluster/database/ops/gtid.ts";
+import { watchProgress } from "../../../../src/cluster/machine/ops/watch-progress.ts";
 import { present } from "../../../../harness/rendered-files.ts";
 import { openPair, type Pair } from "../../../../harness/mariadb-pair.ts";
 

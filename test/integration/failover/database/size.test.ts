@@ -14,10 +14,10 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest"
 import { startPair, type Pair } from "../../../../harness/mariadb-pair.ts";
 import { present } from "../../../../harness/rendered-files.ts";
 import { addSite, type SiteOnPair } from "../../../../harness/site-on-pair.ts";
-import { sendCompleteCopy, sendCopy } from "../../../../src/cluster/ops/database-copy.ts";
-import { databaseFiles, packedShare } from "../../../../src/cluster/ops/facts/database-files.ts";
-import { siteDumps } from "../../../../src/cluster/ops/facts/site-dumps.ts";
-import { redoLog } from "../../../../src/cluster/ops/redo-log.ts";
+import { sendCompleteCopy, sendCopy } from "../../../../src/cluster/database/ops/database-copy.ts";
+import { databaseFiles, packedShare } from "../../../../src/cluster/database/ops/facts/database-files.ts";
+import { siteDumps } from "../../../../src/cluster/database/ops/facts/site-dumps.ts";
+import { redoLog } from "../../../../src/cluster/database/ops/redo-log.ts";
 import { desiredItem } from "../../../../src/core/cluster/operation.ts";
 import { copyPath, siteCopy } from "../../../../src/features/hosting/sites/ops/site-copy.ts";
 

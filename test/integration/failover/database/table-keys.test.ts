@@ -2,9 +2,9 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { openPair, type Pair } from "../../../../harness/mariadb-pair.ts";
 import { present } from "../../../../harness/rendered-files.ts";
-import { hasApplied } from "../../../../src/cluster/ops/facts/applied-position.ts";
-import { tableRisks } from "../../../../src/cluster/ops/facts/table-risks.ts";
-import { tableKey } from "../../../../src/cluster/ops/table-key.ts";
+import { hasApplied } from "../../../../src/cluster/database/ops/facts/applied-position.ts";
+import { tableRisks } from "../../../../src/cluster/database/ops/facts/table-risks.ts";
+import { tableKey } from "../../../../src/cluster/database/ops/table-key.ts";
 import { desiredItem } from "../../../../src/core/cluster/operation.ts";
 
 describe.runIf(["mariadbd", "mariadb-install-db"].every(present))("keys and ids", { timeout: 120_000 }, () => {

@@ -1,7 +1,7 @@
 // @module-tag full
 import { expect, test } from "vitest";
 import { ways } from "../../../../harness/ways-to-differ/way.ts";
-import { databaseState } from "../../../../src/cluster/ops/facts/database.ts";
+import { databaseState } from "../../../../src/cluster/database/ops/facts/database.ts";
 import { openStandbyBot, pressFirstButton } from "./standby-bot.ts";
 
 test.for(ways)("$name: the first button ends with equal copies", { timeout: 300_000 }, async (way) => {

@@ -86,7 +86,7 @@ export async function startGuards({ role, replica, environment = () => process.e
   }
 
   function install(index: Index, name: string, source: string): void {
-    const program = readNodeProgram(`cluster/programs/${source}`)
+    const program = readNodeProgram(`cluster/${source}`)
       .replaceAll(/\/(?:run\/nonet-sync-guard|run\/mysqld|usr\/lib\/nonet|etc\/pacemaker|proc(?=\/drbd))/g, path(index))
       .replace(/\/sys\/dev\/block\/[^"]+/, path(index, "disk-stat"))
       .replace("/var/lib/mysql/nonet-filtered", path(index, "nonet-filtered"))
@@ -119,17 +119,17 @@ export async function startGuards({ role, replica, environment = () => process.e
   });
 
   function setUpNode(index: Index): void {
-    install(index, "sync/__main__.py", "sync/__main__.py");
+    install(index, "sync/__main__.py", "pair/programs/sync/__main__.py");
     // Whoever imports this can import the modules of the guard.
     write(index, "modules.py", readFileSync(path(index, "sync/__main__.py"), "utf8").replace(/^main\(\)$/m, ""));
-    install(index, "watch_server.py", "database/watch_server.py");
-    install(index, "ask_sync_guard", "sync/ask.py");
-    install(index, "fence_linode", "pacemaker/fence_linode.py");
-    install(index, "db_writer", "pacemaker/db_writer.sh");
-    install(index, "resume_replication", "database/resume_replication.sh");
-    install(index, "crash_recovery", "database/crash_recovery.sh");
-    install(index, "fence_peer", "storage/fence_peer.sh");
-    install(index, "accept_loss", `${role === "db" ? "database" : "storage"}/accept_loss.sh`);
+    install(index, "watch_server.py", "database/programs/watch_server.py");
+    install(index, "ask_sync_guard", "pair/programs/sync/ask.py");
+    install(index, "fence_linode", "pair/programs/fence_linode.py");
+    install(index, "db_writer", "database/programs/db_writer.sh");
+    install(index, "resume_replication", "database/programs/resume_replication.sh");
+    install(index, "crash_recovery", "database/programs/crash_recovery.sh");
+    install(index, "fence_peer", "storage/programs/fence_peer.sh");
+    install(index, "accept_loss", `${role === "db" ? "database" : "storage"}/programs/accept_loss.sh`);
     write(index, "hold_connections", "#!/bin/sh\n");
     write(index, "calls", "");
     write(index, "ask_arp.py", `print("127.0.1.${3 - index} 02:00:00:00:00:0${3 - index} end")\n`);
@@ -178,7 +178,7 @@ export async function startGuards({ role, replica, environment = () => process.e
     write("admin", "certificate", withKey(secrets.qnetd).reveal());
     write("admin", "token", api?.token ?? "none");
     const args = [write("admin", "peers.json", JSON.stringify(access)), path(1, "fencing-authority.pem"), String(port)];
-    const program = write("admin", "service.py", readNodeProgram("cluster/programs/pacemaker/fencing_service.py"));
+    const program = write("admin", "service.py", readNodeProgram("cluster/pair/programs/fencing_service.py"));
     const service = spawn("python3", ["-BES", program, ...args], {
       env: {
         ...process.env,

@@ -3,7 +3,7 @@ import { OpsError } from "../../../../src/core/util/errors.ts";
 import { ClusterName } from "../../../../src/core/cluster/cluster.ts";
 import { expect, onTestFinished, test } from "vitest";
 import { clusterReport } from "../../../../playbooks/cluster/cluster-report.ts";
-import { sampleMonitoringBreak } from "../../../../src/cluster/checks/alerts/metrics.ts";
+import { sampleMonitoringBreak } from "../../../../src/cluster/health/alerts/metrics.ts";
 import { listReportChannels, NotifyConfig } from "../../../../src/chat/notification-routes.ts";
 import type { Span } from "../../../../src/core/monitoring/availability.ts";
 import { stateMetrics } from "../../../../src/core/monitoring/metric-history.ts";

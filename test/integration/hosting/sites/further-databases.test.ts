@@ -1,6 +1,6 @@
 // @module-tag ci
 import { expect, test } from "vitest";
-import { droppedDatabase } from "../../../../src/cluster/ops/dropped-database.ts";
+import { droppedDatabase } from "../../../../src/cluster/database/ops/dropped-database.ts";
 import { Blueprint } from "../../../../src/core/cluster/cluster.ts";
 import { converge } from "../../../../src/core/cluster/converge.ts";
 import { desiredItem } from "../../../../src/core/cluster/operation.ts";

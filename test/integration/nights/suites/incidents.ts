@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { DatabaseState } from "../../../../src/cluster/ops/facts/database.ts";
+import type { DatabaseState } from "../../../../src/cluster/database/ops/facts/database.ts";
 import { countTo, isFull, minute } from "../clock.ts";
 import { addCluster, allowScaling, awaitOwnRun, openStage, order, passQuietly, withNights } from "../harness.ts";
 import type { Stage } from "../stage.ts";

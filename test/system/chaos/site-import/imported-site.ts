@@ -8,7 +8,7 @@ import { serveStoredVersion } from "../../../../playbooks/sites/steps/serve-vers
 import { HostedSite } from "../../../../src/core/settings/hosted-site.ts";
 import { runInParallel, type Result, type Run } from "../../../../src/core/run/playbook.ts";
 import type { Services } from "../../../../src/core/run/services.ts";
-import { hasApplied } from "../../../../src/cluster/ops/facts/applied-position.ts";
+import { hasApplied } from "../../../../src/cluster/database/ops/facts/applied-position.ts";
 import { aCluster } from "../../../../harness/fixtures/cluster.ts";
 import { openPair, type Pair } from "../../../../harness/mariadb-pair.ts";
 import { openWebMachine, readTree, type SmallDisk, type WebMachine } from "./web-machine.ts";

@@ -21,7 +21,7 @@ import type { Script } from "../../../../src/core/cluster/shell.ts";
 import type { FactValues, Target } from "../../../../src/core/cluster/target.ts";
 import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
 import { siteProgramItems } from "../../../../src/features/hosting/sites/desired/site-programs.ts";
-import { File } from "../../../../src/cluster/ops/file.ts";
+import { File } from "../../../../src/cluster/machine/ops/file.ts";
 import { reveal } from "../../../../src/core/util/secret.ts";
 
 /** When the machine loses its power: before its programs start the one with this number, counted from 1, or while that one works. */

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { databaseState, type DatabaseState } from "../../../../src/cluster/ops/facts/database.ts";
-import { hasApplied } from "../../../../src/cluster/ops/facts/applied-position.ts";
+import { databaseState, type DatabaseState } from "../../../../src/cluster/database/ops/facts/database.ts";
+import { hasApplied } from "../../../../src/cluster/database/ops/facts/applied-position.ts";
 import { notObserved, type Observed } from "../../../../src/core/cluster/fact.ts";
 import {
   checkWriterMove,
   lastWritten,
   type WriterObservation,
-} from "../../../../src/cluster/checks/db-move-preconditions.ts";
+} from "../../../../src/cluster/database/checks/db-move-preconditions.ts";
 import { recordedCluster, recordings } from "../../../../harness/fixtures/recorded.ts";
 import { theNode } from "../../../../harness/fixtures/cluster.ts";
 import { aTransaction } from "../../../../harness/fixtures/open-transaction.ts";

@@ -4,13 +4,13 @@ import {
   slavePosition,
   positions,
   type ReplicationPeer,
-} from "../../../../src/cluster/ops/gtid.ts";
+} from "../../../../src/cluster/database/ops/gtid.ts";
 import {
   canCatchUp,
   divergence,
   locateOrphans,
   type ReplicaHistory,
-} from "../../../../src/cluster/checks/divergence.ts";
+} from "../../../../src/cluster/database/checks/divergence.ts";
 
 const copy = (written: string, applied = "", start = ""): ReplicaHistory => ({ written, applied, start });
 const words = (found: ReturnType<typeof divergence>) =>

@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { firewallState, type FirewallState } from "../../../../src/cluster/ops/facts/firewall.ts";
-import { firewallReport } from "../../../../src/cluster/checks/firewall-report.ts";
-import { firewallRules } from "../../../../src/cluster/desired/firewall.ts";
+import { firewallState, type FirewallState } from "../../../../src/cluster/firewall/ops/facts/firewall.ts";
+import { firewallReport } from "../../../../src/cluster/firewall/checks/firewall-report.ts";
+import { firewallRules } from "../../../../src/cluster/firewall/desired/firewall.ts";
 import { mutation } from "../../../../harness/fixtures/mutations.ts";
 import { recordedCluster, recordings } from "../../../../harness/fixtures/recorded.ts";
 import { nodeNamed } from "../desired/sample.ts";
-import { diffFirewall, explainFirewallChanges } from "../../../../src/cluster/checks/firewall-diff.ts";
+import { diffFirewall, explainFirewallChanges } from "../../../../src/cluster/firewall/checks/firewall-diff.ts";
 import { formatHunks } from "../../../../src/core/cards/diff-hunks.ts";
 
 const cluster = recordedCluster();

@@ -1,9 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { nodesWith, type PairRole } from "../../../../src/core/cluster/cluster.ts";
 import { notObserved, type Observed } from "../../../../src/core/cluster/fact.ts";
-import type { PairStatus } from "../../../../src/cluster/ops/facts/pacemaker-status.ts";
-import type { QuorumState } from "../../../../src/cluster/ops/facts/quorum.ts";
-import { checkMovePreconditions, type PairObservation } from "../../../../src/cluster/checks/move-preconditions.ts";
+import type { PairStatus } from "../../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import type { QuorumState } from "../../../../src/cluster/pair/ops/facts/quorum.ts";
+import {
+  checkMovePreconditions,
+  type PairObservation,
+} from "../../../../src/cluster/pair/checks/move-preconditions.ts";
 import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
 
 const cluster = aCluster();

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { findProblems, observePatiently } from "../../../../src/cluster/checks/collect/observe-cluster.ts";
-import { clusterConsistency } from "../../../../src/cluster/checks/consistency/rows.ts";
+import { findProblems, observePatiently } from "../../../../src/cluster/health/observe-cluster.ts";
+import { clusterConsistency } from "../../../../src/cluster/health/consistency/rows.ts";
 import type { StepContext } from "../../../../src/core/run/playbook.ts";
 import type { Services } from "../../../../src/core/run/services.ts";
-import { pairStatus } from "../../../../src/cluster/ops/facts/pacemaker-status.ts";
+import { pairStatus } from "../../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { aCluster } from "../../../../harness/fixtures/cluster.ts";
 import { watchedNodes } from "../../../../harness/monitored-nodes.ts";
 

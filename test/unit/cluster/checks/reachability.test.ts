@@ -5,7 +5,7 @@ import {
   portsToScan,
   openPorts,
   type Origin,
-} from "../../../../src/cluster/checks/reachability.ts";
+} from "../../../../src/cluster/firewall/checks/reachability.ts";
 import { nodeNamed, sampleCluster } from "../desired/sample.ts";
 
 const cluster = sampleCluster();

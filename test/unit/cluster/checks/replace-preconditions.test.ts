@@ -1,14 +1,14 @@
 import { describe, expect, it } from "vitest";
 import { notObserved, type Observed } from "../../../../src/core/cluster/fact.ts";
 import type { Node } from "../../../../src/core/cluster/cluster.ts";
-import type { DatabaseState } from "../../../../src/cluster/ops/facts/database.ts";
-import type { DrbdState } from "../../../../src/cluster/ops/facts/drbd.ts";
-import type { Updates } from "../../../../src/cluster/ops/facts/updates.ts";
+import type { DatabaseState } from "../../../../src/cluster/database/ops/facts/database.ts";
+import type { DrbdState } from "../../../../src/cluster/storage/ops/facts/drbd.ts";
+import type { Updates } from "../../../../src/cluster/machine/ops/facts/updates.ts";
 import {
   assessDatabaseLoss,
   assessDiskLoss,
   assessNodeLoss,
-} from "../../../../src/cluster/checks/replace-preconditions.ts";
+} from "../../../../src/cluster/health/replace-preconditions.ts";
 import { aCluster } from "../../../../harness/fixtures/cluster.ts";
 
 const cluster = aCluster();

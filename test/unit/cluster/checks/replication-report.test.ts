@@ -1,16 +1,21 @@
 import { describe, expect, it } from "vitest";
 import { notObserved, type Observed } from "../../../../src/core/cluster/fact.ts";
-import { databaseState, type DatabaseState } from "../../../../src/cluster/ops/facts/database.ts";
-import { summarizeFindings } from "../../../../src/cluster/checks/finding.ts";
-import { difference, positions, countTransactions, formatGtidRange } from "../../../../src/cluster/ops/gtid.ts";
+import { databaseState, type DatabaseState } from "../../../../src/cluster/database/ops/facts/database.ts";
+import { summarizeFindings } from "../../../../src/cluster/observation/finding.ts";
+import {
+  difference,
+  positions,
+  countTransactions,
+  formatGtidRange,
+} from "../../../../src/cluster/database/ops/gtid.ts";
 import {
   describeMissing,
   replicationChanges,
   replicationTable,
   toReplicationSnapshot,
   type ReplicationSnapshot,
-} from "../../../../src/cluster/checks/replication-report.ts";
-import { findDatabaseProblems, type DatabaseObservation } from "../../../../src/cluster/checks/databases.ts";
+} from "../../../../src/cluster/database/checks/replication-report.ts";
+import { findDatabaseProblems, type DatabaseObservation } from "../../../../src/cluster/database/checks/databases.ts";
 import { recordedCluster, recordings, type Scene } from "../../../../harness/fixtures/recorded.ts";
 
 const cluster = recordedCluster();

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { pacemakerConfig, pacemaker, waitForPacemakerLeader } from "../../../../src/cluster/ops/pacemaker.ts";
+import { pacemakerConfig, pacemaker, waitForPacemakerLeader } from "../../../../src/cluster/pair/ops/pacemaker.ts";
 import { dbCib } from "../../../../src/roles/db.ts";
 import { aCluster, secrets } from "../../../../harness/fixtures/cluster.ts";
 import { present, validate } from "../../../../harness/rendered-files.ts";

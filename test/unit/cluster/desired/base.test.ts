@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { baseStages, cloudConfig } from "../../../../src/cluster/desired/base.ts";
+import { baseStages, cloudConfig } from "../../../../src/cluster/machine/desired/base.ts";
 import { readUserData } from "../../../../packages/lab/src/userdata.ts";
-import { absentItem } from "../../../../src/cluster/ops/paths.ts";
+import { absentItem } from "../../../../src/cluster/machine/ops/paths.ts";
 import { loginStages } from "../../../../src/roles/exchange.ts";
 import { webStages } from "../../../../src/roles/web.ts";
 import { Secret } from "../../../../src/core/util/secret.ts";

@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { defaultRegions } from "../../../../packages/lab/src/api/catalog.ts";
-import { pacemakerConfig, pacemaker, waitForPacemakerLeader } from "../../../../src/cluster/ops/pacemaker.ts";
-import { simulateNodeFailure } from "../../../../src/cluster/ops/facts/simulated-failover.ts";
+import { pacemakerConfig, pacemaker, waitForPacemakerLeader } from "../../../../src/cluster/pair/ops/pacemaker.ts";
+import { simulateNodeFailure } from "../../../../src/cluster/pair/ops/facts/simulated-failover.ts";
 import { lbCib } from "../../../../src/roles/lb.ts";
-import { routeServers } from "../../../../src/cluster/desired/route-servers.ts";
+import { routeServers } from "../../../../src/cluster/balancer/desired/route-servers.ts";
 import { aCluster, secrets } from "../../../../harness/fixtures/cluster.ts";
 import { present, putBelow, renderedFiles, validate } from "../../../../harness/rendered-files.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { computeConnectionLimits, tableCacheItem } from "../../../../src/cluster/desired/db-limits.ts";
+import { computeConnectionLimits, tableCacheItem } from "../../../../src/cluster/database/desired/db-limits.ts";
 import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
 
 function computeLimits(settings: Record<string, unknown>) {

@@ -1,10 +1,10 @@
 import { spawnSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
 import { nodesWith } from "../../../../src/core/cluster/cluster.ts";
-import { normalizeRules } from "../../../../src/cluster/ops/facts/firewall.ts";
-import { firewallRules } from "../../../../src/cluster/desired/firewall.ts";
-import { flowMatrix } from "../../../../src/cluster/desired/flows.ts";
-import { evaluatePacket, parsePacketFilter } from "../../../../src/cluster/checks/packet-filter.ts";
+import { normalizeRules } from "../../../../src/cluster/firewall/ops/facts/firewall.ts";
+import { firewallRules } from "../../../../src/cluster/firewall/desired/firewall.ts";
+import { flowMatrix } from "../../../../src/cluster/firewall/desired/flows.ts";
+import { evaluatePacket, parsePacketFilter } from "../../../../src/cluster/firewall/checks/packet-filter.ts";
 import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
 import { nodeNamed, sampleCluster } from "./sample.ts";
 

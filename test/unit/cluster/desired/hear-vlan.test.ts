@@ -13,7 +13,7 @@ function hearVlan(lines: readonly string[], ends = 0): { heard: boolean; asked: 
   writeFileSync(join(folder, "python3"), python.join("\n"), { mode: 0o755 });
   const { status, stderr } = spawnSync(
     "sh",
-    ["-c", readNodeProgram("cluster/programs/probes/hear_vlan.sh"), "hear_vlan", "10.10.0.11", "10.10.0.31"],
+    ["-c", readNodeProgram("cluster/pair/programs/hear_vlan.sh"), "hear_vlan", "10.10.0.11", "10.10.0.31"],
     { encoding: "utf8", env: { PATH: `${folder}:${process.env["PATH"]}` } },
   );
   return { heard: status === 0, asked: stderr.trim() };

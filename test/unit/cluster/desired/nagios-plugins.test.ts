@@ -25,7 +25,7 @@ function runCheck(
   writeFileSync(join(folder, "output"), output);
   writeFileSync(join(folder, program), `#!/bin/sh\ncat "${folder}/output"\n`, { mode: 0o755 });
   const env = { ...process.env, PATH: `${folder}:${process.env["PATH"]}` };
-  const args = ["-c", readNodeProgram(`cluster/programs/nagios/${name}.sh`), name, ...words(folder)];
+  const args = ["-c", readNodeProgram(`cluster/admin/programs/${name}.sh`), name, ...words(folder)];
   const { stdout, status: code } = spawnSync("sh", args, { encoding: "utf8", env });
   return [code, stdout.trim().replaceAll(folder, "FOLDER")];
 }

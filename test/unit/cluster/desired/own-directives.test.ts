@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { aCluster, aSite, secrets } from "../../../../harness/fixtures/cluster.ts";
 import { renderedFiles } from "../../../../harness/rendered-files.ts";
-import { listVisitedBlocks } from "../../../../src/cluster/desired/nginx-placement.ts";
-import { findChildren, parseNginx } from "../../../../src/cluster/desired/nginx-syntax.ts";
+import { listVisitedBlocks } from "../../../../src/cluster/nginx/desired/nginx-placement.ts";
+import { findChildren, parseNginx } from "../../../../src/cluster/nginx/desired/nginx-syntax.ts";
 import { explainDirective } from "../../../../src/core/settings/nginx-problems.ts";
 import { NginxSettings } from "../../../../src/core/settings/own-settings.ts";
 

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { aCluster } from "../../../../harness/fixtures/cluster.ts";
 import { statesIn } from "../../../../harness/read-state.ts";
-import { redoLogFileItem, redoLogStage } from "../../../../src/cluster/desired/redo-log.ts";
-import { redoLog } from "../../../../src/cluster/ops/redo-log.ts";
+import { redoLogFileItem, redoLogStage } from "../../../../src/cluster/database/desired/redo-log.ts";
+import { redoLog } from "../../../../src/cluster/database/ops/redo-log.ts";
 
 test.each([
   ["g6-standard-1", {}, [512]],

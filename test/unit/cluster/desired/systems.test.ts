@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { recipe, systemById } from "../../../../packages/lab/src/recipe.ts";
 import { operatingSystems, type OperatingSystem } from "../../../../src/core/cluster/cluster.ts";
-import { baseStages } from "../../../../src/cluster/desired/base.ts";
-import { packagesOf, requiredUnits, systems } from "../../../../src/cluster/desired/debian.ts";
+import { baseStages } from "../../../../src/cluster/machine/desired/base.ts";
+import { packagesOf, requiredUnits, systems } from "../../../../src/cluster/machine/desired/debian.ts";
 import { sftpStages } from "../../../../src/features/hosting/sites/desired/sftp.ts";
 import { aCluster, aSite, secrets, theNode } from "../../../../harness/fixtures/cluster.ts";
 

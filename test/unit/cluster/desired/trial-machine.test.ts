@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
-import { normalizeRules } from "../../../../src/cluster/ops/facts/firewall.ts";
+import { normalizeRules } from "../../../../src/cluster/firewall/ops/facts/firewall.ts";
 import { reveal, type MaybeSecret } from "../../../../src/core/util/secret.ts";
 import { trialCluster, trialNode, trialRules, trialStages } from "../../../../src/roles/trial-machine.ts";
 import { servedContentStages } from "../../../../src/roles/web.ts";

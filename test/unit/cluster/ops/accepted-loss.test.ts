@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { acceptedLoss } from "../../../../src/cluster/ops/accepted-loss.ts";
+import { acceptedLoss } from "../../../../src/cluster/pair/ops/accepted-loss.ts";
 import { statesIn } from "../../../../harness/read-state.ts";
 
 it.each([

@@ -2,8 +2,8 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
-import { optionsStage } from "../../../../src/cluster/desired/replicated-disk.ts";
-import { drbdOptions } from "../../../../src/cluster/ops/drbd-options.ts";
+import { optionsStage } from "../../../../src/cluster/storage/desired/replicated-disk.ts";
+import { drbdOptions } from "../../../../src/cluster/storage/ops/drbd-options.ts";
 
 const want = drbdOptions.state.parse(optionsStage.items[0]?.want);
 

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 
-const functions = readFileSync("src/cluster/programs/shell/create_drbd_metadata.sh", "utf8");
+const functions = readFileSync("src/cluster/storage/programs/create_drbd_metadata.sh", "utf8");
 
 /** A file in place of the disk, and DRBD that only says what it is told. */
 const stubs = `

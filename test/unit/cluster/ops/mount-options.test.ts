@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { statesIn } from "../../../../harness/read-state.ts";
-import { mountStage } from "../../../../src/cluster/desired/content.ts";
-import { mountOptions } from "../../../../src/cluster/ops/mount-options.ts";
+import { mountStage } from "../../../../src/cluster/storage/desired/content.ts";
+import { mountOptions } from "../../../../src/cluster/machine/ops/mount-options.ts";
 
 const want = mountOptions.state.parse(mountStage.items.find(({ operation }) => operation === mountOptions)?.want);
 const formatMount = (options: string) =>

@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process";
 import { afterAll, expect, test } from "vitest";
 import type { Certificate } from "../../../../src/core/cluster/certificate.ts";
 import { generateSecrets } from "../../../../src/store/generate.ts";
-import { nssDatabase, qdeviceDatabase, qnetdDatabase, type NssDatabase } from "../../../../src/cluster/ops/nss.ts";
+import { nssDatabase, qdeviceDatabase, qnetdDatabase, type NssDatabase } from "../../../../src/cluster/pair/ops/nss.ts";
 import { present, validate } from "../../../../harness/rendered-files.ts";
 import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
 

@@ -4,10 +4,10 @@ import { tmpdir, userInfo } from "node:os";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { Operation } from "../../../../src/core/cluster/operation.ts";
 import { Secret } from "../../../../src/core/util/secret.ts";
-import { hostname } from "../../../../src/cluster/ops/hostname.ts";
-import { file, type File } from "../../../../src/cluster/ops/file.ts";
-import { absent, directory } from "../../../../src/cluster/ops/paths.ts";
-import { unit, type Unit } from "../../../../src/cluster/ops/systemd.ts";
+import { hostname } from "../../../../src/cluster/machine/ops/hostname.ts";
+import { file, type File } from "../../../../src/cluster/machine/ops/file.ts";
+import { absent, directory } from "../../../../src/cluster/machine/ops/paths.ts";
+import { unit, type Unit } from "../../../../src/cluster/machine/ops/systemd.ts";
 import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
 
 /** The read scripts in a real shell. */

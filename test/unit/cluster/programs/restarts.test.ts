@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { aCluster, secrets, theNode } from "../../../../harness/fixtures/cluster.ts";
-import { file, File } from "../../../../src/cluster/ops/file.ts";
-import { unit } from "../../../../src/cluster/ops/systemd.ts";
+import { file, File } from "../../../../src/cluster/machine/ops/file.ts";
+import { unit } from "../../../../src/cluster/machine/ops/systemd.ts";
 import { predictChanges } from "../../../../src/core/cluster/converge.ts";
 import { adminStages } from "../../../../src/roles/admin.ts";
 import { dbStages } from "../../../../src/roles/db.ts";

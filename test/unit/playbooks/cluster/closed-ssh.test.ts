@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { describeClosedSsh } from "../../../../playbooks/cluster/steps/closed-ssh.ts";
-import { firewallRules } from "../../../../src/cluster/desired/firewall.ts";
+import { firewallRules } from "../../../../src/cluster/firewall/desired/firewall.ts";
 import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
 
 const rulesOf = (node: string, more: Record<string, unknown> = {}) => {

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { moveRole, roleItem } from "../../../../playbooks/failover/steps/move-role.ts";
 import { OpsError } from "../../../../src/core/util/errors.ts";
 import type { Run } from "../../../../src/core/run/playbook.ts";
-import type { FailedAction, PairStatus } from "../../../../src/cluster/ops/facts/pacemaker-status.ts";
+import type { FailedAction, PairStatus } from "../../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import type { Target } from "../../../../src/core/cluster/target.ts";
 import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
 

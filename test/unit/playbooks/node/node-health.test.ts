@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { findHealthProblems, namePagesUnit } from "../../../../playbooks/node/steps/node-health.ts";
-import type { BatchQuery } from "../../../../src/cluster/ops/facts/batch.ts";
+import type { BatchQuery } from "../../../../src/core/cluster/batch-facts.ts";
 import { notObserved, type Observed } from "../../../../src/core/cluster/fact.ts";
 import type { PlanContext } from "../../../../src/core/run/playbook.ts";
 import type { Services } from "../../../../src/core/run/services.ts";

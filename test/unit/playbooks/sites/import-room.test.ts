@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { checkImportRoom } from "../../../../playbooks/sites/steps/check-import-room.ts";
-import { exportPath } from "../../../../src/cluster/desired/replicated-disk.ts";
+import { exportPath } from "../../../../src/cluster/storage/desired/replicated-disk.ts";
 import type { PlanContext } from "../../../../src/core/run/playbook.ts";
 import type { Services } from "../../../../src/core/run/services.ts";
 import { ArchiveInspection } from "../../../../src/features/hosting/sites/ops/facts/archive-inspection.ts";

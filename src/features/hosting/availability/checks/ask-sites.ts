@@ -1,4 +1,4 @@
-import { queryFact, type NodeContext } from "../../../../cluster/checks/collect/query-node.ts";
+import { queryFact, type NodeContext } from "../../../../cluster/observation/query-node.ts";
 import { nodesWith, type Cluster, type Node } from "../../../../core/cluster/cluster.ts";
 import { valueIfKnown } from "../../../../core/cluster/fact.ts";
 import { unresponsiveMs } from "../../../../core/cluster/target.ts";

@@ -1,9 +1,9 @@
-import type { Alert, CheckResult } from "../../../../cluster/checks/alerts/alert.ts";
+import type { Alert, CheckResult } from "../../../../cluster/observation/alert.ts";
 import {
   describeFailingSites,
   describeOverloadShare,
   describeSymptoms,
-} from "../../../../cluster/checks/consistency/visitors.ts";
+} from "../../../../cluster/health/consistency/visitors.ts";
 import type { SuggestedCommand } from "../../../../core/command/action.ts";
 import { identifyAlert } from "../../../../core/monitoring/alert-kinds.ts";
 import type { PastRun } from "../../../../core/monitoring/availability.ts";

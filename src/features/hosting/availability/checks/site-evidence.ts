@@ -1,4 +1,4 @@
-import { addressHolders, type NodeObservation } from "../../../../cluster/checks/consistency/observation.ts";
+import { addressHolders, type NodeObservation } from "../../../../cluster/observation/observation.ts";
 import { listInService, type Cluster } from "../../../../core/cluster/cluster.ts";
 import { valueIfKnown, type Observed } from "../../../../core/cluster/fact.ts";
 import { statusPageName, type SiteHealth } from "../../../../core/monitoring/site-health.ts";

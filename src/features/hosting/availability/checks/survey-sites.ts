@@ -1,7 +1,7 @@
-import { observeCluster, type StatusFacts } from "../../../../cluster/checks/collect/observe-cluster.ts";
-import type { NodeContext } from "../../../../cluster/checks/collect/query-node.ts";
-import type { SiteSurvey } from "../../../../cluster/checks/collect/site-survey.ts";
-import type { ClusterObservation, NodeObservation } from "../../../../cluster/checks/consistency/observation.ts";
+import { observeCluster, type StatusFacts } from "../../../../cluster/health/observe-cluster.ts";
+import type { NodeContext } from "../../../../cluster/observation/query-node.ts";
+import type { SiteSurvey } from "../../../../cluster/health/site-survey.ts";
+import type { ClusterObservation, NodeObservation } from "../../../../cluster/observation/observation.ts";
 import type { Cluster, Node } from "../../../../core/cluster/cluster.ts";
 import { statusPageName, type SiteHealth } from "../../../../core/monitoring/site-health.ts";
 import type { PlanContext } from "../../../../core/run/playbook.ts";

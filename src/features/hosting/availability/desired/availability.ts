@@ -1,9 +1,8 @@
-import { toolsFolder } from "../../../../cluster/desired/corosync.ts";
-import { trafficFolder } from "../../../../cluster/desired/forwarding.ts";
-import { serviceFile, serviceSandbox, unitPath } from "../../../../cluster/desired/units.ts";
-import { fileItem } from "../../../../cluster/ops/file.ts";
-import { directoryItem } from "../../../../cluster/ops/paths.ts";
-import { unitItem } from "../../../../cluster/ops/systemd.ts";
+import { trafficFolder } from "../../../../cluster/balancer/desired/forwarding.ts";
+import { serviceFile, serviceSandbox, unitPath } from "../../../../cluster/machine/desired/units.ts";
+import { fileItem } from "../../../../cluster/machine/ops/file.ts";
+import { directoryItem } from "../../../../cluster/machine/ops/paths.ts";
+import { unitItem } from "../../../../cluster/machine/ops/systemd.ts";
 import { nodesWith, type Cluster } from "../../../../core/cluster/cluster.ts";
 import type { Stage } from "../../../../core/cluster/converge.ts";
 import { readNodeProgram } from "../../../../core/cluster/node-program.ts";
@@ -11,6 +10,7 @@ import type { ClusterSecrets } from "../../../../core/cluster/secrets.ts";
 import { flagNames, flagsFolder } from "../../traffic/ops/flag-files.ts";
 import { checkIntervalMs, checkTimeoutSeconds, listMeasuredSites } from "../measured-sites.ts";
 import { spanFolder } from "../ops/facts/recorded-spans.ts";
+import { toolsFolder } from "../../../../cluster/machine/desired/tools-folder.ts";
 
 const programFolder = `${toolsFolder}/availability`;
 const settingsFile = "/etc/nonet/availability.json";

@@ -4,17 +4,17 @@ import type { DesiredItem } from "../../../../core/cluster/operation.ts";
 import type { Certificate } from "../../../../core/cluster/certificate.ts";
 import { withKey, type ClusterSecrets } from "../../../../core/cluster/secrets.ts";
 import { assignCertificates } from "../../../../core/cluster/site-certificates.ts";
-import { fileItem } from "../../../../cluster/ops/file.ts";
-import { absentItem, directoryItem } from "../../../../cluster/ops/paths.ts";
-import { unitItem } from "../../../../cluster/ops/systemd.ts";
-import { forwardingFile, forwardingItem } from "../../../../cluster/desired/forwarding.ts";
+import { fileItem } from "../../../../cluster/machine/ops/file.ts";
+import { absentItem, directoryItem } from "../../../../cluster/machine/ops/paths.ts";
+import { unitItem } from "../../../../cluster/machine/ops/systemd.ts";
+import { forwardingFile, forwardingItem } from "../../../../cluster/balancer/desired/forwarding.ts";
 import {
   listen,
   longNames,
   certificateFile,
   defaultCertificateFile,
   trustedFolder,
-} from "../../../../cluster/desired/nginx.ts";
+} from "../../../../cluster/nginx/desired/nginx.ts";
 
 const httpFile = `${trustedFolder}/http.conf`;
 const serverFile = `${trustedFolder}/server.conf`;

@@ -1,17 +1,17 @@
 import { listServedSites } from "../../../../core/settings/served-site.ts";
-import { unitPath, serviceFile, timerItems } from "../../../../cluster/desired/units.ts";
-import { unitItem } from "../../../../cluster/ops/systemd.ts";
-import { dropInItems, loadedUnitItem } from "../../../../cluster/ops/unit-files.ts";
+import { unitPath, serviceFile, timerItems } from "../../../../cluster/machine/desired/units.ts";
+import { unitItem } from "../../../../cluster/machine/ops/systemd.ts";
+import { dropInItems, loadedUnitItem } from "../../../../cluster/machine/ops/unit-files.ts";
 import type { ClusterSecrets } from "../../../../core/cluster/secrets.ts";
 import type { Node, Cluster } from "../../../../core/cluster/cluster.ts";
 import { Secret } from "../../../../core/util/secret.ts";
 import { parseRelay, type MailSettings } from "../../../../core/settings/mail.ts";
 import { readNodeProgram } from "../../../../core/cluster/node-program.ts";
-import { fileItem } from "../../../../cluster/ops/file.ts";
+import { fileItem } from "../../../../cluster/machine/ops/file.ts";
 import { mailPrograms, botStampFile } from "../ops/mail.ts";
-import { directoryItem } from "../../../../cluster/ops/paths.ts";
-import { mailPackages } from "../../../../cluster/desired/debian.ts";
-import { apt } from "../../../../cluster/ops/apt.ts";
+import { directoryItem } from "../../../../cluster/machine/ops/paths.ts";
+import { mailPackages } from "../../../../cluster/machine/desired/debian.ts";
+import { apt } from "../../../../cluster/machine/ops/apt.ts";
 import { desiredItem, type DesiredItem } from "../../../../core/cluster/operation.ts";
 import type { Stage } from "../../../../core/cluster/converge.ts";
 

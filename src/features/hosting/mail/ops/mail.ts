@@ -1,6 +1,6 @@
 import { MailAddress } from "../../../../core/settings/mail.ts";
-import { lineOperation } from "../../../../cluster/ops/operation-helpers.ts";
-import { parseJsonOutput } from "../../../../cluster/ops/facts/unreadable-fact.ts";
+import { lineOperation } from "../../../../core/cluster/operation-helpers.ts";
+import { parseJsonOutput } from "../../../../core/cluster/unreadable-fact.ts";
 import type { Fact } from "../../../../core/cluster/fact.ts";
 import { z } from "zod";
 import { type Script, sh, runScript, includeScript } from "../../../../core/cluster/shell.ts";

@@ -1,12 +1,12 @@
 import type { PlanContext } from "../../../../core/run/playbook.ts";
 import type { Services } from "../../../../core/run/services.ts";
 import { type LoadState, findConcerns, checkLoad, longestGapMs } from "../../traffic/checks/load.ts";
-import { nodeLoad } from "../../../../cluster/ops/facts/load.ts";
+import { nodeLoad } from "../../../../cluster/machine/ops/facts/load.ts";
 import { checkMail } from "../../mail/checks/alerts.ts";
 import { type PublicCertificate, assignCertificates } from "../../../../core/cluster/site-certificates.ts";
 import { totalTraffic, mergeTraffic } from "../../traffic/checks/traffic.ts";
 import type { SiteSummary, LoadSummary } from "../../../../core/monitoring/monitoring.ts";
-import { type CheckReading, periodicCheck, type CheckStates } from "../../../../cluster/checks/periodic-check.ts";
+import { type CheckReading, periodicCheck, type CheckStates } from "../../../../cluster/observation/periodic-check.ts";
 import { type Fact, type Observed, valueIfKnown } from "../../../../core/cluster/fact.ts";
 import { mailQueue } from "../../mail/ops/mail.ts";
 import { servedReleases } from "../ops/facts/site-releases.ts";

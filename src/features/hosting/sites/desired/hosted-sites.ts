@@ -4,17 +4,17 @@ import { siteDatabase, siteUser, type HostedSite } from "../../../../core/settin
 import { desiredItem, type DesiredItem } from "../../../../core/cluster/operation.ts";
 import { Secret } from "../../../../core/util/secret.ts";
 import { sitePassword, siteSecret, type ClusterSecrets } from "../../../../core/cluster/secrets.ts";
-import { fileItem } from "../../../../cluster/ops/file.ts";
-import { closedFolder, directoryItem } from "../../../../cluster/ops/paths.ts";
+import { fileItem } from "../../../../cluster/machine/ops/file.ts";
+import { closedFolder, directoryItem } from "../../../../cluster/machine/ops/paths.ts";
 import { siteCopies, siteDisk, siteFiles, locateSiteProgram, sitesStorage, siteStorage } from "../ops/site-folders.ts";
 import { followedRelease } from "../ops/site-release.ts";
 import { continuedSite, versionLink } from "../ops/site-version.ts";
-import { groupMember, user } from "../../../../cluster/ops/user.ts";
-import { contentPath } from "../../../../cluster/desired/content.ts";
-import { toolsFolder } from "../../../../cluster/desired/corosync.ts";
+import { groupMember, user } from "../../../../cluster/machine/ops/user.ts";
+import { contentPath } from "../../../../cluster/storage/desired/content.ts";
 import { siteProgramItems } from "./site-programs.ts";
-import { webUser } from "../../../../cluster/desired/nginx.ts";
-import { timerItems } from "../../../../cluster/desired/units.ts";
+import { webUser } from "../../../../cluster/nginx/desired/nginx.ts";
+import { timerItems } from "../../../../cluster/machine/desired/units.ts";
+import { toolsFolder } from "../../../../cluster/machine/desired/tools-folder.ts";
 
 const rootOnly = { mode: "0700" } as const;
 const noShell = { shell: "/usr/sbin/nologin" } as const;

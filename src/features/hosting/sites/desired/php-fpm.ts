@@ -3,22 +3,22 @@ import type { Blueprint, Cluster, Node } from "../../../../core/cluster/cluster.
 import type { Stage } from "../../../../core/cluster/converge.ts";
 import { siteUser, type HostedSite } from "../../../../core/settings/hosted-site.ts";
 import { desiredItem, type DesiredItem } from "../../../../core/cluster/operation.ts";
-import { fileItem } from "../../../../cluster/ops/file.ts";
+import { fileItem } from "../../../../cluster/machine/ops/file.ts";
 import { mailPrograms } from "../../mail/ops/mail.ts";
 import { folderInView } from "../ops/folder-in-view.ts";
-import { directoryItem } from "../../../../cluster/ops/paths.ts";
+import { directoryItem } from "../../../../cluster/machine/ops/paths.ts";
 import { removedPages } from "../../traffic/ops/removed-pages.ts";
 import { pagesTmpFolder, siteDisk, siteStorage, locateSiteProgram, slowRequestLog } from "../ops/site-folders.ts";
-import { unitItem } from "../../../../cluster/ops/systemd.ts";
-import { groupMember } from "../../../../cluster/ops/user.ts";
-import { loadedUnitItem } from "../../../../cluster/ops/unit-files.ts";
-import { contentPath } from "../../../../cluster/desired/content.ts";
-import { systems } from "../../../../cluster/desired/debian.ts";
-import { webUser } from "../../../../cluster/desired/nginx.ts";
-import { phpFiles, poolLimits } from "../../../../cluster/desired/php.ts";
+import { unitItem } from "../../../../cluster/machine/ops/systemd.ts";
+import { groupMember } from "../../../../cluster/machine/ops/user.ts";
+import { loadedUnitItem } from "../../../../cluster/machine/ops/unit-files.ts";
+import { contentPath } from "../../../../cluster/storage/desired/content.ts";
+import { systems } from "../../../../cluster/machine/desired/debian.ts";
+import { webUser } from "../../../../cluster/nginx/desired/nginx.ts";
+import { phpFiles, poolLimits } from "../../../../cluster/web/desired/php.ts";
 import { toPhpValue } from "./php-value.ts";
 import { sandboxItems, sandboxFolder } from "./site-sandbox.ts";
-import { unitPath } from "../../../../cluster/desired/units.ts";
+import { unitPath } from "../../../../cluster/machine/desired/units.ts";
 
 /** PHP-FPM of one site: processes that run as its user in its sandbox, behind a socket that nginx owns. */
 interface PhpPool {

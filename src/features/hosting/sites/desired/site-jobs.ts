@@ -2,10 +2,10 @@ import type { Cluster } from "../../../../core/cluster/cluster.ts";
 import type { Stage } from "../../../../core/cluster/converge.ts";
 import { quote } from "../../../../core/cluster/shell.ts";
 import { completeSite, type CompleteSite } from "../../../../core/settings/site-app.ts";
-import { fileItem } from "../../../../cluster/ops/file.ts";
-import { absentItem } from "../../../../cluster/ops/paths.ts";
+import { fileItem } from "../../../../cluster/machine/ops/file.ts";
+import { absentItem } from "../../../../cluster/machine/ops/paths.ts";
 import { ownFiles, servedCode, locateSiteProgram } from "../ops/site-folders.ts";
-import { unitItem } from "../../../../cluster/ops/systemd.ts";
+import { unitItem } from "../../../../cluster/machine/ops/systemd.ts";
 
 const cronFile = "/etc/cron.d/nonet-sites";
 const cronHeader = `# Written by Nonet: jobs of hosted sites

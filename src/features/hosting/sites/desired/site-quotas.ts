@@ -2,11 +2,11 @@ import type { Blueprint } from "../../../../core/cluster/blueprint.ts";
 import type { Stage } from "../../../../core/cluster/converge.ts";
 import { listServedSites } from "../../../../core/settings/served-site.ts";
 import { readNodeProgram } from "../../../../core/cluster/node-program.ts";
-import { siteSharesState } from "../../../../cluster/ops/facts/site-shares.ts";
-import { fileItem } from "../../../../cluster/ops/file.ts";
-import { directoryItem } from "../../../../cluster/ops/paths.ts";
-import { toolsFolder } from "../../../../cluster/desired/corosync.ts";
-import { timerItems, unitPath } from "../../../../cluster/desired/units.ts";
+import { siteSharesState } from "../../../../cluster/storage/ops/facts/site-shares.ts";
+import { fileItem } from "../../../../cluster/machine/ops/file.ts";
+import { directoryItem } from "../../../../cluster/machine/ops/paths.ts";
+import { timerItems, unitPath } from "../../../../cluster/machine/desired/units.ts";
+import { toolsFolder } from "../../../../cluster/machine/desired/tools-folder.ts";
 
 type SiteSettings = Pick<Blueprint, "site" | "sites">;
 
@@ -39,7 +39,7 @@ function listQuotaStages(blueprint: SiteSettings, { folder, quotas, conditions =
   const items = [
     directoryItem(toolsFolder),
     directoryItem("/etc/nonet"),
-    fileItem(program, readNodeProgram("cluster/programs/storage/limit_sites.sh"), { mode: "0755" }),
+    fileItem(program, readNodeProgram("cluster/storage/programs/limit_sites.sh"), { mode: "0755" }),
     fileItem(quotaFile, quotaLines.join("")),
     ...timer.files,
   ];

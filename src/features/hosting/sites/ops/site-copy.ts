@@ -4,9 +4,9 @@ import { SiteName } from "../../../../core/settings/hosted-site.ts";
 import { readShellFunctions } from "../../../../core/cluster/node-program.ts";
 import { copyDays } from "../../../../core/run/risk-of-loss.ts";
 import { includeScript, runScript, sh, type Script } from "../../../../core/cluster/shell.ts";
-import { nonEmptyLines } from "../../../../cluster/ops/facts/unreadable-fact.ts";
-import { Path } from "../../../../cluster/ops/file.ts";
-import { lineOperation } from "../../../../cluster/ops/operation-helpers.ts";
+import { nonEmptyLines } from "../../../../core/cluster/unreadable-fact.ts";
+import { Path } from "../../../../cluster/machine/ops/file.ts";
+import { lineOperation } from "../../../../core/cluster/operation-helpers.ts";
 import { exactDump } from "./exact-dump.ts";
 import { isFurtherDump } from "./further-dumps.ts";
 import { toQueryCommand } from "./site-query.ts";
@@ -53,7 +53,7 @@ function buildRunner({ site, database }: SiteCopy): Script {
   return sh`printf %s ${database} | ${inSite} bash --norc -c 'IFS= read -rd "" DB_DATABASE; exec "$@"' further "$@"`;
 }
 
-const keepSafetyDump = readShellFunctions("cluster/programs/shell/keep_safety_dump.sh");
+const keepSafetyDump = readShellFunctions("features/hosting/sites/programs/shell/keep_safety_dump.sh");
 const measureTables = toQueryCommand(
   "SELECT IFNULL(SUM(data_length), 0) FROM information_schema.tables WHERE table_schema = DATABASE()",
 );

@@ -2,8 +2,8 @@ import { z } from "zod";
 import type { Fact } from "../../../../core/cluster/fact.ts";
 import { SiteName, siteUser, type HostedSite } from "../../../../core/settings/hosted-site.ts";
 import { includeScript, runScript, sh, type Script } from "../../../../core/cluster/shell.ts";
-import { Path } from "../../../../cluster/ops/file.ts";
-import { lineOperation } from "../../../../cluster/ops/operation-helpers.ts";
+import { Path } from "../../../../cluster/machine/ops/file.ts";
+import { lineOperation } from "../../../../core/cluster/operation-helpers.ts";
 import { CopyName } from "./site-copy.ts";
 import { copiesBeside, siteFiles, locateSiteProgram } from "./site-folders.ts";
 

@@ -1,4 +1,4 @@
-import type { Alert } from "../../../../cluster/checks/alerts/alert.ts";
+import type { Alert } from "../../../../cluster/observation/alert.ts";
 import { identifyAlert } from "../../../../core/monitoring/alert-kinds.ts";
 import type { SuggestedCommand } from "../../../../core/command/action.ts";
 import { listServedSites, type ServedSite } from "../../../../core/settings/served-site.ts";

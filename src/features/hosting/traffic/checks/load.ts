@@ -1,4 +1,4 @@
-import type { Alert } from "../../../../cluster/checks/alerts/alert.ts";
+import type { Alert } from "../../../../cluster/observation/alert.ts";
 import { parseAlertKey, type AlertKind } from "../../../../core/monitoring/alert-kinds.ts";
 import { nodesWith } from "../../../../core/cluster/cluster.ts";
 import type { LoadSummary } from "../../../../core/monitoring/monitoring.ts";

@@ -1,10 +1,10 @@
-import { lastResortPort } from "../../../../cluster/desired/flows.ts";
-import { balancerConfPath } from "../../../../cluster/ops/facts/nginx-upstreams.ts";
-import { trafficFolder } from "../../../../cluster/desired/forwarding.ts";
-import { fileItem } from "../../../../cluster/ops/file.ts";
+import { lastResortPort } from "../../../../cluster/firewall/desired/flows.ts";
+import { balancerConfPath } from "../../../../cluster/balancer/ops/facts/nginx-upstreams.ts";
+import { trafficFolder } from "../../../../cluster/balancer/desired/forwarding.ts";
+import { fileItem } from "../../../../cluster/machine/ops/file.ts";
 import { nodesWith, type Cluster, type Node } from "../../../../core/cluster/cluster.ts";
 import type { DesiredItem } from "../../../../core/cluster/operation.ts";
-import { countSingleSiteWorkers } from "../../../../cluster/ops/memory-settings.ts";
+import { countSingleSiteWorkers } from "../../../../cluster/machine/ops/memory-settings.ts";
 import { estimateMemoryGb } from "../../../../core/cluster/plan-size.ts";
 import { countWorkers, listServedSites } from "../../../../core/settings/served-site.ts";
 import { luaPath } from "./nginx-lua.ts";

@@ -1,7 +1,7 @@
-import { luaPackage } from "../../../../cluster/desired/debian.ts";
-import { apt } from "../../../../cluster/ops/apt.ts";
-import { fileItem } from "../../../../cluster/ops/file.ts";
-import { directoryItem } from "../../../../cluster/ops/paths.ts";
+import { luaPackage } from "../../../../cluster/machine/desired/debian.ts";
+import { apt } from "../../../../cluster/machine/ops/apt.ts";
+import { fileItem } from "../../../../cluster/machine/ops/file.ts";
+import { directoryItem } from "../../../../cluster/machine/ops/paths.ts";
 import type { Stage } from "../../../../core/cluster/converge.ts";
 import { listNodePrograms, readNodeProgram } from "../../../../core/cluster/node-program.ts";
 import { desiredItem, type DesiredItem } from "../../../../core/cluster/operation.ts";

@@ -1,5 +1,5 @@
-import { toWebServers } from "../../../../cluster/desired/forwarding.ts";
-import { escapeMapKey } from "../../../../cluster/desired/nginx.ts";
+import { toWebServers } from "../../../../cluster/balancer/desired/forwarding.ts";
+import { escapeMapKey } from "../../../../cluster/nginx/desired/nginx.ts";
 import { followRequests } from "./balancing.ts";
 import { toWebLocation } from "./hand-back.ts";
 import { applyLimits } from "./rate-limits.ts";

@@ -1,11 +1,11 @@
-import { unitItem } from "../../../../cluster/ops/systemd.ts";
-import { dropInItems, loadedUnitItem } from "../../../../cluster/ops/unit-files.ts";
-import { unitPath } from "../../../../cluster/desired/units.ts";
+import { unitItem } from "../../../../cluster/machine/ops/systemd.ts";
+import { dropInItems, loadedUnitItem } from "../../../../cluster/machine/ops/unit-files.ts";
+import { unitPath } from "../../../../cluster/machine/desired/units.ts";
 import type { Stage } from "../../../../core/cluster/converge.ts";
-import { fileItem } from "../../../../cluster/ops/file.ts";
-import { toWebServers, trafficFolder } from "../../../../cluster/desired/forwarding.ts";
-import { escapeMapKey } from "../../../../cluster/desired/nginx.ts";
-import { directoryItem } from "../../../../cluster/ops/paths.ts";
+import { fileItem } from "../../../../cluster/machine/ops/file.ts";
+import { toWebServers, trafficFolder } from "../../../../cluster/balancer/desired/forwarding.ts";
+import { escapeMapKey } from "../../../../cluster/nginx/desired/nginx.ts";
+import { directoryItem } from "../../../../cluster/machine/ops/paths.ts";
 import type { DesiredItem } from "../../../../core/cluster/operation.ts";
 import { trafficLogs } from "../ops/facts/site-logs.ts";
 import { flagsFolder, flagNames } from "../ops/flag-files.ts";

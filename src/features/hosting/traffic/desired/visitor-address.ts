@@ -1,5 +1,5 @@
-import { parseCidr } from "../../../../cluster/desired/cidr.ts";
-import { escapeMapKey } from "../../../../cluster/desired/nginx.ts";
+import { parseCidr } from "../../../../cluster/firewall/desired/cidr.ts";
+import { escapeMapKey } from "../../../../cluster/nginx/desired/nginx.ts";
 import type { Cluster } from "../../../../core/cluster/cluster.ts";
 import { cloudflare } from "../../../../core/settings/proxies.ts";
 import { listServedSites } from "../../../../core/settings/served-site.ts";

@@ -2,7 +2,7 @@ import { listServedSites } from "../../../../core/settings/served-site.ts";
 import type { Blueprint } from "../../../../core/cluster/blueprint.ts";
 import type { Fact } from "../../../../core/cluster/fact.ts";
 import { includeScript, runScript, sh } from "../../../../core/cluster/shell.ts";
-import { lineOperation } from "../../../../cluster/ops/operation-helpers.ts";
+import { lineOperation } from "../../../../core/cluster/operation-helpers.ts";
 import { z } from "zod";
 
 /**

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { runScript, sh } from "../../../../core/cluster/shell.ts";
-import { lineOperation } from "../../../../cluster/ops/operation-helpers.ts";
+import { lineOperation } from "../../../../core/cluster/operation-helpers.ts";
 import { pagesTmpFolder } from "../../sites/ops/site-folders.ts";
 
 /** Unit in which earlier versions of Nonet ran PHP for all previews. */

@@ -69,7 +69,7 @@ describe.runIf(able)("the public address over BGP", () => {
     /** What the agent tells Pacemaker of a balancer. */
     const counted = async (name: string): Promise<string> => {
       mkdirSync(join(folder, "bin"), { recursive: true });
-      writeFileSync(join(folder, "agent"), readNodeProgram("cluster/programs/pacemaker/bgp_sessions.sh"), {
+      writeFileSync(join(folder, "agent"), readNodeProgram("cluster/balancer/programs/bgp_sessions.sh"), {
         mode: 0o755,
       });
       const message = `#!/bin/sh\necho "$*" >${join(folder, "told")}\n`;

@@ -14,7 +14,7 @@ describe.runIf(existsSync("/usr/lib/ocf/lib/heartbeat/ocf-shellfuncs"))("the cou
   /** What the agent tells Pacemaker when FRR answers so; `null` for nothing. */
   function monitor(status: number, answer = ""): string | null {
     mkdirSync(join(folder, "bin"), { recursive: true });
-    put("agent", readNodeProgram("cluster/programs/pacemaker/bgp_sessions.sh"));
+    put("agent", readNodeProgram("cluster/balancer/programs/bgp_sessions.sh"));
     put("bin/timeout", `#!/bin/sh\nprintf '%s' '${answer}'\nexit ${status}\n`);
     put("bin/attrd_updater", `#!/bin/sh\necho "$*" >${join(folder, "told")}\n`);
     rmSync(join(folder, "told"), { force: true });

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { expect } from "vitest";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
-import { databaseState } from "../../../../../src/cluster/ops/facts/database.ts";
+import { databaseState } from "../../../../../src/cluster/database/ops/facts/database.ts";
 import { eventually, startGuards } from "../../../failover/takeover/guards.ts";
 import { startPair, type Index } from "../../../../../harness/mariadb-pair.ts";
 import { validate } from "../../../../../harness/rendered-files.ts";
@@ -19,7 +19,7 @@ export async function startGuardedPair(options: readonly string[] = []) {
   const dataFolders = new Map(([1, 2] as const).map((index) => [index, query(index, "SELECT @@datadir").slice(0, -1)]));
   for (const [index, file] of pidFiles) guards.write(index, "bin/systemctl", `#!/bin/sh\nkill -KILL $(cat ${file})\n`);
   for (const index of [1, 2] as const) {
-    guards.write(index, "events/keep_events.py", readNodeProgram("cluster/programs/database/keep_events.py"));
+    guards.write(index, "events/keep_events.py", readNodeProgram("cluster/database/programs/keep_events.py"));
     symlinkSync(pidFiles.get(index) ?? "", guards.path(index, "mysqld.pid"));
     guards.write(index, "syslog", "");
     guards.write(index, "bin/logger", `#!/bin/sh\n[ "$2" = db_writer ] || cat >>${guards.path(index, "syslog")}\n`);

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
-import { connectionHoldItems } from "../../../../../src/cluster/desired/connection-hold.ts";
-import { firewallRules } from "../../../../../src/cluster/desired/firewall.ts";
-import { floatingAddressAgent } from "../../../../../src/cluster/desired/floating.ts";
+import { connectionHoldItems } from "../../../../../src/cluster/database/desired/connection-hold.ts";
+import { firewallRules } from "../../../../../src/cluster/firewall/desired/firewall.ts";
+import { floatingAddressAgent } from "../../../../../src/cluster/pair/desired/floating.ts";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
 import { aCluster, theNode } from "../../../../../harness/fixtures/cluster.ts";
 import { startPair, type Index } from "../../../../../harness/mariadb-pair.ts";
@@ -40,8 +40,8 @@ export async function startNetworkedPair(edit: (text: string) => string) {
   mkdirSync(join(pair.root, "bin"));
   for (const { key, want } of connectionHoldItems(cluster))
     install(key.replace("/usr/lib/nonet/", ""), (want as { content: string }).content);
-  install("watch_server.py", readNodeProgram("cluster/programs/database/watch_server.py"));
-  install("db_writer", readNodeProgram("cluster/programs/pacemaker/db_writer.sh"));
+  install("watch_server.py", readNodeProgram("cluster/database/programs/watch_server.py"));
+  install("db_writer", readNodeProgram("cluster/database/programs/db_writer.sh"));
   install("floating_address", floatingAddressAgent);
   install("bin/arping", arping);
   for (const name of ["crm_attribute", "logger", "systemctl"]) install(`bin/${name}`, "#!/bin/sh\n");

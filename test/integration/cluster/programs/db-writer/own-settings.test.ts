@@ -2,11 +2,11 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { present } from "../../../../../harness/rendered-files.ts";
 import { programs } from "../../../../../harness/web-server.ts";
-import { settingsPhp } from "../../../../../src/cluster/desired/status-page.ts";
-import { receiveSample, sendSample } from "../../../../../src/cluster/ops/database-copy.ts";
-import { endedSession } from "../../../../../src/cluster/ops/ended-session.ts";
-import { databaseSessions } from "../../../../../src/cluster/ops/facts/database-sessions.ts";
-import { openTransactions } from "../../../../../src/cluster/ops/facts/open-transactions.ts";
+import { settingsPhp } from "../../../../../src/cluster/web/desired/status-page.ts";
+import { receiveSample, sendSample } from "../../../../../src/cluster/database/ops/database-copy.ts";
+import { endedSession } from "../../../../../src/cluster/database/ops/ended-session.ts";
+import { databaseSessions } from "../../../../../src/cluster/database/ops/facts/database-sessions.ts";
+import { openTransactions } from "../../../../../src/cluster/database/ops/facts/open-transactions.ts";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
 import { desiredItem } from "../../../../../src/core/cluster/operation.ts";
 import { eventually } from "../../../failover/takeover/guards.ts";
@@ -87,7 +87,7 @@ describe.runIf(needed.every(present))("databases with settings for the sites", {
     const page = pair.guards.write(
       1,
       "status.php",
-      readNodeProgram("cluster/programs/web/status.php").replace("/etc/nonet/site.php", settings),
+      readNodeProgram("cluster/web/programs/status.php").replace("/etc/nonet/site.php", settings),
     );
     // A cluster may have it from before it was refused.
     pair.sql(1, "SET GLOBAL autocommit = 0");

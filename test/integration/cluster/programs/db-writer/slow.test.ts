@@ -8,7 +8,7 @@ import { setTimeout } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { present } from "../../../../../harness/rendered-files.ts";
 import { freePort } from "../../../../../harness/sshd.ts";
-import { endedSessionNote, hostState } from "../../../../../src/cluster/ops/facts/host.ts";
+import { endedSessionNote, hostState } from "../../../../../src/cluster/machine/ops/facts/host.ts";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
 import { eventually } from "../../../failover/takeover/guards.ts";
 import { startServingPair, type GuardedPair } from "./guarded-pair.ts";
@@ -78,7 +78,7 @@ describe.runIf(here)("a slow database", { timeout: 300_000 }, () => {
     await pair.kill(2);
     await pair.start(2);
     const countDiskReads = () => pair.query(2, "SHOW GLOBAL STATUS LIKE 'Innodb_pages_read'");
-    pair.query(2, readNodeProgram("cluster/programs/database/warm_buffer_pool.sql"));
+    pair.query(2, readNodeProgram("cluster/database/programs/warm_buffer_pool.sql"));
     const before = countDiskReads();
     pair.query(2, "SELECT SUM(LENGTH(b)) FROM site.t");
     expect(countDiskReads()).toBe(before);
@@ -102,7 +102,7 @@ describe.runIf(here)("a slow database", { timeout: 300_000 }, () => {
       "SET sql_log_bin = 0; CREATE USER IF NOT EXISTS site@'127.0.%'; GRANT ALL ON site.* TO site@'127.0.%'",
     );
     // However much this machine has is too little.
-    const program = readNodeProgram("cluster/programs/database/limit_queries.py").replace(
+    const program = readNodeProgram("cluster/database/programs/limit_queries.py").replace(
       "512 * MB, 256 * MB",
       resource === "disk" ? "2**60, 0" : "0, 2**60",
     );
@@ -131,7 +131,7 @@ describe.runIf(here)("a slow database", { timeout: 300_000 }, () => {
   });
 
   test("ends only the session that takes the most memory, not one that has given back more", async () => {
-    const program = readNodeProgram("cluster/programs/database/limit_queries.py")
+    const program = readNodeProgram("cluster/database/programs/limit_queries.py")
       .replace("512 * MB, 256 * MB", "0, 2**60")
       .replace("measure_free=measure_free_memory", "measure_free=lambda: -time.monotonic_ns() * MB")
       // It looks once for each line.

@@ -1,7 +1,7 @@
 // @module-tag ci
-import { databaseState } from "../../../../../src/cluster/ops/facts/database.ts";
-import { checkDatabaseVariables } from "../../../../../src/cluster/checks/alerts/database-variables.ts";
-import { databaseVariables } from "../../../../../src/cluster/ops/facts/database-variables.ts";
+import { databaseState } from "../../../../../src/cluster/database/ops/facts/database.ts";
+import { checkDatabaseVariables } from "../../../../../src/cluster/database/checks/database-variables.ts";
+import { databaseVariables } from "../../../../../src/cluster/database/ops/facts/database-variables.ts";
 import { existsSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { canAcknowledge, sampleQuery, samplesIn } from "../../../../../harness/lab/sampler.ts";

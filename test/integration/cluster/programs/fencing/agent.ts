@@ -66,7 +66,7 @@ export async function installAgent(): Promise<Agent> {
   };
   const pem = ({ certificate, key }: Certificate) => certificate + key.reveal();
   write("ask_arp.py", fakeAskArp);
-  const program = readNodeProgram("cluster/programs/pacemaker/fence_linode.py").replaceAll(
+  const program = readNodeProgram("cluster/pair/programs/fence_linode.py").replaceAll(
     /\/usr\/lib\/nonet|\/run(?=\/)/g,
     folder,
   );
@@ -80,7 +80,7 @@ export async function installAgent(): Promise<Agent> {
   // As systemd hands them over.
   write("certificate", pem(secrets.qnetd));
   write("token", "");
-  const script = write("fencing_service.py", readNodeProgram("cluster/programs/pacemaker/fencing_service.py"));
+  const script = write("fencing_service.py", readNodeProgram("cluster/pair/programs/fencing_service.py"));
   const service = spawn("python3", ["-BES", script, join(folder, "peers.json"), access.authority_file, String(port)], {
     env: { ...process.env, CREDENTIALS_DIRECTORY: folder, STATE_DIRECTORY: folder },
     stdio: ["ignore", "ignore", "inherit"],

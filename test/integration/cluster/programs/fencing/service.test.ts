@@ -9,7 +9,7 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
 import { startBench, type Bench } from "../../../../../packages/lab/test/api/harness.ts";
 import type { Certificate } from "../../../../../src/core/cluster/certificate.ts";
-import { newAgentTrial } from "../../../../../src/cluster/ops/facts/fence-trial.ts";
+import { newAgentTrial } from "../../../../../src/cluster/pair/ops/facts/fence-trial.ts";
 import { generateSecrets } from "../../../../../src/store/generate.ts";
 import { aLinode, installAgent, statusOf } from "./agent.ts";
 

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Probe, ProbeName } from "../../../../../src/core/cluster/outage.ts";
-import { parseProbeMeasurement, type ProbeMeasurement } from "../../../../../src/cluster/ops/outage-probe.ts";
+import { parseProbeMeasurement, type ProbeMeasurement } from "../../../../../src/cluster/outage/ops/outage-probe.ts";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
 
 /** The measuring program while it runs. */
@@ -27,7 +27,7 @@ export function killPrograms(): void {
 export async function startProgram(id: string, probes: readonly string[]): Promise<Running> {
   const folder = mkdtempSync(join(tmpdir(), "nonet-meter-"));
   const [program, result] = [join(folder, "outage-meter"), join(folder, "result")];
-  writeFileSync(program, readNodeProgram("cluster/programs/probes/measure_outage.py"), { mode: 0o755 });
+  writeFileSync(program, readNodeProgram("cluster/outage/programs/measure_outage.py"), { mode: 0o755 });
   const child = spawn(program, [result, id, ...probes], { stdio: ["ignore", "ignore", "inherit"] });
   running.add(child);
   const exit = once(child, "exit");

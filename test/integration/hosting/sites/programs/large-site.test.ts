@@ -36,7 +36,7 @@ test.each([
   ["limited-work", false, "timeout --foreground 2 cat /dev/zero >/dev/null; true", false],
 ])("only a watched task that works outlasts its limit: %s", (id, isWatched, script, ok) => {
   install("in_site.sh");
-  put("watch_progress.py", readNodeProgram("cluster/programs/probes/watch_progress.py"));
+  put("watch_progress.py", readNodeProgram("cluster/machine/programs/watch_progress.py"));
   const findLimit = "for word; do shift; case $word in *RuntimeMaxSec=*) limit=${word##*=} ;; --) break ;; esac; done";
   put("systemd-run", `#!/bin/sh\n${findLimit}\nexec timeout "$limit" "$@"`);
   const task = { site: "shop", id, seconds: 1, isWatched, folder: root, run: ["sh", "-c", script], repeatable: false };

@@ -5,12 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { siteShares } from "../../../../../src/cluster/ops/facts/site-shares.ts";
+import { siteShares } from "../../../../../src/cluster/storage/ops/facts/site-shares.ts";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
 import { aCluster, aSite } from "../../../../../harness/fixtures/cluster.ts";
 import { present, renderedFiles, validate } from "../../../../../harness/rendered-files.ts";
 
-const program = fileURLToPath(new URL("../../../../../src/cluster/programs/storage/limit_sites.sh", import.meta.url));
+const program = fileURLToPath(new URL("../../../../../src/cluster/storage/programs/limit_sites.sh", import.meta.url));
 
 /** Of space or of inodes: what is free of 10,000, and what each user has, with its limit so far. */
 interface DiskUse {
@@ -107,7 +107,7 @@ test.runIf(present("mkfs.ext4"))(
     const folder = mkdtempSync(join(tmpdir(), "nonet-limits-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const disk = join(folder, "disk");
-    const script = `${readNodeProgram("cluster/programs/shell/make_drbd_filesystem.sh")}
+    const script = `${readNodeProgram("cluster/storage/programs/make_drbd_filesystem.sh")}
 drbdadm() { case $1 in cstate) echo Connected ;; role) echo Secondary/Secondary ;; dstate) echo UpToDate/UpToDate ;; esac; }
 sync() { :; }
 truncate -s 256M ${disk}

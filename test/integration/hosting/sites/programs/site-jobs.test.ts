@@ -104,7 +104,7 @@ test("what a job leaves in the background keeps its next turn from nothing", asy
       .replaceAll(paths, root)
       .replaceAll("/usr/lib/nonet", place),
   );
-  put("watch_progress.py", readNodeProgram("cluster/programs/probes/watch_progress.py"));
+  put("watch_progress.py", readNodeProgram("cluster/machine/programs/watch_progress.py"));
   // The unit of a job ends with the last of its processes, which all have this pipe, and who waits for it does, too.
   const unit = `#!/bin/sh
 case " $* " in *" --property=ExitType=cgroup "*) ends_last=yes ;; *) ends_last= ;; esac

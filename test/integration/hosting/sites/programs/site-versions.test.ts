@@ -20,7 +20,7 @@ import type { DesiredItem } from "../../../../../src/core/cluster/operation.ts";
 import { siteUser } from "../../../../../src/core/settings/hosted-site.ts";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
 import { desiredItem } from "../../../../../src/core/cluster/operation.ts";
-import { contentPath } from "../../../../../src/cluster/desired/content.ts";
+import { contentPath } from "../../../../../src/cluster/storage/desired/content.ts";
 import { copyFormPath, previewPath } from "../../../../../src/features/hosting/sites/desired/site-versions.ts";
 import { followedRelease } from "../../../../../src/features/hosting/sites/ops/site-release.ts";
 import {

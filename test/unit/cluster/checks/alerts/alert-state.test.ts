@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isAtLeast, type Severity } from "../../../../../src/core/monitoring/notice.ts";
-import type { Alert } from "../../../../../src/cluster/checks/alerts/alert.ts";
+import type { Alert } from "../../../../../src/cluster/observation/alert.ts";
 import {
   updateAlerts,
   stableMs,
@@ -9,7 +9,7 @@ import {
   activeAlerts,
   type AlertStates,
   type AlertTransition,
-} from "../../../../../src/cluster/checks/alerts/alert-state.ts";
+} from "../../../../../src/cluster/health/alerts/alert-state.ts";
 
 const start = Date.parse("2026-01-01T00:00:00Z");
 const minute = 60_000;

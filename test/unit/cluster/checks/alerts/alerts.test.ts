@@ -1,15 +1,15 @@
 import { describe, expect, it } from "vitest";
 import { notObserved, type Observed } from "../../../../../src/core/cluster/fact.ts";
 import { generateSecrets } from "../../../../../src/store/generate.ts";
-import type { FileSystem } from "../../../../../src/cluster/ops/facts/file-systems.ts";
-import type { HostState } from "../../../../../src/cluster/ops/facts/host.ts";
-import type { Update } from "../../../../../src/cluster/ops/facts/updates.ts";
-import { checkCertificates, checkStoredCertificates } from "../../../../../src/cluster/checks/alerts/certificates.ts";
-import { checkClocks } from "../../../../../src/cluster/checks/alerts/clocks.ts";
-import { checkDisks, hoursLeft } from "../../../../../src/cluster/checks/alerts/disks.ts";
-import { checkHost } from "../../../../../src/cluster/checks/alerts/hosts.ts";
-import { toFindings, type DetailedCheckResult } from "../../../../../src/cluster/checks/alerts/alert.ts";
-import { checkPendingRestarts, checkUpdates } from "../../../../../src/cluster/checks/alerts/updates.ts";
+import type { FileSystem } from "../../../../../src/cluster/machine/ops/facts/file-systems.ts";
+import type { HostState } from "../../../../../src/cluster/machine/ops/facts/host.ts";
+import type { Update } from "../../../../../src/cluster/machine/ops/facts/updates.ts";
+import { checkCertificates, checkStoredCertificates } from "../../../../../src/cluster/health/alerts/certificates.ts";
+import { checkClocks } from "../../../../../src/cluster/machine/checks/clocks.ts";
+import { checkDisks, hoursLeft } from "../../../../../src/cluster/health/alerts/disks.ts";
+import { checkHost } from "../../../../../src/cluster/machine/checks/hosts.ts";
+import { toFindings, type DetailedCheckResult } from "../../../../../src/cluster/observation/alert.ts";
+import { checkPendingRestarts, checkUpdates } from "../../../../../src/cluster/machine/checks/updates.ts";
 import { aCluster } from "../../../../../harness/fixtures/cluster.ts";
 
 const known = <T>(value: T): Observed<T> => ({ known: true, value });

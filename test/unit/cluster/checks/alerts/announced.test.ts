@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
 import type { CloudAnnouncements } from "../../../../../src/core/cluster/cloud-announcements.ts";
 import { notObserved, type Observed } from "../../../../../src/core/cluster/fact.ts";
-import type { NagiosCheck, NagiosState } from "../../../../../src/cluster/ops/facts/nagios.ts";
-import type { DetailedCheckResult } from "../../../../../src/cluster/checks/alerts/alert.ts";
-import { checkApiTokens } from "../../../../../src/cluster/checks/alerts/api-tokens.ts";
-import { checkMaintenance } from "../../../../../src/cluster/checks/alerts/maintenance.ts";
-import { checkNagios } from "../../../../../src/cluster/checks/alerts/nagios.ts";
+import type { NagiosCheck, NagiosState } from "../../../../../src/cluster/admin/ops/facts/nagios.ts";
+import type { DetailedCheckResult } from "../../../../../src/cluster/observation/alert.ts";
+import { checkApiTokens } from "../../../../../src/cluster/health/alerts/api-tokens.ts";
+import { checkMaintenance } from "../../../../../src/cluster/health/alerts/maintenance.ts";
+import { checkNagios } from "../../../../../src/cluster/admin/checks/nagios.ts";
 import { recordedCluster } from "../../../../../harness/fixtures/recorded.ts";
 
 const known = <T>(value: T): Observed<T> => ({ known: true, value });

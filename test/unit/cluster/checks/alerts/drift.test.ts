@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { aCluster, secrets } from "../../../../../harness/fixtures/cluster.ts";
-import { checkDrift } from "../../../../../src/cluster/checks/alerts/drift.ts";
-import { itemStates } from "../../../../../src/cluster/ops/facts/item-states.ts";
-import { connectionLimit } from "../../../../../src/cluster/ops/mariadb.ts";
-import { pacemaker } from "../../../../../src/cluster/ops/pacemaker.ts";
-import { unitItem } from "../../../../../src/cluster/ops/systemd.ts";
+import { checkDrift } from "../../../../../src/cluster/health/alerts/drift.ts";
+import { itemStates } from "../../../../../src/cluster/machine/ops/facts/item-states.ts";
+import { connectionLimit } from "../../../../../src/cluster/database/ops/mariadb.ts";
+import { pacemaker } from "../../../../../src/cluster/pair/ops/pacemaker.ts";
+import { unitItem } from "../../../../../src/cluster/machine/ops/systemd.ts";
 import type { Cluster } from "../../../../../src/core/cluster/cluster.ts";
 import { desiredItem, type DesiredItem } from "../../../../../src/core/cluster/operation.ts";
 import { desiredState } from "../../../../../src/roles/desired-state.ts";

@@ -1,12 +1,12 @@
 import type { Services } from "../../../../../src/core/run/services.ts";
-import { observeCluster } from "../../../../../src/cluster/checks/collect/observe-cluster.ts";
-import type { DatabaseState } from "../../../../../src/cluster/ops/facts/database.ts";
-import type { DrbdState } from "../../../../../src/cluster/ops/facts/drbd.ts";
-import type { PairStatus } from "../../../../../src/cluster/ops/facts/pacemaker-status.ts";
-import type { QuorumState } from "../../../../../src/cluster/ops/facts/quorum.ts";
-import { mergeResults, type CheckResult } from "../../../../../src/cluster/checks/alerts/alert.ts";
-import { checkRoleMoves, type RoleLocations } from "../../../../../src/cluster/checks/alerts/role-locations.ts";
-import { checkConsistency } from "../../../../../src/cluster/checks/alerts/consistency.ts";
+import { observeCluster } from "../../../../../src/cluster/health/observe-cluster.ts";
+import type { DatabaseState } from "../../../../../src/cluster/database/ops/facts/database.ts";
+import type { DrbdState } from "../../../../../src/cluster/storage/ops/facts/drbd.ts";
+import type { PairStatus } from "../../../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import type { QuorumState } from "../../../../../src/cluster/pair/ops/facts/quorum.ts";
+import { mergeResults, type CheckResult } from "../../../../../src/cluster/observation/alert.ts";
+import { checkRoleMoves, type RoleLocations } from "../../../../../src/cluster/health/alerts/role-locations.ts";
+import { checkConsistency } from "../../../../../src/cluster/health/alerts/consistency.ts";
 import { watchedNodes, type WatchedNodes } from "../../../../../harness/monitored-nodes.ts";
 import { aCluster } from "../../../../../harness/fixtures/cluster.ts";
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { aCluster, theNode } from "../../../../../harness/fixtures/cluster.ts";
-import { compareSettings } from "../../../../../src/cluster/checks/alerts/used-settings.ts";
-import type { UsedSettings } from "../../../../../src/cluster/ops/facts/used-settings.ts";
+import { compareSettings } from "../../../../../src/cluster/machine/checks/used-settings.ts";
+import type { UsedSettings } from "../../../../../src/cluster/machine/ops/facts/used-settings.ts";
 
 const withContent = (sum: string) => ({ "/etc/ssh/sshd_config": `content ${sum}` });
 const [older, newer, edited] = [withContent("1"), withContent("2"), withContent("3")];

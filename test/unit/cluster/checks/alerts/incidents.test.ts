@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
 import { aCluster } from "../../../../../harness/fixtures/cluster.ts";
-import { updateAlerts } from "../../../../../src/cluster/checks/alerts/alert-state.ts";
-import type { Alert } from "../../../../../src/cluster/checks/alerts/alert.ts";
-import { findRootCause } from "../../../../../src/cluster/checks/alerts/incidents.ts";
-import { findLateReports, listRecentCauses } from "../../../../../src/cluster/checks/alerts/late-reports.ts";
+import { updateAlerts } from "../../../../../src/cluster/health/alerts/alert-state.ts";
+import type { Alert } from "../../../../../src/cluster/observation/alert.ts";
+import { findRootCause } from "../../../../../src/cluster/health/alerts/incidents.ts";
+import { findLateReports, listRecentCauses } from "../../../../../src/cluster/health/alerts/late-reports.ts";
 import { identifyAlert, listKinds, parseAlertKey } from "../../../../../src/core/monitoring/alert-kinds.ts";
 import { applyTransitions, type IncidentState } from "../../../../../src/monitor/incident-state.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { canMoveRole, canSwitchOff } from "../../../../../src/cluster/checks/alerts/moving-runs.ts";
+import { canMoveRole, canSwitchOff } from "../../../../../src/cluster/health/alerts/moving-runs.ts";
 import { commandLineOf } from "../../../../../src/core/cards/run-queue-position.ts";
 import { openRegistry } from "../../../../../src/config/registry/registry.ts";
 import { cluster, now } from "./evaluate.ts";

@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import type { Observed } from "../../../../../src/core/cluster/fact.ts";
-import { checkCertificates } from "../../../../../src/cluster/checks/alerts/certificates.ts";
-import { checkClocks } from "../../../../../src/cluster/checks/alerts/clocks.ts";
-import { checkDisks } from "../../../../../src/cluster/checks/alerts/disks.ts";
-import type { DetailedCheckResult } from "../../../../../src/cluster/checks/alerts/alert.ts";
-import { checkNagios } from "../../../../../src/cluster/checks/alerts/nagios.ts";
-import { checkUpdates } from "../../../../../src/cluster/checks/alerts/updates.ts";
+import { checkCertificates } from "../../../../../src/cluster/health/alerts/certificates.ts";
+import { checkClocks } from "../../../../../src/cluster/machine/checks/clocks.ts";
+import { checkDisks } from "../../../../../src/cluster/health/alerts/disks.ts";
+import type { DetailedCheckResult } from "../../../../../src/cluster/observation/alert.ts";
+import { checkNagios } from "../../../../../src/cluster/admin/checks/nagios.ts";
+import { checkUpdates } from "../../../../../src/cluster/machine/checks/updates.ts";
 import { mutation } from "../../../../../harness/fixtures/mutations.ts";
 import { framed, recordedCluster, recordings, toldBy } from "../../../../../harness/fixtures/recorded.ts";
 

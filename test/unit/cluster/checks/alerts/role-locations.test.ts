@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
 import type { ChangingRun } from "../../../../../src/core/monitoring/monitoring.ts";
-import type { DatabaseState } from "../../../../../src/cluster/ops/facts/database.ts";
-import type { PairStatus } from "../../../../../src/cluster/ops/facts/pacemaker-status.ts";
+import type { DatabaseState } from "../../../../../src/cluster/database/ops/facts/database.ts";
+import type { PairStatus } from "../../../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import {
   checkRoleMoves,
   settledMs,
   type RoleLocations,
-} from "../../../../../src/cluster/checks/alerts/role-locations.ts";
-import { checkConsistency } from "../../../../../src/cluster/checks/alerts/consistency.ts";
+} from "../../../../../src/cluster/health/alerts/role-locations.ts";
+import { checkConsistency } from "../../../../../src/cluster/health/alerts/consistency.ts";
 import { watchedNodes, type WatchedNodes } from "../../../../../harness/monitored-nodes.ts";
 
 import { cluster, faults, homes, now, seenAt } from "./evaluate.ts";

@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { notObserved, valueIfKnown, type Observed } from "../../../../../src/core/cluster/fact.ts";
-import type { PairStatus } from "../../../../../src/cluster/ops/facts/pacemaker-status.ts";
-import { isFine, summarizeFindings, type Finding } from "../../../../../src/cluster/checks/finding.ts";
-import { clusterConsistency } from "../../../../../src/cluster/checks/consistency/rows.ts";
-import type { ClusterObservation } from "../../../../../src/cluster/checks/consistency/observation.ts";
+import type { PairStatus } from "../../../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import { isFine, summarizeFindings, type Finding } from "../../../../../src/cluster/observation/finding.ts";
+import { clusterConsistency } from "../../../../../src/cluster/health/consistency/rows.ts";
+import type { ClusterObservation } from "../../../../../src/cluster/observation/observation.ts";
 import { mutation } from "../../../../../harness/fixtures/mutations.ts";
 import { framed, toldBy } from "../../../../../harness/fixtures/recorded.ts";
 import {

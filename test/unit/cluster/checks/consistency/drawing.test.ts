@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
 import { notObserved } from "../../../../../src/core/cluster/fact.ts";
-import { topologyDrawing } from "../../../../../src/cluster/checks/consistency/drawing.ts";
-import { nodeTable } from "../../../../../src/cluster/checks/consistency/node-table.ts";
-import { clusterConsistency } from "../../../../../src/cluster/checks/consistency/rows.ts";
-import type { NodeObservation, ClusterObservation } from "../../../../../src/cluster/checks/consistency/observation.ts";
+import { topologyDrawing } from "../../../../../src/cluster/health/consistency/drawing.ts";
+import { nodeTable } from "../../../../../src/cluster/health/consistency/node-table.ts";
+import { clusterConsistency } from "../../../../../src/cluster/health/consistency/rows.ts";
+import type { NodeObservation, ClusterObservation } from "../../../../../src/cluster/observation/observation.ts";
 import { edit, off, seen, split, unreachable } from "../../../../../harness/fixtures/observations.ts";
-import type { HostState } from "../../../../../src/cluster/ops/facts/host.ts";
+import type { HostState } from "../../../../../src/cluster/machine/ops/facts/host.ts";
 
 const healthy = seen(["healthy"]);
 const draw = (of: ClusterObservation) => topologyDrawing(of, clusterConsistency(of), 0);

@@ -1,7 +1,7 @@
 import { compareStates } from "../../../../../src/core/cluster/converge.ts";
-import { itemStates } from "../../../../../src/cluster/ops/facts/item-states.ts";
-import { fileItem } from "../../../../../src/cluster/ops/file.ts";
-import { absentItem } from "../../../../../src/cluster/ops/paths.ts";
+import { itemStates } from "../../../../../src/cluster/machine/ops/facts/item-states.ts";
+import { fileItem } from "../../../../../src/cluster/machine/ops/file.ts";
+import { absentItem } from "../../../../../src/cluster/machine/ops/paths.ts";
 import { freshDir } from "../../../../../harness/engine.ts";
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -9,8 +9,8 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { valueIfKnown, type Fact } from "../../../../../src/core/cluster/fact.ts";
 import { sh, type Script } from "../../../../../src/core/cluster/shell.ts";
-import { batchFacts } from "../../../../../src/cluster/ops/facts/batch.ts";
-import { unreadableFactError } from "../../../../../src/cluster/ops/facts/unreadable-fact.ts";
+import { batchFacts } from "../../../../../src/core/cluster/batch-facts.ts";
+import { unreadableFactError } from "../../../../../src/core/cluster/unreadable-fact.ts";
 
 const fact = (name: string, script: Script): Fact<string> => ({
   name,

@@ -4,13 +4,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { createAuthority } from "../../../../../src/store/pki.ts";
-import { certificates } from "../../../../../src/cluster/ops/facts/certificates.ts";
-import { clockState } from "../../../../../src/cluster/ops/facts/clock.ts";
-import { fileSystems } from "../../../../../src/cluster/ops/facts/file-systems.ts";
-import { hostState } from "../../../../../src/cluster/ops/facts/host.ts";
-import { nagiosState } from "../../../../../src/cluster/ops/facts/nagios.ts";
-import { restarts } from "../../../../../src/cluster/ops/facts/restarts.ts";
-import { updates } from "../../../../../src/cluster/ops/facts/updates.ts";
+import { certificates } from "../../../../../src/cluster/machine/ops/facts/certificates.ts";
+import { clockState } from "../../../../../src/cluster/machine/ops/facts/clock.ts";
+import { fileSystems } from "../../../../../src/cluster/machine/ops/facts/file-systems.ts";
+import { hostState } from "../../../../../src/cluster/machine/ops/facts/host.ts";
+import { nagiosState } from "../../../../../src/cluster/admin/ops/facts/nagios.ts";
+import { restarts } from "../../../../../src/cluster/machine/ops/facts/restarts.ts";
+import { updates } from "../../../../../src/cluster/machine/ops/facts/updates.ts";
 import { readShellFunctions } from "../../../../../src/core/cluster/node-program.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "nonet-watched-"));
@@ -157,7 +157,7 @@ describe("a machine", () => {
 
 it("PHP is tested with its extensions unless it has started since their last change", () => {
   const [settings, pidFile] = [mkdtempSync(join(folder, "php-")), join(folder, "php.pid")];
-  const script = `${readShellFunctions("cluster/programs/shell/validate_php.sh")}\nvalidate_php php '${pidFile}' '${settings}'`;
+  const script = `${readShellFunctions("cluster/web/programs/validate_php.sh")}\nvalidate_php php '${pidFile}' '${settings}'`;
   const validate = (php = 'echo "$@"') => runWith(script, { php }).trim();
   expect(validate()).toBe("--test");
   writeFileSync(pidFile, "1");

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { syncGuardUnitPath, syncState } from "../../../../../src/cluster/ops/facts/sync-state.ts";
+import { syncGuardUnitPath, syncState } from "../../../../../src/cluster/pair/ops/facts/sync-state.ts";
 import { aloneSince, createReport } from "../../../../../harness/fixtures/sync-state.ts";
 
 it("tells a guard that is absent, stopped or running, without starting a program", () => {

@@ -1,4 +1,4 @@
-import { unreadableFactError } from "../../../../../cluster/ops/facts/unreadable-fact.ts";
+import { unreadableFactError } from "../../../../../core/cluster/unreadable-fact.ts";
 import type { Fact } from "../../../../../core/cluster/fact.ts";
 import { sh } from "../../../../../core/cluster/shell.ts";
 import { maskLogText } from "../../../traffic/visitor-privacy.ts";

@@ -1,4 +1,4 @@
-import { unreadableFactError } from "../../../../../cluster/ops/facts/unreadable-fact.ts";
+import { unreadableFactError } from "../../../../../core/cluster/unreadable-fact.ts";
 import type { Fact } from "../../../../../core/cluster/fact.ts";
 import { sendPython } from "../../../../../core/cluster/node-program.ts";
 import { sh } from "../../../../../core/cluster/shell.ts";

@@ -1,5 +1,5 @@
-import { contentPath } from "../../../../../cluster/desired/content.ts";
-import { completeLines } from "../../../../../cluster/ops/facts/unreadable-fact.ts";
+import { contentPath } from "../../../../../cluster/storage/desired/content.ts";
+import { completeLines } from "../../../../../core/cluster/unreadable-fact.ts";
 import type { Fact } from "../../../../../core/cluster/fact.ts";
 import { sh } from "../../../../../core/cluster/shell.ts";
 import { siteDatabase } from "../../../../../core/settings/hosted-site.ts";

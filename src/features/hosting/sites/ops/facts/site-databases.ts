@@ -1,5 +1,5 @@
-import { completeLines } from "../../../../../cluster/ops/facts/unreadable-fact.ts";
-import { sessionSettings } from "../../../../../cluster/ops/session-settings.ts";
+import { completeLines } from "../../../../../core/cluster/unreadable-fact.ts";
+import { sessionSettings } from "../../../../../cluster/database/ops/session-settings.ts";
 import type { Fact } from "../../../../../core/cluster/fact.ts";
 import { sh } from "../../../../../core/cluster/shell.ts";
 import { siteDatabase } from "../../../../../core/settings/hosted-site.ts";

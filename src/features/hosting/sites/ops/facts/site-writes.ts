@@ -1,4 +1,4 @@
-import { sessionSettings } from "../../../../../cluster/ops/session-settings.ts";
+import { sessionSettings } from "../../../../../cluster/database/ops/session-settings.ts";
 import { z } from "zod";
 import type { Fact } from "../../../../../core/cluster/fact.ts";
 import { siteDatabase, type HostedSite } from "../../../../../core/settings/hosted-site.ts";

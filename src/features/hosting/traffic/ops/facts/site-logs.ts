@@ -1,7 +1,7 @@
-import { slowQueryFile } from "../../../../../cluster/ops/mariadb.ts";
+import { slowQueryFile } from "../../../../../cluster/database/ops/mariadb.ts";
 import { slowRequestLog } from "../../../sites/ops/site-folders.ts";
 import type { ServedSite } from "../../../../../core/settings/served-site.ts";
-import { parseJsonOutput } from "../../../../../cluster/ops/facts/unreadable-fact.ts";
+import { parseJsonOutput } from "../../../../../core/cluster/unreadable-fact.ts";
 import { includeScript, sh } from "../../../../../core/cluster/shell.ts";
 import type { Fact } from "../../../../../core/cluster/fact.ts";
 import { z } from "zod";

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { debian13NginxPath, hasDebian13Nginx } from "../../../../../../harness/debian-13-nginx.ts";
 import { present } from "../../../../../../harness/rendered-files.ts";
 import { pollUntil } from "../../../../../../harness/poll-until.ts";
-import { requestsPerSite } from "../../../../../../src/cluster/desired/nginx.ts";
+import { requestsPerSite } from "../../../../../../src/cluster/nginx/desired/nginx.ts";
 import { startSites, type RequestOptions, type Sites } from "./visits.ts";
 
 /** So many visitors come at once, and that is a site's share of the connections. */

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { phpLog, slowQueries } from "../../../../../../src/features/hosting/traffic/ops/facts/site-logs.ts";
-import { slowQueryFile } from "../../../../../../src/cluster/ops/mariadb.ts";
+import { slowQueryFile } from "../../../../../../src/cluster/database/ops/mariadb.ts";
 import { present } from "../../../../../../harness/rendered-files.ts";
 import { freePort } from "../../../../../../harness/sshd.ts";
 import { makeFolder, readFact } from "./programs.ts";

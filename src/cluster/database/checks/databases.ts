@@ -1,0 +1,196 @@
+import { peerOf, type Cluster, type Node } from "../../../core/cluster/cluster.ts";
+import { valueIfKnown } from "../../../core/cluster/fact.ts";
+import { pluralize, joinWithAnd } from "../../../core/util/format.ts";
+import type { DatabaseState, SlowWork, SqlError } from "../ops/facts/database.ts";
+import { countTransactions, difference, formatGtidRange, locallyWritten, positions } from "../ops/gtid.ts";
+import {
+  missingObservations,
+  databaseStates,
+  writableDatabases,
+  type NodeObservation,
+} from "../../observation/observation.ts";
+import { createFinding, degraded, type Finding } from "../../observation/finding.ts";
+import { matchesKeyPrefix } from "../../../core/monitoring/monitoring.ts";
+
+/** What a node tells of its database; the state is `null` when MariaDB does not answer. */
+export type DatabaseObservation = Pick<NodeObservation, "node" | "failure" | "database">;
+
+/** Maximum replication lag in seconds; the same as in Nagios. */
+const maxLagSeconds = 60;
+/** MariaDB reports lag to the second, plus one for a slow write. */
+export const usualLagSeconds = 2;
+
+/**
+ * What is wrong with the two databases. Status, alerts, inspections and failovers all have it from here.
+ * @param active by Pacemaker; `undefined` when that is unknown
+ * @param earlier by node, its written transactions when `active` was first seen as the active one
+ */
+export function findDatabaseProblems(
+  cluster: Cluster,
+  observations: readonly DatabaseObservation[],
+  active: string | undefined,
+  earlier: Readonly<Record<string, string>> = {},
+): Finding[] {
+  const states = databaseStates(observations);
+  return [
+    ...checkWriters(observations, active),
+    ...observations.flatMap(({ node: { name }, database }) =>
+      valueIfKnown(database) === null ? [degraded(`MariaDB does not answer on ${name}`, `server ${name}`)] : [],
+    ),
+    ...states.flatMap(({ node, state }) => [
+      ...findReplicaProblems(cluster, node, state),
+      ...findOwnWrites(node, state, states.find((one) => one.node.name === active)?.state, active, earlier[node.name]),
+      ...checkSettings(node, state),
+    ]),
+    ...missingObservations(observations, ({ database }) => database),
+  ];
+}
+
+/** Why a database may lack writes of its peer. */
+export const findReplicaProblems = (cluster: Cluster, node: Node, state: DatabaseState): Finding[] => [
+  ...checkFilters(node, state),
+  ...checkReplication(cluster, node, state),
+];
+
+function checkWriters(observations: readonly DatabaseObservation[], active: string | undefined): Finding[] {
+  const writable = writableDatabases(observations);
+  const [only] = writable;
+  if (writable.length > 1)
+    return [{ ...createFinding("split", `${joinWithAnd(writable)} both accept writes`, "two"), nodes: writable }];
+  if (only !== undefined && active !== undefined && only !== active) {
+    const message = `${only} accepts writes, but ${active} is the active database in Pacemaker`;
+    return [{ ...createFinding("split", message, "stray"), nodes: [only, active] }];
+  }
+  if (only !== undefined) return [];
+  const isComplete = observations.every(({ failure, database }) => failure === null && database?.known === true);
+  // A peer that could not be read may well accept writes, as long as its standby receives from it.
+  const waiting = databaseStates(observations).filter(({ state }) => isComplete || state.source?.receives !== "Yes");
+  const backlogs = waiting.flatMap(describeBacklog);
+  if (backlogs.length > 0) return [degraded(`no database accepts writes: ${backlogs.join("; ")}`, "none")];
+  if (!isComplete) return [];
+  const answers = observations.some(({ node, database }) => node.name === active && valueIfKnown(database) !== null);
+  if (!answers || active === undefined) return [degraded("no database accepts writes", "none")];
+  return [{ ...degraded(`${active} is the active database, but read-only`, "none"), nodes: [active] }];
+}
+
+/** What a database has received and still has to apply; it takes over only after that. */
+export function describeBacklog({ node, state }: { node: Node; state: DatabaseState }): string[] {
+  const left = countBacklog(state);
+  return left === 0 ? [] : [`${node.name} has ${pluralize(left, "transaction")} left to apply before it can take over`];
+}
+
+const countBacklog = ({ source, applied }: DatabaseState): number =>
+  source?.applies === "Yes" ? Number(countTransactions(difference(positions(source.received), positions(applied)))) : 0;
+
+/** Whether it is a standby that could not take over at once. */
+export const isLagging = ({ readOnly, source }: DatabaseState): boolean =>
+  readOnly && (source?.lag ?? 0) > usualLagSeconds;
+
+/** Lag delays a move, but makes none unsafe. */
+export const isAboutLag = ({ about = "" }: Finding): boolean => matchesKeyPrefix("lag", about);
+
+const slowWorkTexts: Readonly<Record<SlowWork, string>> = {
+  lock: "it waits for a lock that one of its sessions holds",
+  search: "it searches for the rows to change, which is slow in a table without a key",
+  alter: "it repeats an ALTER TABLE",
+};
+
+/** `db2 is 7 s behind, with 90 transactions to apply`, and the cause where one is known. */
+export function describeLag({ name }: Node, state: DatabaseState, knownCause?: string): string {
+  const { lag, slowWork } = state.source ?? {};
+  const [left, cause] = [countBacklog(state), knownCause ?? (slowWork && slowWorkTexts[slowWork])];
+  const backlog = left === 0 ? "" : `, with ${pluralize(left, "transaction")} to apply`;
+  return `${name} is ${lag ? `${lag} s ` : ""}behind${backlog}${cause === undefined ? "" : `; ${cause}`}`;
+}
+
+function checkLag(node: Node, state: DatabaseState): Finding[] {
+  const [lag, about] = [state.source?.lag ?? 0, `lag ${node.name}`];
+  const wait = isLagging(state) && `a takeover would wait, because ${describeLag(node, state)}`;
+  if (lag > maxLagSeconds)
+    return [{ ...degraded(`${node.name} has ${lag} s of replication lag`, about), ...(wait && { reason: wait }) }];
+  return wait ? [createFinding("note", wait, about)] : [];
+}
+
+const describeError = (error: SqlError | null): string =>
+  error === null ? "" : `: ${error.text} (error ${error.code})`;
+
+/** Filtered writes count as applied, so no position shows that they are missing. */
+function checkFilters({ name }: Node, { readOnly, source, wasFiltered }: DatabaseState): Finding[] {
+  const reason = source?.filters?.join(", ");
+  if (!readOnly) return reason ? [{ ...degraded(`${name} has a replication filter`, `filter ${name}`), reason }] : [];
+  if (reason === undefined && wasFiltered === undefined) return [];
+  const finding = degraded(`${name} cannot take over, because it may lack rows`, `filtered ${name}`);
+  return [
+    {
+      ...finding,
+      reason: reason
+        ? `it has the replication filter ${reason}`
+        : "a replication filter or an unfinished repair has skipped some",
+    },
+  ];
+}
+
+/** Why a database does not replicate, or not as it should. */
+function checkReplication(cluster: Cluster, node: Node, state: DatabaseState): Finding[] {
+  const { source } = state;
+  const { name } = node;
+  const peer = peerOf(cluster, node);
+  const wrong = (message: string): Finding => degraded(message, `replication ${name}`);
+  const stopped = (reason: string): Finding[] => [{ ...wrong(`${name} does not replicate`), reason }];
+  if (source === null) return stopped("it has no source");
+  const reasons: string[] = [];
+  const word = source.receives === "No" ? "" : `, its state is ${source.receives}`;
+  if (source.receives !== "Yes")
+    reasons.push(`it does not receive from ${peer?.name}${word}${describeError(source.receiveError)}`);
+  if (source.applies !== "Yes") reasons.push(`it stopped applying at ${source.at}${describeError(source.applyError)}`);
+  if (reasons.length > 0) return stopped(reasons.join("; "));
+  if (source.host !== peer?.privateIp)
+    return [wrong(`${name} replicates from ${source.host} instead of ${peer?.name}`)];
+  if (!source.byGtid) return [wrong(`${name} does not replicate by GTID`)];
+  if (source.delaySeconds !== undefined)
+    return [
+      degraded(`${name} applies writes ${source.delaySeconds} s late, because of MASTER_DELAY`, `delayed ${name}`),
+    ];
+  return checkLag(node, state);
+}
+
+/**
+ * Transactions that a standby database wrote itself: missing on the active one, or new since the last inspection. Replication
+ * copies such writes to the active database within a second; then only the earlier position reveals them.
+ */
+function findOwnWrites(
+  { name }: Node,
+  { written, domain, serverId }: DatabaseState,
+  writer: DatabaseState | undefined,
+  active: string | undefined,
+  earlier: string | undefined,
+): Finding[] {
+  if (active === undefined || name === active) return [];
+  const own = (known: string) => locallyWritten(difference(positions(written), positions(known)), domain, serverId);
+  const fresh = earlier === undefined ? [] : own(earlier);
+  const missing = writer === undefined ? [] : own(writer.written);
+  const worst = countTransactions(fresh) >= countTransactions(missing) ? fresh : missing;
+  if (worst.length === 0) return [];
+  const where =
+    missing.length > 0 ? `${active} lacks ${countTransactions(missing)} of them` : `${active} has replicated them`;
+  const message = `errant transactions: ${name} wrote ${formatGtidRange(worst)}, although ${active} is the active database; ${where}`;
+  return [degraded(message, `errant ${name}`)];
+}
+
+function checkSettings({ name, index }: Node, { autoIncrement, serverId, domain, semiSync }: DatabaseState): Finding[] {
+  const { step, offset } = autoIncrement;
+  const wrong = [
+    ...(serverId === index ? [] : [`server_id ${serverId} instead of ${index}`]),
+    ...(domain === index ? [] : [`gtid_domain_id ${domain} instead of ${index}`]),
+    ...(step === 2 && offset === index
+      ? []
+      : [`auto-increment in steps of ${step} from ${offset} instead of 2 from ${index}`]),
+  ];
+  return [
+    ...(wrong.length === 0 ? [] : [degraded(`${name} has ${joinWithAnd(wrong)}`, `settings ${name}`)]),
+    // After an outage of the other one this lasts until the next write, which may be hours away.
+    ...(semiSync.source.includes("no replica")
+      ? [createFinding("note", `no other database acknowledges the writes of ${name} yet`, `acknowledged ${name}`)]
+      : []),
+  ];
+}

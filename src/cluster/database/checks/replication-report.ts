@@ -1,0 +1,191 @@
+import type { Node } from "../../../core/cluster/cluster.ts";
+import { valueIfKnown } from "../../../core/cluster/fact.ts";
+import { selectColumns, createComparisonTable, type Table } from "../../../core/cards/table.ts";
+import { endSentence, formatAgo } from "../../../core/util/format.ts";
+import type { DatabaseState } from "../ops/facts/database.ts";
+import { databaseStates } from "../../observation/observation.ts";
+import { usualLagSeconds, type DatabaseObservation } from "./databases.ts";
+import { findWorstLevel, type Finding } from "../../observation/finding.ts";
+import {
+  difference,
+  positions,
+  countTransactions,
+  formatGtidRange,
+  slavePosition,
+  unionPositions,
+} from "../ops/gtid.ts";
+import { troubleOf } from "../../observation/ways-out.ts";
+import { formatHeading, markLine } from "../../../core/cards/diff-hunks.ts";
+
+/** What an inspection stores for the next one. */
+export interface ReplicationSnapshot {
+  /** The active database; `null` when unknown. */
+  readonly writer: string | null;
+  /** By node, its written transactions when `writer` was first seen as active. */
+  readonly since: Readonly<Record<string, string>>;
+  /** By node, its state; `null` when unknown. */
+  readonly states: Readonly<Record<string, DatabaseState | null>>;
+}
+
+/**
+ * `db2 is off; db1 is active and alone`; `undefined` unless exactly one database is away.
+ * @param machineOf the state of a machine at Linode
+ */
+export function describeAbsence(
+  observations: readonly DatabaseObservation[],
+  machineOf: (node: Node) => string,
+): string | undefined {
+  const absent = observations.find(({ failure, database }) => failure !== null || valueIfKnown(database) === null);
+  const [left] = databaseStates(observations);
+  if (absent === undefined || left === undefined) return undefined;
+  const { name } = absent.node;
+  const trouble = troubleOf(machineOf(absent.node));
+  const loss = trouble === "silent" ? `${name} does not answer` : `${name} is ${trouble === "host" ? "off" : trouble}`;
+  // It may be only Nonet that does not reach the other one.
+  const isAlone = absent.failure === null || trouble !== "silent" || left.state.source?.receives !== "Yes";
+  const rest = `${left.state.readOnly ? "read-only" : "active"} and ${isAlone ? "alone" : "still connected to it"}`;
+  return `${absent.failure === null ? `MariaDB does not answer on ${name}` : loss}; ${left.node.name} is ${rest}`;
+}
+
+/** What a card says first: a database that is away, or else the worst problem and the missing transactions. The rest follows as lines. */
+export function explainReplication(findings: readonly Finding[], absence?: string) {
+  const worst = findWorstLevel(findings);
+  const problems = findings.filter(({ level }) => level === worst);
+  const cause = problems.find(({ reason }) => reason !== undefined) ?? problems[0];
+  if (cause === undefined) return undefined;
+  const describe = ({ message, reason }: Finding) => (reason === undefined ? message : `${message}: ${reason}`);
+  const missing = findings.filter(({ about }) => about?.startsWith("missing "));
+  const first = absence === undefined ? [cause, ...missing].map(describe) : [absence];
+  const rest = [...new Set(findings.map(describe))].filter((line) => !first.includes(line));
+  return { verdict: first.map(endSentence).join(" "), lines: rest };
+}
+
+/** Transactions that each database lacks of the other one. A working replica is always slightly behind. */
+export function describeMissing(observations: readonly DatabaseObservation[]): Finding[] {
+  const states = databaseStates(observations);
+  return states.flatMap(({ node, state }) => {
+    const other = states.find((one) => one.node.name !== node.name);
+    const missing = difference(positions(other?.state.written ?? ""), positions(state.written));
+    if (other === undefined || missing.length === 0) return [];
+    const message = `${node.name} lacks ${countTransactions(missing)} transactions of ${other.node.name}: ${formatGtidRange(missing)}`;
+    return [{ level: "note", message, about: `missing ${node.name}` }];
+  });
+}
+
+export function replicationTable(observations: readonly DatabaseObservation[], writer: string | undefined): Table {
+  const cells = (name: string, of: (state: DatabaseState, node: Node) => string): string[] => [
+    name,
+    ...observations.map(({ node, database }) => {
+      const state = valueIfKnown(database);
+      if (state === undefined) return "unknown";
+      return state === null ? "no answer" : of(state, node);
+    }),
+  ];
+  const none = (text: string) => (text === "" ? "–" : text);
+  const nodes = observations.map(({ node }) => node.name);
+  const table = createComparisonTable(nodes, [
+    cells("role", (_, { name }) => (writer === undefined ? "unknown" : name === writer ? "active" : "standby")),
+    cells("accepts writes", ({ readOnly }) => (readOnly ? "no" : "yes")),
+    cells("receives", ({ source }) => source?.receives ?? "no source"),
+    cells("applies", ({ source }) => source?.applies ?? "–"),
+    cells("lag", ({ source }) => (source?.lag === null || source === null ? "unknown" : `${source.lag} s`)),
+    cells("written", ({ written }) => none(written)),
+    cells("applied", ({ applied }) => none(applied)),
+    cells("next event", ({ source }) => source?.at ?? "–"),
+    cells("auto-increment", ({ autoIncrement: { step, offset } }) => `${offset}, ${offset + step}, …`),
+    cells("semi-sync", ({ semiSync }) => `source ${semiSync.source}, replica ${semiSync.replica}`),
+  ]);
+  // The card has no column for a database that does not answer: a finding says so.
+  const answering = databaseStates(observations).map(({ node }) => node.name);
+  const card = selectColumns(table.card ?? table, ["what", ...answering]);
+  return { ...table, card: answering.length === 0 ? { ...card, rows: [] } : card };
+}
+
+/** What to store for the next inspection. */
+export function toReplicationSnapshot(
+  observations: readonly DatabaseObservation[],
+  writer: string | undefined,
+  before: ReplicationSnapshot | undefined,
+): ReplicationSnapshot {
+  const states = Object.fromEntries(
+    observations.map(({ node, database }) => [node.name, valueIfKnown(database) ?? null]),
+  );
+  const kept = writer !== undefined && before?.writer === writer ? before.since : {};
+  // Own commits that a crash has taken from a node come back from the active one, and are not new.
+  const ofWriter = positions(states[writer ?? ""]?.written ?? "");
+  const now = Object.entries(states).flatMap(([name, state]) =>
+    state === null ? [] : [[name, slavePosition(unionPositions(positions(state.written), ofWriter))] as const],
+  );
+  return { writer: writer ?? null, since: { ...Object.fromEntries(now), ...kept }, states };
+}
+
+/** What is compared between two inspections. Positions are left out, because every write changes them. */
+const comparedRows: Readonly<Record<string, (state: DatabaseState) => string>> = {
+  writable: ({ readOnly }) => (readOnly ? "no" : "yes"),
+  receives: ({ source }) => source?.receives.toLowerCase() ?? "no",
+  applies: ({ source }) => source?.applies.toLowerCase() ?? "no",
+  lag: ({ source }) => (typeof source?.lag === "number" ? `${source.lag} s` : "–"),
+  error: ({ source }) => String((source?.applyError ?? source?.receiveError)?.code ?? "none"),
+  "semi-sync": ({ semiSync: { source } }) => ({ ON: "on", OFF: "off" })[source] ?? "stalled",
+};
+
+/** Whether a cell of `listRows` is wrong, for a database with this role. */
+const wrongCells: Readonly<Record<string, (cell: string, role: string) => boolean>> = {
+  writable: (cell, role) => role === (cell === "yes" ? "standby" : "active"),
+  receives: (cell) => cell !== "yes",
+  applies: (cell) => cell !== "yes",
+  lag: (cell, role) => role === "standby" && Number.parseInt(cell) > usualLagSeconds,
+  error: (cell) => cell !== "none",
+  "semi-sync": (cell) => cell === "stalled",
+};
+
+/** For each row, whether one of its cells is wrong. */
+function findWrongRows(rows: readonly (readonly string[])[]): boolean[] {
+  const [, ...roles] = rows[0] ?? [];
+  return rows.map(([label = "", ...cells]) => cells.some((cell, at) => wrongCells[label]?.(cell, roles[at] ?? "")));
+}
+
+/**
+ * Both databases side by side. A row that has changed since the last inspection has its earlier values below it. Rows that are wrong
+ * now and rows that are right again are marked so. Empty where nothing has changed.
+ * @param age milliseconds since the last inspection
+ */
+export function replicationChanges(
+  before: ReplicationSnapshot | undefined,
+  now: ReplicationSnapshot,
+  age: number,
+): string[] {
+  if (before === undefined) return [];
+  const nodes = Object.keys(now.states);
+  // That a database has gone or come back is said elsewhere.
+  const known = nodes.filter((name) => now.states[name] !== null && before.states[name] !== null);
+  if (listRows(before, known).join() === listRows(now, known).join()) return [];
+  const [old, fresh] = [listRows(before, nodes), listRows(now, nodes)];
+  const [wasWrong, isWrong] = [findWrongRows(old), findWrongRows(fresh)];
+  const rows = fresh.flatMap((row, at) => {
+    const [label = "", ...cells] = row;
+    const earlier = old[at]?.slice(1) ?? cells;
+    const judgement = isWrong[at] === true ? "wrong" : wasWrong[at] === true ? "right" : "undecided";
+    const marked = [markLine(judgement, label), ...cells];
+    if (earlier.join() !== cells.join()) return [marked, ["    was", ...earlier]];
+    return [judgement === "wrong" ? marked : [`  ${label}`, ...cells]];
+  });
+  const all = [["", ...nodes], ...rows];
+  const widths = all[0]?.map((_, column) => Math.max(...all.map((row) => row[column]?.length ?? 0))) ?? [];
+  const lines = all.map((row) =>
+    row
+      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+      .join(" ")
+      .trimEnd(),
+  );
+  return [formatHeading(`replication, now and ${age < 60_000 ? "before" : formatAgo(age)}`), ...lines];
+}
+
+function listRows({ writer, states }: ReplicationSnapshot, nodes: readonly string[]): string[][] {
+  const roles = nodes.map((name) => (writer === null ? "unknown" : name === writer ? "active" : "standby"));
+  const compared = Object.entries(comparedRows).map(([label, describe]) => [
+    label,
+    ...nodes.map((name) => (states[name] ? describe(states[name]) : "unknown")),
+  ]);
+  return [["role", ...roles], ...compared];
+}

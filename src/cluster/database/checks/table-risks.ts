@@ -1,0 +1,59 @@
+import type { SuggestedCommand } from "../../../core/command/action.ts";
+import { valueIfKnown, type Observed } from "../../../core/cluster/fact.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
+import { nameSome, pluralize } from "../../../core/util/format.ts";
+import { formatTableName, type TableRisk } from "../ops/facts/table-risks.ts";
+import { checkResult, notChecked, type Alert, type DetailedCheckResult } from "../../observation/alert.ts";
+
+/** The time grows with the square of the rows: deleting 30,000 took a standby 8 minutes, so these take it 2 s. */
+const harmlessRows = 2000;
+const maxListed = 10;
+
+/**
+ * Tables without a key, which are only information while all are small, and ids that run out. The keys begin with `tables`.
+ * @param readings of both databases
+ */
+export function checkTables(
+  cluster: string,
+  readings: readonly Observed<readonly TableRisk[] | null>[],
+): DetailedCheckResult {
+  const tables = readings.map(valueIfKnown).find(Boolean);
+  if (tables) return checkResult(checkKeys(cluster, tables), checkIds(tables));
+  const [why = "no database is active"] = readings.flatMap((one) => (one.known ? [] : one.why));
+  return notChecked("tables", `the tables were not checked: ${why}`);
+}
+
+function checkKeys(cluster: string, tables: readonly TableRisk[]): Alert | null {
+  const keyless = tables.filter(({ hasKey }) => !hasKey).toSorted((a, b) => b.rows - a.rows);
+  if (keyless.length === 0) return null;
+  const repair: SuggestedCommand = { command: `/repair tables ${cluster}`, label: "Add invisible keys" };
+  return {
+    ...identifyAlert("tables keyless", {}),
+    severity: keyless.some(({ rows }) => rows > harmlessRows) ? "warning" : "info",
+    title: `${nameSome(keyless.map(formatTableName))} ${keyless.length === 1 ? "has" : "have"} no primary key`,
+    text: "The standby may search the whole table for each row that changes, so one large UPDATE or DELETE can delay a takeover or a restore by minutes.",
+    facts: keyless
+      .slice(0, maxListed)
+      .map((one) => [
+        formatTableName(one),
+        `about ${pluralize(one.rows, "row")}${one.obstacle === null ? "" : `; ${one.obstacle}, so add a key yourself`}`,
+      ]),
+    next: keyless.some(({ obstacle }) => obstacle === null) ? repair : null,
+  };
+}
+
+function checkIds(tables: readonly TableRisk[]): Alert | null {
+  const scarce = tables
+    .flatMap((one) => (one.idsLeft === null ? [] : { name: formatTableName(one), left: one.idsLeft }))
+    .toSorted((a, b) => a.left - b.left);
+  if (scarce.length === 0) return null;
+  const names = scarce.map(({ name }) => name);
+  return {
+    ...identifyAlert("tables ids", {}),
+    severity: "warning",
+    title: `the ids of ${nameSome(names)} are running out`,
+    text: "Ids rise in steps of 2, and inserts fail after the last one. Change the AUTO_INCREMENT column, and the columns that refer to it, to a larger type such as BIGINT UNSIGNED.",
+    facts: scarce.slice(0, maxListed).map(({ name, left }) => [name, `ids for ${pluralize(left, "more row")}`]),
+    cause: names.toSorted().join(),
+  };
+}

@@ -1,0 +1,161 @@
+import { isSetByPeople } from "../../machine/desired/own-settings.ts";
+import { directoryItem } from "../../machine/ops/paths.ts";
+import { ownProgramsFolder } from "../../../core/cluster/shell.ts";
+import { readNodeProgram } from "../../../core/cluster/node-program.ts";
+import { desiredItem } from "../../../core/cluster/operation.ts";
+import { type ClusterSecrets, sitePassword } from "../../../core/cluster/secrets.ts";
+import { sessionSettings } from "../ops/session-settings.ts";
+import { fileItem } from "../../machine/ops/file.ts";
+import type { Stage } from "../../../core/cluster/converge.ts";
+import { computeConnectionLimits } from "./db-limits.ts";
+import { siteDatabase } from "../../../core/settings/hosted-site.ts";
+import {
+  slowQueryFile,
+  slowQuerySeconds,
+  connectionLimit,
+  database,
+  databaseUser,
+  innodbStrictMode,
+  toGrantPattern,
+  slowQueryLog,
+} from "../ops/mariadb.ts";
+import type { Cluster } from "../../../core/cluster/cluster.ts";
+import { toolsFolder } from "../../machine/desired/tools-folder.ts";
+
+export const replicationUser = "replication";
+/** The account of the monitoring checks, over the socket only. */
+export const monitorUser = "monitor";
+
+const asMysql = readNodeProgram("cluster/database/programs/as_mysql.sh");
+
+/** The clients with which Nonet's programs log in, whatever people do with root's account. */
+export const clientStage: Stage = {
+  name: "database clients",
+  items: [
+    ...[toolsFolder, ownProgramsFolder].map((path) => directoryItem(path)),
+    fileItem(`${toolsFolder}/session_settings.sql`, sessionSettings),
+    ...["", "-admin", "-backup", "-check", "-upgrade"].map((kind) =>
+      fileItem(`${ownProgramsFolder}/mariadb${kind}`, asMysql, { mode: "0755" }),
+    ),
+  ],
+};
+
+/**
+ * The active database syncs many commits at once, and a standby keeps up only if it does so, too. In any mode above `minimal`, MariaDB
+ * also applies GTID domains side by side, so that a write from before a takeover can overwrite one from after it. Only a server that has
+ * crashed or was cloned receives both domains, and that one has read this at its start.
+ *
+ * The standby applies a statement with its own `innodb_strict_mode`, not with that of the session. It would stop at a table that a
+ * site has created with the mode off, and `init_slave` does not reach its parallel workers.
+ */
+export const applierSettings = `slave_parallel_threads = 16
+slave_parallel_mode = minimal
+innodb_strict_mode = OFF`;
+
+/**
+ * What sites need: triggers and functions, which MariaDB forbids to their accounts while it writes a binary log, and large
+ * rows. Newer versions refuse to change a row that another visitor has changed meanwhile, and give new tables another order
+ * than old ones, with which they cannot be joined: neither is what applications know. It counts from the next start; nothing
+ * restarts the databases of a cluster that exists for it.
+ */
+const siteConf = (cluster: Cluster): string => `[mariadbd]
+max_connections = ${computeConnectionLimits(cluster).server}
+log_bin_trust_function_creators = ON
+max_allowed_packet = 64M
+innodb_temp_data_file_path = ibtmp1:12M:autoextend:max:8G
+${applierSettings}
+slow_query_log = ON
+slow_query_log_file = ${slowQueryFile}
+long_query_time = ${slowQuerySeconds}
+loose_innodb_snapshot_isolation = OFF
+loose_character_set_collations = utf8mb4=utf8mb4_general_ci
+`;
+
+/** MariaDB reads this file after the one with the settings of `nonet.yaml`. */
+const leaveToPeople = ({ blueprint }: Cluster, conf: string): string =>
+  conf.replaceAll(/^(\w+) = .*\n/gm, (line, name: string) => (isSetByPeople(blueprint.mariadb, name) ? "" : line));
+
+/** Fails on a setting that MariaDB refuses. It gets an empty folder, because even its help opens the files in there. */
+export const checkServerSettings = [
+  "sh",
+  "-c",
+  'data=$(mktemp -d) && trap "rm -rf $data" EXIT && mariadbd --help --verbose --datadir="$data" --skip-log-bin >/dev/null',
+];
+
+/** What changes with the number of sites, and counts from the next start of a server; a running one is told beside it. */
+export const siteSettingsStage = (cluster: Cluster): Stage => ({
+  name: "settings for sites",
+  items: [fileItem("/etc/mysql/mariadb.conf.d/92-nonet-site.cnf", leaveToPeople(cluster, siteConf(cluster)))],
+  validate: [checkServerSettings],
+});
+
+/** Databases and accounts on a server; both servers have the same. */
+export function accountStage(cluster: Cluster, secrets: ClusterSecrets): Stage {
+  const { network, site, sites, mariadb } = cluster.blueprint;
+  const vlan = `${network.vlan}.%`;
+  const limits = computeConnectionLimits(cluster);
+  const items = [
+    desiredItem(connectionLimit, { connections: limits.server }),
+    ...(isSetByPeople(mariadb, "innodb_strict_mode") ? [] : [desiredItem(innodbStrictMode, { isOn: false })]),
+    desiredItem(database, { name: site.database.name }),
+    desiredItem(databaseUser, {
+      user: site.database.user,
+      host: vlan,
+      password: secrets.databasePassword,
+      alsoValid: secrets.alsoValid?.databasePassword,
+      grants: [`${toGrantPattern(site.database.name)}.*: ALL PRIVILEGES`],
+      connections: limits.singleSite,
+    }),
+    ...sites.flatMap((hosted) => {
+      const name = siteDatabase(hosted);
+      return [
+        desiredItem(database, { name }),
+        desiredItem(databaseUser, {
+          ...{ user: name, host: vlan },
+          // Each version of the site has a database.
+          grants: ["", String.raw`\_%`].map((more) => `${toGrantPattern(name)}${more}.*: ALL PRIVILEGES`),
+          password: sitePassword(secrets, hosted.name),
+          alsoValid: secrets.alsoValid && sitePassword(secrets.alsoValid, hosted.name),
+          connections: limits.ofSite(hosted),
+        }),
+      ];
+    }),
+    desiredItem(databaseUser, {
+      user: replicationUser,
+      host: vlan,
+      password: secrets.replicationPassword,
+      alsoValid: secrets.alsoValid?.replicationPassword,
+      // Replication does not tell whether an event is enabled, or has run.
+      grants: ["*.*: REPLICATION SLAVE", "mysql.event: SELECT"],
+    }),
+    desiredItem(databaseUser, {
+      user: monitorUser,
+      host: "localhost",
+      password: secrets.monitorPassword,
+      alsoValid: secrets.alsoValid?.monitorPassword,
+      grants: ["*.*: SLAVE MONITOR"],
+    }),
+  ];
+  return { name: "database accounts", items };
+}
+
+/** Queries hold what people have typed, so the log is kept for a week or two. */
+const slowQueryRotation = `/var/lib/mysql/${slowQueryFile} {
+  su mysql mysql
+  weekly
+  maxsize 100M
+  rotate 1
+  nocompress
+  copytruncate
+  missingok
+}
+`;
+
+/** Has a running server write slow queries down, as its settings say from the next start. */
+export const slowQueryStage: Stage = {
+  name: "slow queries",
+  items: [
+    desiredItem(slowQueryLog, { isOn: true }),
+    fileItem("/etc/logrotate.d/nonet-slow-queries", slowQueryRotation),
+  ],
+};

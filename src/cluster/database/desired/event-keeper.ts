@@ -1,0 +1,33 @@
+import { searchPath } from "../../../core/cluster/shell.ts";
+import { peerOf, type Cluster, type Node } from "../../../core/cluster/cluster.ts";
+import type { Stage } from "../../../core/cluster/converge.ts";
+import { readNodeProgram } from "../../../core/cluster/node-program.ts";
+import { fileItem } from "../../machine/ops/file.ts";
+import { directoryItem } from "../../machine/ops/paths.ts";
+import { peerFile } from "../ops/replication.ts";
+import { timerItems } from "../../machine/desired/units.ts";
+import { toolsFolder } from "../../machine/desired/tools-folder.ts";
+
+const folder = `${toolsFolder}/events`;
+const program = fileItem(`${folder}/keep_events.py`, readNodeProgram("cluster/database/programs/keep_events.py"));
+
+/**
+ * Notes the true status of events on both databases. The interval only limits how much of the binary log is read after
+ * a promotion, and how old the time of an event's last run may be after a takeover.
+ */
+export function eventKeeperStages(cluster: Cluster, node: Node): Stage[] {
+  const { files, loaded, running } = timerItems("nonet-events", {
+    description: "Note the status of scheduled database events",
+    Service: [
+      `ExecStart=/usr/bin/python3 -BES ${program.key} ${peerOf(cluster, node)?.privateIp} ${peerFile}`,
+      `Environment=PATH=${searchPath}`,
+      "TimeoutStartSec=600",
+      "LogLevelMax=notice",
+    ],
+    Timer: ["OnActiveSec=1s", "OnUnitInactiveSec=30s", "AccuracySec=1s"],
+  });
+  return [
+    { name: "event timer configuration", items: [directoryItem(folder), program, ...files] },
+    { name: "event timer", items: [loaded, running] },
+  ];
+}

@@ -1,0 +1,48 @@
+import type { Fact } from "../../../../core/cluster/fact.ts";
+import { sh } from "../../../../core/cluster/shell.ts";
+import { unreadableFactError } from "../../../../core/cluster/unreadable-fact.ts";
+
+/** What is needed to copy a database server, or to be copied to. */
+interface DatabaseSize {
+  /** `10.11.19-MariaDB-0+deb12u1` of the server and of the tool that copies it. */
+  readonly server: string;
+  readonly tool: string;
+  /** KiB its files take, with its logs. */
+  readonly usedKib: number;
+  /** The position at which its oldest binary log begins: `1-1-100`; empty when it begins with the server. */
+  readonly start: string;
+}
+
+/** How large a server is and at which position its binary log begins. */
+export const databaseSize: Fact<DatabaseSize> = {
+  name: "database copy",
+  script: sh`ask() { mariadb --batch --raw --skip-column-names -e "$1"; }
+server=$(ask 'SELECT @@version' 2>/dev/null || true)
+first=$(ask 'SHOW BINARY LOGS' 2>/dev/null | head -n 1 | cut -f 1)
+echo "server $server"
+echo "tool $(mariadb-backup --version 2>&1 | sed -n 's/.*MariaDB server \([0-9.]*\).*/\1/p')"
+echo "used $(du -sk /var/lib/mysql | cut -f 1)"
+echo "start $([ -z "$first" ] || ask "SELECT BINLOG_GTID_POS('$first', 4)")"
+echo end`,
+  parse(output) {
+    const [, server, tool, used, start] =
+      /^server ?(.*)\ntool ?([\d.]*)\nused (\d+)\nstart ?([\d,-]*)\nend\n$/.exec(output) ?? [];
+    if (server === undefined || tool === undefined || start === undefined) {
+      throw unreadableFactError("The node did not report the size of the database.");
+    }
+    return { server, tool, usedKib: Number(used), start };
+  },
+};
+
+/** Up to where a copy goes that a server was started from; `null` for one that was not started from a copy. */
+export const copyPosition: Fact<string | null> = {
+  name: "seed position",
+  script: sh`if [ -e /var/lib/mysql/nonet-seed ]; then cut -f 3 /var/lib/mysql/*_binlog_info; else echo none; fi`,
+  parse(output) {
+    const position = output.trim();
+    if (position === "none") return null;
+    if (!/^(\d+-\d+-\d+(,\d+-\d+-\d+)*)?$/.test(position))
+      throw unreadableFactError(`“${position}” is not a GTID position.`);
+    return position;
+  },
+};

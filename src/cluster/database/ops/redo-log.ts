@@ -1,0 +1,35 @@
+import { z } from "zod";
+import { operationWithReader } from "../../../core/cluster/operation.ts";
+import { runScript, sh } from "../../../core/cluster/shell.ts";
+import { mariadbReader } from "./mariadb-reader.ts";
+
+const RedoLog = z.strictObject({ megabytes: z.int().positive(), fits: z.boolean() });
+
+/** Older servers can crash, or fail to recover, if it is resized while they run (MDEV-34750, MDEV-36082). */
+const resizesSafely = (version: string): boolean => version.localeCompare("10.11.12", "en", { numeric: true }) >= 0;
+
+/** The size of a running server's redo log. Writes go on while it changes. An older server gets it at its next start. */
+export const redoLog = operationWithReader(mariadbReader, {
+  name: "redo log",
+  isConfiguration: true,
+  state: RedoLog,
+  key: () => "innodb_log_file_size",
+  query: () => ({ sql: "SELECT CONCAT_WS(' ', 'size', @@innodb_log_file_size >> 20, @@version);" }),
+  fromAnswer(answer, want) {
+    const [, size, version] = /^size (\d+) ([\d.]+)/m.exec(answer) ?? [];
+    if (version === undefined) return undefined;
+    return { megabytes: Number(size), fits: Number(size) === want.megabytes || !resizesSafely(version) };
+  },
+  diff: (have, want) =>
+    have?.fits === true
+      ? []
+      : [{ field: "size", have: have ? `${have.megabytes} MB` : null, want: `${want.megabytes} MB` }],
+  apply: ({ megabytes }) => [
+    runScript(sh`set -e
+# A copy that is being made would go on reading the old file.
+while grep -qsx mariadb-backup /proc/[0-9]*/comm; do sleep 1; done
+free=$(df -Pm /var/lib/mysql | awk 'NR == 2 { print $4 }')
+[ "$free" -gt ${2 * megabytes} ] || { echo ${`A redo log of ${megabytes} MB would nearly fill the disk, so the old one stays. Free space with /repair disk.`} >&2; exit 1; }
+mariadb -e ${`SET GLOBAL innodb_log_file_size = ${megabytes * 2 ** 20}`}`),
+  ],
+});

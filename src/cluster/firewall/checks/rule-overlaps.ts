@@ -1,0 +1,62 @@
+import { nodesWith, type Cluster } from "../../../core/cluster/cluster.ts";
+import { hasEnded } from "../../../core/cluster/temporary-rules.ts";
+import type { SuggestedCommand } from "../../../core/command/action.ts";
+import type { Opening } from "../../../core/settings/firewall.ts";
+import { joinWithAnd } from "../../../core/util/format.ts";
+import { cidrsOverlap, parseCidr } from "../desired/cidr.ts";
+import { flowSources, listFlowsAt } from "../desired/flows.ts";
+
+/** Another rule that keeps a change of the firewall from having its whole effect. */
+export interface Overlap {
+  readonly origin: "block" | "nonet.yaml" | "cluster";
+  readonly network: string;
+  /** A sentence. */
+  readonly message: string;
+  readonly next?: SuggestedCommand;
+}
+
+/** A network, and what people call it. */
+export type NamedNetwork = readonly [network: string, who: string];
+
+const haveOverlap = (one: string, other: string): boolean => cidrsOverlap(parseCidr(one), parseCidr(other));
+
+/** The blocks in force that cover any address of these networks. */
+export function findBlocks(
+  { blueprint, temporaryRules = [] }: Cluster,
+  networks: readonly NamedNetwork[],
+  now: number,
+): Overlap[] {
+  return temporaryRules.flatMap((rule) => {
+    if (rule.kind !== "block" || hasEnded(rule, now)) return [];
+    const { network } = rule;
+    const affected = new Set(networks.filter(([own]) => haveOverlap(own, network)).map(([, who]) => who));
+    if (affected.size === 0) return [];
+    return {
+      origin: "block",
+      network,
+      message: `The load balancers still block ${network}, which affects ${joinWithAnd([...affected])}.`,
+      next: { command: `/firewall unblock ${blueprint.name} ${network}`, label: `Unblock ${network}` },
+    };
+  });
+}
+
+/** Who can reach a port without any temporary opening. */
+export function findLastingOpenings(cluster: Cluster, port: Omit<Opening, "from">): Overlap[] {
+  const configured = (cluster.blueprint.firewall?.open ?? [])
+    .filter((one) => one.role === port.role && one.port === port.port && one.protocol === port.protocol)
+    .flatMap(({ from }) => from);
+  const needed = listFlowsAt(port)
+    .filter(({ to, from }) => to === port.role && ["internet", "operators", "people"].includes(from))
+    .flatMap((flow) => nodesWith(cluster, port.role).flatMap((node) => flowSources(cluster, node, flow)))
+    .map(({ text }) => text);
+  const toOverlaps = (origin: Overlap["origin"], networks: readonly string[], why: string) =>
+    [...new Set(networks)].map((network) => ({
+      origin,
+      network,
+      message: `The port stays open to ${network}, ${why}.`,
+    }));
+  return [
+    ...toOverlaps("nonet.yaml", configured, "by “firewall.open” in nonet.yaml"),
+    ...toOverlaps("cluster", needed, "by the cluster's own rules"),
+  ];
+}

@@ -1,0 +1,136 @@
+import {
+  nodesWith,
+  pairRoles,
+  peerOf,
+  roles,
+  type Blueprint,
+  type Cluster,
+  type Node,
+  type Role,
+} from "../../../core/cluster/cluster.ts";
+import type { Opening } from "../../../core/settings/firewall.ts";
+import { isHugeNetwork, parseCidr, type Cidr } from "./cidr.ts";
+
+/** Who may begin: all nodes of a role, the other node of a pair, anybody, or the networks of operators or of those who bring files. */
+type Party = Role | "peer" | "internet" | "operators" | "people";
+
+/** Something that may be reached. Only what really listens is a flow; answers need none (connection tracking). */
+export interface Flow {
+  readonly from: Party;
+  readonly to: Role;
+  /** `icmp`: echo requests, of both families. */
+  readonly protocol: "tcp" | "udp" | "icmp";
+  /** First and last port of each range; empty for `icmp`. */
+  readonly ports: readonly (readonly [number, number])[];
+  /** `eth0` public, `eth1` VLAN. */
+  readonly interface: "eth0" | "eth1";
+  /** A few words without quotes; the comment of the rule. */
+  readonly reason: string;
+}
+
+/** Where people bring files of hosted sites by SFTP: at the public address, from which balancers pass it on. */
+export const sftpPort = 2022;
+const sftp = "files by SFTP";
+
+/** Where load balancers reach web servers when none takes a connection at port 443: one without room on its disk does not. */
+export const lastResortPort = 444;
+/** Where load balancers reach web servers. */
+export const webPorts = [80, 443, lastResortPort];
+
+type Ports = readonly (number | readonly [number, number])[];
+
+function flows(
+  from: Party,
+  to: readonly Role[],
+  nic: Flow["interface"],
+  protocol: Flow["protocol"],
+  ports: Ports,
+  reason: string,
+): Flow[] {
+  const ranges = ports.map((port) => (typeof port === "number" ? ([port, port] as const) : port));
+  return to.map((role) => ({ from, to: role, protocol, ports: ranges, interface: nic, reason }));
+}
+
+const watched = roles.filter((role) => role !== "admin");
+
+/**
+ * Everything that may be reached from outside of a node; all else is closed. The firewall rules, the table in the
+ * documentation, the scan from outside and the sentences about rules come from here.
+ */
+export const flowMatrix: readonly Flow[] = [
+  ...flows("internet", ["lb"], "eth0", "tcp", [80, 443], "public website"),
+  ...flows("lb", ["web"], "eth1", "tcp", webPorts, "requests passed on"),
+  ...flows("web", ["db"], "eth1", "tcp", [3306], "queries of the site"),
+  ...flows("peer", ["db"], "eth1", "tcp", [3306], "database replication"),
+  ...flows("web", ["nfs"], "eth1", "tcp", [2049], "content over NFSv4"),
+  ...flows("peer", ["nfs"], "eth1", "tcp", [7788], "DRBD replication"),
+  // knet uses one port per link from 5405 on: corosync.conf(5), mcastport.
+  ...flows("peer", pairRoles, "eth1", "udp", [[5405, 5412]], "Corosync"),
+  ...pairRoles.flatMap((role) => flows(role, ["admin"], "eth0", "tcp", [5403], "quorum device")),
+  ...pairRoles.flatMap((role) => flows(role, ["admin"], "eth0", "tcp", [8443], "fencing")),
+  ...flows("people", ["lb"], "eth0", "tcp", [sftpPort], sftp),
+  ...flows("lb", ["web"], "eth1", "tcp", [sftpPort], sftp),
+  ...flows("operators", roles, "eth0", "tcp", [322], "SSH of operators"),
+  ...flows("admin", watched, "eth0", "tcp", [5666], "monitoring checks"),
+  ...flows("admin", watched, "eth0", "icmp", [], "monitoring ping"),
+];
+
+/** The flows that use a port, on any role. */
+export const listFlowsAt = ({ protocol, port }: Pick<Opening, "protocol" | "port">): Flow[] =>
+  flowMatrix.filter(
+    (flow) => flow.protocol === protocol && flow.ports.some(([first, last]) => first <= port && port <= last),
+  );
+
+/** Why an opening needs a second person, if it does; completes “opens …”. */
+export function describeExposure(opening: Opening): string | undefined {
+  if (opening.from.map(parseCidr).some(isHugeNetwork)) return "a port to everybody";
+  const own = listFlowsAt(opening);
+  const isPublic = own.some(({ from, to }) => from === "internet" && to === opening.role);
+  return own.length === 0 || isPublic ? undefined : `the cluster's own port ${opening.port}`;
+}
+
+/** Networks from which people may bring files. */
+const listPeople = ({ blueprint: { files, sites } }: Cluster): string[] =>
+  [...files, ...sites.flatMap((site) => site.files)].flatMap(({ from }) => from);
+
+/** Whether a cluster has what a flow is for: SFTP only where somebody may use it. */
+export const isUsed = (cluster: Cluster, { reason }: Flow): boolean =>
+  reason !== sftp || listPeople(cluster).length > 0;
+
+/** Where a flow to this node may come from: networks of both families, sorted as given, without repetition. */
+export function flowSources(cluster: Cluster, node: Node, flow: Flow): readonly Cidr[] {
+  const texts = isUsed(cluster, flow) ? sourceTexts(cluster, node, flow) : [];
+  const ranges = texts.map(parseCidr);
+  return ranges.filter((range, index) => ranges.findIndex((other) => other.text === range.text) === index);
+}
+
+function sourceTexts(cluster: Cluster, node: Node, { from, interface: nic }: Flow): string[] {
+  if (from === "internet") return nic === "eth0" ? ["0.0.0.0/0", "::/0"] : [];
+  if (from === "operators") return [...cluster.blueprint.operators];
+  if (from === "people") return listPeople(cluster);
+  const peer = peerOf(cluster, node);
+  const others = from === "peer" ? (peer === undefined ? [] : [peer]) : nodesWith(cluster, from);
+  return others.filter((other) => other.name !== node.name).flatMap((other) => addressesOn(other, nic));
+}
+
+/** Entries of `operators` that let in much more than a team, with a sentence each. */
+export const findHugeNetworks = ({ operators }: Pick<Blueprint, "operators">) =>
+  operators.flatMap((text, index) => {
+    const network = parseCidr(text);
+    if (!isHugeNetwork(network)) return [];
+    const who = network.prefix === 0 ? "everybody on the internet" : "a large part of the internet";
+    return [
+      { index, message: `${text} lets ${who} reach SSH on all nodes; list only the networks of the bot and its team` },
+    ];
+  });
+
+/** The node's own addresses on an interface, as networks of one address. */
+export function addressesOn(node: Node, nic: Flow["interface"]): string[] {
+  if (nic === "eth1") return node.privateIp === null ? [] : [`${node.privateIp}/32`];
+  return [`${node.ipv4.address}/32`, ...(node.ipv6 === null ? [] : [`${node.ipv6.address}/128`])];
+}
+
+/** Ports in words: `80, 443`, `5405-5412`. */
+export function portWords(flow: Flow): string {
+  return flow.ports.map(([first, last]) => (first === last ? `${first}` : `${first}-${last}`)).join(", ");
+}

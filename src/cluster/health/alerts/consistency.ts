@@ -1,0 +1,136 @@
+import { isExcusedBy, listExcused } from "../drained-nodes.ts";
+import { queryWitnesses } from "./witnesses.ts";
+import { causeOfLoss, isConsequence, listCauses } from "./consequences.ts";
+import { parseAlertKey, type AlertSubject } from "../../../core/monitoring/alert-kinds.ts";
+import { severities } from "../../../core/monitoring/notice.ts";
+import type { SuggestedCommand } from "../../../core/command/action.ts";
+import { createFinding, degraded, type Finding } from "../../observation/finding.ts";
+import { clusterConsistency } from "../consistency/rows.ts";
+import {
+  emptyCell,
+  createRow,
+  writableDatabases,
+  type ClusterObservation,
+  type ConsistencyRow,
+} from "../../observation/observation.ts";
+import { diffReplication } from "../../database/checks/replication-diff.ts";
+import type { Alert, CheckResult, DetailedCheckResult } from "../../observation/alert.ts";
+import { checkClusterDisks } from "./disks.ts";
+import { listEvidence } from "./evidence.ts";
+import { findNextCommand } from "./next-command.ts";
+import { findRule } from "./rules.ts";
+import { checkUnreachable } from "./unreachable.ts";
+
+/** All problems that /cluster status shows, as alerts, without those that only follow from an unreachable node. */
+export function checkConsistency(observation: ClusterObservation): CheckResult {
+  const unreachable = checkUnreachable(observation);
+  const losses = observation.observations.flatMap(({ node, failure }) => (failure === null ? [] : causeOfLoss(node)));
+  const alerts = [...unreachable.alerts];
+  const unknown = [...unreachable.unknown];
+  for (const row of clusterConsistency(observation)) {
+    if (row.findings.some(({ level }) => level === "unknown")) unknown.push(row.key);
+    for (const finding of row.findings) {
+      const key = alertKeyOf(row, finding);
+      if (key === undefined || finding.level === "unknown" || finding.level === "note") continue;
+      const subject = parseAlertKey(key);
+      if (losses.some((loss) => isConsequence(subject, loss, "repeats"))) continue;
+      alerts.push(toAlert(observation, row, finding, subject));
+    }
+  }
+  const drained = listExcused(observation);
+  const isExplained = (alert: Alert) => listCauses(alert, alerts, "repeats").length > 0 || isExcusedBy(drained, alert);
+  return { alerts: alerts.filter((alert) => !isExplained(alert)), unknown };
+}
+
+/** The alert key of a finding; `undefined` when it raises no alert. */
+export const alertKeyOf = ({ key }: Pick<ConsistencyRow, "key">, { about }: Finding): string | undefined =>
+  about === undefined ? undefined : `${key} ${about}`;
+
+/** To give up writes is a way out only while the node that has them is known to be down. */
+function adviseOnLoss(observation: ClusterObservation, { kind, node }: AlertSubject): string {
+  const absent = observation.observations.find((one) => one.node.name === node && one.failure !== null);
+  if (kind !== "sync waits" || absent === undefined || !queryWitnesses(observation, absent).isOff) return "";
+  return ` Bring ${node} back. If it is dead, /node confirm-dead accepts the loss.`;
+}
+
+/** A standby that does not replicate is never made active, so no acknowledged write is lost. */
+function describeStandby({ observations }: ClusterObservation, { kind, node = "" }: AlertSubject): string {
+  const isStandby = kind === "database replication" && !writableDatabases(observations).includes(node);
+  return isStandby ? `${node} cannot take over. ` : "";
+}
+
+function toAlert(
+  observation: ClusterObservation,
+  row: ConsistencyRow,
+  { message, reason }: Finding,
+  subject: AlertSubject,
+): Alert {
+  const { severity, confirmations = 2, text, always } = findRule(subject.kind);
+  const next = findNextCommand(observation, subject);
+  const facts = [...(reason === undefined ? [] : [["error", reason] as const]), ...listEvidence(row, subject.kind)];
+  const diff = row.key === "database" ? diffReplication(observation) : [];
+  return {
+    ...subject,
+    severity,
+    title: message,
+    text: `${describeStandby(observation, subject)}${text}${adviseOnLoss(observation, subject)}`,
+    facts,
+    ...(diff.length > 0 && { diff }),
+    next,
+    confirmations,
+    ...(always && { always }),
+  };
+}
+
+/** What is wrong with the disks, where the observation has them. */
+export const checkObservedDisks = ({ cluster, observations }: ClusterObservation): DetailedCheckResult =>
+  checkClusterDisks(
+    cluster,
+    observations.flatMap(({ node, failure, disks }) =>
+      disks === undefined || failure !== null ? [] : [{ node, observed: disks }],
+    ),
+  );
+
+/** Rows about disks, only for those that are full or broken. */
+export const diskSpaceRows = (observation: ClusterObservation): ConsistencyRow[] =>
+  checkObservedDisks(observation).alerts.map(({ key, node, severity, title, facts = [] }) => {
+    const rowKey = `disk ${node}`;
+    return createRow({
+      key: rowKey,
+      what: `disk of ${node}`,
+      node: facts.map(([name, value]) => `${name} ${value}`).join(", ") || emptyCell,
+      findings: [createFinding(severity === "critical" ? "degraded" : "note", title, key.slice(rowKey.length + 1))],
+    });
+  });
+
+/** Web servers that load balancers leave out, and why; a row for each. */
+export const leftOutRows = ({ observations }: ClusterObservation): (ConsistencyRow & { readonly web: string })[] =>
+  observations.flatMap(({ node: { name }, leftOut: why }) => {
+    if (why?.known !== true || why.value === null) return [];
+    const findings = [degraded(`the load balancers took ${name} out of rotation: ${why.value}`)];
+    return { web: name, ...createRow({ key: `use ${name}`, what: `use of ${name}`, node: why.value, findings }) };
+  });
+
+/** Commands offered for the problems of one cluster. */
+const maxCommands = 3;
+
+/** What helps with the problems of a cluster, for the most severe first; without a better one, all inspections. */
+export function helpfulCommands(observation: ClusterObservation): SuggestedCommand[] {
+  const { name } = observation.cluster.blueprint;
+  const rows = [...clusterConsistency(observation), ...diskSpaceRows(observation)];
+  const found = findHelp(observation, rows).slice(0, maxCommands);
+  return found.length > 0 ? found : [{ command: `/inspect all ${name}`, label: "Inspect all" }];
+}
+
+/** What helps with the problems in some rows, for the most severe first. */
+export function findHelp(observation: ClusterObservation, rows: readonly ConsistencyRow[]): SuggestedCommand[] {
+  const keys = new Set(rows.flatMap((row) => row.findings.flatMap((finding) => alertKeyOf(row, finding) ?? [])));
+  const gone = new Set(rows.map(({ key }) => `${key} gone`));
+  const alerts = [...checkConsistency(observation).alerts, ...checkObservedDisks(observation).alerts];
+  const commands = alerts
+    .filter(({ key, kind }) => keys.has(key) || gone.has(key) || kind === "reach")
+    .toSorted((a, b) => severities.indexOf(b.severity) - severities.indexOf(a.severity))
+    .flatMap(({ next }) => next ?? [])
+    .filter(({ command }) => !command.startsWith("/cluster status "));
+  return [...new Map(commands.map((next) => [next.command, next])).values()];
+}

@@ -1,0 +1,225 @@
+import { type LargestFiles } from "../../machine/ops/facts/largest-files.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
+import { valueIfKnown, type Observed } from "../../../core/cluster/fact.ts";
+import type { FileSystem } from "../../machine/ops/facts/file-systems.ts";
+import { formatSize } from "../../../core/util/format.ts";
+import type { SuggestedCommand } from "../../../core/command/action.ts";
+import type { Cluster, Node } from "../../../core/cluster/cluster.ts";
+import { findLargerPlan, formatStorage } from "../../../core/cluster/wanted-size.ts";
+import { mountPoint } from "../../storage/desired/replicated-disk.ts";
+import { findWayOut } from "../../observation/ways-out.ts";
+import {
+  checkObserved,
+  mergeDetailedResults,
+  checkResult,
+  type Alert,
+  type DetailedCheckResult,
+} from "../../observation/alert.ts";
+
+const gib = 2 ** 30;
+/**
+ * Minimum free space: a share of the file system, but at most this many bytes, because a tenth of a terabyte is plenty. Nagios
+ * has the same shares.
+ */
+const limits = [
+  { severity: "critical", share: 0.05, bytes: 5 * gib },
+  { severity: "warning", share: 0.1, bytes: 20 * gib },
+] as const;
+const trendLimits = [
+  { severity: "critical", hours: 4 },
+  { severity: "warning", hours: 24 },
+] as const;
+
+/** Recent free space of a node's file systems, by path. */
+export type DiskSeries = Readonly<Record<string, readonly Sample[]>>;
+
+/** What a node tells of its file systems. */
+export interface DiskReading {
+  readonly node: Node;
+  readonly observed: Observed<readonly FileSystem[]>;
+  readonly series?: DiskSeries | undefined;
+  /** Of its system disk, where that is nearly full. */
+  readonly largest?: LargestFiles | undefined;
+}
+
+/** The same for all nodes of a cluster, with what is large and the commands that make room. */
+export const checkClusterDisks = (cluster: Cluster, readings: readonly DiskReading[]): DetailedCheckResult =>
+  mergeDetailedResults(
+    ...readings.map((reading) =>
+      checkDisks(reading.node.name, reading.observed, reading.series, (alert, disk) =>
+        addHelp(cluster, reading, readings, alert, disk),
+      ),
+    ),
+  );
+
+/** To delete logs comes before anything that costs money or wipes a machine. */
+function addHelp(
+  cluster: Cluster,
+  { node, largest }: DiskReading,
+  readings: readonly DiskReading[],
+  alert: Alert,
+  { path, writable }: FileSystem,
+): Alert {
+  const { name, storageMb } = cluster.blueprint;
+  if (writable === "lost") return { ...alert, next: findWayOut("unwritable", name, node.name) };
+  const inspect = { command: `/inspect disk ${name} ${node.name}`, label: "Show what is large" };
+  if (path === mountPoint) {
+    const next = suggestScaling(name, node, formatStorage(storageMb * 2).replace(" ", ""));
+    return { ...alert, text: `${alert.text} Sites then cannot save files.`, next, more: [inspect] };
+  }
+  const large = (largest?.entries ?? []).filter(({ kind }) => kind !== "file").toSorted((a, b) => b.bytes - a.bytes);
+  const named = large.slice(0, 3).map((one) => `${one.path} ${formatSize(one.bytes)}`);
+  return {
+    ...alert,
+    text: `${alert.text} ${consequences[node.role]}`,
+    facts: [
+      ...(named.length > 0 && path === "/" ? [["largest", named.join(", ")] as const] : []),
+      ...(alert.facts ?? []),
+    ],
+    next: { command: `/repair disk ${name} ${node.name}`, label: "Free space" },
+    more: [inspect, ...(alert.severity === "critical" ? [findMoreRoom(cluster, node, readings)] : [])],
+  };
+}
+
+const consequences: Readonly<Record<Node["role"], string>> = {
+  lb: "Uploads through it then fail, and its logs are lost.",
+  web: "The load balancers then leave this web server out.",
+  db: "Its database then stops writing.",
+  nfs: "Its logs are then lost, and Pacemaker may fail there.",
+  admin: "Takeovers, which it records, may then fail.",
+};
+
+export const suggestScaling = (cluster: string, { role }: Node, size: string): SuggestedCommand => ({
+  command: `/cluster scale ${cluster} ${role} ${size}`,
+  label: `Enlarge ${role} to ${size}`,
+});
+
+/**
+ * What helps where nothing is left to delete on a system disk. If another node of the role lacks room as well, the data of the sites has
+ * grown; otherwise it is something on this machine, which holds nothing that its peer or the storage lacks.
+ */
+export function findMoreRoom({ blueprint }: Cluster, node: Node, readings: readonly DiskReading[]): SuggestedCommand {
+  const isShared = readings.some(({ node: other, observed }) => {
+    const system = (valueIfKnown(observed) ?? []).filter(({ path }) => path === "/");
+    return (
+      other.role === node.role &&
+      other.name !== node.name &&
+      system.some((one) => checkSpace(other.name, one, []) ?? checkInodes(other.name, one))
+    );
+  });
+  const larger = isShared ? findLargerPlan(node.type) : undefined;
+  return larger === undefined
+    ? findWayOut("unwritable", blueprint.name, node.name)
+    : suggestScaling(blueprint.name, node, larger);
+}
+
+/** Finds file systems that fill up or have become read-only. Keys begin with `disk NODE PATH`. */
+export function checkDisks(
+  name: string,
+  observed: Observed<readonly FileSystem[]>,
+  series: DiskSeries = {},
+  complete: (alert: Alert, disk: FileSystem) => Alert = (alert) => alert,
+): DetailedCheckResult {
+  const check = (one: FileSystem) =>
+    [checkWritable(name, one), checkSpace(name, one, series[one.path] ?? []), checkInodes(name, one)].map(
+      (alert) => alert && complete(alert, one),
+    );
+  return checkObserved(observed, name, `disk ${name}`, (fileSystems) => checkResult(...fileSystems.flatMap(check)));
+}
+
+function checkWritable(name: string, { path, device, writable }: FileSystem): Alert | null {
+  if (writable !== "lost") return null;
+  return {
+    ...identifyAlert("disk read-only", { node: name, detail: path }),
+    severity: "critical",
+    title: `${path} on ${name} is read-only`,
+    text: "The kernel remounts a file system read-only after disk errors. Check “dmesg” on the node first.",
+    facts: [["device", device]],
+  };
+}
+
+export const isNearlyFull = (disk: FileSystem): boolean => checkSpace("", disk, []) !== null;
+
+function checkSpace(
+  name: string,
+  { path, device, bytes, writable }: FileSystem,
+  samples: readonly Sample[],
+): Alert | null {
+  if (writable === "no") return null;
+  const hours = hoursLeft(samples);
+  const spaceSeverity = limits.find((limit) => bytes.free < Math.min(bytes.total * limit.share, limit.bytes))?.severity;
+  const trendSeverity = hours === null ? undefined : trendLimits.find((limit) => hours < limit.hours)?.severity;
+  const severity = [spaceSeverity, trendSeverity].includes("critical") ? "critical" : (spaceSeverity ?? trendSeverity);
+  if (severity === undefined) return null;
+  const when = hours === null || trendSeverity === undefined ? "" : `, full in about ${formatHours(hours)}`;
+  return {
+    ...identifyAlert("disk space", { node: name, detail: path }),
+    severity,
+    title: `${path} on ${name} is ${percent(bytes)} % full${when}`,
+    text: "Once the disk is full, nothing can be written there.",
+    facts: [
+      ["free", `${formatSize(bytes.free)} of ${formatSize(bytes.total)}`],
+      ["device", device],
+    ],
+    // A temporary large file is no trend.
+    ...(spaceSeverity === undefined && { confirmations: 2 }),
+  };
+}
+
+function checkInodes(name: string, { path, device, inodes: all, writable }: FileSystem): Alert | null {
+  if (all === null || writable === "no") return null;
+  const severity = limits.find(({ share }) => all.free < all.total * share)?.severity;
+  if (severity === undefined) return null;
+  return {
+    ...identifyAlert("disk inodes", { node: name, detail: path }),
+    severity,
+    title: `${path} on ${name} has ${percent(all)} % of its inodes in use`,
+    text: "Very many small files use them up, and without inodes no file can be created.",
+    facts: [
+      ["free", `${all.free} of ${all.total}`],
+      ["device", device],
+    ],
+  };
+}
+
+/** Percentage in use, rounded up like `df`; 100 only when full. */
+export const percent = ({ total, free }: { readonly total: number; readonly free: number }): number =>
+  Math.min(free > 0 ? 99 : 100, Math.ceil(((total - free) / total) * 100));
+
+function formatHours(hours: number): string {
+  if (hours < 1) return `${Math.max(1, Math.round(hours * 60))} min`;
+  return `${Math.round(hours)} h`;
+}
+
+export interface Sample {
+  readonly at: number;
+  readonly left: number;
+}
+
+/** A trend needs at least this many samples over this many milliseconds. */
+const minSamples = 4;
+const minMs = 30 * 60_000;
+
+/**
+ * Hours until nothing is left, if the trend continues; `null` without a downward trend. The slowest of three lines counts:
+ * through all samples; through their later half, so that a single large file does not look like a leak for long; and through the ends
+ * of that half, so that space which was just freed ends the trend.
+ */
+export function hoursLeft(samples: readonly Sample[]): number | null {
+  const series = samples.toSorted((a, b) => a.at - b.at);
+  const [first, last] = [series[0], series.at(-1)];
+  if (first === undefined || last === undefined) return null;
+  if (series.length < minSamples || last.at - first.at < minMs) return null;
+  const later = series.slice(Math.floor(series.length / 2));
+  const perMs = Math.max(slope(series), slope(later), slope([...later.slice(0, 1), last]));
+  if (!(perMs < 0)) return null;
+  return last.left / -perMs / 3_600_000;
+}
+
+/** Slope of the least-squares line, per millisecond. */
+function slope(series: readonly Sample[]): number {
+  const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
+  const [at, left] = [mean(series.map((one) => one.at)), mean(series.map((one) => one.left))];
+  const covariance = series.reduce((sum, one) => sum + (one.at - at) * (one.left - left), 0);
+  return covariance / series.reduce((sum, one) => sum + (one.at - at) ** 2, 0);
+}

@@ -1,0 +1,51 @@
+import { type Cluster, peerOf } from "../../../core/cluster/cluster.ts";
+import { findScope } from "../../../core/monitoring/alert-kinds.ts";
+import type { AlertStates } from "./alert-state.ts";
+import type { Alert } from "../../observation/alert.ts";
+import { aftermathMs, causeOfLoss, isAboutPages, isConsequence, isFromNagios, type Cause } from "./consequences.ts";
+import type { NodeLosses } from "./lost-nodes.ts";
+
+interface RecentCause {
+  readonly cause: Cause;
+  readonly isOver: boolean;
+  /** When it may last have made pages fail, in milliseconds since 1970; 0 if it makes none fail. */
+  readonly interruptedAt: number;
+}
+
+/** Nodes that are lost or just back, also those that a run restarts, and the alerts that have just ended. */
+export function listRecentCauses(
+  cluster: Cluster,
+  states: AlertStates,
+  losses: NodeLosses,
+  now: number,
+): RecentCause[] {
+  const lost = cluster.nodes.flatMap((node) => {
+    const loss = losses[node.name];
+    if (loss === undefined || now - (loss.backAt ?? now) >= aftermathMs) return [];
+    return {
+      cause: causeOfLoss(node),
+      isOver: false,
+      interruptedAt: peerOf(cluster, node) !== undefined ? loss.offSince : 0,
+    };
+  });
+  const ended = Object.values(states)
+    .filter(({ open, onsets, changedAt }) => !open && onsets.length > 0 && now - changedAt < aftermathMs)
+    .map(({ alert, changedAt }) => {
+      const hasInterrupted = alert.kind === "site down" || (findScope(alert) === "role" && alert.role !== "admin");
+      return { cause: alert, isOver: true, interruptedAt: hasInterrupted ? changedAt : 0 };
+    });
+  return [...lost, ...ended];
+}
+
+/** The keys of the alerts that only repeat what people know: Nagios and the counts of errors are up to two minutes behind. */
+export function findLateReports(alerts: readonly Alert[], causes: readonly RecentCause[], now: number): string[] {
+  const isExplained = (alert: Alert) =>
+    causes.some(
+      ({ cause, isOver, interruptedAt }) =>
+        isConsequence(alert, cause, isOver ? "results" : "follows") ||
+        (isAboutPages(alert) && now - interruptedAt < aftermathMs),
+    );
+  return alerts
+    .filter((alert) => (isFromNagios(alert) || alert.kind === "site errors") && isExplained(alert))
+    .map(({ key }) => key);
+}

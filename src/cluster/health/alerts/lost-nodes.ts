@@ -1,0 +1,169 @@
+import { formatDuration } from "../../../core/util/format.ts";
+import { causeOfLoss, isAboutPages, isConsequence } from "./consequences.ts";
+import { identifyAlert, type AlertKind, type AlertSubject } from "../../../core/monitoring/alert-kinds.ts";
+import type { Alert } from "../../observation/alert.ts";
+import { isConfirmedDown, queryWitnesses } from "./witnesses.ts";
+import { isRoleServed } from "../../observation/serving.ts";
+import { type ClusterObservation, observationsOfRole } from "../../observation/observation.ts";
+import { type Node, isDrained, peerOf } from "../../../core/cluster/cluster.ts";
+import { healingMs, type NodeLoss } from "../../../core/monitoring/monitoring.ts";
+
+const minuteMs = 60_000;
+/** For the peer to take over. With the check that follows, an outage rings within two minutes. */
+const takeoverMs = 90_000;
+/** For a node that does the work of two to answer again: it misses a check now and then. */
+const doubtMs = minuteMs;
+/** For a node that is back to catch up, and for Nagios to see that. */
+const settlingMs = 5 * minuteMs;
+
+/** With one of these a standby cannot take over, so no takeover is waited for. */
+const unreadyKinds: readonly AlertKind[] = [
+  "node service",
+  "database server",
+  "database replication",
+  "database filtered",
+  "storage disk",
+  "sync copy",
+  "pair corosync",
+];
+
+export type NodeLosses = Readonly<Record<string, NodeLoss>>;
+
+interface Circumstances {
+  /** Milliseconds since 1970. */
+  readonly now: number;
+  /** Whether people have allowed Nonet to look after the cluster now. */
+  readonly isNight: boolean;
+  /** The alerts that were open before, and since when. */
+  readonly open: readonly (AlertSubject & { readonly since?: number })[];
+}
+
+/** Notes which nodes have gone or come back, and forgets those that have been well for a while. */
+export function trackLosses(
+  observation: ClusterObservation,
+  before: NodeLosses,
+  circumstances: Circumstances,
+  asked: readonly string[],
+): NodeLosses {
+  const [{ observations }, { now, open }] = [observation, circumstances];
+  // Where no node answers, it is the bot that is cut off, or everything that is down.
+  if (observations.every(({ failure }) => failure !== null)) return before;
+  const losses = observations.flatMap((one): [string, NodeLoss][] => {
+    const { node, failure } = one;
+    const known = before[node.name];
+    const isInDoubt = !(isRoleServed(observation, node.role) ?? known?.backAt != null);
+    const unservedSince = isInDoubt ? (known?.unservedSince ?? now) : null;
+    if (failure !== null) {
+      const offSince = known?.backAt === null ? known.offSince : now;
+      const loss = { ...known, since: known?.since ?? now, offSince, backAt: null, unservedSince };
+      const isOutage =
+        isInDoubt && isConfirmedDown(observation, one) && !canWait(observation, node, loss, circumstances);
+      return [[node.name, isOutage ? { ...loss, outageAt: now } : loss]];
+    }
+    if (known === undefined) return [];
+    const backAt = known.backAt ?? (asked.includes(node.name) ? now : null);
+    const lingers = open.some((alert) => alert.kind !== "moved" && isConsequence(alert, causeOfLoss(node), "passes"));
+    const isOver = backAt !== null && now - backAt >= settlingMs && !lingers;
+    return isOver ? [] : [[node.name, { ...known, backAt, unservedSince }]];
+  });
+  return Object.fromEntries(losses);
+}
+
+/** Whether nobody has to be woken for a lost node yet. */
+function canWait(
+  observation: ClusterObservation,
+  node: Node,
+  { since, offSince, backAt, unservedSince }: NodeLoss,
+  { now, isNight, open }: Circumstances,
+): boolean {
+  const isInTime = isNight || now < Math.max(since + healingMs, (backAt ?? 0) + settlingMs);
+  if (unservedSince == null) return isInTime;
+  const all = observationsOfRole(observation, node.role);
+  if (all.every((one) => isDrained(one.node) || (one.failure !== null && isConfirmedDown(observation, one))))
+    return false;
+  const wasPeerUnready = open.some(
+    (alert) =>
+      unreadyKinds.includes(alert.kind) &&
+      alert.role === node.role &&
+      alert.node !== node.name &&
+      (alert.since ?? now) < offSince,
+  );
+  if (wasPeerUnready) return false;
+  // Web servers take nothing over.
+  return isInTime && now < Math.max(unservedSince + doubtMs, node.role === "web" ? 0 : offSince + takeoverMs);
+}
+
+/** The alert about the node itself, which says when it rings. */
+function weighOwnAlert(
+  alert: Alert,
+  observation: ClusterObservation,
+  node: Node,
+  waits: boolean,
+  { isNight }: Circumstances,
+): Alert {
+  const isServed = isRoleServed(observation, node.role);
+  if (waits) {
+    const until = isNight ? "in the morning" : `after ${formatDuration(healingMs)}`;
+    return {
+      ...alert,
+      severity: "warning",
+      text: `${alert.text} People are called if an outage lasts, or if ${node.name} is still away ${until}.`,
+    };
+  }
+  const isSeen = queryWitnesses(observation, { node }).isSeen === true;
+  // A peer that sees it serves with it, although Nonet cannot tell.
+  if (isSeen) return alert;
+  if (isServed !== true) return { ...alert, severity: "critical" };
+  return { ...alert, severity: "critical", text: `${alert.text} Nobody has brought it back.` };
+}
+
+/** Without a web server that runs, nothing but Nagios would say that the site is down. */
+function checkWebServers(observation: ClusterObservation): Alert[] {
+  const answer = observationsOfRole(observation, "web").some(({ failure }) => failure === null);
+  if (!answer || isRoleServed(observation, "web") !== false) return [];
+  const next = { command: `/cluster status ${observation.cluster.blueprint.name}`, label: "Show status" };
+  return [
+    {
+      ...identifyAlert("outage", { role: "web" }),
+      severity: "critical",
+      title: "no web server works",
+      text: "The load balancers have nowhere to send visitors.",
+      next,
+      confirmations: 2,
+    },
+  ];
+}
+
+/** Gives alerts the severity that wakes people only for what does not heal by itself. */
+export function weighAlerts(
+  alerts: readonly Alert[],
+  observation: ClusterObservation,
+  losses: NodeLosses,
+  circumstances: Circumstances,
+): Alert[] {
+  const { cluster } = observation;
+  const lost = cluster.nodes.flatMap((node) => {
+    const loss = losses[node.name];
+    return loss === undefined ? [] : [{ node, loss, waits: canWait(observation, node, loss, circumstances) }];
+  });
+  const waiting = lost.filter(({ waits }) => waits);
+  const isTakingOver = waiting.some(
+    ({ node, loss }) => peerOf(cluster, node) !== undefined && circumstances.now - loss.offSince < takeoverMs,
+  );
+  const weighed = alerts.map((alert): Alert => {
+    const own = lost.find(({ node }) => alert.kind === "node gone" && alert.node === node.name);
+    // A peer that waits for it calls people at once.
+    const isAwaited = alerts.some(({ kind, node }) => kind === "sync waits" && node === alert.node);
+    if (own?.waits === true && isAwaited) return { ...alert, severity: "warning" };
+    if (own !== undefined) return weighOwnAlert(alert, observation, own.node, own.waits, circumstances);
+    const passes =
+      waiting.some(({ node }) => isConsequence(alert, causeOfLoss(node), "passes")) ||
+      (isTakingOver && isAboutPages(alert));
+    // One call is enough for one node.
+    const repeats = lost.some(
+      ({ node, loss }) => loss.backAt === null && isConsequence(alert, causeOfLoss(node), "follows"),
+    );
+    return alert.severity === "critical" && (passes || repeats) ? { ...alert, severity: "warning" } : alert;
+  });
+  return [...weighed, ...checkWebServers(observation)];
+}

@@ -1,0 +1,95 @@
+import type { SuggestedCommand } from "../../../core/command/action.ts";
+import { findBacklog, findDrainedStandIn } from "./waits.ts";
+import { type AlertKind, type AlertSubject } from "../../../core/monitoring/alert-kinds.ts";
+import { type Role } from "../../../core/cluster/cluster.ts";
+import { valueIfKnown } from "../../../core/cluster/fact.ts";
+import {
+  observationsOfRole,
+  providerMachine,
+  writableDatabases,
+  primaryDisks,
+  type ClusterObservation,
+} from "../../observation/observation.ts";
+import { currentHolder } from "../../pair/checks/readiness.ts";
+import { findWayOut, troubleOf, type Trouble } from "../../observation/ways-out.ts";
+import { findRule } from "./rules.ts";
+
+const inspections: Partial<Record<Role, string>> = { db: "replication", nfs: "drbd" };
+
+const needsBothNodes = new Set<AlertKind>(["sync waits", "sync copy", "sync undecided", "sync fenced"]);
+
+/** The command that ends what an alert is about, or else shows more of it. */
+export function findNextCommand(observation: ClusterObservation, subject: AlertSubject): SuggestedCommand {
+  const { cluster } = observation;
+  const { kind, role } = subject;
+  const { trouble, of } = findRule(kind);
+  if (trouble === undefined || role === undefined) return inspectCommand(observation, subject);
+  const forOutage =
+    trouble === "unused" || trouble === "unequal" ? findWayOutOfOutage(observation, subject, role) : undefined;
+  if (forOutage !== undefined) return forOutage;
+  const named = cluster.nodes.find(({ name }) => name === subject.node);
+  const pair = cluster.nodes.filter((node) => node.role === role);
+  const active = pair.find(({ name }) => name === findActive(observation, role, trouble));
+  const standby = of === undefined || active === undefined ? undefined : pair.find((node) => node !== active);
+  const node = standby ?? named ?? active ?? pair[0];
+  if (needsBothNodes.has(kind)) {
+    const way = findWayForAbsent(observation, role, kind === "sync waits");
+    if (way !== undefined) return way;
+  }
+  if (role === "db" && (trouble === "unequal" || kind === "sync copy")) {
+    // A repair copies from a database that accepts writes. Without one, Pacemaker has to start one first.
+    const isStandby = node !== active && writableDatabases(observationsOfRole(observation, role)).length === 1;
+    return findWayOut(isStandby ? "unequal" : "unused", cluster.blueprint.name, node?.name ?? "");
+  }
+  const isSilent = trouble === "silent" && node !== undefined;
+  return findWayOut(
+    isSilent ? troubleOf(providerMachine(observation, node)) : trouble,
+    cluster.blueprint.name,
+    node?.name ?? "",
+  );
+}
+
+/** A drained node ends an outage soonest, and a database that applies its backlog is best left alone. */
+function findWayOutOfOutage(
+  observation: ClusterObservation,
+  subject: AlertSubject,
+  role: Role,
+): SuggestedCommand | undefined {
+  const standIn = findDrainedStandIn(observation, role);
+  if (standIn !== undefined) return findWayOut("unused", observation.cluster.blueprint.name, standIn.name);
+  const areAllThere = observationsOfRole(observation, role).every(({ failure }) => failure === null);
+  return areAllThere && findBacklog(observation, role) !== undefined ? inspectCommand(observation, subject) : undefined;
+}
+
+/** A pair gets in sync only with both nodes, so one that does not answer comes first. */
+function findWayForAbsent(
+  observation: ClusterObservation,
+  role: Role,
+  isAwaited: boolean,
+): SuggestedCommand | undefined {
+  const absent = observationsOfRole(observation, role).find(({ failure }) => failure !== null);
+  if (absent === undefined) return undefined;
+  const trouble = troubleOf(providerMachine(observation, absent.node));
+  // A new machine would not bring the writes back, and the repair of a host can take hours.
+  const isLost = isAwaited && (trouble === "deleted" || trouble === "host");
+  return findWayOut(isLost ? "lost" : trouble, observation.cluster.blueprint.name, absent.node.name);
+}
+
+/** The active node of a pair: by its data, unless that is on a node which only Pacemaker can tell to be the wrong one. */
+function findActive(observation: ClusterObservation, role: Role, trouble: Trouble): string | undefined {
+  const observations = observationsOfRole(observation, role);
+  const [own, ...others] = [...writableDatabases(observations), ...primaryDisks(observations)];
+  if (own !== undefined && others.length === 0 && trouble !== "stray") return own;
+  return observations.flatMap(({ pair }) => {
+    const status = valueIfKnown(pair);
+    return status === undefined ? [] : (currentHolder(status) ?? []);
+  })[0];
+}
+
+/** The inspection that shows details of an alert. */
+export function inspectCommand(observation: ClusterObservation, subject: AlertSubject): SuggestedCommand {
+  const { name } = observation.cluster.blueprint;
+  const what = findRule(subject.kind).inspection ?? (subject.role && inspections[subject.role]);
+  if (what === undefined) return { command: `/cluster status ${name}`, label: "Show status" };
+  return { command: `/inspect ${what} ${name}`, label: `Inspect ${what}` };
+}

@@ -1,0 +1,67 @@
+import { nodesWith, type Cluster } from "../../../core/cluster/cluster.ts";
+import { findLargerPlan, formatStorage } from "../../../core/cluster/wanted-size.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
+import { formatSize } from "../../../core/util/format.ts";
+import { listRecloneNeeds, listRestoreNeeds, listSafetyCopyNeeds, type RoomNeed, type RoomReading } from "../room.ts";
+import { checkResult, mergeResults, type Alert, type CheckResult } from "../../observation/alert.ts";
+import { isNearlyFull, suggestScaling } from "./disks.ts";
+
+/** The share of the free room from which a need is reported. */
+const warningShare = 0.8;
+
+type NamedNeed = RoomNeed & { readonly purpose: string };
+
+/** Warns while a re-clone, a restore and the safety copy of a deploy still fit. Keys are `room ROLE`. */
+export function checkRoom(cluster: Cluster, readings: readonly RoomReading[], hasBackups: boolean): CheckResult {
+  const tight = listNeeds(cluster, readings, hasBackups)
+    .filter(({ need, free }) => need > free * warningShare)
+    .toSorted((a, b) => b.need - b.free - (a.need - a.free));
+  const hasSizes =
+    readings.filter(({ files }) => files).length === nodesWith(cluster, "db").length &&
+    (cluster.blueprint.sites.length === 0 || readings.some(({ disk, dumps, shares }) => disk && dumps && shares));
+  const results = (["db", "nfs", "web"] as const).map((role): CheckResult => {
+    const disks = readings.flatMap(({ node, disk }) => (node.role === role && disk ? [disk] : []));
+    const unknown = { alerts: [], unknown: [`room ${role}`] };
+    // Such a disk has an alert of its own.
+    if (disks.some(isNearlyFull)) return unknown;
+    const [worst, ...others] = tight.filter(({ node }) => node.role === role);
+    if (worst !== undefined) return checkResult(describeLack(cluster, worst, others));
+    return hasSizes && (role === "nfs" || disks.length === nodesWith(cluster, role).length) ? checkResult() : unknown;
+  });
+  return mergeResults(...results);
+}
+
+function listNeeds(cluster: Cluster, readings: readonly RoomReading[], hasBackups: boolean): NamedNeed[] {
+  const name = (purpose: string, needs: readonly RoomNeed[]) => needs.map((need) => ({ ...need, purpose }));
+  const servers = nodesWith(cluster, "db").map((node) => node.name);
+  return [
+    ...name("a re-clone", listRecloneNeeds(cluster, readings)),
+    ...cluster.blueprint.sites.flatMap(({ name: site }) => [
+      ...name(`a safety copy of ${site}`, listSafetyCopyNeeds(readings, site)),
+      ...name(
+        `a restore of ${site}`,
+        hasBackups ? listRestoreNeeds(readings, { site, countsFiles: true, servers }) : [],
+      ),
+    ]),
+  ];
+}
+
+function describeLack({ blueprint }: Cluster, worst: NamedNeed, others: readonly NamedNeed[]): Alert {
+  const { node, purpose } = worst;
+  const fits = worst.need <= worst.free;
+  const isStorage = node.role === "nfs";
+  const size = isStorage ? formatStorage(blueprint.storageMb * 2).replace(" ", "") : findLargerPlan(node.type);
+  return {
+    ...identifyAlert("room", { role: node.role }),
+    severity: "warning",
+    title: `${purpose} ${fits ? "barely" : "no longer"} fits on ${isStorage ? "the storage" : node.name}`,
+    text: "Nonet refuses what does not fit. Make room before you need it.",
+    cause: fits ? "tight" : "short",
+    facts: [worst, ...others.slice(0, 3)].map((one) => [
+      `${one.purpose} on ${one.node.name}`,
+      `needs ${formatSize(one.need)}, ${formatSize(one.free)} free`,
+    ]),
+    next: { command: `/inspect disk ${blueprint.name} ${node.name}`, label: "Show what is large" },
+    more: size === undefined ? [] : [suggestScaling(blueprint.name, node, size)],
+  };
+}

@@ -1,0 +1,108 @@
+import { isInService, type Node } from "../../../core/cluster/cluster.ts";
+import { findDrainedStandIn } from "./waits.ts";
+import { isRoleServed } from "../../observation/serving.ts";
+import { describeDrain } from "../drained-nodes.ts";
+import { endSentence } from "../../../core/util/format.ts";
+import { queryWitnesses } from "./witnesses.ts";
+import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
+import {
+  type NodeObservation,
+  type ClusterObservation,
+  observationsOfRole,
+  providerMachine,
+} from "../../observation/observation.ts";
+import { findLastRecord, isAhead } from "../../pair/checks/sync/record.ts";
+import { describeHostRepair, findWayOut, troubleOf } from "../../observation/ways-out.ts";
+import type { Alert, CheckResult } from "../../observation/alert.ts";
+import { docsPath } from "../../../core/command/command-line.ts";
+
+/**
+ * Finds unreachable nodes. Reports them at once when Linode or the peer confirms it, otherwise after more rounds, because the
+ * bot's own connection may be broken. When no node answers, raises one alert instead of nine.
+ */
+export function checkUnreachable(observation: ClusterObservation): CheckResult {
+  const unreachable = observation.observations.filter(({ failure }) => failure !== null);
+  if (unreachable.length === observation.observations.length) {
+    return { alerts: [allUnreachableAlert(observation)], unknown: unreachable.map(({ node }) => `node ${node.name}`) };
+  }
+  return { alerts: unreachable.map((node) => unreachableAlert(observation, node)), unknown: [] };
+}
+
+function allUnreachableAlert({ cluster, observations, provider }: ClusterObservation): Alert {
+  const { name, operators } = cluster.blueprint;
+  const running = cluster.nodes.filter((node) => providerMachine({ provider }, node) === "running").length;
+  const lockout = `nodes accept SSH only from operators in nonet.yaml. Check the site from another network, then follow “No node answers” in ${docsPath("runbooks.md")}.`;
+  const text = !provider.known
+    ? `Linode does not answer either, so Nonet's own network has probably failed. Its address may also have changed: ${lockout}`
+    : running === 0
+      ? "Linode says that none of its machines runs, so visitors are not served."
+      : `Linode says that ${running} of ${cluster.nodes.length} machines run, so Nonet's own address has probably changed: ${lockout}`;
+  return {
+    ...identifyAlert("reach", {}),
+    severity: "critical",
+    title: `no node of ${name} answers`,
+    text,
+    facts: [
+      ["operators", operators.join(", ")],
+      ["error", observations[0]?.failure ?? ""],
+      ["Linode", provider.known ? "answers" : provider.why],
+    ],
+    next: { command: `/cluster status ${name}`, label: "Check again" },
+    confirmations: 2,
+  };
+}
+
+/** Who does the work of a node that does not answer. */
+function describeStandIn(observation: ClusterObservation, node: Node): string {
+  if (node.role === "admin") return `Without ${node.name}, no pair can take over if one of its nodes fails.`;
+  const others = observationsOfRole(observation, node.role).filter((one) => one.node.name !== node.name);
+  const able = others.find((one) => one.failure === null && isInService(one.node))?.node;
+  if (able === undefined) {
+    const out = others.find((one) => !isInService(one.node))?.node;
+    return out === undefined
+      ? "No other node can replace it."
+      : `${endSentence(describeDrain(out))} It does not take over.`;
+  }
+  if (node.role === "web") return `The load balancers leave ${node.name} out.`;
+  const isServed = isRoleServed(observation, node.role);
+  if (isServed === undefined) return `It is unknown whether ${able.name} is active.`;
+  const record = findLastRecord(others.map(({ sync }) => sync));
+  if (!isServed && isAhead(record, node.name))
+    return `${able.name} will not take over, because it may lack writes. Bring ${node.name} back.`;
+  return isServed
+    ? `${able.name} runs the pair alone. Another failure would cause an outage.`
+    : `${able.name} has not taken over yet.`;
+}
+
+function unreachableAlert(observation: ClusterObservation, unreachable: NodeObservation): Alert {
+  const { node, failure } = unreachable;
+  const { peer, isSeen, machine, isOff, isIsolated } = queryWitnesses(observation, unreachable);
+  const title = isOff
+    ? `${node.name} is ${machine} at Linode`
+    : isIsolated
+      ? `${node.name} is isolated: neither Nonet nor ${peer?.name} can reach it`
+      : `${node.name} is unreachable`;
+  const isInPair = isSeen === true && !isOff;
+  const text = isInPair
+    ? `${peer?.name} still sees its peer, so the pair works, but Nonet cannot check or change that node.`
+    : describeStandIn(observation, node);
+  const { name } = observation.cluster.blueprint;
+  const standIn = isInPair ? undefined : findDrainedStandIn(observation, node.role);
+  return {
+    ...identifyAlert("node gone", { node: node.name }),
+    severity: peer !== undefined && isSeen !== true ? "critical" : "warning",
+    title,
+    ...(isOff && { headline: title }),
+    text: troubleOf(machine) === "host" ? `${text} ${describeHostRepair(name, node)}` : text,
+    facts: [
+      ["error", failure ?? ""],
+      ["Linode", machine],
+      ...(peer === undefined
+        ? []
+        : [[peer.name, isSeen === undefined ? "unknown" : isSeen ? "sees it" : "does not see it"] as const]),
+    ],
+    next: standIn ? findWayOut("unused", name, standIn.name) : findWayOut(troubleOf(machine), name, node.name),
+    // When the peer still sees the node, it is probably only slow.
+    confirmations: isOff || isIsolated ? 1 : isSeen === true ? 4 : 2,
+  };
+}

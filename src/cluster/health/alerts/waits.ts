@@ -1,0 +1,64 @@
+import { isInService, type Node, type Role } from "../../../core/cluster/cluster.ts";
+import { isConfirmedDown } from "./witnesses.ts";
+import type { AlertKind, AlertSubject } from "../../../core/monitoring/alert-kinds.ts";
+import { databaseStates, observationsOfRole, type ClusterObservation } from "../../observation/observation.ts";
+import { describeBacklog } from "../../database/checks/databases.ts";
+import { isRoleServed } from "../../observation/serving.ts";
+import { findLastRecord, isAhead } from "../../pair/checks/sync/record.ts";
+
+/** What a role needs before it works as it should. */
+export interface RoleWait {
+  readonly code: "drain" | "backlog" | "good-copy" | "fencing" | "quorum" | "takeover" | "return" | "catch-up";
+  /** Follows “waiting for”. */
+  readonly text: string;
+}
+
+/** A node that would end the outage of its role if it were in service: it answers, and lacks no writes. */
+export function findDrainedStandIn(observation: ClusterObservation, role: Role): Node | undefined {
+  if (isRoleServed(observation, role) !== false) return undefined;
+  const all = observationsOfRole(observation, role);
+  const record = findLastRecord(all.map(({ sync }) => sync));
+  if (all.some(({ node }) => isInService(node) && isAhead(record, node.name))) return undefined;
+  return all.find(({ node, failure }) => !isInService(node) && failure === null)?.node;
+}
+
+/** What a database has to apply before it ends an outage. */
+export const findBacklog = (observation: ClusterObservation, role: Role): string | undefined =>
+  isRoleServed(observation, role) === false
+    ? databaseStates(observationsOfRole(observation, role)).flatMap(describeBacklog)[0]
+    : undefined;
+
+/** The first that applies counts. */
+const waitsByKind: readonly (readonly [AlertKind, RoleWait["code"], (node: string) => string])[] = [
+  ["sync waits", "good-copy", (node) => `${node} to become active, because only it is sure to have all writes`],
+  ["fencing pending", "fencing", (node) => `${node} to be fenced`],
+  ["fencing failed", "fencing", (node) => `${node} to be fenced`],
+  ["pair quorum", "quorum", (node) => `${node} to reach its peer or admin1`],
+  ["node gone", "return", (node) => `${node} to answer again`],
+  ["sync copy", "catch-up", (node) => `${node} to catch up`],
+];
+
+/** `undefined` where nothing is under way. @param alerts those of the role that are open */
+export function findWait(
+  observation: ClusterObservation,
+  role: Role,
+  alerts: readonly AlertSubject[],
+): RoleWait | undefined {
+  const standIn = findDrainedStandIn(observation, role);
+  if (standIn !== undefined) return { code: "drain", text: `somebody to return ${standIn.name} to service` };
+  const backlog = findBacklog(observation, role);
+  if (backlog !== undefined) return { code: "backlog", text: `the takeover: ${backlog}` };
+
+  const [wait] = waitsByKind.flatMap(([kind, code, describe]) =>
+    alerts.filter((alert) => alert.kind === kind).map(({ node = "" }) => ({ code, text: describe(node) })),
+  );
+  const survivor = observationsOfRole(observation, role).find(
+    ({ node, failure }) => failure === null && isInService(node),
+  );
+  const isLost = observationsOfRole(observation, role).some(
+    (one) => one.failure !== null && isConfirmedDown(observation, one),
+  );
+  if (wait?.code === "return" && survivor && isLost && role !== "web" && isRoleServed(observation, role) === false)
+    return { code: "takeover", text: `${survivor.node.name} to take over` };
+  return wait;
+}

@@ -1,0 +1,106 @@
+import type { PairRole } from "../../../core/cluster/cluster.ts";
+import { valueIfKnown, type Observed } from "../../../core/cluster/fact.ts";
+import { joinWithAnd } from "../../../core/util/format.ts";
+import { createFinding, degraded, type Finding } from "../../observation/finding.ts";
+import { vip } from "../../pair/desired/floating.ts";
+import {
+  nodeNamesCell,
+  kernelCell,
+  missingObservations,
+  emptyCell,
+  observationsOfRole,
+  resourceLocations,
+  unknownCell,
+  addressHolders,
+  type NodeObservation,
+  type ProviderObservation,
+  type ClusterObservation,
+  type ConsistencyRow,
+} from "../../observation/observation.ts";
+
+/** Which node has a floating address, according to Linode, Pacemaker, the kernels and ARP replies. */
+export function addressRow(observation: ClusterObservation, role: PairRole): ConsistencyRow {
+  const { cluster, provider } = observation;
+  const { address } = cluster.floating[role];
+  const observations = observationsOfRole(observation, role);
+  const holders = addressHolders(observations, address);
+  const resource = resourceLocations(observations, vip);
+  const arp = checkArp(observation, role, holders);
+  // Linode does not know addresses on the VLAN.
+  const route = role === "lb" ? checkRouting(provider, address, holders) : { text: emptyCell, findings: [] };
+  const findings = missingObservations(observations, ({ interfaces }) => interfaces);
+  const isComplete = findings.length === 0;
+  if (holders.length > 1)
+    findings.push({
+      level: "split",
+      message: `${joinWithAnd(holders)} both have ${address}`,
+      about: "two",
+      nodes: holders,
+    });
+  if (holders.length === 0 && isComplete) findings.push(degraded(`no ${role} node has ${address}`, "none"));
+  if (resource.names.length === 1 && isComplete && holders.length < 2 && holders.join() !== resource.names.join()) {
+    const message = `Pacemaker has ${address} on ${nodeNamesCell(resource.names)}, but it is on ${nodeNamesCell(holders)}`;
+    findings.push({ ...degraded(message, "pacemaker"), nodes: holders });
+  }
+  return {
+    key: `address ${role}`,
+    what: `${role} address ${address}`,
+    provider: route.text,
+    pacemaker: resource.text,
+    node: kernelCell(observations, ({ interfaces }) => interfaces, holders),
+    wire: arp.text,
+    findings: [
+      ...findings,
+      ...resource.findings,
+      ...missingObservations(observations, ({ pair }) => pair),
+      ...arp.findings,
+      ...route.findings,
+    ],
+  };
+}
+
+/** Which nodes answer ARP requests for an address, according to all nodes that asked. */
+function checkArp({ cluster, observations }: ClusterObservation, role: PairRole, holders: readonly string[]) {
+  const { address } = cluster.floating[role];
+  const replies = observations.flatMap(({ wire }) => {
+    const who = valueIfKnown(wire)?.[address];
+    return who === undefined ? [] : [who];
+  });
+  if (replies.length === 0)
+    return {
+      text: unknownCell,
+      findings: [createFinding("unknown", `no node could send ARP requests for ${address}`)],
+    };
+  const owners = replies.flat().map((who) => findOwner(observations, who) ?? `an unknown device (${who})`);
+  const names = [...new Set(owners)].toSorted();
+  const findings: Finding[] = [];
+  if (names.length > 1)
+    findings.push({
+      ...createFinding("split", `${joinWithAnd(names)} both answer ARP requests for ${address}`, "answers"),
+      nodes: names,
+    });
+  else if (names.length === 0) findings.push(degraded(`no device answers ARP requests for ${address}`, "silent"));
+  else if (holders.length === 1 && names[0] !== holders[0]) {
+    const message = `${address} is on ${holders[0]}, but ${names[0]} answers ARP requests for it`;
+    findings.push({ level: "split", message, about: "stranger", nodes: names });
+  }
+  return { text: nodeNamesCell(names), findings };
+}
+
+/** The node that answered, by its name or MAC address. */
+const findOwner = (observations: readonly NodeObservation[], who: string): string | undefined =>
+  observations.find(({ node, interfaces }) => node.name === who || valueIfKnown(interfaces)?.macs.includes(who))?.node
+    .name;
+
+function checkRouting(provider: Observed<ProviderObservation>, address: string, holders: readonly string[]) {
+  if (!provider.known) return { text: unknownCell, findings: [] };
+  const all = Object.entries(provider.value.addresses);
+  const own = all.flatMap(([name, has]) => (has.own.includes(address) ? [name] : []));
+  const shared = all.flatMap(([name, has]) => (has.shared.includes(address) ? [name] : []));
+  const findings = holders
+    .filter((name) => !own.includes(name) && !shared.includes(name))
+    .map((name) => degraded(`${name} has ${address}, but Linode does not route it there`, `route ${name}`));
+  if (own.length === 0) findings.push(degraded(`Linode has assigned ${address} to neither load balancer`, "unrouted"));
+  const sharing = shared.length === 0 ? "" : `, shared with ${joinWithAnd(shared)}`;
+  return { text: `${nodeNamesCell(own)}${sharing}`, findings };
+}

@@ -1,0 +1,41 @@
+import { findDatabaseProblems } from "../../database/checks/databases.ts";
+import { findDiskProblems } from "../../storage/checks/disks.ts";
+import {
+  kernelCell,
+  observationsOfRole,
+  resourceLocations,
+  writableDatabases,
+  createRow,
+  primaryDisks,
+  type ClusterObservation,
+  type ConsistencyRow,
+} from "../../observation/observation.ts";
+
+/** The row of the databases: which one accepts writes, and whether both replicate. */
+export function writerRow(observation: ClusterObservation): ConsistencyRow {
+  const observations = observationsOfRole(observation, "db");
+  const writable = writableDatabases(observations);
+  const { names, text, findings } = resourceLocations(observations, "db_writer");
+  const active = names.length === 1 ? names[0] : undefined;
+  return createRow({
+    key: "database",
+    what: "active database",
+    pacemaker: text,
+    node: kernelCell(observations, ({ database }) => database, writable),
+    findings: [...findDatabaseProblems(observation.cluster, observations, active), ...findings],
+  });
+}
+
+/** The row of the replicated disk: which node is primary, and whether both copies are up to date. */
+export function diskRow(observation: ClusterObservation): ConsistencyRow {
+  const observations = observationsOfRole(observation, "nfs");
+  const primaries = primaryDisks(observations);
+  const { names, text, findings } = resourceLocations(observations, "drbd", "Promoted");
+  return createRow({
+    key: "storage",
+    what: "active storage node",
+    pacemaker: text,
+    node: kernelCell(observations, ({ drbd }) => drbd, primaries),
+    findings: [...findDiskProblems(observations, names), ...findings],
+  });
+}

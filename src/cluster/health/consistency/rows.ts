@@ -1,0 +1,68 @@
+import { excuseFindings, listExcused } from "../drained-nodes.ts";
+import { pairRoles, type Node } from "../../../core/cluster/cluster.ts";
+import type { Finding } from "../../observation/finding.ts";
+import { addressRow } from "./addresses.ts";
+import { nodeRow } from "./nodes.ts";
+import { failuresRow, fencingRow, pairRow } from "./pairs.ts";
+import { diskRow, writerRow } from "./roles.ts";
+import {
+  unknownCell,
+  observationsOfRole,
+  type ClusterObservation,
+  type ConsistencyRow,
+} from "../../observation/observation.ts";
+import { dataRoles, isDataRole } from "../../pair/checks/sync/record.ts";
+import { listRecordRows, listSyncRows } from "./sync.ts";
+
+/** Rows about the pairs, from Pacemaker and Corosync. */
+export const pairConsistency = (observation: ClusterObservation): ConsistencyRow[] => [
+  ...pairRoles.map((role) => pairRow(observation, role)),
+  fencingRow(observation),
+  failuresRow(observation),
+];
+
+export function clusterConsistency(observation: ClusterObservation): ConsistencyRow[] {
+  const { provider } = observation;
+  const rows = withoutDrained(observation, [
+    // First, because a verdict names only a few findings.
+    ...dataRoles.flatMap((role) => listSyncRows(observation, role)),
+    ...pairRoles.map((role) => addressRow(observation, role)),
+    writerRow(observation),
+    diskRow(observation),
+    ...pairConsistency(observation),
+    ...observation.observations.map((one) => nodeRow(observation, one)),
+  ]);
+  if (provider.known) return rows;
+  const finding: Finding = { level: "unknown", message: `Linode does not answer (${provider.why})` };
+  return rows.map((row) => (row.provider === unknownCell ? { ...row, findings: [...row.findings, finding] } : row));
+}
+
+/** Consistency rows about a node and its pair; for admin, about all pairs, which need its vote and its records. */
+export const nodeConsistency = (observation: ClusterObservation, node: Node): ConsistencyRow[] =>
+  withoutDrained(observation, listRowsOfRole(observation, node));
+
+/** Leaves out what follows from a drain, which the row of its node names. */
+function withoutDrained(observation: ClusterObservation, rows: ConsistencyRow[]): ConsistencyRow[] {
+  const drained = listExcused(observation);
+  if (drained.length === 0) return rows;
+  return rows.map((row) => ({ ...row, findings: excuseFindings(drained, row.findings, row.key) }));
+}
+
+function listRowsOfRole(observation: ClusterObservation, { role }: Node): ConsistencyRow[] {
+  const observations = observationsOfRole(observation, role);
+  const nodes = observations.map((one) => nodeRow(observation, one));
+  if (role === "web") return nodes;
+  if (role === "admin")
+    return [...pairRoles.map((one) => pairRow(observation, one)), ...listRecordRows(observation), ...nodes];
+  const roleRows = role === "db" ? [writerRow(observation)] : role === "nfs" ? [diskRow(observation)] : [];
+  const pair = { ...observation, observations };
+  return [
+    ...(isDataRole(role) ? listSyncRows(observation, role) : []),
+    addressRow(observation, role),
+    ...roleRows,
+    pairRow(observation, role),
+    fencingRow(pair),
+    failuresRow(pair),
+    ...nodes,
+  ];
+}

@@ -1,0 +1,160 @@
+import { z } from "zod";
+import { sha256 } from "../../../core/util/hash.ts";
+import { readShellFunctions } from "../../../core/cluster/node-program.ts";
+import { operation } from "../../../core/cluster/operation.ts";
+import { joinScripts, includeScript, runScript, sh, type Script } from "../../../core/cluster/shell.ts";
+import { diffField } from "../../../core/cluster/operation-helpers.ts";
+
+/** Packages that are installed. */
+const AptPackages = z.strictObject({
+  packages: z.array(z.string().regex(/^[a-z0-9][a-z0-9+.-]+$/)).min(1),
+  /** Fails where apt would remove another package for them. */
+  keepsOthers: z.literal(true).optional(),
+});
+
+/**
+ * Debian packages that must be installed, all of them by one run of apt-get. Services do not start with the
+ * distribution's own configuration: `policy-rc.d` forbids it (invoke-rc.d(8)); a unit is started by the
+ * operation that wants it running.
+ */
+export const apt = operation({
+  name: "apt packages",
+  isConfiguration: true,
+  state: AptPackages,
+  key: (want) => want.packages.join(" "),
+  read: (wants) => installedOf([...new Set(wants.flatMap((want) => want.packages))]),
+  parse(output, wants) {
+    const statuses = output.split("\n").map((line) => line.split(" "));
+    const installed = new Set(statuses.filter(([, status]) => status === "installed").map(([name]) => name));
+    return wants.map((want) => ({ packages: want.packages.filter((name) => installed.has(name)) }));
+  },
+  diff: (have, want) =>
+    want.packages
+      .filter((name) => have?.packages.includes(name) !== true)
+      .map((name) => ({ field: name, have: null, want: "installed" })),
+  apply: ({ keepsOthers }, changes) => [
+    runScript(sh`${setUp}
+${fetch}
+${install} ${[...(keepsOthers ? ["--no-remove"] : []), ...changes.map((change) => change.field)]}`),
+  ],
+});
+
+const functions = readShellFunctions("cluster/machine/programs/installed_packages.sh");
+
+/** Prints a line for each of these packages that is installed. */
+function installedOf(names: readonly string[]): Script {
+  const pattern = names.map((name) => name.replaceAll(".", "\\.")).join("\\|");
+  const marker = `/run/nonet/installed-${sha256(names.join(" ")).slice(0, 16)}`;
+  return sh`${includeScript(functions)}
+installed_packages ${marker} ${pattern} ${names}`;
+}
+
+/** Beginning of every script that installs: no questions, no service started, and a timeout for everything. */
+const setUp = includeScript(sh`set -eu
+export DEBIAN_FRONTEND=noninteractive
+net="-o Acquire::Retries=2 -o Acquire::http::Timeout=20 -o Acquire::https::Timeout=20 -o DPkg::Lock::Timeout=300"
+policy=/usr/sbin/policy-rc.d
+if [ ! -e "$policy" ] || grep -qs '^# by nonet$' "$policy"; then
+  printf '#!/bin/sh\n# by nonet\nexit 101\n' >"$policy"
+  chmod 0755 "$policy"
+  trap 'rm -f "$policy"' EXIT
+  trap 'exit 1' HUP INT TERM PIPE
+fi`);
+
+/** Where a node lists the sources of other vendors that failed at the last fetch. */
+export const deadSourcesPath = "/run/nonet/dead-sources";
+
+const fetch = includeScript(sh`${includeScript(readShellFunctions("cluster/machine/programs/fetch_package_lists.sh"))}
+fetch_package_lists ${deadSourcesPath} $net`);
+const aptGet = includeScript(sh`apt-get -q -y $net --no-install-recommends -o Dpkg::Options::=--force-confold`);
+const install = includeScript(sh`${aptGet} install`);
+
+/**
+ * Finishes what an interrupted installation left behind, and tells `grub-pc` to write to no disk. Its update fails without a terminal
+ * if the disk that the image names is missing. Linode's own GRUB boots the machine, and needs only `grub.cfg`, which is still written.
+ */
+const prepareUpgrade = includeScript(sh`if [ -d /boot/grub ]; then
+  printf 'grub-pc grub-pc/%s\n' 'install_devices multiselect' 'install_devices_empty boolean true' | debconf-set-selections
+fi
+[ -z "$(dpkg --audit)" ] || dpkg --force-confold --configure -a`);
+
+/** Parts for the scripts of other operations, which begin with `setUp`. */
+export const aptScripts = { setUp, fetch, prepareUpgrade, aptGet };
+
+/** Unpacks a package into `folder`, unless it is installed or was unpacked before. The node's own packages stay as they are. */
+export const unpackIfMissing = (name: string, folder: string): Script =>
+  sh`if [ ! -d ${folder} ] && [ "$(dpkg-query --show --showformat='\${db:Status-Status}' ${name} 2>/dev/null)" != installed ]; then
+(${setUp}
+${fetch}
+mkdir -p ${folder}.new
+cd ${folder}.new
+${aptGet} download ${name}
+dpkg-deb --extract ${name}_*.deb .
+mv ${folder}.new ${folder})
+[ -d ${folder} ] || exit 1
+fi`;
+
+/** Nonet's settings of apt. */
+export const aptConf = "/etc/apt/apt.conf.d/60nonet-lists";
+
+/** On a small machine, a kernel takes minutes to unpack and to build its initramfs. */
+export const upgradeDeadlineMs = 1_800_000;
+
+const Lists = z.strictObject({
+  /** The id of the run that last fetched them. */
+  by: z.string().regex(/^[\w-]{1,64}$/),
+});
+
+/** The lists of all archives, fetched once for a run: what an archive has got since then, the node does not know. */
+export const packageLists = operation({
+  name: "apt lists",
+  state: Lists,
+  key: () => "lists",
+  read: () => sh`cat /run/nonet/lists 2>/dev/null || true`,
+  parse: (output, wants) => wants.map(() => (output.trim() === "" ? undefined : { by: output.trim() })),
+  apply: ({ by }) => [
+    runScript(sh`${setUp}
+${fetch}
+mkdir -p /run/nonet
+echo ${by} >/run/nonet/lists`),
+  ],
+});
+
+const Version = z.strictObject({
+  name: z.string().regex(/^[a-z0-9][a-z0-9+.-]+(?::[a-z0-9]+)?$/),
+  version: z.string().regex(/^[\w.+:~-]+$/),
+});
+const Upgrade = z.strictObject({ packages: z.array(Version).min(1) });
+
+/**
+ * Packages in at least these versions, and no others than they need; none is removed for it. Changed
+ * settings stay. Services keep running until they are restarted: see `apt` and the fact `restarts`. What an
+ * interrupted installation left behind is finished first.
+ */
+export const aptUpgrade = operation({
+  name: "apt upgrade",
+  state: Upgrade,
+  key: () => "packages",
+  read: (wants) => joinScripts(wants.flatMap(({ packages }) => packages.map(printVersion))),
+  parse(output, wants) {
+    const answers = output.split("\n");
+    let index = 0;
+    return wants.map(({ packages }) => ({
+      packages: packages.map(({ name }) => ({ name, version: answers[index++] ?? "" })),
+    }));
+  },
+  diff: (have, want) =>
+    want.packages.flatMap(({ name, version }) =>
+      diffField(name, have?.packages.find((one) => one.name === name)?.version || undefined, version),
+    ),
+  apply: (_want, changes) => [
+    runScript(sh`${setUp}
+${prepareUpgrade}
+${install} --no-remove ${changes.map(({ field, want }) => `${field}=${want}`)}`),
+  ],
+});
+
+/** Prints the wanted version if the installed one is at least that, else the installed one. */
+const printVersion = ({ name, version }: z.infer<typeof Version>): Script =>
+  sh`have=$(dpkg-query --show --showformat='\${db:Status-Status} \${Version}' ${name} 2>/dev/null || true)
+if dpkg --compare-versions "\${have#installed }" ge ${version} 2>/dev/null; then echo ${version}; else echo "\${have#installed }"; fi`;

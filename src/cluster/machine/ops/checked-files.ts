@@ -1,0 +1,48 @@
+import { z } from "zod";
+import { desiredItem, type DesiredItem } from "../../../core/cluster/operation.ts";
+import { joinScripts, runScript, sh, type Action } from "../../../core/cluster/shell.ts";
+import { File } from "./file.ts";
+import { lineOperation } from "../../../core/cluster/operation-helpers.ts";
+
+const CheckedFiles = z.strictObject({
+  /** Unique for each attempt. */
+  id: z.string().regex(/^[\w-]+$/),
+  /** Below `/etc`. */
+  files: z.array(File),
+  commands: z.array(z.array(z.string())),
+  valid: z.boolean(),
+});
+
+const folder = "/run/nonet/candidates";
+
+/**
+ * That their programs accept some files, before these are in place. The commands see a private copy of `/etc` with the new files in
+ * it; nothing else on the node does.
+ */
+export const checkedFiles = lineOperation({
+  name: "check of",
+  state: CheckedFiles,
+  key: ({ files }) => files.map(({ path }) => path).join(", "),
+  read: ({ id }) => sh`if [ -e ${`${folder}-${id}`} ]; then echo valid; else echo unknown; fi`,
+  parse: (want, line) => ({ ...want, valid: line === "valid" }),
+  diff: (have, want) => (have?.id === want.id && have.valid ? [] : [{ field: "check", have: null, want: "passed" }]),
+  apply({ id, files, commands }) {
+    const check = joinScripts([sh`set -e; mount --bind ${folder}/etc /etc`, ...commands.map((words) => sh`${words}`)]);
+    return [
+      runScript(sh`set -eu; rm -rf ${folder} ${folder}-*; mkdir -m 700 ${folder}; cp -a /etc ${folder}`),
+      ...files.map((file): Action => ({ kind: "write", ...file, path: `${folder}${file.path}` })),
+      runScript(sh`validate() {
+  unshare --mount sh -c ${check} >&2 && touch ${`${folder}-${id}`}
+}
+trap ${`rm -rf ${folder}`} EXIT
+validate`),
+    ];
+  },
+});
+
+export const checkedFilesItem = (
+  id: string,
+  files: readonly File[],
+  commands: readonly (readonly string[])[],
+): DesiredItem =>
+  desiredItem(checkedFiles, { id, files: [...files], commands: commands.map((words) => [...words]), valid: true });

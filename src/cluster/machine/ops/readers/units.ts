@@ -1,0 +1,102 @@
+import type { StateReader } from "../../../../core/cluster/operation.ts";
+import { readShellFunctions } from "../../../../core/cluster/node-program.ts";
+import { sha256 } from "../../../../core/util/hash.ts";
+import { joinScripts, sh, type Script } from "../../../../core/cluster/shell.ts";
+
+/** A unit, and what it reads when it starts: files, or folders with the files in them. */
+interface Question {
+  readonly unit: string;
+  readonly watch: readonly string[];
+}
+
+/** The state of a unit, by systemd and its folders. */
+export interface UnitState {
+  /** By the names of systemd; a unit that is not there has a `LoadState` that says so. */
+  readonly properties: ReadonlyMap<string, string>;
+  /** Whether a link says that it starts at boot: systemd itself knows those only after a daemon-reload. */
+  readonly starts: boolean;
+  /** Drop-ins in the folders of the administrator, read or not. */
+  readonly dropIns: readonly string[];
+  /** When what it watches last changed, in seconds since 1970; 0 where nothing is there. */
+  readonly changed: number;
+  /** When Nonet last made it read that; 0 for never. */
+  readonly stamped: number;
+  /** What it watches was touched since it was read, but holds the same. */
+  readonly isUnchanged: boolean;
+}
+
+const folder = "/run/nonet";
+
+/** Bears the time before the last successful start or reload by Nonet; gone after a boot. */
+export const restartStampPath = (unit: string): string => `${folder}/${unit}.stamp`;
+
+/** Makes the units that watch a file count as outdated once it is written, whatever it then holds. */
+export const forgetWatched = (path: string): Script =>
+  sh`grep -lsxF -e ${path} -e ${path.slice(0, path.lastIndexOf("/"))} ${folder}/read/* | xargs -r rm -f --`;
+
+const compareWatched = readShellFunctions("cluster/machine/programs/compare_watched.sh");
+
+const identify = ({ unit, watch }: Question): string => `${unit}-${sha256(watch.join("\n")).slice(0, 8)}`;
+
+function listUnchanged(questions: readonly Question[], names: readonly string[]): Script {
+  const watching = questions.filter(({ watch }) => watch.length > 0);
+  const lines = watching.map((one) => [names.indexOf(one.unit), one.unit, identify(one), ...one.watch].join("\t"));
+  if (lines.length === 0) return sh`echo @unchanged`;
+  return joinScripts([
+    compareWatched,
+    sh`echo @unchanged; list_unchanged ${folder} "$shown" "$times" ${lines.join("\n")}`,
+  ]);
+}
+
+/** Units of systemd, by one `systemctl`, one `stat` and one `awk`. */
+export const unitReader: StateReader<Question, UnitState> = {
+  name: "systemd units",
+  read(questions) {
+    const names = distinct(questions.map(({ unit }) => unit));
+    const watched = distinct(questions.flatMap(({ watch }) => watch));
+    return joinScripts([properties(names), times(watched), links, listUnchanged(questions, names)]);
+  },
+  parse(output, questions) {
+    const [shown = "", stamps = "", files = "", unchanged = ""] = output.split(/^@\w+\n/m);
+    const names = distinct(questions.map(({ unit }) => unit));
+    const blocks = new Map(shown.split("\n\n").map((block, at) => [names[at], block]));
+    const times = [...stamps.matchAll(/^(\S+) (\S+) (.+)$/gm)].map(([, changed, written, path = ""]) => {
+      return { path, changed: Number(changed), written: Number(written) };
+    });
+    const paths = files.split("\n");
+    const started = new Set(paths.map((path) => path.slice(path.lastIndexOf("/") + 1)));
+    return questions.map(({ unit, watch }) => ({
+      properties: new Map((blocks.get(unit) ?? "").split("\n").map(keyAndValue)),
+      starts: started.has(unit),
+      dropIns: paths.filter((path) => path.startsWith(`/etc/systemd/system/${unit}.d/`)),
+      changed: Math.max(
+        0,
+        ...times.filter(({ path }) => watch.some((own) => isAtOrIn(path, own))).map(({ changed }) => changed),
+      ),
+      stamped: times.find(({ path }) => path === restartStampPath(unit))?.written ?? 0,
+      isUnchanged: unchanged.split("\n").includes(identify({ unit, watch })),
+    }));
+  },
+};
+
+/** systemd takes two milliseconds to describe a unit. */
+const distinct = (names: readonly string[]): string[] => [...new Set(names)];
+
+/** One block per unit in the order asked for, with an empty line between two. */
+const properties = (names: readonly string[]): Script =>
+  sh`shown=$(LC_ALL=C systemctl show --timestamp=unix -p LoadState -p ActiveState -p UnitFileState -p InactiveExitTimestamp -p NeedDaemonReload -p DropInPaths -- ${names}); printf '%s\n' "$shown"`;
+
+/** When paths, and all that lies in those that are folders, last changed, and when the stamps were written. */
+const times = (paths: readonly string[]): Script => sh`echo @times
+set -- ${paths}
+for path do set -- "$@" "$path"/*; done
+times=$(LC_ALL=C exec stat -c '%.9Z %.9Y %n' -- "$@" ${folder}/*.stamp 2>/dev/null); printf '%s\n' "$times"`;
+
+const links: Script = sh`printf '%s\n' @links /etc/systemd/system/*.wants/* /etc/systemd/system/*.requires/* /etc/systemd/system/*.d/*.conf`;
+
+export const isAtOrIn = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`);
+
+function keyAndValue(line: string): [string, string] {
+  const at = line.indexOf("=");
+  return [line.slice(0, at), line.slice(at + 1)];
+}

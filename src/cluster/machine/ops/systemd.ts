@@ -1,0 +1,136 @@
+import { z } from "zod";
+import { Disruption } from "../../../core/cluster/disruption.ts";
+import { desiredItem, operationWithReader, type DesiredItem } from "../../../core/cluster/operation.ts";
+import { joinScripts, includeScript, runScript, sh, type Action, type Script } from "../../../core/cluster/shell.ts";
+import { Path } from "./file.ts";
+import { diffField } from "../../../core/cluster/operation-helpers.ts";
+import { isAtOrIn, restartStampPath, unitReader } from "./readers/units.ts";
+
+/** The whole name of a unit. */
+export const UnitName = z
+  .string()
+  .regex(/^[A-Za-z0-9@_.:-]+\.(service|socket|timer|target|path|mount)$/, "a unit such as nginx.service");
+
+const Unit = z.strictObject({
+  unit: UnitName,
+  running: z.boolean(),
+  enabled: z.boolean(),
+  /** Files, or folders with the files in them, that the unit reads when it starts. */
+  watch: z.array(Path),
+  onChange: z.enum(["reload", "restart", "none"]),
+  /** What it costs to restart or stop it while its node serves; `null` for nothing. */
+  restartCost: Disruption.nullish(),
+  /** Command that fails when what is watched is not valid; asked before the unit is touched. */
+  validate: z.array(z.string()),
+  /** It has read what is watched; computed on the node. */
+  fresh: z.boolean(),
+});
+export type Unit = z.infer<typeof Unit>;
+
+/**
+ * A systemd unit. Instead of handlers that a crash would forget, the node itself shows whether a watched file has
+ * changed since the unit read it: its stamp bears the time before the last successful (re)start or reload, and systemd
+ * the second in which it began to start. Files that were touched since then are compared with what it has read. It belongs in a
+ * later stage than the files it watches, so that it is checked after they were written.
+ */
+export const unit = operationWithReader(unitReader, {
+  name: "systemd unit",
+  isConfiguration: true,
+  state: Unit,
+  key: (want) => want.unit,
+  query: (want) => ({ unit: want.unit, watch: want.onChange === "none" ? [] : want.watch }),
+  fromAnswer({ properties, starts, changed, stamped, isUnchanged }, want) {
+    const load = properties.get("LoadState") ?? "not-found";
+    if (load === "not-found") return undefined;
+    const running = ["active", "reloading"].includes(properties.get("ActiveState") ?? "");
+    const startTime = Number(properties.get("InactiveExitTimestamp")?.slice(1) ?? 0);
+    // An alias that was enabled stands for the unit it is another name of.
+    const enabled = starts || properties.get("UnitFileState") === "alias";
+    return { ...want, running, enabled, fresh: !running || changed <= Math.max(startTime, stamped) || isUnchanged };
+  },
+  diff(have, want) {
+    const changes = [
+      ...diffField("state", have && word(have.running), word(want.running)),
+      ...diffField("at boot", have && atBoot(have.enabled), atBoot(want.enabled)),
+    ];
+    if (want.running && have?.running === true && !have.fresh) {
+      changes.push({ field: "configuration", have: "changed since it was read", want: want.onChange });
+    }
+    return changes;
+  },
+  predict(have, { watch, onChange }, altered) {
+    const isAffected = onChange !== "none" && altered.some((path) => watch.some((own) => isAtOrIn(path, own)));
+    return isAffected && have.running ? { ...have, fresh: false } : have;
+  },
+  // A package enables units, and puts files into folders that they watch. `policy-rc.d` keeps it from starting or stopping one.
+  mayFollowInstall: (_want, changes) => changes.every(({ field }) => field !== "state"),
+  disruption({ restartCost, running }, changes, have) {
+    const ends = changes.some(({ want }) => want === "restart") || (!running && have?.running === true);
+    return ends ? (restartCost ?? undefined) : undefined;
+  },
+  apply: (want, changes) => {
+    const fields = new Set(changes.map((change) => change.field));
+    const actions: Action[] = [runScript(reloadIfChanged(want.unit))];
+    if (fields.has("at boot")) actions.push(runScript(atBootIs(want)));
+    if (fields.has("state"))
+      actions.push(runScript(want.running ? stamped(want, sh`restart`) : sh`systemctl stop -- ${want.unit}`));
+    else if (fields.has("configuration"))
+      actions.push(runScript(stamped(want, want.onChange === "reload" ? sh`reload` : sh`restart`)));
+    return actions;
+  },
+});
+
+/**
+ * The links it makes count at the next boot, so no reload is needed. `--root` makes them without systemd, which would say of all
+ * units from then on that they need one. Old init scripts are skipped.
+ */
+const atBootIs = ({ unit, enabled }: Unit): Script =>
+  sh`SYSTEMCTL_SKIP_SYSV=1 systemctl --root=/ ${includeScript(enabled ? sh`enable` : sh`disable`)} -- ${unit}`;
+
+/** A daemon-reload takes seconds on a small node, so it happens only after a change. */
+const reloadIfChanged = (unit: string): Script =>
+  sh`[ "$(systemctl show -p NeedDaemonReload --value -- ${unit})" = no ] || systemctl daemon-reload`;
+
+const word = (running: boolean): string => (running ? "running" : "stopped");
+const atBoot = (enabled: boolean): string => (enabled ? "started" : "not started");
+
+/** Does it even after failures that systemd has counted; one that fails again shows what the unit said. */
+export const systemctl = (
+  verb: Script,
+  unit: string,
+): Script => sh`systemctl reset-failed -- ${unit} 2>/dev/null || true
+systemctl ${includeScript(verb)} -- ${unit} || { journalctl -q --no-pager -n 20 -u ${unit} >&2; exit 1; }`;
+
+function stamped(want: Unit, verb: Script): Script {
+  const stamp = restartStampPath(want.unit);
+  return joinScripts([
+    sh`set -eu`,
+    ...(want.validate.length === 0 ? [] : [sh`${want.validate}`]),
+    sh`mkdir -p /run/nonet
+touch ${`${stamp}.next`}
+${includeScript(systemctl(verb, want.unit))}
+mv -f ${`${stamp}.next`} ${stamp}`,
+  ]);
+}
+
+/** What a unit needs beyond running now and at boot. */
+export type UnitMore = Partial<Pick<Unit, "running" | "enabled" | "watch" | "onChange" | "restartCost" | "validate">>;
+
+/**
+ * A unit that runs now and at boot; it is restarted when something watched changes, unless told otherwise. That restart counts as an
+ * outage of its node, unless `restartCost` says less.
+ */
+export function unitItem(name: string, more: UnitMore = {}): DesiredItem {
+  const onChange = more.watch === undefined ? "none" : "restart";
+  return desiredItem(unit, {
+    unit: name,
+    running: true,
+    enabled: true,
+    watch: [],
+    onChange,
+    restartCost: (more.onChange ?? onChange) === "restart" ? "outage" : null,
+    validate: [],
+    ...more,
+    fresh: true,
+  });
+}

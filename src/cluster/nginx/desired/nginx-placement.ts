@@ -1,0 +1,130 @@
+import type { DesiredItem } from "../../../core/cluster/operation.ts";
+import { isAmong, listNames } from "../../../core/settings/setting-names.ts";
+import { file, File, fileItem } from "../../machine/ops/file.ts";
+import { findChildren, parseNginx, type Directive } from "./nginx-syntax.ts";
+
+// Puts directives of `nonet.yaml` where they take effect. The places follow from the rendered configuration, because a block
+// of nginx inherits a directive only if it has none of that name itself.
+
+/** A directive of `nonet.yaml`. */
+export interface OwnDirective {
+  readonly name: string;
+  /** Whole lines, without their semicolons. */
+  readonly lines: readonly string[];
+  /** One that only built clusters may keep. It stays in the `http` block of the main file, and changes no other block. */
+  readonly isRefused: boolean;
+}
+
+/** These may stand several times in a block, so they join Nonet's lines. All others replace them. */
+const repeatable = listNames(`
+  add_header add_trailer error_page allow deny sub_filter *_hide_header *_pass_header proxy_cookie_* ssl_conf_command`);
+
+/**
+ * These judge a visitor or change a response. A request passes further servers inside a node, such as those of the page cache,
+ * where they would act again, and on another client.
+ */
+const oncePerRequest = listNames(`
+  allow deny add_* expires sub_filter* ssi* gzip* userid* mirror* limit_rate*
+  proxy_hide_header proxy_cookie_* proxy_redirect proxy_buffering`);
+
+const isPublic = (server: Directive): boolean =>
+  findChildren(server, "listen").some(({ words: [address = ""] }) => !/^(?:unix:|127\.)/.test(address));
+
+/** Locations that answer for Nonet or an authority, and not for a site. */
+const isReserved = ({ name, words }: Directive): boolean =>
+  name === "location" && words.some((word) => /\.nonet\/|acme-challenge/.test(word));
+
+/** A block and all below it, but for those that `isSkipped` names. */
+const listBlocks = (block: Directive, isSkipped: (block: Directive) => boolean): Directive[] =>
+  isSkipped(block)
+    ? []
+    : [block, ...findChildren(block, "location", "if").flatMap((inner) => listBlocks(inner, isSkipped))];
+
+/** The blocks below `http` whose values count for a visitor of a site. Inner servers that only pass requests on are Nonet's own. */
+export const listVisitedBlocks = (http: Directive): Directive[] =>
+  findChildren(http, "server")
+    .filter((server) => isPublic(server) || findChildren(server, "root").length > 0)
+    .flatMap((server) => listBlocks(server, isReserved));
+
+/** The blocks that must have a directive: the outermost ones, and those below that would not inherit it. */
+function findBlocks(http: Directive, name: string): Directive[] {
+  const hasOwn = (block: Directive) => findChildren(block, name).length > 0;
+  const servers = findChildren(http, "server");
+  const isOnce = isAmong(oncePerRequest, name) && !hasOwn(http);
+  const reached = isOnce ? servers.filter(isPublic) : servers;
+  const inner = isAmong(repeatable, name)
+    ? reached.flatMap((server) => listBlocks(server, () => false))
+    : listVisitedBlocks(http);
+  return [...(isOnce ? reached : [http]), ...inner.filter(hasOwn)];
+}
+
+/** Removes a directive of Nonet, or adds lines behind it. */
+interface Edit {
+  readonly at: Directive;
+  readonly added?: OwnDirective;
+}
+
+function listEdits(http: Directive, own: OwnDirective, fixed: ReadonlySet<string>): Edit[] {
+  if (own.isRefused) {
+    const replaced = findChildren(http, own.name).filter(({ path }) => path === http.path);
+    return [{ at: http, added: own }, ...replaced.map((at) => ({ at }))];
+  }
+  return findBlocks(http, own.name).flatMap((block) => {
+    const editable = (block.children ?? []).filter(
+      ({ name, path, children }) => children === null && name !== "include" && !fixed.has(path),
+    );
+    const replaced = isAmong(repeatable, own.name) ? [] : editable.filter(({ name }) => name === own.name);
+    const anchor = block === http ? http : editable.at(-1);
+    return anchor === undefined ? [] : [{ at: anchor, added: own }, ...replaced.map((at) => ({ at }))];
+  });
+}
+
+/** Blocks that include the same file ask for the same edit; it is made once. */
+function applyEdits(text: string, edits: readonly Edit[]): string {
+  const places = new Map(edits.map(({ at }) => [at.start, at]));
+  let result = "";
+  let offset = 0;
+  for (const { start, end, children } of [...places.values()].toSorted((one, other) => one.start - other.start)) {
+    const here = edits.filter(({ at }) => at.start === start);
+    const lines = [...new Set(here.flatMap(({ added }) => added ?? []))].flatMap((own) => own.lines);
+    const column = start - text.lastIndexOf("\n", start) - 1;
+    const newLine = `\n${" ".repeat(children === null ? column : column + 2)}`;
+    const isRemoved = here.some(({ added }) => added === undefined);
+    result += isRemoved ? text.slice(offset, start).replace(/\n *$/, "") : text.slice(offset, end);
+    if (lines.length > 0) result += `${newLine}# From nonet.yaml.${lines.map((line) => `${newLine}${line};`).join("")}`;
+    offset = end;
+  }
+  return result + text.slice(offset);
+}
+
+/**
+ * The items of a stage, with the directives in each configuration of nginx among them.
+ * @param fixedItems those of them that are also installed on their own, and must therefore stay as they are
+ */
+export function placeDirectives(
+  directives: readonly OwnDirective[],
+  items: readonly DesiredItem[],
+  fixedItems: readonly DesiredItem[] = [],
+): readonly DesiredItem[] {
+  if (directives.length === 0) return items;
+  const files = new Map<string, string>();
+  for (const { operation, key, want } of items) {
+    if (operation.name !== file.name || !matchesConfiguration(key)) continue;
+    const { content } = File.parse(want);
+    if (typeof content === "string") files.set(key, content);
+  }
+  const fixed = new Set(fixedItems.map(({ key }) => key));
+  const edits = [...files.keys()]
+    .flatMap((path) => parseNginx(files, path).filter(({ name }) => name === "http"))
+    .flatMap((http) => directives.flatMap((own) => listEdits(http, own, fixed)));
+  const editsByPath = Map.groupBy(edits, ({ at }) => at.path);
+
+  return items.map((item) => {
+    const ofFile = editsByPath.get(item.key);
+    if (ofFile === undefined) return item;
+    const { mode, owner, group } = File.parse(item.want);
+    return fileItem(item.key, applyEdits(files.get(item.key) ?? "", ofFile), { mode, owner, group });
+  });
+}
+
+const matchesConfiguration = (path: string): boolean => path.startsWith("/etc/nginx/") && path.endsWith(".conf");

@@ -1,0 +1,88 @@
+import type { Severity } from "../../core/monitoring/notice.ts";
+import { type AlertSubject } from "../../core/monitoring/alert-kinds.ts";
+import type { SuggestedCommand } from "../../core/command/action.ts";
+import type { Observed } from "../../core/cluster/fact.ts";
+import type { Finding } from "./finding.ts";
+import type { OwnWording } from "./alert-wording.ts";
+
+/** A problem that is reported when it begins and when it ends. */
+export interface Alert extends AlertSubject, OwnWording {
+  /** All nodes that it is about, where its key names none. */
+  readonly nodes?: readonly string[];
+  readonly severity: Severity;
+  /** The whole finding, without a full stop: `db2 does not replicate`. */
+  readonly title: string;
+  /** Impact and next step, one or two sentences. */
+  readonly text: string;
+  readonly facts?: readonly (readonly [name: string, value: string])[];
+  /** As in `Card`. */
+  readonly diff?: readonly string[];
+  /** A command that helps; offered as a button, never run automatically. */
+  readonly next?: SuggestedCommand | null;
+  /** Further ones, where people have a choice. */
+  readonly more?: readonly SuggestedCommand[];
+  /** When this changes, the notice is written anew: what it offered may no longer help. */
+  readonly cause?: string;
+  /** Consecutive rounds that must find it before it is reported, and miss it before it is resolved; 1 by default. */
+  readonly confirmations?: number;
+  /** Report it also while a run changes the cluster, because no run explains it. */
+  readonly always?: true;
+}
+
+export interface CheckResult {
+  readonly alerts: readonly Alert[];
+  /**
+   * Prefixes of keys that could not be checked: `disk web1`. Existing alerts there stay as they are, unless `alerts` has them.
+   */
+  readonly unknown: readonly string[];
+}
+
+export const mergeResults = (...all: readonly CheckResult[]): CheckResult => ({
+  alerts: all.flatMap(({ alerts }) => alerts),
+  unknown: all.flatMap(({ unknown }) => unknown),
+});
+
+/** A check result that inspections can use as well. */
+export interface DetailedCheckResult extends CheckResult {
+  /** The reason for each unknown prefix, in a few words that name the node. */
+  readonly unknownReasons: readonly string[];
+}
+
+/** The result of a completed check; `null` stands for a problem that was not found. */
+export const checkResult = (...alerts: readonly (Alert | null)[]): DetailedCheckResult => ({
+  alerts: alerts.filter((alert) => alert !== null),
+  unknown: [],
+  unknownReasons: [],
+});
+
+/** The result of an impossible check. @param prefix first words of its keys */
+export const notChecked = (prefix: string, why: string): DetailedCheckResult => ({
+  alerts: [],
+  unknown: [prefix],
+  unknownReasons: [why],
+});
+
+/** Checks a value if it is known. @param prefixes first words of the keys of this check */
+export function checkObserved<T>(
+  observed: Observed<T>,
+  name: string,
+  prefixes: string | readonly string[],
+  check: (value: T) => DetailedCheckResult,
+): DetailedCheckResult {
+  if (observed.known) return check(observed.value);
+  return { alerts: [], unknown: [prefixes].flat(), unknownReasons: [`${name}: ${observed.why}`] };
+}
+
+export const mergeDetailedResults = (...parts: readonly DetailedCheckResult[]): DetailedCheckResult => ({
+  ...mergeResults(...parts),
+  unknownReasons: parts.flatMap(({ unknownReasons }) => unknownReasons),
+});
+
+/** The result as findings of an inspection; informational alerts become notes. */
+export const toFindings = ({ alerts, unknownReasons }: DetailedCheckResult): Finding[] => [
+  ...alerts.map(({ severity, title }): Finding => ({
+    level: severity === "info" ? "note" : "degraded",
+    message: title,
+  })),
+  ...unknownReasons.map((message): Finding => ({ level: "unknown", message })),
+];

@@ -1,0 +1,169 @@
+import { z } from "zod";
+import type { Role } from "../../core/cluster/blueprint.ts";
+import type { Cluster, Node } from "../../core/cluster/cluster.ts";
+import { valueIfKnown, type Observed } from "../../core/cluster/fact.ts";
+import type { SiteHealth } from "../../core/monitoring/site-health.ts";
+import { joinWithAnd } from "../../core/util/format.ts";
+import type { Interfaces } from "../machine/ops/facts/address.ts";
+import type { DatabaseState } from "../database/ops/facts/database.ts";
+import type { DrbdState } from "../storage/ops/facts/drbd.ts";
+import type { FileSystem } from "../machine/ops/facts/file-systems.ts";
+import type { PairStatus } from "../pair/ops/facts/pacemaker-status.ts";
+import type { QuorumState } from "../pair/ops/facts/quorum.ts";
+import type { ArpReplies } from "../pair/ops/facts/arp.ts";
+import { Finding } from "./finding.ts";
+import type { SyncState } from "../pair/ops/facts/sync-state.ts";
+import type { HostState } from "../machine/ops/facts/host.ts";
+
+/** State of one node. Members that do not apply to its role are absent. */
+export interface NodeObservation {
+  readonly node: Node;
+  readonly interfaces: Observed<Interfaces>;
+  readonly units: Observed<Readonly<Record<string, string>>>;
+  readonly database?: Observed<DatabaseState | null>;
+  readonly drbd?: Observed<DrbdState | null>;
+  readonly sync?: Observed<SyncState>;
+  readonly quorum?: Observed<QuorumState | null>;
+  /** Corosync ids of the peers that it receives messages from; queried when a peer may be down. */
+  readonly heard?: Observed<readonly number[] | null>;
+  readonly pair?: Observed<PairStatus>;
+  readonly wire?: Observed<ArpReplies>;
+  /** Only for a status: monitoring reads them less often. */
+  readonly disks?: Observed<readonly FileSystem[]>;
+  /** Only for a status: its load. */
+  readonly host?: Observed<HostState>;
+  /** Only for a status: why load balancers do not use it. */
+  readonly leftOut?: Observed<string | null>;
+  /** Only for a status: addresses of the web servers in the configuration of a load balancer. */
+  readonly upstreams?: Observed<readonly string[]>;
+  /** Why the node is unreachable; `null` when it answered. */
+  readonly failure: string | null;
+}
+
+/** State of the cluster at Linode. */
+export interface ProviderObservation {
+  /** Machine id -> its state: `running`, `offline` … */
+  readonly machines: Readonly<Record<number, string>>;
+  /** By load balancer: addresses that are routed to it, and shared addresses that it can take over. */
+  readonly addresses: Readonly<Record<string, { readonly own: readonly string[]; readonly shared: readonly string[] }>>;
+}
+
+export interface ClusterObservation {
+  readonly cluster: Cluster;
+  readonly observations: readonly NodeObservation[];
+  readonly provider: Observed<ProviderObservation>;
+  /** What visitors get; absent where only the nodes were asked. */
+  readonly sites?: readonly SiteHealth[];
+}
+
+/** One subject, and what each source reports about it; `–` where that does not apply. */
+export const ConsistencyRow = z.object({
+  /** The same in every cluster: `address lb`, `node db1`. */
+  key: z.string(),
+  what: z.string(),
+  provider: z.string(),
+  pacemaker: z.string(),
+  /** Reported by the nodes: kernel, MariaDB, DRBD, Corosync. */
+  node: z.string(),
+  wire: z.string(),
+  findings: z.array(Finding).readonly(),
+});
+export type ConsistencyRow = Readonly<z.infer<typeof ConsistencyRow>>;
+
+/** Cells for unknown values, and for those that do not apply. */
+export const unknownCell = "unknown";
+export const emptyCell = "–";
+
+/** A row in which the sources that are left out do not apply. */
+export function createRow(
+  row: Pick<ConsistencyRow, "key" | "what" | "findings"> & Partial<ConsistencyRow>,
+): ConsistencyRow {
+  const { key, what, provider = emptyCell, pacemaker = emptyCell, node = emptyCell, wire = emptyCell, findings } = row;
+  return { key, what, provider, pacemaker, node, wire, findings };
+}
+
+/** Names of nodes in a cell: `lb1`, `lb1 and lb2`, `none`. */
+export const nodeNamesCell = (names: readonly string[]): string => (names.length === 0 ? "none" : joinWithAnd(names));
+
+export const observationsOfRole = ({ observations }: ClusterObservation, role: Role): NodeObservation[] =>
+  observations.filter(({ node }) => node.role === role);
+
+type Reports<K extends keyof NodeObservation> = readonly Pick<NodeObservation, "node" | K>[];
+
+/** Names of the nodes that have an address, by their own word. */
+export const addressHolders = (observations: Reports<"interfaces">, address: string): string[] =>
+  observations.flatMap(({ node, interfaces }) =>
+    valueIfKnown(interfaces)?.addresses.some((held) => held.address === address) ? [node.name] : [],
+  );
+
+/** Names of the nodes whose database accepts writes. */
+export const writableDatabases = (observations: Reports<"database">): string[] =>
+  observations.flatMap(({ node, database }) => (valueIfKnown(database)?.readOnly === false ? [node.name] : []));
+
+/** Names of the nodes whose replicated disk is primary. */
+export const primaryDisks = (observations: Reports<"drbd">): string[] =>
+  observations.flatMap(({ node, drbd }) => (valueIfKnown(drbd)?.role === "Primary" ? [node.name] : []));
+
+/** The databases that answer, with their state. */
+export const databaseStates = (observations: Reports<"database">) =>
+  observations.flatMap(({ node, database }) => {
+    const state = valueIfKnown(database);
+    return state ? [{ node, state }] : [];
+  });
+
+/** State of a machine at Linode; `unknown` without an answer, `gone` when it is deleted. */
+export const providerMachine = ({ provider }: Pick<ClusterObservation, "provider">, { linodeId }: Node): string =>
+  provider.known ? (provider.value.machines[linodeId] ?? "gone") : "unknown";
+
+/** What is not known of nodes, and why. */
+export function missingObservations<O extends Pick<NodeObservation, "node" | "failure">>(
+  observations: readonly O[],
+  pick: (observation: O) => Observed<unknown> | undefined,
+): Finding[] {
+  return observations.flatMap((observation): Finding[] => {
+    const observed = pick(observation);
+    const { name } = observation.node;
+    if (observation.failure !== null) return [{ level: "unknown", message: `${name} is unreachable`, nodes: [name] }];
+    if (observed === undefined || observed.known) return [];
+    return [{ level: "unknown", message: `${name}: ${observed.why}`, nodes: [name] }];
+  });
+}
+
+/** `lb1`; `lb1, lb2 unknown` when the state of a node is unknown. */
+export function kernelCell(
+  observations: readonly NodeObservation[],
+  pick: (observation: NodeObservation) => Observed<unknown> | undefined,
+  holders: readonly string[],
+): string {
+  const unknown = observations.flatMap((observation) =>
+    pick(observation)?.known === true ? [] : [`${observation.node.name} unknown`],
+  );
+  return unknown.length === observations.length ? unknownCell : [nodeNamesCell(holders), ...unknown].join(", ");
+}
+
+/** Where a resource runs, according to each node of the pair; different answers are a split. */
+export function resourceLocations(
+  observations: readonly NodeObservation[],
+  resource: string,
+  role?: string,
+): { readonly names: readonly string[]; readonly text: string; readonly findings: readonly Finding[] } {
+  const views = observations.flatMap((observation) => {
+    const pair = valueIfKnown(observation.pair);
+    if (pair === undefined) return [];
+    const locations = (pair.running[resource] ?? []).filter((location) => role === undefined || location.role === role);
+    return [{ by: observation.node.name, names: locations.map(({ node }) => node).toSorted() }];
+  });
+  const [first, ...others] = views;
+  if (first === undefined) return { names: [], text: unknownCell, findings: [] };
+  if (others.every(({ names }) => names.join() === first.names.join())) {
+    return { names: first.names, text: nodeNamesCell(first.names), findings: [] };
+  }
+  const text = views.map(({ by, names }) => `${by} reports ${nodeNamesCell(names)}`).join("; ");
+  const message = `${nodeNamesCell(views.map(({ by }) => by))} disagree where ${resource} runs (${text})`;
+  const names = [...new Set(views.flatMap((view) => view.names))];
+  return {
+    names,
+    text,
+    findings: [{ level: "split", message, about: `views ${resource}`, nodes: views.map(({ by }) => by) }],
+  };
+}

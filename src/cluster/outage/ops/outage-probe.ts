@@ -1,0 +1,140 @@
+import { z } from "zod";
+import type { Fact } from "../../../core/cluster/fact.ts";
+import { operation } from "../../../core/cluster/operation.ts";
+import type { OutageGap, Probe, ProbeName, WriteCounts } from "../../../core/cluster/outage.ts";
+import { joinScripts, runScript, sh } from "../../../core/cluster/shell.ts";
+import { unpackIfMissing } from "../../machine/ops/apt.ts";
+import { Path } from "../../machine/ops/file.ts";
+import { unreadableFactError } from "../../../core/cluster/unreadable-fact.ts";
+
+const Meter = z.strictObject({
+  /** First eight letters of the run's id, and the name of the node it is about, if it is about one. */
+  id: z.string().regex(/^[0-9a-z]{8,21}$/),
+  /** In Python. */
+  program: Path,
+  /** What it is given: `page=http://198.51.100.7/`. */
+  probes: z.array(z.string()),
+  /** The package with the database driver. It is missing between an update and its build, and no plan of a failover installs it. */
+  driver: z.string().optional(),
+  /** The measurement ends after this time. */
+  seconds: z.int().positive(),
+  measuring: z.boolean(),
+});
+type Meter = z.infer<typeof Meter>;
+
+const unitOf = (id: string): string => `nonet-meter-${id}.service`;
+const resultOf = (id: string): string => `/run/nonet/outage-${id}`;
+
+/** Where the program looks for a driver that is not installed. */
+const driverFolder = "/run/nonet/driver";
+
+/** Seconds to count its rows after SIGTERM: three times the timeout for an answer, and some for the rest. */
+const countingSeconds = 45;
+
+/**
+ * The measurement of an outage on a node, under way or ended. It is a unit of systemd's, so it outlives the connection that
+ * started it. One that has ended is not started again, because its result would be lost.
+ */
+export const outageProbe = operation<Meter>({
+  name: "outage meter",
+  state: Meter,
+  key: (want) => want.id,
+  read: ([want]) => sh`if [ -s ${resultOf(want?.id ?? "")} ]; then echo ended
+else case $(systemctl is-active ${unitOf(want?.id ?? "")}) in active|activating|deactivating) echo measuring ;; esac; fi`,
+  parse(output, wants) {
+    const answer = output.trim();
+    return wants.map((want) => (answer === "" ? undefined : { ...want, measuring: answer === "measuring" }));
+  },
+  diff(have, want) {
+    if (have === undefined && want.measuring) return [{ field: "outage", have: null, want: "measured" }];
+    return have?.measuring === true && !want.measuring ? [{ field: "outage", have: "measured", want: "known" }] : [];
+  },
+  apply(want) {
+    if (!want.measuring) return [runScript(sh`systemctl stop ${unitOf(want.id)}`)];
+    const driver = want.driver === undefined ? [] : [unpackIfMissing(want.driver, driverFolder)];
+    return [runScript(joinScripts([...driver, start(want)]))];
+  },
+});
+
+// It notifies systemd when it has started, so a failed start is an error here. Debian mounts /run without the right to execute. What
+// is older than a day is deleted. One run at a time changes a cluster, so any other measurement is left over from a run
+// that could not end it.
+const start = ({ id, program, probes, seconds }: Meter) =>
+  sh`systemctl stop --no-block 'nonet-meter-*.service'
+find /run/nonet -maxdepth 1 -name 'outage-????????*' -mtime +0 -delete
+systemd-run --quiet --collect --unit=${unitOf(id)} --description='Outage meter of Nonet' -p Type=notify -p TimeoutStartSec=20 \
+  -p RuntimeMaxSec=${seconds} -p TimeoutStopSec=${countingSeconds} -p MemoryMax=128M \
+  /usr/bin/python3 -I ${program} ${resultOf(id)} ${id} ${probes} || { journalctl -q --no-pager -n 20 -u ${unitOf(id)} >&2; exit 1; }`;
+
+/** What a node measured. Times are milliseconds since 1970 by the clock of the node. */
+export interface ProbeMeasurement {
+  readonly to: number;
+  /** Milliseconds the program itself was held up for at most: shorter gaps may be its own. */
+  readonly heldUpMs: number;
+  readonly probes: readonly Probe[];
+  /** `null` where nothing was written. */
+  readonly rows: WriteCounts | null;
+}
+
+/** What a measurement found that has ended; `null` where there is none. */
+export function probeMeasurement(id: string): Fact<ProbeMeasurement | null> {
+  return {
+    name: "outage",
+    script: sh`cat ${resultOf(id)} 2>/dev/null || true`,
+    parse: parseProbeMeasurement,
+    query: id,
+  };
+}
+
+/** Lines of a word and what follows from it; the last one is `end`. */
+export function parseProbeMeasurement(output: string): ProbeMeasurement | null {
+  if (output === "") return null;
+  const lines = output
+    .trimEnd()
+    .split("\n")
+    .map((line) => line.split(" "));
+  const fieldsOf = (word: string) => lines.filter(([first]) => first === word).map(([, ...rest]) => rest);
+  const [begun, ended] = fieldsOf("measured")[0] ?? [];
+  const [heldUpMs] = fieldsOf("held")[0] ?? [];
+  const [written] = fieldsOf("rows");
+  if (lines.at(-1)?.[0] !== "end") throw unreadableFactError("The result of the outage probe was truncated.");
+  const [from, to] = [number(begun), number(ended)];
+  const probes = fieldsOf("probe").map(([name = "", asked, failed, gapCount, open]): Probe => {
+    const gaps = fieldsOf("gap").flatMap(([of, start, length]): OutageGap[] =>
+      of === name ? [{ from: number(start), to: number(start) + number(length) }] : [],
+    );
+    const reasons = fieldsOf("why").flatMap(([of, count, ...why]) =>
+      of === name ? [{ count: number(count), why: why.join(" ") }] : [],
+    );
+    return {
+      name: probeName(name),
+      from,
+      to,
+      asked: number(asked),
+      failed: number(failed),
+      longestGapMs: Math.max(0, ...gaps.map((gap) => gap.to - gap.from)),
+      gapCount: number(gapCount),
+      gaps,
+      isOpen: open === "1",
+      whys: reasons,
+    };
+  });
+  const rows = written === undefined ? null : rowsOf(written);
+  return { to, heldUpMs: number(heldUpMs), probes, rows };
+}
+
+function rowsOf([acknowledged, lost, duplicated]: readonly string[]): WriteCounts {
+  const known = (word: string | undefined) => (word === "-" ? null : number(word));
+  return { acknowledged: number(acknowledged), lost: known(lost), duplicated: known(duplicated) };
+}
+
+function probeName(word: string): ProbeName {
+  if (word === "page" || word === "write" || word === "read" || word === "file") return word;
+  throw unreadableFactError(`The outage probe reports “${word}”.`);
+}
+
+function number(word: string | undefined): number {
+  if (word === undefined || !/^\d+$/.test(word))
+    throw unreadableFactError(`The outage probe wrote “${word}” instead of a number.`);
+  return Number(word);
+}

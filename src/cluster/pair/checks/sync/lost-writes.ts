@@ -1,0 +1,39 @@
+import { z } from "zod";
+import type { Node } from "../../../../core/cluster/cluster.ts";
+import type { GuardReport, SyncRecord } from "../../ops/facts/sync-state.ts";
+import { formatSince, isAhead } from "./record.ts";
+
+/** Which acknowledged writes only one node has: those since a time, in seconds since 1970. */
+export const LostWrites = z.union([z.number(), z.enum(["none", "unknown"])]);
+export type LostWrites = z.infer<typeof LostWrites>;
+
+/** What is lost when a node takes over from its dead peer. @param report of the survivor */
+export function predictLostWrites(report: GuardReport, dead: string, survivor: string): LostWrites {
+  const { record, error, complete } = report;
+  if (record === null) return "unknown";
+  if (isAhead(record, dead)) return record.ahead[dead] ?? "unknown";
+  if (record.lost?.node === dead) return record.lost.since ?? "unknown";
+  return error === null && (complete || isAhead(record, survivor)) ? "none" : "unknown";
+}
+
+export function describeLostWrites(lost: LostWrites, dead: Node, survivor: Node): string {
+  if (lost === "none") return `By the sync record, ${survivor.name} lacks no acknowledged write.`;
+  const missing =
+    lost === "unknown"
+      ? `${survivor.name} may lack writes that ${dead.name} has acknowledged; since when is unknown.`
+      : `${survivor.name} lacks writes that ${dead.name} has acknowledged ${formatSince(lost)}.`;
+  return `${missing} They will be lost: to keep them, bring ${dead.name} back instead.`;
+}
+
+/** Which of the writes that only a returning node has were acknowledged. */
+export function findAcknowledgedWrites(record: SyncRecord | undefined, node: string): LostWrites {
+  if (record?.lost?.node === node) return record.lost.since ?? "unknown";
+  return record === undefined || isAhead(record, node) ? "unknown" : "none";
+}
+
+export function describeAcknowledgedWrites(acknowledged: LostWrites): string {
+  if (acknowledged === "unknown") return "Clients may have been told that these writes were saved.";
+  if (acknowledged !== "none")
+    return `Clients were told that these writes, made ${formatSince(acknowledged)}, were saved.`;
+  return "No site was told that these writes were saved: they were still waiting for the peer's confirmation, or an administrator made them directly on the standby.";
+}

@@ -1,0 +1,45 @@
+import type { Cluster, Node } from "../../../../core/cluster/cluster.ts";
+import { valueIfKnown } from "../../../../core/cluster/fact.ts";
+import { syncGuardUnit } from "../../ops/facts/sync-state.ts";
+import { blockingFinding, type CheckOutcome } from "../../../observation/precondition.ts";
+import { wayOutCommand } from "../../../observation/ways-out.ts";
+import { findCurrentRecord, findLastRecord, formatSince, isAhead, isBeingFenced, type ObservedSync } from "./record.ts";
+
+/** Why the active role must not move to a node. @param states of both nodes */
+export function refuseMoveByRecord(
+  cluster: Cluster,
+  from: Node,
+  to: Node,
+  states: readonly ObservedSync[],
+): CheckOutcome | undefined {
+  const rejoin = wayOutCommand(cluster, "unused", to.name);
+  if (states.some((sync) => isBeingFenced(findLastRecord([sync]), to.name))) {
+    const hint = `Wait for its restart, and return it to service: ${rejoin}.`;
+    return blockingFinding("under_way", `${to.name} is fenced, and may lose its power at any moment.`, hint);
+  }
+  const record = findCurrentRecord(states);
+  if (!isAhead(record, from.name)) return undefined;
+  const finding = `${to.name} may lack writes that ${from.name} has acknowledged ${formatSince(record?.ahead[from.name])}.`;
+  return blockingFinding("not_synced", finding, `Wait until it has caught up, or synchronize both: ${rejoin}.`);
+}
+
+/** Why a node that is not active must keep its data and stay up. @param sync of its peer */
+export function refuseOnlyCopy(cluster: Cluster, node: Node, peer: Node, sync: ObservedSync): CheckOutcome | undefined {
+  const record = findLastRecord([sync]);
+  if (!isAhead(record, node.name)) return undefined;
+  return blockingFinding(
+    "only_copy",
+    `${node.name} may have the only good copy: ${peer.name} may lack its writes ${formatSince(record?.ahead[node.name])}.`,
+    `Bring it back: ${wayOutCommand(cluster, "unused", node.name)}. If it is dead, accept the loss first: ${wayOutCommand(cluster, "lost", node.name)}.`,
+  );
+}
+
+/** Why a node would not get leave to go on without its peer. */
+export function refuseGoingAlone(cluster: Cluster, { name }: Node, sync: ObservedSync): CheckOutcome | undefined {
+  const state = valueIfKnown(sync);
+  if (state === undefined || state === "absent") return undefined;
+  if (findCurrentRecord([sync]) !== undefined || isAhead(findLastRecord([sync]), name)) return undefined;
+  const why = state === "stopped" ? `${syncGuardUnit} does not run there` : "it cannot read the sync record on admin1";
+  const hint = `Start the missing services first: ${wayOutCommand(cluster, "different", name)}.`;
+  return blockingFinding("no_fencing", `Writes would wait while ${name} is alone: ${why}.`, hint);
+}

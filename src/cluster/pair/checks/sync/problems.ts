@@ -1,0 +1,95 @@
+import { valueIfKnown } from "../../../../core/cluster/fact.ts";
+import { toSingleLine } from "../../../../core/util/format.ts";
+import { syncGuardUnit, type SyncRecord } from "../../ops/facts/sync-state.ts";
+import {
+  missingObservations,
+  primaryDisks,
+  writableDatabases,
+  type NodeObservation,
+} from "../../../observation/observation.ts";
+import { createFinding, degraded, type Finding } from "../../../observation/finding.ts";
+import { currentHolder } from "../readiness.ts";
+import {
+  awaitsShutdown,
+  findCurrentRecord,
+  findLastRecord,
+  findReport,
+  formatSince,
+  isAhead,
+  needsPeer,
+  type DataRole,
+} from "./record.ts";
+
+/** What a node tells of the sync record, and of who is active. */
+type SyncObservation = Pick<NodeObservation, "node" | "failure" | "sync" | "pair" | "database" | "drbd">;
+
+const contents: Readonly<Record<DataRole, string>> = { db: "the databases", nfs: "the files" };
+
+/** What keeps a pair from a takeover without lost writes, the worst first. Status, alerts and inspections have it from here. */
+export function findSyncProblems(cluster: string, role: DataRole, observations: readonly SyncObservation[]): Finding[] {
+  const states = observations.map(({ sync }) => sync);
+  // One node is enough to know the record, so alerts begin and end while the other one is away.
+  const reachable = observations.filter(({ failure }) => failure === null);
+  return [
+    ...observations.flatMap((own) => checkCopy(role, own, observations)),
+    ...findRecordProblems(role, observations),
+    ...observations.flatMap(({ node }) => checkFencing(findCurrentRecord(states), node.name)),
+    ...observations.flatMap((own) => checkGuard(cluster, own)),
+    ...missingObservations(reachable.length > 0 ? reachable : observations, ({ sync }) => sync),
+  ];
+}
+
+/** Whether the nodes can read the record, and it says anything. */
+export function findRecordProblems(role: DataRole, observations: readonly SyncObservation[]): Finding[] {
+  const [error] = observations.flatMap(({ node, sync }) => {
+    const report = findReport(sync);
+    if (report === undefined || (report.error === null && report.record !== null)) return [];
+    return `${node.name}: ${toSingleLine(report.error ?? "no answer yet")}`;
+  });
+  if (error !== undefined) {
+    return [{ ...degraded(`the ${role} pair cannot read its sync record on admin1`, "record"), reason: error }];
+  }
+  const record = findCurrentRecord(observations.map(({ sync }) => sync));
+  if (record === undefined || !observations.every(({ node }) => isAhead(record, node.name))) return [];
+  return [degraded(`the sync record does not say which ${role} node has all writes`, "undecided")];
+}
+
+/** Whether a node lacks writes that its peer has, and waits for it. */
+function checkCopy(role: DataRole, own: SyncObservation, both: readonly SyncObservation[]): Finding[] {
+  const other = both.find((one) => one !== own);
+  if (other === undefined) return [];
+  const [name, peer] = [own.node.name, other.node.name];
+  const record = findLastRecord([own.sync, other.sync]);
+  const isIdle = hasNoActiveNode(both);
+  if (isAhead(record, name)) {
+    const isWaiting = isIdle && isAhead(record, peer) && own.failure === null && other.failure !== null;
+    return isWaiting ? [degraded(`${name} waits for ${peer}, which may have the only good copy`, `waits ${peer}`)] : [];
+  }
+
+  const isIncomplete = needsPeer(own.sync, name, peer) && findReport(other.sync)?.complete !== false;
+  if (!isAhead(record, peer) && !isIncomplete) return [];
+  const detail = isAhead(record, peer) ? ` ${formatSince(record?.ahead[peer])}` : `, until ${name} has caught up`;
+  const copy = degraded(`only one good copy of ${contents[role]}: on ${peer}${detail}`, `copy ${name}`);
+  if (!isIdle || own.failure !== null) return [copy];
+  return [degraded(`${name} waits for ${peer}, which has the only good copy`, `waits ${peer}`), copy];
+}
+
+/** A node that only Nonet cannot reach is still active by the word of its peer. */
+function hasNoActiveNode(observations: readonly SyncObservation[]): boolean {
+  if (writableDatabases(observations).length + primaryDisks(observations).length > 0) return false;
+  const views = observations.flatMap(({ pair }) => valueIfKnown(pair) ?? []);
+  return views.length > 0 && views.every((status) => status.online[currentHolder(status) ?? ""] !== true);
+}
+
+function checkFencing(record: SyncRecord | undefined, name: string): Finding[] {
+  const about = `fenced ${name}`;
+  if (awaitsShutdown(record, name)) return [degraded(`${name} is fenced, and Linode has yet to power it off`, about)];
+  return record?.fenced === name ? [degraded(`${name} is fenced until it has restarted`, about)] : [];
+}
+
+function checkGuard(cluster: string, { node, sync }: SyncObservation): Finding[] {
+  const state = valueIfKnown(sync);
+  if (state === "stopped") return [degraded(`${syncGuardUnit} does not run on ${node.name}`, `guard ${node.name}`)];
+  if (state !== "absent") return [];
+  return [createFinding("note", `/cluster build ${cluster} adds the protection against lost writes in a takeover`)];
+}

@@ -1,0 +1,90 @@
+import { searchPath } from "../../../core/cluster/shell.ts";
+import { peerOf, type Cluster, type Node } from "../../../core/cluster/cluster.ts";
+import type { Stage } from "../../../core/cluster/converge.ts";
+import { readNodeProgram } from "../../../core/cluster/node-program.ts";
+import type { DesiredItem } from "../../../core/cluster/operation.ts";
+import { fileItem } from "../../machine/ops/file.ts";
+import { directoryItem } from "../../machine/ops/paths.ts";
+import { unitItem } from "../../machine/ops/systemd.ts";
+import { guardFolder } from "./corosync.ts";
+import { fencingClient, type SyncGuard } from "./fencing.ts";
+import { serviceFile, unitPath } from "../../machine/desired/units.ts";
+import { toolsFolder } from "../../machine/desired/tools-folder.ts";
+
+const unit = "nonet-sync-guard.service";
+const settingsPath = "/etc/nonet/sync-guard.json";
+
+const program = fileItem(`${toolsFolder}/sync/__main__.py`, readNodeProgram("cluster/pair/programs/sync/__main__.py"));
+const askGuard = fileItem(`${toolsFolder}/ask_sync_guard`, readNodeProgram("cluster/pair/programs/sync/ask.py"), {
+  mode: "0755",
+});
+
+/** It starts before Corosync, so that a fenced node reports its restart before it rejoins. */
+const service = serviceFile(unit, {
+  Unit: [
+    "Description=Decides when this node may go on without its peer",
+    "Wants=network-online.target",
+    "After=network-online.target",
+    "Before=corosync.service",
+    "StartLimitIntervalSec=0",
+  ],
+  Service: [
+    "Type=notify",
+    `WorkingDirectory=${toolsFolder}`,
+    `Environment=PATH=${searchPath}`,
+    `ExecStart=/usr/bin/python3 -BES -m sync ${settingsPath}`,
+    `ExecStopPost=/bin/rm -f ${guardFolder}/state.json`,
+    "RuntimeDirectory=nonet-sync-guard",
+    "RuntimeDirectoryMode=0700",
+    "RuntimeDirectoryPreserve=yes",
+    "Restart=always",
+    "RestartSec=1",
+    "WatchdogSec=40",
+    "WatchdogSignal=SIGKILL",
+    "CPUWeight=1000",
+    "OOMScoreAdjust=-900",
+  ],
+});
+
+/** What is guarded: a DRBD resource, or a database with the option file by which it asks its peer. `data` is a folder on its disk. */
+type Replica = { readonly data: string } & ({ readonly disk: string } | { readonly peer_account: string });
+
+/**
+ * The guard of a database or storage node.
+ * @param agents programs that rely on it
+ */
+export function describeSyncGuard(
+  cluster: Cluster,
+  node: Node,
+  replica: Replica,
+  agents: readonly DesiredItem[],
+): SyncGuard {
+  const peer = peerOf(cluster, node);
+  const settings = {
+    name: node.name,
+    peer: peer?.name,
+    peer_address: peer?.privateIp,
+    folder: guardFolder,
+    admin: fencingClient,
+    // A frozen disk cannot be synced. admin1 or Linode's watchdog boots the machine again.
+    reset_command: ["/usr/sbin/poweroff", "--force", "--no-sync", "--no-wtmp"],
+    ...replica,
+  };
+  const stages: Stage[] = [
+    {
+      name: "sync guard configuration",
+      items: [
+        directoryItem("/etc/nonet"),
+        directoryItem(`${toolsFolder}/sync`),
+        program,
+        fileItem(settingsPath, `${JSON.stringify(settings, null, 2)}\n`),
+        service,
+      ],
+    },
+    {
+      name: "sync guard",
+      items: [unitItem(unit, { restartCost: null, watch: [program.key, settingsPath, unitPath(unit)] })],
+    },
+  ];
+  return { stages, agents: [askGuard, ...agents] };
+}

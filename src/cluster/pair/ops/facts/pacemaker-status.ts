@@ -1,0 +1,208 @@
+import { handlerConstraintPrefix } from "../pacemaker.ts";
+import type { Fact } from "../../../../core/cluster/fact.ts";
+import { sh } from "../../../../core/cluster/shell.ts";
+import { parseXml, type Element } from "../xml.ts";
+import { unreadableFactError } from "../../../../core/cluster/unreadable-fact.ts";
+
+/** Something Pacemaker did that went wrong. */
+export interface FailedAction {
+  readonly resource: string;
+  /** `start`, `stop`, `monitor`, `promote` … */
+  readonly task: string;
+  readonly node: string;
+  /** Pacemaker's word for the exit status: `error`, `not running`; or how it ended: `Timed Out`. */
+  readonly result: string;
+  /** What the agent said; empty when it said nothing. */
+  readonly reason: string;
+  /** In Pacemaker's own words. */
+  readonly at: string;
+}
+
+/** One try to fence a node. */
+export interface FencingEvent {
+  readonly target: string;
+  /** `reboot`, `off`. */
+  readonly action: string;
+  /** `success`, `failed`, `pending`. */
+  readonly status: string;
+  readonly at: string;
+  /** The node that did it; a person, or a node that is gone, may have. */
+  readonly by?: string;
+}
+
+/** A constraint that keeps a resource off a node. */
+interface Ban {
+  /** Of the constraint, or of its rule. */
+  readonly id: string;
+  readonly resource: string;
+  readonly node: string;
+}
+
+/** A pair as one of its nodes sees it. */
+export interface PairStatus {
+  readonly quorate: boolean;
+  /** Node name -> whether it is an active member. */
+  readonly online: Readonly<Record<string, boolean>>;
+  /** Nodes that may run nothing: in standby or maintenance. */
+  readonly aside: readonly string[];
+  /** Absent without any. Those that belong to the pair's design are left out. */
+  readonly bans?: readonly Ban[];
+  /** Resources that have failed so often on a node that Pacemaker keeps them off it. Absent without any. */
+  readonly exhausted?: readonly Omit<Ban, "id">[];
+  /** Resource id -> nodes it runs on, with the role there: `Started`, `Promoted`, `Unpromoted`. */
+  readonly running: Readonly<Record<string, readonly { readonly node: string; readonly role: string }[]>>;
+  /** When the active database was promoted, in Pacemaker's words; after a clean-up, when it was found active. Absent without one. */
+  readonly writerSince?: string;
+  /** Nodes with a promotion score; Pacemaker promotes nothing on others. */
+  readonly promotable: readonly string[];
+  /** Resources that have failed and were not recovered, or are blocked. */
+  readonly broken: readonly string[];
+  readonly failures: readonly FailedAction[];
+  /** Whether nodes are fenced, whether Pacemaker leaves everything alone, and what was fenced. */
+  readonly fencing: boolean;
+  readonly maintenance: boolean;
+  readonly fenced: readonly FencingEvent[];
+}
+
+/** Members, quorum, and where each resource runs. Rejects while Pacemaker does not answer. */
+export const pairStatus: Fact<PairStatus> = {
+  name: "pacemaker status",
+  script: sh`crm_mon -1 --output-as=xml --fence-history=2`,
+  parse(output) {
+    const root = parseElements(output).find(({ tag }) => tag === "pacemaker-result");
+    const [options] = findElements(root, "cluster_options");
+    const [coordinator] = findElements(root, "current_dc");
+    const members = findElements(root, "nodes").flatMap(({ children }) => children);
+    const [end] = findElements(root, "status");
+    // A Pacemaker that has just started knows no members, and nothing of the rest, yet.
+    const isWhole = members.length === 0 || (options !== undefined && coordinator !== undefined);
+    if (end?.attributes["code"] !== "0" || !isWhole) {
+      throw unreadableFactError("crm_mon did not print its status as XML.");
+    }
+    const resources = findElements(root, "resource");
+    const bans = findElements(root, "ban").flatMap(toBan);
+    const exhausted = findElements(root, "node_history").flatMap(({ children }) => children.flatMap(listExhausted));
+    const running = activeNodesOf(resources);
+    const writerSince = findStartTime(root, "db_writer", running["db_writer"]?.[0]?.node);
+    // Pacemaker lists a failed fencing for ever, also when its node has returned by itself and nothing waits for it any more.
+    const isObsolete = ({ status, target }: FencingEvent) =>
+      status === "failed" &&
+      members.some(
+        ({ attributes: { name, online, unclean } }) => name === target && online === "true" && unclean === "false",
+      );
+    return {
+      quorate: coordinator?.attributes["with_quorum"] === "true",
+      online: Object.fromEntries(members.map(({ attributes: { name = "", online } }) => [name, online === "true"])),
+      aside: members.flatMap(({ attributes: { name = "", standby, maintenance } }) =>
+        standby === "true" || maintenance === "true" ? [name] : [],
+      ),
+      ...(bans.length > 0 && { bans }),
+      ...(exhausted.length > 0 && { exhausted }),
+      running,
+      ...(writerSince !== undefined && { writerSince }),
+      promotable: findElements(root, "node_attributes").flatMap(({ children }) => children.flatMap(nodeWithScore)),
+      broken: resources.flatMap(({ attributes: { id = "", failed, blocked } }) =>
+        failed === "true" || blocked === "true" ? [id] : [],
+      ),
+      failures: findElements(root, "failure").map(failure),
+      fencing: options?.attributes["stonith-enabled"] === "true",
+      maintenance: options?.attributes["maintenance-mode"] === "true",
+      fenced: findElements(root, "fence_event")
+        .map(toFencingEvent)
+        .filter((event) => !isObsolete(event)),
+    };
+  },
+};
+
+/** A fence device avoids its own node, and DRBD's fence handler keeps outdated data from being promoted. */
+const toBan = ({ attributes: { id = "", resource = "", node = "" } }: Element): Ban[] =>
+  id === `${resource}-avoids-${node}` || id.startsWith(handlerConstraintPrefix) ? [] : [{ id, resource, node }];
+
+const listExhausted = ({ attributes: { name: node = "" }, children }: Element): Omit<Ban, "id">[] =>
+  children.flatMap(({ attributes: { id: resource = "", "fail-count": count, "migration-threshold": limit } }) =>
+    Number(count) >= Number(limit) ? [{ resource, node }] : [],
+  );
+
+const findStartTime = (root: Element | undefined, resource: string, node: string | undefined): string | undefined =>
+  findElements(root, "node_history")
+    .flatMap(({ children }) => children.filter(({ attributes }) => attributes["name"] === node))
+    .flatMap(({ children }) => children.filter(({ attributes }) => attributes["id"] === resource))
+    .flatMap(({ children }) => children)
+    .findLast(({ attributes: { task } }) => task === "start" || task === "probe")?.attributes["last-rc-change"];
+
+/** The name of a node where a promotion score is set, by whatever agent. */
+const nodeWithScore = ({ attributes: { name = "" }, children }: Element): string[] =>
+  children.some((one) => (one.attributes["name"] ?? "").startsWith("master-") && Number(one.attributes["value"]) > 0)
+    ? [name]
+    : [];
+
+/** What XML says; nothing where it is none. */
+export function parseElements(output: string): readonly Element[] {
+  try {
+    return parseXml(output);
+  } catch {
+    return [];
+  }
+}
+
+/** All elements of a name, in their order. */
+export function findElements(root: Element | undefined, tag: string): readonly Element[] {
+  if (root === undefined) return [];
+  return [...(root.tag === tag ? [root] : []), ...root.children.flatMap((child) => findElements(child, tag))];
+}
+
+/** Where each of these resources is active. */
+export function activeNodesOf(resources: readonly Element[]): PairStatus["running"] {
+  const running: Record<string, { node: string; role: string }[]> = {};
+  for (const { attributes, children } of resources) {
+    const { id = "", role = "", active } = attributes;
+    const hosts = active === "true" ? children.filter(({ tag }) => tag === "node") : [];
+    (running[id] ??= []).push(...hosts.map((host) => ({ node: host.attributes["name"] ?? "", role })));
+  }
+  return running;
+}
+
+function toFencingEvent({ attributes }: Element): FencingEvent {
+  const { target = "", action = "", status = "", completed: at = "", delegate = "" } = attributes;
+  return { target, action, status, at, ...(delegate !== "" && { by: delegate }) };
+}
+
+function failure({ attributes }: Element): FailedAction {
+  const [, resource, task] = /^(.+)_([a-z-]+)_\d+$/.exec(attributes["op_key"] ?? attributes["id"] ?? "") ?? [];
+  const { status = "", exitstatus = "" } = attributes;
+  return {
+    resource: resource ?? attributes["id"] ?? "something",
+    task: attributes["task"] ?? task ?? "action",
+    node: attributes["node"] ?? "",
+    result: /^(complete|done)?$/i.test(status) ? exitstatus || "failed" : status,
+    reason: attributes["exitreason"] ?? "",
+    at: attributes["last-rc-change"] ?? "",
+  };
+}
+
+const verbs: Readonly<Record<string, string>> = {
+  start: "did not start",
+  stop: "did not stop",
+  monitor: "failed its health check",
+  promote: "was not promoted",
+  demote: "was not demoted",
+};
+
+/** `vip did not start on lb1 (error: no such card), Wed Nov 25 13:25:26 2026`. */
+export function formatFailure({ resource, task, node, result, reason, at }: FailedAction): string {
+  const why = [result, reason].filter(Boolean).join(": ");
+  return `${resource} ${verbs[task] ?? `failed to ${task}`} on ${node} (${why})${at === "" ? "" : `, ${at}`}`;
+}
+
+const outcomes: Readonly<Record<string, string>> = { success: "was", failed: "could not be", pending: "is being" };
+const fencedWords: Readonly<Record<string, string>> = {
+  reboot: "fenced by a restart",
+  off: "switched off",
+  on: "switched on",
+};
+
+/** `db1 was switched off by db2, 2026-11-25 13:25:26Z`. */
+export function formatFencing({ target, action, status, at, by }: FencingEvent): string {
+  const what = fencedWords[action] ?? `fenced (${action})`;
+  return `${target} ${outcomes[status] ?? `(${status})`} ${what}${by === undefined ? "" : ` by ${by}`}${at === "" ? "" : `, ${at}`}`;
+}

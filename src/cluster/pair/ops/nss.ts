@@ -1,0 +1,101 @@
+import { z } from "zod";
+import { readShellFunctions } from "../../../core/cluster/node-program.ts";
+import { operation } from "../../../core/cluster/operation.ts";
+import { Secret } from "../../../core/util/secret.ts";
+import type { Certificate } from "../../../core/cluster/certificate.ts";
+import { withKey, type ClusterSecrets } from "../../../core/cluster/secrets.ts";
+import { includeScript, joinScripts, runScript, sh } from "../../../core/cluster/shell.ts";
+import { Path } from "../../machine/ops/file.ts";
+
+const fingerprint = z.string().regex(/^[0-9a-f]{64}$/);
+
+const NssDatabase = z.strictObject({
+  directory: Path,
+  /** Nickname of the certificate that has a key. */
+  nickname: z.string().regex(/^[A-Za-z ]+$/),
+  /** Whom else the daemon trusts to sign, as `certutil -t` has it. */
+  trust: z.string(),
+  owner: z.string(),
+  group: z.string(),
+  /** SHA-256 of the DER of the authority, with `+` and that of the other one where there are two, and of the certificate. */
+  authority: z.string().regex(/^[0-9a-f]{64}(\+[0-9a-f]{64})?$/),
+  certificate: fingerprint,
+  /** PEM: the authority, another one that is trusted as well, and the certificate followed by its key. */
+  authorityPem: z.string(),
+  otherAuthorityPem: z.string().optional(),
+  bundle: z.instanceof(Secret<string>),
+});
+/** An NSS certificate database as corosync's quorum device and its server use them. */
+export type NssDatabase = z.infer<typeof NssDatabase>;
+
+/** The authority of a cluster, and the other one while certificates are exchanged. */
+type Authorities = Pick<ClusterSecrets, "authority" | "alsoValid">;
+
+// Nicknames, trust and folders are those of corosync-qnetd-certutil and corosync-qdevice-net-certutil 3.0.3.
+function certificateFields({ authority, alsoValid }: Authorities, own: Certificate) {
+  const other = alsoValid?.authority;
+  const fields = { certificate: own.fingerprint, authorityPem: authority.certificate, bundle: withKey(own) };
+  if (other === undefined || other.fingerprint === authority.fingerprint)
+    return { ...fields, authority: authority.fingerprint };
+  const both = `${authority.fingerprint}+${other.fingerprint}`;
+  return { ...fields, authority: both, otherAuthorityPem: other.certificate };
+}
+
+/** Under which name both databases hold the authority. */
+export const authorityNickname = "QNet CA";
+/** Where corosync-qnetd has its certificates, and what it calls its own. */
+export const qnetdStore = { directory: "/etc/corosync/qnetd/nssdb", nickname: "QNetd Cert" } as const;
+/** The same of corosync-qdevice. */
+export const qdeviceStore = { directory: "/etc/corosync/qdevice/net/nssdb", nickname: "Cluster Cert" } as const;
+
+/** The database of corosync-qnetd. */
+export const qnetdDatabase = (secrets: Authorities & Pick<ClusterSecrets, "qnetd">): NssDatabase => ({
+  ...qnetdStore,
+  trust: "CT,,",
+  owner: "coroqnetd",
+  group: "coroqnetd",
+  ...certificateFields(secrets, secrets.qnetd),
+});
+
+/** The database of corosync-qdevice on each node of a pair; both have the same certificate. */
+export const qdeviceDatabase = (authorities: Authorities, own: Certificate): NssDatabase => ({
+  ...qdeviceStore,
+  trust: "CT,c,c",
+  owner: "root",
+  group: "root",
+  ...certificateFields(authorities, own),
+});
+
+const readDatabase = readShellFunctions("cluster/pair/programs/read_nss_database.sh");
+const writeDatabase = readShellFunctions("cluster/pair/programs/write_nss_database.sh");
+
+/**
+ * Keeps an NSS database with one authority (`QNet CA`), or two, and one certificate with its key, told apart by fingerprint.
+ * A database that differs is replaced by a new one; it holds nothing else.
+ */
+export const nssDatabase = operation<NssDatabase>({
+  name: "certificate database",
+  isConfiguration: true,
+  state: NssDatabase,
+  key: (want) => want.directory,
+  read: (wants) =>
+    joinScripts([
+      readDatabase,
+      ...wants.map(({ directory, nickname }) => sh`read_nss_database ${directory} ${nickname} ${authorityNickname}`),
+    ]),
+  parse(output, wants) {
+    const answers = output.split("\n");
+    return wants.map((want, index) => {
+      const [authority = "", certificate = "", key = "", owner = "", group = ""] = (answers[index] ?? "").split(" ");
+      if (authority === "none" && certificate === "none") return undefined;
+      return { ...want, authority, certificate: key === "key" ? certificate : "no key", owner, group };
+    });
+  },
+  apply: ({ directory, nickname, authorityPem, otherAuthorityPem = "", trust, owner, group, bundle }) => [
+    runScript(
+      sh`${includeScript(writeDatabase)}
+write_nss_database ${directory} ${nickname} ${authorityNickname} ${authorityPem} ${trust} ${`${owner}:${group}`} ${otherAuthorityPem}`,
+      bundle,
+    ),
+  ],
+});

@@ -1,0 +1,56 @@
+import { valueIfKnown } from "../../../core/cluster/fact.ts";
+import { joinWithAnd } from "../../../core/util/format.ts";
+import type { DrbdState } from "../ops/facts/drbd.ts";
+import { missingObservations, primaryDisks, type NodeObservation } from "../../observation/observation.ts";
+import { createFinding, degraded, type Finding } from "../../observation/finding.ts";
+
+/** What a node tells of its half of the replicated disk; the state is `null` when the disk is not up. */
+export type DiskObservation = Pick<NodeObservation, "node" | "failure" | "drbd">;
+
+/**
+ * What is wrong with the replicated disk. Status, alerts, inspections and failovers all have it from here.
+ * @param promoted nodes that Pacemaker promoted; empty when that is unknown
+ */
+export function findDiskProblems(observations: readonly DiskObservation[], promoted: readonly string[]): Finding[] {
+  const findings = missingObservations(observations, ({ drbd }) => drbd);
+  const isComplete = findings.length === 0;
+  const primaries = primaryDisks(observations);
+  if (primaries.length > 1)
+    findings.push({ ...createFinding("split", `${joinWithAnd(primaries)} are both primary`, "two"), nodes: primaries });
+  if (primaries.length === 0 && isComplete) findings.push(degraded("no storage node is primary", "none"));
+  const [only] = primaries;
+  if (primaries.length === 1 && only !== undefined && promoted.length === 1 && promoted[0] !== only)
+    findings.push({
+      ...degraded(`${only} is primary, but Pacemaker promoted ${promoted[0]}`, "pacemaker"),
+      nodes: primaries,
+    });
+  return [
+    ...findings,
+    ...observations.flatMap(({ node: { name }, drbd }) => {
+      const state = valueIfKnown(drbd);
+      return state === undefined ? [] : checkDisk(name, state);
+    }),
+  ];
+}
+
+/** Whether a node has all data, whatever its peer has. */
+export const hasWholeCopy = (state: DrbdState | null): boolean => state?.disk === "UpToDate";
+
+function checkDisk(name: string, state: DrbdState | null): Finding[] {
+  const unhealthy = (message: string) => [degraded(message, `disk ${name}`)];
+  if (state === null) return unhealthy(`the disk of ${name} is not up`);
+  const { connection, synced, disk, peerDisk, outOfSyncKib } = state;
+  if (connection === "StandAlone") {
+    const message = `the disk of ${name} refuses the connection, as after a split-brain`;
+    return [createFinding("split", message, `apart ${name}`)];
+  }
+  if (synced !== null) return unhealthy(`the disk of ${name} is resynchronizing: ${synced} % done`);
+  if (!hasWholeCopy(state) || peerDisk !== "UpToDate") return unhealthy(`the disk of ${name} is ${disk}/${peerDisk}`);
+  if (connection !== "Connected") return unhealthy(`the disk of ${name} is not connected: ${connection}`);
+  return outOfSyncKib === 0 ? [] : [degraded(`${outOfSyncKib} KiB on ${name} differ from its peer`, `differs ${name}`)];
+}
+
+/** Why DRBD is not connected to its peer yet, which creating the file system needs; `undefined` when it is. */
+export function drbdNotReady(state: DrbdState | null): string | undefined {
+  return state?.connection === "Connected" ? undefined : `DRBD is ${state?.connection ?? "not up"}`;
+}

@@ -1,0 +1,131 @@
+import { nodesWith, type Cluster, type Node } from "../../../core/cluster/cluster.ts";
+import type { Stage } from "../../../core/cluster/converge.ts";
+import { desiredItem } from "../../../core/cluster/operation.ts";
+import { Secret } from "../../../core/util/secret.ts";
+import type { ClusterSecrets } from "../../../core/cluster/secrets.ts";
+import { drbdLink } from "../ops/drbd-link.ts";
+import { drbdOptions } from "../ops/drbd-options.ts";
+import { drbdSecret } from "../ops/drbd-secret.ts";
+import { fileItem } from "../../machine/ops/file.ts";
+import { timerItems } from "../../machine/desired/units.ts";
+import { toolsFolder } from "../../machine/desired/tools-folder.ts";
+
+const resource = "r0";
+const device = "/dev/drbd0";
+/** The empty extra disk a storage node is created with, third of its slots; `sdc` would be whatever was probed third. */
+const disk = "/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi-disk-2";
+/** The replicated disk, as DRBD and the kernel call it, and the disk below. */
+export const storage = { resource, device, disk };
+/** DRBD's handler for a lost peer. */
+export const fencePeer = `${toolsFolder}/fence_peer`;
+
+const options = {
+  protocol: "C",
+  "cram-hmac-alg": "sha256",
+  "verify-alg": "sha256",
+  // A silent peer is given up after 3 s and 30 tenths, just before Corosync does.
+  "ping-int": "3",
+  "ping-timeout": "30",
+  "after-sb-0pri": "discard-zero-changes",
+  "after-sb-1pri": "disconnect",
+  "after-sb-2pri": "disconnect",
+  "on-io-error": "detach",
+  fencing: "resource-and-stonith",
+  "c-plan-ahead": "0",
+  "resync-rate": "50M",
+  "c-min-rate": "20M",
+};
+
+const formatOption = (name: keyof typeof options): string => `${name} ${options[name]};`;
+
+function drbdConf(cluster: Cluster, secrets: ClusterSecrets): Secret<string> {
+  const hosts = nodesWith(cluster, "nfs").map(
+    ({ name, privateIp }) => `  on ${name} {
+    address ${privateIp}:7788;
+  }
+`,
+  );
+  return new Secret(`resource ${resource} {
+  device ${device};
+  disk ${disk};
+  meta-disk internal;
+  net {
+    ${formatOption("protocol")}
+    ${formatOption("cram-hmac-alg")}
+    shared-secret "${secrets.drbdSecret.reveal()}";
+    ${formatOption("verify-alg")}
+    ${formatOption("ping-int")}
+    ${formatOption("ping-timeout")}
+    # Data are never thrown away without a person, unless a side wrote nothing at all.
+    ${formatOption("after-sb-0pri")}
+    ${formatOption("after-sb-1pri")}
+    ${formatOption("after-sb-2pri")}
+  }
+  disk {
+    ${formatOption("on-io-error")}
+    # Writes stop when the other side is gone, until the sync record on admin1 names this one.
+    ${formatOption("fencing")}
+    # The dynamic default starts at a few hundred KB/s.
+    ${formatOption("c-plan-ahead")}
+    # Less than half of the smallest plan's network, which Corosync shares: a node that it misses is fenced.
+    ${formatOption("resync-rate")}
+    # While sites use the disk, DRBD slows a resync down to this. Its default is 250 KB/s.
+    ${formatOption("c-min-rate")}
+  }
+  handlers {
+    # fence_peer asks the sync guard. Its arguments and the second handler serve the fence_peer of earlier versions, which a
+    # node still has if its secrets are rotated before its next build.
+    fence-peer "${fencePeer} /usr/lib/drbd/crm-fence-peer.sh --role Promoted --timeout 300 --dc-timeout 310";
+    after-resync-target "/usr/lib/drbd/crm-unfence-peer.sh";
+  }
+${hosts.join("")}}
+`);
+}
+
+/**
+ * The configuration of the replicated disk, and its secret where DRBD is at work. If a connection broke while only one side had
+ * a new secret, that side would give up: both get it at once.
+ */
+export const replicationStages = (cluster: Cluster, secrets: ClusterSecrets): Stage[] => [
+  {
+    name: "replicated disk configuration",
+    items: [fileItem(`/etc/drbd.d/${resource}.res`, drbdConf(cluster, secrets), { mode: "0600" })],
+    validate: [["drbdadm", "sh-nop"]],
+  },
+  { name: "replicated disk secret", items: [desiredItem(drbdSecret, { resource, secret: secrets.drbdSecret })] },
+];
+
+/** Has a running DRBD use the options of its configuration. */
+export const optionsStage: Stage = {
+  name: "replicated disk options",
+  items: [desiredItem(drbdOptions, { resource, options })],
+};
+
+/** A side that gave up its connection, because the other one had another secret, makes it again. */
+export const connectionStage: Stage = {
+  name: "replicated disk connection",
+  items: [desiredItem(drbdLink, { resource, linked: true, discard: false })],
+};
+
+/**
+ * Compares both disks once a month, on the first node: DRBD marks blocks that differ as out of sync, and `/inspect drbd` and
+ * the monitoring show them. It sends checksums, not data.
+ */
+export function diskVerificationStages(node: Node): Stage[] {
+  if (node.index !== 1) return [];
+  const { files, loaded, running } = timerItems("nonet-verify-disk", {
+    description: "Compare both disks of the storage",
+    timerDescription: "Compare both disks of the storage every month",
+    Service: [`ExecStart=/usr/sbin/drbdadm verify ${resource}`],
+    Timer: ["OnCalendar=*-*-01 03:00", "RandomizedDelaySec=1h"],
+  });
+  return [
+    { name: "verification settings", items: files },
+    { name: "verification", items: [loaded, running] },
+  ];
+}
+
+/** A folder on both nodes; the replicated disk is mounted there on the one that serves. */
+export const mountPoint = "/srv/nfs";
+/** What web servers mount from the floating address. */
+export const exportPath = `${mountPoint}/www`;

@@ -1,0 +1,19 @@
+import { z } from "zod";
+import { runScript, sh } from "../../../core/cluster/shell.ts";
+import { lineOperation } from "../../../core/cluster/operation-helpers.ts";
+
+/**
+ * Stops all that uses the storage on a web server, and unmounts it. Only then does the NFS server forget its client; it would wait
+ * for one that has vanished for the whole grace period of the next takeover.
+ */
+export const unmountedContent = lineOperation({
+  name: "content mount",
+  state: z.strictObject({ isMounted: z.literal(false) }),
+  key: () => "/srv/www",
+  read: () => sh`grep -c ' /srv/www nfs4 ' /proc/mounts || true`,
+  parse: (want, line) => (line === "0" ? want : undefined),
+  altersContent: () => false,
+  apply: () => [
+    runScript(sh`systemctl stop nginx.service 'php*-fpm.service' 'site-*' nonet-content.service srv-www.mount`),
+  ],
+});

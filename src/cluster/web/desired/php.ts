@@ -1,0 +1,86 @@
+import type { Node } from "../../../core/cluster/cluster.ts";
+import type { Stage } from "../../../core/cluster/converge.ts";
+import { readNodeProgram } from "../../../core/cluster/node-program.ts";
+import { desiredItem, type DesiredItem } from "../../../core/cluster/operation.ts";
+import { fileItem } from "../../machine/ops/file.ts";
+import { phpWorkers } from "../../machine/ops/memory-settings.ts";
+import { absentItem } from "../../machine/ops/paths.ts";
+import { unitItem } from "../../machine/ops/systemd.ts";
+import { dropInItems, loadedUnitItem } from "../../machine/ops/unit-files.ts";
+import { sessionPath } from "../../storage/desired/content.ts";
+import { systems } from "../../machine/desired/debian.ts";
+import { webUser } from "../../nginx/desired/nginx.ts";
+import { toolsFolder } from "../../machine/desired/tools-folder.ts";
+
+/** One process that the kernel kills for want of memory would otherwise end the whole service, and nobody starts it again. */
+const comesBack = `[Unit]
+StartLimitIntervalSec=0
+[Service]
+OOMPolicy=continue
+Restart=on-failure
+RestartSec=2
+`;
+
+/** Sessions lie on the storage, because requests of one visitor go to all web servers. Debian's own timer removes old ones. */
+const phpIni = (sessions: string, upload: string): string => `upload_max_filesize = ${upload}
+post_max_size = ${upload}
+session.save_path = ${sessions}
+`;
+
+const sessionCleaner = "phpsessionclean.service";
+const claimCleaning = `${toolsFolder}/claim_cleaning`;
+/** One web server cleans for all. The claim is not made by root, because the site can leave links in that folder. */
+const cleansOnce = `[Service]
+ExecCondition=/usr/bin/setpriv --reuid=www-data --regid=www-data --clear-groups ${claimCleaning} ${sessionPath}
+`;
+
+/** While the storage moves, requests wait for PHP and are not refused. One that never ends keeps its process for an hour at most. */
+export const poolLimits = `listen.backlog = 4096
+request_terminate_timeout = 1h
+`;
+
+/** Debian's own pool computes the status page. Requests may end before PHP reads its configuration anew. */
+const poolConf = `[global]
+process_control_timeout = 30s
+[www]
+user = ${webUser}
+group = ${webUser}
+listen.owner = ${webUser}
+listen.group = ${webUser}
+${poolLimits}`;
+
+/** The settings of PHP that hold for all sites, and how many processes the single one may have. */
+export const phpFiles = ({ os }: Pick<Node, "os">) => {
+  const { phpFolder } = systems[os];
+  return { ini: `${phpFolder}/conf.d/90-nonet.ini`, workers: `${phpFolder}/pool.d/zz-nonet-workers.conf` };
+};
+
+export const phpSettings = (node: Pick<Node, "os">, sessions: string, uploadMb: number): DesiredItem[] => {
+  const { ini, workers } = phpFiles(node);
+  const upload = uploadMb === Infinity ? "0" : `${uploadMb}M`;
+  return [fileItem(ini, phpIni(sessions, upload)), desiredItem(phpWorkers, { path: workers, fits: true })];
+};
+
+/** PHP of the status page; nginx comes back by itself, too. Sites had their PHP there once, so it follows when nginx asks for them elsewhere. */
+export function phpStages(node: Pick<Node, "os">): Stage[] {
+  const { phpFolder, phpUnit, phpProgram } = systems[node.os];
+  const unit = `${phpUnit}.service`;
+  const pool = `${phpFolder}/pool.d/zz-nonet.conf`;
+  const { ini, workers } = phpFiles(node);
+  return [
+    {
+      name: "PHP configuration",
+      items: [
+        fileItem(pool, poolConf),
+        absentItem(`${phpFolder}/pool.d/zz-sites.conf`),
+        ...dropInItems(unit, comesBack),
+        ...dropInItems("nginx.service", comesBack),
+        fileItem(claimCleaning, readNodeProgram("cluster/web/programs/claim_cleaning.sh"), { mode: "0755" }),
+        ...dropInItems(sessionCleaner, cleansOnce),
+      ],
+      validate: [[phpProgram, "-t"]],
+    },
+    { name: "PHP unit files", items: [unit, "nginx.service", sessionCleaner].map(loadedUnitItem) },
+    { name: "PHP", items: [unitItem(unit, { watch: [ini, pool, workers], onChange: "reload" })] },
+  ];
+}
