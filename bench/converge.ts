@@ -1,4 +1,4 @@
-import { configure } from "../playbooks/cluster/steps/configure.ts";
+import { configure } from "../playbooks/steps/setup/configure.ts";
 import type { Cluster } from "../src/core/cluster/cluster.ts";
 import { parseFault } from "../harness/lab/faults/fault.ts";
 import { injectFault } from "../harness/lab/faults/inject.ts";

@@ -5,7 +5,7 @@ import { respond, command } from "../src/core/command/command.ts";
 import { shortId } from "../src/core/cards/run-summary.ts";
 import { noticeToJson, type Notice } from "../src/core/monitoring/notice.ts";
 import { formatAgo, formatDuration, pluralize, toSingleLine } from "../src/core/util/format.ts";
-import { uniqueCommands } from "../playbooks/inspect/steps/inspection.ts";
+import { uniqueCommands } from "../playbooks/steps/inspection/inspection.ts";
 import { describeMute } from "./shared/mutes.ts";
 import { selectColumns, type Table } from "../src/core/cards/table.ts";
 import { warnIf } from "../src/core/cards/result-state.ts";

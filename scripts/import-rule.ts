@@ -55,6 +55,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   "src/features/backups": [...cluster, "src/features/hosting"],
   "src/features/nights": [...cluster, "src/features/hosting", "src/features/backups"],
   "src/roles": features,
+  "playbooks/steps": [...features, "src/roles"],
   playbooks: [...features, "src/roles"],
   commands: [...features, "playbooks"],
   "src/sim": [...features, "src/roles"],

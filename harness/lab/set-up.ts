@@ -1,4 +1,4 @@
-import { setUpNodes, setUpPair } from "../../playbooks/cluster/steps/configure.ts";
+import { setUpNodes, setUpPair } from "../../playbooks/steps/setup/configure.ts";
 import type { Cluster } from "../../src/core/cluster/cluster.ts";
 import type { Run } from "../../src/core/run/playbook.ts";
 

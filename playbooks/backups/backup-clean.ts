@@ -12,9 +12,9 @@ import { queryRole, readFact } from "../../src/cluster/observation/query-node.ts
 import { backupDeletion, storedSnapshots } from "../../src/features/backups/ops/backup-cleaning.ts";
 import { pairStatus } from "../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { convergeStep } from "../steps/converge-step.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { findNode, loadCluster } from "../steps/load-cluster.ts";
-import { activeNodeOf } from "../failover/steps/active-nodes.ts";
+import { activeNodeOf } from "../steps/pair/active-nodes.ts";
 
 /** Enough to list ten thousand snapshots. */
 const listMs = 10 * minuteMs;

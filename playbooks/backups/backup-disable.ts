@@ -7,7 +7,7 @@ import { nodeStep, playbook, type Run } from "../../src/core/run/playbook.ts";
 import { stoppedBackupStages } from "../../src/features/backups/desired/backup.ts";
 import { bucketNames } from "./steps/backup-buckets.ts";
 import { convergeStep } from "../steps/converge-step.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
 import { backupChanges, backupNodes } from "./steps/switch-on-backups.ts";
 

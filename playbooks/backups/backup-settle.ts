@@ -5,7 +5,7 @@ import { findBuiltCluster } from "../../src/core/run/built-cluster.ts";
 import { describeNewGaps } from "../../src/features/backups/checks/alerts.ts";
 import { observeBackups } from "../../src/features/backups/checks/observe-backups.ts";
 import { knownGapsSnapshot } from "../../src/features/backups/stretches.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { readBackupCare } from "./steps/read-backups.ts";
 
 /** Reads the open alarms about a cluster's backups, and the time of the inspection that found them. */

@@ -22,7 +22,7 @@ import { backedUpSites } from "../../src/features/backups/checks/backups.ts";
 import { observeBackups } from "../../src/features/backups/checks/observe-backups.ts";
 import { toIso } from "./steps/format-time.ts";
 import { describeStretches, reportStretches } from "./steps/describe-stretches.ts";
-import { clusterInput, uniqueCommands } from "../inspect/steps/inspection.ts";
+import { clusterInput, uniqueCommands } from "../steps/inspection/inspection.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
 import { describeTrialMachines } from "./steps/trial-machine.ts";
 import { warnIf } from "../../src/core/cards/result-state.ts";

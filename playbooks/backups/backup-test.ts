@@ -9,7 +9,7 @@ import type { Services } from "../../src/core/run/services.ts";
 import { trialName } from "../../src/roles/trial-machine.ts";
 import { formatLocalTime } from "./steps/format-time.ts";
 import { requireBackupAccess } from "./steps/read-backups.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
 import { restoreEverything, type TrialRestore } from "./steps/restore-trial.ts";
 import { listTestedSites, visitRestoredSites, type ComparedSites } from "./steps/visit-restored-sites.ts";

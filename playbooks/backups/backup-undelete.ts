@@ -2,7 +2,7 @@ import { z } from "zod";
 import { settledBackupsSnapshot } from "../../src/features/backups/cleaning-record.ts";
 import { formatDateTime, pluralize } from "../../src/core/util/format.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { findFirstDeletion, undeleteObjects } from "./steps/undelete-objects.ts";
 
 /** Recovers what somebody with a node's key has deleted or replaced in the buckets, and clears the alarm. */

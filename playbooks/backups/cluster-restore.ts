@@ -6,7 +6,7 @@ import type { SuggestedCommand } from "../../src/core/command/action.ts";
 import { joinWithAnd } from "../../src/core/util/format.ts";
 import { listServedSites, type ServedSite } from "../../src/core/settings/served-site.ts";
 import { MomentText } from "../../src/core/command/said-moment.ts";
-import { configure } from "../cluster/steps/configure.ts";
+import { configure } from "../steps/setup/configure.ts";
 import { listGroupLabels } from "../steps/machines/labels.ts";
 import { createMachines } from "../steps/machines/create.ts";
 import { firstOf, loadBlueprint, loadCluster } from "../steps/load-cluster.ts";
@@ -18,10 +18,10 @@ import { pauseFailedSites, type PausedSites } from "./steps/pause-failed-sites.t
 import { readRestoreReport, type SiteReport } from "./steps/restore-report.ts";
 import { joinLines, joinSentences } from "../steps/join-text.ts";
 import { checkDomains } from "../sites/steps/check-domains.ts";
-import { stepsOfNode } from "../node/steps/steps-of-node.ts";
+import { stepsOfNode } from "../steps/steps-of-node.ts";
 import { beginBackups } from "./steps/switch-on-backups.ts";
-import { verifyCluster } from "../cluster/steps/verify.ts";
-import { describeAnswer, isWell, visitSite } from "../sites/steps/visit-site.ts";
+import { verifyCluster } from "../steps/inspection/verify.ts";
+import { describeAnswer, isWell, visitSite } from "../steps/web/visit-site.ts";
 
 const input = z.object({
   cluster: ClusterName,

@@ -7,7 +7,7 @@ import { dayMs, minuteMs } from "../../src/core/util/time-units.ts";
 import { createPeriodOption, findPeriod } from "../../src/features/hosting/availability/period.ts";
 import { findScalingAdvice, type ScalingAdvice, type AdviceInput } from "../../src/features/hosting/capacity/advice.ts";
 import { countPermanentServers, readBookedEnd } from "../../src/features/nights/temporary-servers.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { loadAppliedCluster } from "../steps/load-cluster.ts";
 import { drawCapacity } from "./steps/capacity-drawing.ts";
 import { createCapacityResult } from "./steps/capacity-result.ts";

@@ -1,8 +1,8 @@
 import { joinWithAnd } from "../../src/core/util/format.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
 import { convergeStep } from "../steps/converge-step.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
-import { listCopies, noCopies } from "../failover/steps/keep-copy.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
+import { listCopies, noCopies } from "../steps/database/keep-copy.ts";
 import { adminOf, loadCluster } from "../steps/load-cluster.ts";
 
 /** Deletes the copies of databases that were made before their version changed. */

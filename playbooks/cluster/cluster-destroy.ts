@@ -7,9 +7,9 @@ import { playbook, runInParallel, type HelpfulResult, type PlanContext } from ".
 import { storageBillingHint } from "../../src/core/cluster/object-storage.ts";
 import { pluralize } from "../../src/core/util/format.ts";
 import type { Services } from "../../src/core/run/services.ts";
-import { describeLastBackup, isBackedUp, makeLastBackup } from "../backups/steps/last-backup.ts";
+import { describeLastBackup, isBackedUp, makeLastBackup } from "../steps/backups/last-backup.ts";
 import { joinSentences } from "../steps/join-text.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { requireUnlocked } from "../steps/machines/require-unlocked.ts";
 
 /** Machines that carry the cluster's tag at Linode, split by whether the inventory has them. */

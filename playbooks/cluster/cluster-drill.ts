@@ -4,7 +4,7 @@ import { pairRoles, type Cluster } from "../../src/core/cluster/cluster.ts";
 import { OpsError, toFailure } from "../../src/core/util/errors.ts";
 import { joinWithAnd } from "../../src/core/util/format.ts";
 import { playbook, type HelpfulResult, type Run } from "../../src/core/run/playbook.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
 import { measureMove, type MeasuredMove } from "./steps/drill-move.ts";

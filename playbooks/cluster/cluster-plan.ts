@@ -7,7 +7,7 @@ import { formatPlanDiff } from "../../src/core/cards/plan-lines.ts";
 import { summarizePlan } from "../../src/core/cards/plan-summary.ts";
 import { joinLines } from "../steps/join-text.ts";
 import { splitIntoLines } from "../../src/core/cluster/split-change.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { warnIf } from "../../src/core/cards/result-state.ts";
 
 /** Shows what a build would change; changes nothing. */

@@ -6,7 +6,7 @@ import { playbook, type PlanContext } from "../../src/core/run/playbook.ts";
 import { isFine, summarizeFindings } from "../../src/cluster/observation/finding.ts";
 import { clusterConsistency } from "../../src/cluster/health/consistency/rows.ts";
 import { observePatiently } from "../../src/cluster/health/observe-cluster.ts";
-import { changeCluster } from "../node/steps/change-cluster.ts";
+import { changeCluster } from "../steps/inspection/change-cluster.ts";
 import {
   describeRekey,
   planExchange,
@@ -14,7 +14,7 @@ import {
   loadClusterToRotate,
   describeUnrotated,
 } from "../node/steps/exchange-secrets.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { describePendingEdits } from "../steps/rollout/pending-edits.ts";
 import { verifyRotation } from "../node/steps/verify-rotation.ts";

@@ -7,7 +7,7 @@ import { findZone } from "../../src/core/util/time-zone.ts";
 import { copySpans } from "../../src/features/hosting/availability/copy-spans.ts";
 import { createPeriodOption, findPeriod } from "../../src/features/hosting/availability/period.ts";
 import { buildReport } from "../../src/features/hosting/availability/report.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
 import { createReportResult } from "./steps/report-result.ts";
 

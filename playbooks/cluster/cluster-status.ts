@@ -7,7 +7,7 @@ import type { Table } from "../../src/core/cards/table.ts";
 import { findWorstState } from "../../src/core/monitoring/site-health.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
 import { backedUpSites } from "../../src/features/backups/checks/backups.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
 import { bookingsToJson, describeBookings } from "./steps/read-bookings.ts";
 import { Health, readHealth } from "./steps/read-health.ts";

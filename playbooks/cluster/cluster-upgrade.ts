@@ -1,9 +1,9 @@
 import { z } from "zod";
 import { operatingSystems } from "../../src/core/cluster/cluster.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { installPendingUpdates } from "../node/steps/install-updates.ts";
-import { planUpgrade } from "../node/steps/plan-upgrade.ts";
+import { planUpgrade } from "../steps/maintenance/plan-upgrade.ts";
 import { planSystem, upgradeSystem } from "../node/steps/upgrade-system.ts";
 
 /**

@@ -11,9 +11,9 @@ import { firewallStage } from "../../src/cluster/machine/desired/base.ts";
 import { toStepOutcome } from "../steps/converge-step.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { findNode, findWayBack, loadAppliedCluster } from "../steps/load-cluster.ts";
-import { inspectAfter, inspectBefore } from "../inspect/steps/compare-inspections.ts";
+import { inspectAfter, inspectBefore } from "../steps/inspection/compare-inspections.ts";
 import { splitIntoLines } from "../../src/core/cluster/split-change.ts";
-import { clusterInput, uniqueCommands } from "../inspect/steps/inspection.ts";
+import { clusterInput, uniqueCommands } from "../steps/inspection/inspection.ts";
 import { explainFirewallChanges } from "../../src/cluster/firewall/checks/firewall-diff.ts";
 
 /** Names of the nodes whose rules differ or could not be read, and what brings back those of the latter that should serve. */

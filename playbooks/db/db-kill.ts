@@ -9,7 +9,7 @@ import { desiredItem } from "../../src/core/cluster/operation.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
 import { formatDuration, nameSome, pluralize } from "../../src/core/util/format.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { listSentences } from "../steps/join-text.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
 import { DatabaseNode, describeClient, describeWork, readSessions } from "./steps/read-sessions.ts";

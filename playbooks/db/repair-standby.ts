@@ -13,20 +13,20 @@ import type { PlanDetails } from "../../src/core/run/plan.ts";
 import { playbook, type HelpfulResult, type PlanContext, type Run } from "../../src/core/run/playbook.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
 import { endSentence } from "../../src/core/util/format.ts";
-import type { ReturningNode } from "../failover/steps/compare-tables.ts";
-import { checkCopy, requireWriterAlone } from "../failover/steps/reseed.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
-import { admitNode } from "../node/steps/admit-node.ts";
-import { endDrain } from "../node/steps/end-drain.ts";
-import { plannedRejoin, planReturn } from "../node/steps/plan-return.ts";
-import { returnToService } from "../node/steps/return-to-service.ts";
-import { backInService, listPlannedAs } from "../node/steps/service-state.ts";
+import { checkCopy, requireWriterAlone } from "../steps/database/reseed.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
+import { admitNode } from "../steps/maintenance/admit-node.ts";
+import { endDrain } from "../steps/maintenance/end-drain.ts";
+import { plannedRejoin, planReturn } from "../steps/maintenance/plan-return.ts";
+import { returnToService } from "../steps/maintenance/return-to-service.ts";
+import { backInService, listPlannedAs } from "../steps/maintenance/service-state.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { findNode, loadAppliedCluster, loadCluster } from "../steps/load-cluster.ts";
 import { assessStandby } from "./steps/assess-standby.ts";
 import { describeReclone, plannedReclone } from "./steps/plan-reclone.ts";
 import { repairDatabase } from "./steps/repair-database.ts";
 import { createTableOption } from "./steps/table-option.ts";
+import type { ReturningNode } from "../steps/pair/returning-node.ts";
 
 /** Whatever has stopped the standby database or made it differ, this ends with equal copies. Its general means is a re-clone in place. */
 export const repairStandby = playbook({

@@ -9,7 +9,7 @@ import { freeText } from "../../src/core/command/option.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
 import type { Opening } from "../../src/core/settings/firewall.ts";
 import { formatDateTime } from "../../src/core/util/format.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { joinSentences, listSentences } from "../steps/join-text.ts";
 import { loadAppliedCluster } from "../steps/load-cluster.ts";
 import {

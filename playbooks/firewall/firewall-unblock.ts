@@ -1,6 +1,6 @@
 import { findBlocks } from "../../src/cluster/firewall/checks/rule-overlaps.ts";
 import { parseCidr } from "../../src/cluster/firewall/desired/cidr.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { ruleRemoval } from "./steps/remove-rule.ts";
 import { Address } from "./steps/rule-options.ts";
 

@@ -15,7 +15,13 @@ import { nodeReport } from "./inspect-node.ts";
 import { pacemakerReport } from "./inspect-pacemaker.ts";
 import { reportWithTables } from "./inspect-replication.ts";
 import { loadCluster } from "../steps/load-cluster.ts";
-import { clusterInput, countFindings, findRepairs, listNext, InspectionReport } from "./steps/inspection.ts";
+import {
+  clusterInput,
+  countFindings,
+  findRepairs,
+  listNext,
+  InspectionReport,
+} from "../steps/inspection/inspection.ts";
 import { fileSystems } from "../../src/cluster/machine/ops/facts/file-systems.ts";
 import { observeCluster } from "../../src/cluster/health/observe-cluster.ts";
 import { clusterConsistency } from "../../src/cluster/health/consistency/rows.ts";

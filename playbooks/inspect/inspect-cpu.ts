@@ -6,7 +6,7 @@ import { valueIfKnown } from "../../src/core/cluster/fact.ts";
 import { NodeName } from "../../src/core/command/option.ts";
 import { formatSize } from "../../src/core/util/format.ts";
 import { findNode } from "../steps/load-cluster.ts";
-import { clusterInput, inspection } from "./steps/inspection.ts";
+import { clusterInput, inspection } from "../steps/inspection/inspection.ts";
 
 const maxPrograms = 8;
 

@@ -10,7 +10,7 @@ import { NodeName } from "../../src/core/command/option.ts";
 import type { PlanContext } from "../../src/core/run/playbook.ts";
 import { formatSize } from "../../src/core/util/format.ts";
 import { findNode } from "../steps/load-cluster.ts";
-import { clusterInput, inspection, uniqueCommands, type InspectionReport } from "./steps/inspection.ts";
+import { clusterInput, inspection, uniqueCommands, type InspectionReport } from "../steps/inspection/inspection.ts";
 import type { FileSystem } from "../../src/cluster/machine/ops/facts/file-systems.ts";
 
 /** Shows how full the disks of all nodes are, or what fills those of one. */

@@ -7,7 +7,7 @@ import { findDiskProblems } from "../../src/cluster/storage/checks/disks.ts";
 import { findWayOut } from "../../src/cluster/observation/ways-out.ts";
 import { drbdTable } from "../../src/cluster/storage/checks/drbd-report.ts";
 import { queryRole } from "../../src/cluster/observation/query-node.ts";
-import { inspection, clusterInput, type InspectionReport } from "./steps/inspection.ts";
+import { inspection, clusterInput, type InspectionReport } from "../steps/inspection/inspection.ts";
 import { syncState } from "../../src/cluster/pair/ops/facts/sync-state.ts";
 import { findSyncProblems } from "../../src/cluster/pair/checks/sync/problems.ts";
 

@@ -11,7 +11,7 @@ import { fenceDevice } from "../../src/cluster/pair/desired/fencing.ts";
 import { createFinding, type Finding, degraded } from "../../src/cluster/observation/finding.ts";
 import { vip } from "../../src/cluster/pair/desired/floating.ts";
 import { queryByName, slowQueryTimeouts, queryRole } from "../../src/cluster/observation/query-node.ts";
-import { inspection, clusterInput, reportUnknown, type InspectionReport } from "./steps/inspection.ts";
+import { inspection, clusterInput, reportUnknown, type InspectionReport } from "../steps/inspection/inspection.ts";
 import { findNode } from "../steps/load-cluster.ts";
 import { inspectTables } from "./steps/inspect-tables.ts";
 import { syncState } from "../../src/cluster/pair/ops/facts/sync-state.ts";

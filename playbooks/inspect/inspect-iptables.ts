@@ -1,19 +1,13 @@
-import type { Cluster, Node } from "../../src/core/cluster/cluster.ts";
+import type { Cluster } from "../../src/core/cluster/cluster.ts";
 import { NodeName } from "../../src/core/command/option.ts";
-import { notObserved, valueIfKnown, type Observed } from "../../src/core/cluster/fact.ts";
+import { valueIfKnown } from "../../src/core/cluster/fact.ts";
 import type { PlanContext } from "../../src/core/run/playbook.ts";
-import { firewallState, type FirewallState } from "../../src/cluster/firewall/ops/facts/firewall.ts";
-import {
-  firewallReport,
-  suggestFirewallRepair,
-  type FirewallReport,
-} from "../../src/cluster/firewall/checks/firewall-report.ts";
-import { firewallRules } from "../../src/cluster/firewall/desired/firewall.ts";
-import { queryNode, slowQueryTimeouts } from "../../src/cluster/observation/query-node.ts";
-import { inspection, clusterInput, type InspectionReport } from "./steps/inspection.ts";
+import { suggestFirewallRepair } from "../../src/cluster/firewall/checks/firewall-report.ts";
+import { inspection, clusterInput, type InspectionReport } from "../steps/inspection/inspection.ts";
 import { findNode } from "../steps/load-cluster.ts";
 import { formatHunks } from "../../src/core/cards/diff-hunks.ts";
 import { diffFirewall } from "../../src/cluster/firewall/checks/firewall-diff.ts";
+import { readFirewalls, checkFirewalls } from "../steps/inspection/read-firewalls.ts";
 
 /** Compares the firewall rules of nodes, running and saved for boot, with the declared ones, and explains each difference. */
 export const inspectIptables = inspection({
@@ -28,36 +22,6 @@ export const inspectIptables = inspection({
   inspect: (context, cluster, { node }) =>
     inspectFirewall(context, cluster, node === undefined ? cluster.nodes : [findNode(cluster, node)]),
 });
-
-export interface FirewallObservation {
-  readonly node: Node;
-  readonly observed: Observed<FirewallState>;
-}
-
-export function readFirewalls(
-  context: PlanContext,
-  cluster: Cluster,
-  nodes: readonly Node[],
-): Promise<FirewallObservation[]> {
-  return Promise.all(
-    nodes.map(async (node) => {
-      const facts = [firewallState(firewallRules(cluster, node), cluster.blueprint.firewall?.chains)] as const;
-      const { observed, failure } = await queryNode(context, cluster, node, facts, slowQueryTimeouts);
-      return { node, observed: failure === null ? observed[0] : notObserved("unreachable") };
-    }),
-  );
-}
-
-export function checkFirewalls(cluster: Cluster, observations: readonly FirewallObservation[]): FirewallReport {
-  const reports = observations.map(({ node, observed }): FirewallReport => {
-    if (observed.known) return firewallReport(cluster, node, observed.value);
-    // Unread rules may be open to everybody, so they come first.
-    return { findings: [{ rank: 0, level: "unknown", message: `${node.name}: ${observed.why}` }] };
-  });
-  return {
-    findings: reports.flatMap(({ findings }) => findings).toSorted((a, b) => a.rank - b.rank),
-  };
-}
 
 /** Reads and checks firewall rules, and offers to restore the declared ones. */
 export async function inspectFirewall(

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { lastLogs } from "../../src/cluster/machine/ops/facts/logs.ts";
 import { queryFact, slowQueryTimeouts } from "../../src/cluster/observation/query-node.ts";
 import { NodeName } from "../../src/core/command/option.ts";
-import { inspection, clusterInput, reportUnknown } from "./steps/inspection.ts";
+import { inspection, clusterInput, reportUnknown } from "../steps/inspection/inspection.ts";
 import { findNode } from "../steps/load-cluster.ts";
 
 /** Name of a systemd unit; cannot contain shell syntax or begin like an option. */

@@ -7,7 +7,7 @@ import type { Finding } from "../../src/cluster/observation/finding.ts";
 import { toFindings } from "../../src/cluster/observation/alert.ts";
 import { checkNagios } from "../../src/cluster/admin/checks/nagios.ts";
 import { queryByName } from "../../src/cluster/observation/query-node.ts";
-import { inspection, clusterInput, type InspectionReport } from "./steps/inspection.ts";
+import { inspection, clusterInput, type InspectionReport } from "../steps/inspection/inspection.ts";
 import { adminOf } from "../steps/load-cluster.ts";
 
 export const inspectNagios = inspection({

@@ -19,7 +19,7 @@ import { watchedCertificates } from "../../src/cluster/health/alerts/certificate
 import type { ClockObservation } from "../../src/cluster/machine/checks/clocks.ts";
 import { requiredUnits } from "../../src/cluster/machine/desired/debian.ts";
 import { queryByName, queryFact, slowQueryTimeouts } from "../../src/cluster/observation/query-node.ts";
-import { inspection, clusterInput, reportUnknown, type InspectionReport } from "./steps/inspection.ts";
+import { inspection, clusterInput, reportUnknown, type InspectionReport } from "../steps/inspection/inspection.ts";
 import { findNode } from "../steps/load-cluster.ts";
 
 /** Shows load, memory, clock, disks, updates, certificates, services, addresses and ports of a node. */

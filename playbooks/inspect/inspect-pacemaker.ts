@@ -4,7 +4,7 @@ import type { Cluster } from "../../src/core/cluster/cluster.ts";
 import type { PlanContext } from "../../src/core/run/playbook.ts";
 import { formatFailure, formatFencing } from "../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { valueIfKnown } from "../../src/core/cluster/fact.ts";
-import { inspection, clusterInput, type InspectionReport } from "./steps/inspection.ts";
+import { inspection, clusterInput, type InspectionReport } from "../steps/inspection/inspection.ts";
 import { observeCluster } from "../../src/cluster/health/observe-cluster.ts";
 
 export const inspectPacemaker = inspection({

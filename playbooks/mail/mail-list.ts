@@ -7,7 +7,7 @@ import { mailQueue, queuedMails, type MailState, type QueuedMail } from "../../s
 import { collectFromRole } from "../sites/steps/traffic/collect-from-role.ts";
 import { findServedSite } from "../../src/core/settings/served-site.ts";
 import { SiteName } from "../../src/core/settings/hosted-site.ts";
-import { inspection, clusterInput } from "../inspect/steps/inspection.ts";
+import { inspection, clusterInput } from "../steps/inspection/inspection.ts";
 
 const maxMailsPerState = 10;
 

@@ -7,7 +7,7 @@ import { convergeStep } from "../steps/converge-step.ts";
 import { joinSentences, joinLines } from "../steps/join-text.ts";
 import { pluralize, toSingleLine, endSentence } from "../../src/core/util/format.ts";
 import { textRecords } from "../../src/features/hosting/mail/ops/facts/mail-records.ts";
-import { askWebServer, chooseWebServer } from "../sites/steps/ask-web-server.ts";
+import { askWebServer, chooseWebServer } from "../steps/web/ask-web-server.ts";
 import { listRecordNames, findMissingRecords } from "../../src/features/hosting/mail/checks/sender-records.ts";
 import { type PlanContext, type Run, playbook, nodeStep } from "../../src/core/run/playbook.ts";
 import type { Cluster, Node } from "../../src/core/cluster/cluster.ts";

@@ -1,7 +1,7 @@
 import { formatDateTime } from "../../src/core/util/format.ts";
 import { z } from "zod";
 import { loadCluster, adminOf, loadBlueprint } from "../steps/load-cluster.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { playbook } from "../../src/core/run/playbook.ts";
 import { permitDays, hashLimits, nightPermit, nightSkip } from "../../src/features/nights/records.ts";
 import { dayMs } from "../../src/core/util/time-units.ts";

@@ -4,7 +4,7 @@ import { planScaling } from "../cluster/steps/plan-scale.ts";
 import { adoptOwnPlan } from "../steps/rollout/own-plan.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
 import { addServerForLoad } from "./steps/add-server.ts";
-import { returnToService } from "../node/steps/return-to-service.ts";
+import { returnToService } from "../steps/maintenance/return-to-service.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { proveTask } from "./steps/prove-task.ts";
 import { formatPrice } from "../../src/core/cards/plan-lines.ts";

@@ -25,9 +25,9 @@ import { databaseState } from "../../src/cluster/database/ops/facts/database.ts"
 import { arpReplies } from "../../src/cluster/pair/ops/facts/arp.ts";
 import { quorumState } from "../../src/cluster/pair/ops/facts/quorum.ts";
 import { findNode, loadNode } from "../steps/load-cluster.ts";
-import { inspectAfter, inspectBefore } from "../inspect/steps/compare-inspections.ts";
+import { inspectAfter, inspectBefore } from "../steps/inspection/compare-inspections.ts";
 import { NodeName } from "../../src/core/command/option.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { describeLostWrites, type LostWrites } from "../../src/cluster/pair/checks/sync/lost-writes.ts";
 import type { PlannedChange } from "../../src/core/run/plan.ts";
 import { joinSentences } from "../steps/join-text.ts";

@@ -9,13 +9,13 @@ import { LimitedDuration } from "../../src/core/util/duration.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
 import { endSentence } from "../../src/core/util/format.ts";
 import { describeLength, startOrder } from "../firewall/steps/change-rules.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { joinSentences } from "../steps/join-text.ts";
 import { findNode, loadAppliedCluster } from "../steps/load-cluster.ts";
-import { checkLeave, describeLeaveImpact, planLeave, plannedRoleChange } from "./steps/check-leave.ts";
-import { withOutageMeasurement } from "./steps/measure-outage.ts";
-import { plannedState } from "./steps/service-state.ts";
-import { takeOut } from "./steps/take-out.ts";
+import { checkLeave, describeLeaveImpact, planLeave, plannedRoleChange } from "../steps/maintenance/check-leave.ts";
+import { withOutageMeasurement } from "../steps/measure-outage.ts";
+import { plannedState } from "../steps/maintenance/service-state.ts";
+import { takeOut } from "../steps/maintenance/take-out.ts";
 
 const servicesNotes: Partial<Record<Role, string>> = {
   nfs: "Pacemaker goes on running DRBD there, and starts it again if you stop it.",

@@ -10,15 +10,15 @@ import type { SuggestedCommand } from "../../src/core/command/action.ts";
 import { NodeName } from "../../src/core/command/option.ts";
 import { playbook, type PlanContext } from "../../src/core/run/playbook.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
-import { isActive } from "../failover/steps/active-nodes.ts";
-import { inspectAfter, inspectBefore } from "../inspect/steps/compare-inspections.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { isActive } from "../steps/pair/active-nodes.ts";
+import { inspectAfter, inspectBefore } from "../steps/inspection/compare-inspections.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { loadNode, findNode, loadAppliedCluster } from "../steps/load-cluster.ts";
-import { findNodeProblems } from "./steps/admit-node.ts";
-import { endDrain } from "./steps/end-drain.ts";
-import { plannedRejoin, planReturn } from "./steps/plan-return.ts";
-import { returnToService } from "./steps/return-to-service.ts";
-import { backInService, listPlannedAs } from "./steps/service-state.ts";
+import { findNodeProblems } from "../steps/maintenance/admit-node.ts";
+import { endDrain } from "../steps/maintenance/end-drain.ts";
+import { plannedRejoin, planReturn } from "../steps/maintenance/plan-return.ts";
+import { returnToService } from "../steps/maintenance/return-to-service.ts";
+import { backInService, listPlannedAs } from "../steps/maintenance/service-state.ts";
 
 /** What follows once the node runs; its data can only be compared then. */
 const nextSteps: Record<Node["role"], string> = {

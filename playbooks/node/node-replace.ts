@@ -1,11 +1,11 @@
 import { leaveMachine, isLeavingMachine, planLeavingMachine } from "./steps/leave-machine.ts";
-import { tryCopy } from "../failover/steps/reseed.ts";
+import { tryCopy } from "../steps/database/reseed.ts";
 import { z } from "zod";
 import { peerOf, isDrained, type Cluster, type Node } from "../../src/core/cluster/cluster.ts";
 import type { PlanDetails } from "../../src/core/run/plan.ts";
 import { playbook, type PlanContext } from "../../src/core/run/playbook.ts";
 import { loadAppliedCluster, findNode } from "../steps/load-cluster.ts";
-import { changeCluster } from "./steps/change-cluster.ts";
+import { changeCluster } from "../steps/inspection/change-cluster.ts";
 import { NodeName } from "../../src/core/command/option.ts";
 import {
   describeRekey,
@@ -16,11 +16,11 @@ import {
   describeUnrotated,
 } from "./steps/exchange-secrets.ts";
 import { verifyRotation } from "./steps/verify-rotation.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
-import { aptTimeouts } from "./steps/pending-updates.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
+import { aptTimeouts } from "../steps/maintenance/pending-updates.ts";
 import { checkRebuild } from "../steps/machines/check-rebuild.ts";
-import { describeLeaveImpact, plannedRoleChange, planLeave } from "./steps/check-leave.ts";
-import { withNodeInMaintenance } from "./steps/with-node-in-maintenance.ts";
+import { describeLeaveImpact, plannedRoleChange, planLeave } from "../steps/maintenance/check-leave.ts";
+import { withNodeInMaintenance } from "../steps/maintenance/with-node-in-maintenance.ts";
 import { replaceMachine } from "../steps/machines/replace-machine.ts";
 import { planPreparation, prepareServers } from "../steps/machines/prepare-servers.ts";
 import { joinSentences, listSentences } from "../steps/join-text.ts";

@@ -10,7 +10,7 @@ import { SuggestedCommand } from "../../src/core/command/action.ts";
 import { NodeName } from "../../src/core/command/option.ts";
 import { nodeStep, playbook, type PlanContext } from "../../src/core/run/playbook.ts";
 import { formatSize, joinWithAnd, toSingleLine } from "../../src/core/util/format.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { convergeStep } from "../steps/converge-step.ts";
 import { loadNode } from "../steps/load-cluster.ts";
 

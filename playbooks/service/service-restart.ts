@@ -12,9 +12,9 @@ import { playbook, runInParallel, type PlanContext } from "../../src/core/run/pl
 import type { Services } from "../../src/core/run/services.ts";
 import { joinWithAnd, nameSome } from "../../src/core/util/format.ts";
 import { desiredState } from "../../src/roles/desired-state.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
-import { planLeave } from "../node/steps/check-leave.ts";
-import { withOutageMeasurementPerNode } from "../node/steps/measure-outage.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
+import { planLeave } from "../steps/maintenance/check-leave.ts";
+import { withOutageMeasurementPerNode } from "../steps/measure-outage.ts";
 import { loadAppliedCluster } from "../steps/load-cluster.ts";
 import { planRollout } from "../steps/rollout/plan-rollout.ts";
 import { rollOut } from "../steps/rollout/roll-out.ts";

@@ -5,7 +5,7 @@ import { joinWithAnd } from "../../src/core/util/format.ts";
 import { nodeStep, playbook, type Run } from "../../src/core/run/playbook.ts";
 import { convergeNode, observeValue } from "../../src/cluster/observation/query-node.ts";
 import { balancerUnit, certificateItems } from "../../src/features/hosting/certificates/desired/site-certificate.ts";
-import { clusterInput } from "../inspect/steps/inspection.ts";
+import { clusterInput } from "../steps/inspection/inspection.ts";
 import { loadAppliedCluster } from "../steps/load-cluster.ts";
 
 const deadlineMs = 60_000;

@@ -9,7 +9,7 @@ import { copyDays, riskOfLoss } from "../../src/core/run/risk-of-loss.ts";
 import { completeSite } from "../../src/core/settings/site-app.ts";
 import { repositoryRef } from "../../src/features/hosting/sites/ops/facts/repository-ref.ts";
 import { joinSentences, listSentences } from "../steps/join-text.ts";
-import { askWebServer } from "./steps/ask-web-server.ts";
+import { askWebServer } from "../steps/web/ask-web-server.ts";
 import { describeSafetyCopy } from "./steps/copy-before-commands.ts";
 import { deployRelease, requireRepository } from "./steps/deploy-release.ts";
 import { findCommit, loadSite, loadSiteDescription, readReleases, siteChanges } from "./steps/site-releases.ts";

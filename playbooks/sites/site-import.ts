@@ -4,7 +4,7 @@ import { siteDatabase, SiteName, type HostedSite } from "../../src/core/settings
 import { playbook, type PlanContext, type Run } from "../../src/core/run/playbook.ts";
 import { copyDays, riskOfLoss } from "../../src/core/run/risk-of-loss.ts";
 import { siteVersions } from "../../src/features/hosting/sites/ops/site-version.ts";
-import { askWebServer } from "./steps/ask-web-server.ts";
+import { askWebServer } from "../steps/web/ask-web-server.ts";
 import { describeWrites, describeWrittenFiles } from "./steps/describe-writes.ts";
 import { findFilesCopy } from "./steps/copy-before-commands.ts";
 import { describeArchive, inspectArchive, formatArchiveName } from "./steps/inspect-archive.ts";

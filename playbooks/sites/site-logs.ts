@@ -11,7 +11,7 @@ import { readTraffic } from "./steps/traffic/read-traffic.ts";
 import { findServedSite } from "../../src/core/settings/served-site.ts";
 import { z } from "zod";
 import { SiteName } from "../../src/core/settings/hosted-site.ts";
-import { inspection, clusterInput } from "../inspect/steps/inspection.ts";
+import { inspection, clusterInput } from "../steps/inspection/inspection.ts";
 import { ownZone } from "../../src/core/util/moment.ts";
 import { badTime } from "../../src/core/command/said-moment.ts";
 import { dayMs, hourMs } from "../../src/core/util/time-units.ts";

@@ -31,7 +31,7 @@ import {
 import { copyStaysUntil, packSite, type PackedSite } from "./steps/site-copies.ts";
 import { loadSite, siteChanges } from "./steps/site-releases.ts";
 import { findActiveDatabase } from "../db/steps/read-sessions.ts";
-import { requireCaughtUp, waitUntilApplied } from "../failover/steps/catch-up.ts";
+import { requireCaughtUp, waitUntilApplied } from "../steps/database/catch-up.ts";
 
 /** Takes a site off a cluster. A copy of it stays for a while. */
 export const siteRemove = playbook({

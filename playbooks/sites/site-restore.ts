@@ -9,15 +9,15 @@ import { copyDays, riskOfLoss } from "../../src/core/run/risk-of-loss.ts";
 import { badTime, MomentText, readSaidMoment, twoReadings } from "../../src/core/command/said-moment.ts";
 import { FormerAddress } from "./site-import.ts";
 import { requireBackupAccess } from "../backups/steps/read-backups.ts";
-import { chooseWebServer } from "./steps/ask-web-server.ts";
-import { backUpNow } from "../backups/steps/back-up-now.ts";
+import { chooseWebServer } from "../steps/web/ask-web-server.ts";
+import { backUpNow } from "../steps/backups/back-up-now.ts";
 import {
   checkRange,
   refuseFuture,
   findBackupRange,
   type BackupRange,
   type BackupSource,
-} from "../backups/steps/backup-range.ts";
+} from "../steps/backups/backup-range.ts";
 import { checkRestoreRoom } from "../backups/steps/check-restore-room.ts";
 import { describeInexactFiles } from "../backups/steps/describe-inexact-files.ts";
 import { joinSentences, listSentences } from "../steps/join-text.ts";

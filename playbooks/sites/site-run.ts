@@ -6,7 +6,7 @@ import { CommandName, readCommand, SiteName, type HostedSite } from "../../src/c
 import { playbook } from "../../src/core/run/playbook.ts";
 import { copyDays, riskOfLoss, type Consequence } from "../../src/core/run/risk-of-loss.ts";
 import { servedCode } from "../../src/features/hosting/sites/ops/site-folders.ts";
-import { chooseWebServer } from "./steps/ask-web-server.ts";
+import { chooseWebServer } from "../steps/web/ask-web-server.ts";
 import {
   copyBeforeCommands,
   describeSafetyCopy,

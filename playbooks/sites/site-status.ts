@@ -16,14 +16,14 @@ import { siteAnswer, type SiteAnswer } from "../../src/features/hosting/sites/op
 import { skippedJobs } from "../../src/features/hosting/sites/ops/facts/skipped-jobs.ts";
 import { completeSite } from "../../src/core/settings/site-app.ts";
 import { adminOf, firstOf } from "../steps/load-cluster.ts";
-import { askWebServer } from "./steps/ask-web-server.ts";
-import { clusterInput, inspection, type InspectionReport } from "../inspect/steps/inspection.ts";
+import { askWebServer } from "../steps/web/ask-web-server.ts";
+import { clusterInput, inspection, type InspectionReport } from "../steps/inspection/inspection.ts";
 import { describeSiteBackups } from "../backups/steps/describe-site-backups.ts";
 import { describeCertificates } from "./steps/describe-certificates.ts";
 import { inspectDomains } from "./steps/inspect-domains.ts";
 import { describeMissingSftp, sftpCommand } from "./steps/sftp-command.ts";
 import { findCommit, readReleases, type KnownReleases } from "./steps/site-releases.ts";
-import { fromOutside } from "./steps/visit-site.ts";
+import { fromOutside } from "../steps/web/visit-site.ts";
 
 /** Shows all sites with their releases and what a visitor gets, or one site with its last ten minutes. */
 export const siteStatus = inspection({

@@ -8,8 +8,8 @@ import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { backupNotes } from "../../../src/features/backups/ops/facts/backup-notes.ts";
 import { startedBackup } from "../../../src/features/backups/ops/started-backup.ts";
-import { findBackupRange } from "./backup-range.ts";
-import { isBackedUp } from "./last-backup.ts";
+import { findBackupRange } from "../../steps/backups/backup-range.ts";
+import { isBackedUp } from "../../steps/backups/last-backup.ts";
 
 /** Backs up the standby's tables after a change that is in no binary log. Returns what restores lack, if that fails. */
 export function renewDatabaseBackup(run: Run, cluster: Cluster): Promise<string> {

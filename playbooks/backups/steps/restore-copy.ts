@@ -22,7 +22,7 @@ import { requireExactDump } from "../../sites/steps/require-exact-dump.ts";
 import { packCopy } from "../../sites/steps/site-copies.ts";
 import { filesOnStorage } from "../../sites/steps/site-versions.ts";
 import { joinSentences } from "../../steps/join-text.ts";
-import { runBackupJob } from "./back-up-now.ts";
+import { runBackupJob } from "../../steps/backups/back-up-now.ts";
 import { explainRestoreFailure, lacksRestorePoint } from "./restore-failure.ts";
 import { describeUnknownEvents } from "./restore-report.ts";
 import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";

@@ -13,7 +13,7 @@ import {
   RestoredPoint,
 } from "../../../src/features/backups/ops/restored-databases.ts";
 import { restoredStorage } from "../../../src/features/backups/ops/restored-files.ts";
-import { findActiveNode } from "../../failover/steps/active-nodes.ts";
+import { findActiveNode } from "../../steps/pair/active-nodes.ts";
 import { toStepOutcome } from "../../steps/converge-step.ts";
 import { findNode } from "../../steps/load-cluster.ts";
 import { formatUtcTime } from "./format-time.ts";

@@ -7,7 +7,7 @@ import { siteDatabase, type HostedSite } from "../../../src/core/settings/hosted
 import { pluralize } from "../../../src/core/util/format.ts";
 import type { SiteAnswer } from "../../../src/features/hosting/sites/ops/facts/site-answer.ts";
 import { trialCluster } from "../../../src/roles/trial-machine.ts";
-import { describeAnswer, fromOutside, isWell, requestPage } from "../../sites/steps/visit-site.ts";
+import { describeAnswer, fromOutside, isWell, requestPage } from "../../steps/web/visit-site.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { adminOf } from "../../steps/load-cluster.ts";
 import type { TrialRestore } from "./restore-trial.ts";

@@ -10,11 +10,11 @@ import type { PlanDetails, PlannedChange } from "../../../src/core/run/plan.ts";
 import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.ts";
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { endSentence } from "../../../src/core/util/format.ts";
-import { findMove, moveToNode, planMove } from "../../failover/steps/check-move.ts";
-import { roleMoves } from "../../failover/steps/switch-over.ts";
+import { findMove, moveToNode, planMove } from "../../steps/pair/check-move.ts";
+import { roleMoves } from "../../steps/maintenance/switch-over.ts";
 import { failoverReport } from "../../inspect/inspect-failover.ts";
-import { describeDifferentTables } from "../../failover/steps/compare-tables.ts";
-import { describeMoveWaits } from "../../failover/steps/prepare-db-move.ts";
+import { describeDifferentTables } from "../../steps/database/compare-tables.ts";
+import { describeMoveWaits } from "../../steps/database/prepare-move.ts";
 
 /** The node of each pair that is active before a drill, and after it. */
 export const OriginalActives = z.record(z.enum(pairRoles), z.string());

@@ -6,8 +6,8 @@ import { activeRoleLabels } from "../../../src/cluster/pair/checks/movable-resou
 import { nodesWith, pairRoles, type Cluster } from "../../../src/core/cluster/cluster.ts";
 import { SuggestedCommand } from "../../../src/core/command/action.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
-import { activeNodes } from "../../failover/steps/active-nodes.ts";
-import { findRepairs } from "../../inspect/steps/inspection.ts";
+import { activeNodes } from "../../steps/pair/active-nodes.ts";
+import { findRepairs } from "../../steps/inspection/inspection.ts";
 import { waitUntilTrue } from "../../steps/wait-until-true.ts";
 import type { OriginalActives } from "./drill-plan.ts";
 

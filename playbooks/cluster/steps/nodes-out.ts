@@ -5,7 +5,7 @@ import { deepEqual } from "../../../src/core/cluster/operation.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import { nodeStep, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { desiredState } from "../../../src/roles/desired-state.ts";
-import { backInService, plannedState } from "../../node/steps/service-state.ts";
+import { backInService, plannedState } from "../../steps/maintenance/service-state.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { isLeftAlone, loadAppliedBlueprint } from "../../steps/load-cluster.ts";

@@ -22,7 +22,7 @@ import { desiredState } from "../../../src/roles/desired-state.ts";
 import { describeExposure, findHugeNetworks } from "../../../src/cluster/firewall/desired/flows.ts";
 import { joinSentences, listSentences } from "../../steps/join-text.ts";
 import { checkAvailability, describeUnknownPrices, monthlyTotal } from "../../steps/machines/availability.ts";
-import { describeClosedSsh } from "./closed-ssh.ts";
+import { describeClosedSsh } from "../../steps/setup/closed-ssh.ts";
 import { checkCreation } from "../../steps/machines/check-creation.ts";
 import { isLeftAlone, loadBlueprint } from "../../steps/load-cluster.ts";
 import { planNodesOut } from "./nodes-out.ts";
@@ -43,10 +43,10 @@ import {
   findResizes,
   planResizes,
 } from "../../steps/machines/plan-resize.ts";
-import { listMachines } from "../../steps/machines/storage-disk.ts";
+import { listMachines } from "../../steps/storage/storage-disk.ts";
 import { planConfiguredBackups } from "../../backups/steps/switch-on-backups.ts";
 import { isOlder } from "../../node/steps/upgrade-system.ts";
-import { checkRecreatable } from "../../failover/steps/sync-record.ts";
+import { checkRecreatable } from "../../steps/pair/sync-record.ts";
 import { joinWithAnd, pluralize, nameSome } from "../../../src/core/util/format.ts";
 import { formatPrice } from "../../../src/core/cards/plan-lines.ts";
 import { firstUpdatesNote } from "../../steps/machines/update-new-machine.ts";

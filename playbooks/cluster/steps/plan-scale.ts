@@ -1,7 +1,6 @@
 import { requireInService } from "../../../src/cluster/health/drained-nodes.ts";
 import { sha256 } from "../../../src/core/util/hash.ts";
 import { isInService, nodesWith, withWebCount, type Blueprint } from "../../../src/core/cluster/cluster.ts";
-import { OpsError } from "../../../src/core/util/errors.ts";
 import { canonicalJson } from "../../../src/core/util/json.ts";
 import type { Change } from "../../../src/core/cluster/operation.ts";
 import { splitIntoLines } from "../../../src/core/cluster/split-change.ts";
@@ -26,6 +25,7 @@ import { planRollout, unknownNodeChange, type PlannedRollout } from "../../steps
 import { clusterWithAllWebs, findWebScaling, type CurrentWebScaling } from "./web-scaling.ts";
 import { describeGroupLimits, readWebGroups } from "../../steps/machines/web-groups.ts";
 import { firstUpdatesNote } from "../../steps/machines/update-new-machine.ts";
+import { sameSizeError } from "../../steps/machines/plan-resize.ts";
 
 /**
  * The plan of `/cluster scale`. Adding web servers is reversible. Removing them deletes machines and needs the approval of an
@@ -160,14 +160,6 @@ function splitChange(change: Change): Change[] {
     { field: change.field, have: "current lines", want: `${pluralize(added, "line")} added, ${removed} removed` },
   ];
 }
-
-/** @param size what the cluster has, as a sentence without its end: `prod has 3 web servers` */
-export const sameSizeError = (name: string, size: string): OpsError =>
-  new OpsError({
-    code: "same_size",
-    message: `${size} already.`,
-    hint: `To see their state: /cluster status ${name}.`,
-  });
 
 function formatSummary(
   target: Blueprint,

@@ -2,7 +2,7 @@ import { withoutDrainRule } from "../../../src/core/cluster/temporary-rules.ts";
 import { observeValue, convergeNode } from "../../../src/cluster/observation/query-node.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import { unmountedContent } from "../../../src/cluster/storage/ops/unmounted-content.ts";
-import { handOverMail } from "../../mail/steps/hand-over-mail.ts";
+import { handOverMail } from "../../steps/web/hand-over-mail.ts";
 import {
   createCluster,
   clusterTag,
@@ -17,17 +17,17 @@ import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { runInSequence, nodeStep, type HelpfulResult, type Run } from "../../../src/core/run/playbook.ts";
 import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
 import { connectionLimitStages, webAccessStages, webScalingStages } from "../../../src/roles/web-scaling.ts";
-import { inspectAfter, inspectBefore } from "../../inspect/steps/compare-inspections.ts";
-import { withOutageMeasurementPerNode } from "../../node/steps/measure-outage.ts";
+import { inspectAfter, inspectBefore } from "../../steps/inspection/compare-inspections.ts";
+import { withOutageMeasurementPerNode } from "../../steps/measure-outage.ts";
 import { loadCurrentStates } from "../../steps/load-cluster.ts";
 import { recordMisses } from "../../steps/rollout/missed-changes.ts";
 import { rollOut, hasPlannedChange } from "../../steps/rollout/roll-out.ts";
-import { verifyBalancer } from "../../steps/verify-balancer.ts";
+import { verifyBalancer } from "../../steps/balancer/verify-balancer.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
-import { mountContent, setUpNodes } from "./configure.ts";
+import { mountContent, setUpNodes } from "../../steps/setup/configure.ts";
 import { createMachine, updateInventory } from "../../steps/machines/create.ts";
-import { mayCloseConnections, waitForLastRequests, type Undrained } from "../../node/steps/drain.ts";
-import { formatVerified, verifyCluster } from "./verify.ts";
+import { mayCloseConnections, waitForLastRequests, type Undrained } from "../../steps/web/drain.ts";
+import { formatVerified, verifyCluster } from "../../steps/inspection/verify.ts";
 import { waitUntilServing } from "../../steps/wait-until-serving.ts";
 import { clusterWithAllWebs, findWebScaling, WebScaling } from "./web-scaling.ts";
 

@@ -8,8 +8,8 @@ import { databaseState, type DatabaseState } from "../../../src/cluster/database
 import { peerOf, type Cluster } from "../../../src/core/cluster/cluster.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
-import type { ReturningNode } from "../../failover/steps/compare-tables.ts";
-import { findRepairs, listNext } from "../../inspect/steps/inspection.ts";
+import { findRepairs, listNext } from "../../steps/inspection/inspection.ts";
+import type { ReturningNode } from "../../steps/pair/returning-node.ts";
 
 /** Errors of replication that may not come again: a wait for a lock, a deadlock, a killed query, a full disk, a torn relay log. */
 const passingErrors = [1205, 1213, 1317, 1927, 1021, 1114, 1594];

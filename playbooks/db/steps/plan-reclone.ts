@@ -8,7 +8,7 @@ import type { Node } from "../../../src/core/cluster/cluster.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
 import { formatDuration, formatSize, nameSome } from "../../../src/core/util/format.ts";
-import type { ReturningNode } from "../../failover/steps/compare-tables.ts";
+import type { ReturningNode } from "../../steps/pair/returning-node.ts";
 
 /** The speed that plans assume for a copy with its preparation. `docs/performance.md` has the measured one. */
 const bytesPerSecond = 40 * 2 ** 20;

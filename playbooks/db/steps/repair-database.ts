@@ -10,20 +10,20 @@ import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import { nodeStep, type Run } from "../../../src/core/run/playbook.ts";
 import { toFailure } from "../../../src/core/util/errors.ts";
 import { renewDatabaseBackup } from "../../backups/steps/renew-backup.ts";
-import type { RejoinOutcome, ReturningNode } from "../../failover/steps/compare-tables.ts";
 import {
   confirmDivergence,
   readHistories,
   startWithCopy,
   synchronize,
   type Histories,
-} from "../../failover/steps/rejoin-db.ts";
-import { checkDiskSpace, reseed } from "../../failover/steps/reseed.ts";
-import { withStepSuffix } from "../../node/steps/steps-of-node.ts";
+} from "../../steps/database/rejoin.ts";
+import { checkDiskSpace, reseed } from "../../steps/database/reseed.ts";
+import { withStepSuffix } from "../../steps/steps-of-node.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { describeReclone, isRecloneApproved } from "./plan-reclone.ts";
 import { saveOwnData } from "./save-own-rows.ts";
+import type { RejoinOutcome, ReturningNode } from "../../steps/pair/returning-node.ts";
 
 /**
  * Makes a standby that is a member of its pair equal to the active database: by replication where that is enough, and otherwise by a

@@ -15,8 +15,8 @@ import {
 } from "../../../src/cluster/database/ops/replaced-rows.ts";
 import { nodeStep, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { nameSome } from "../../../src/core/util/format.ts";
-import { backUpBinaryLogs } from "../../backups/steps/last-backup.ts";
-import type { ReturningNode } from "../../failover/steps/compare-tables.ts";
+import { backUpBinaryLogs } from "../../steps/backups/last-backup.ts";
+import type { ReturningNode } from "../../steps/pair/returning-node.ts";
 
 /** What a repair has saved. `said` is a sentence for its result; empty if the standby had nothing of its own. */
 const SavedData = z.object({ said: z.string(), keptIn: z.string().exactOptional() });

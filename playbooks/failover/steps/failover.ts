@@ -2,7 +2,7 @@ import { slowQueryTimeouts, queryRole } from "../../../src/cluster/observation/q
 import { toFindings } from "../../../src/cluster/observation/alert.ts";
 import { checkDatabaseVariables } from "../../../src/cluster/database/checks/database-variables.ts";
 import { databaseVariables } from "../../../src/cluster/database/ops/facts/database-variables.ts";
-import { failoverImpact } from "./failover-impact.ts";
+import { failoverImpact } from "../../steps/pair/failover-impact.ts";
 import { z } from "zod";
 import { ClusterName, type Cluster, type Node, type PairRole } from "../../../src/core/cluster/cluster.ts";
 import type { PlanDetails } from "../../../src/core/run/plan.ts";
@@ -11,14 +11,14 @@ import { stateMetrics } from "../../../src/core/monitoring/metric-history.ts";
 import { playbook, type PlanContext, type HelpfulResult, type Run } from "../../../src/core/run/playbook.ts";
 import { movableResources, activeRoleLabels } from "../../../src/cluster/pair/checks/movable-resources.ts";
 import { loadCluster } from "../../steps/load-cluster.ts";
-import { formatChecked, inspectAfter, inspectBefore } from "../../inspect/steps/compare-inspections.ts";
-import { isActive } from "./active-nodes.ts";
-import { describeDoubtfulTables } from "./compare-tables.ts";
-import { findMove, planMove, moveToNode } from "./check-move.ts";
-import { withOutageMeasurement } from "../../node/steps/measure-outage.ts";
-import { roleMoves, switchRole } from "./switch-over.ts";
+import { formatChecked, inspectAfter, inspectBefore } from "../../steps/inspection/compare-inspections.ts";
+import { isActive } from "../../steps/pair/active-nodes.ts";
+import { describeDoubtfulTables } from "../../steps/database/compare-tables.ts";
+import { findMove, planMove, moveToNode } from "../../steps/pair/check-move.ts";
+import { withOutageMeasurement } from "../../steps/measure-outage.ts";
+import { roleMoves, switchRole } from "../../steps/maintenance/switch-over.ts";
 import { joinLines, joinSentences, listSentences } from "../../steps/join-text.ts";
-import { describeMoveWaits } from "./prepare-db-move.ts";
+import { describeMoveWaits } from "../../steps/database/prepare-move.ts";
 
 /** Declares the failover of a pair. */
 export const failover = (role: PairRole, summary: string) =>

@@ -4,7 +4,7 @@ import { queryRole, slowQueryTimeouts } from "../../../src/cluster/observation/q
 import { tableRisks } from "../../../src/cluster/database/ops/facts/table-risks.ts";
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
-import type { InspectionReport } from "./inspection.ts";
+import type { InspectionReport } from "../../steps/inspection/inspection.ts";
 
 /** Names the tables without a key, and those whose ids run out. */
 export async function inspectTables(context: PlanContext, cluster: Cluster): Promise<InspectionReport> {

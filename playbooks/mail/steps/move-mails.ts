@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { unlessUnreachable } from "../../sites/steps/ask-web-server.ts";
+import { unlessUnreachable } from "../../steps/web/ask-web-server.ts";
 import { nodesWith } from "../../../src/core/cluster/cluster.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import { sumOf } from "../../../src/features/hosting/traffic/aggregate.ts";

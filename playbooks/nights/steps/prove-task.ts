@@ -1,6 +1,6 @@
 import { describeDrain, listDrained } from "../../../src/cluster/health/drained-nodes.ts";
 import { splitSentence } from "../../../src/core/cards/run-question.ts";
-import { planUpgrade } from "../../node/steps/plan-upgrade.ts";
+import { planUpgrade } from "../../steps/maintenance/plan-upgrade.ts";
 import { allNodes } from "../../../src/core/run/unattended-runs.ts";
 import { isUpdateNight } from "../../../src/core/settings/nights.ts";
 import { findNode } from "../../steps/load-cluster.ts";

@@ -25,15 +25,15 @@ import { fencingServiceStages } from "../../../src/cluster/pair/desired/fencing-
 import { loginStages, phasesThatDiffer } from "../../../src/roles/exchange.ts";
 import { connectionStage, replicationStages } from "../../../src/cluster/storage/desired/replicated-disk.ts";
 import { rotateBackupKeys } from "../../backups/steps/rotate-backup-keys.ts";
-import { bringUpToDate, keepState, plannedRestore } from "./end-drain.ts";
-import type { Measure } from "./measure-outage.ts";
+import { bringUpToDate, keepState, plannedRestore } from "../../steps/maintenance/end-drain.ts";
+import type { Measure } from "../../steps/measure-outage.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import { hasSftp } from "../../../src/features/hosting/sites/desired/sftp.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { fetchPages } from "../../steps/status-page.ts";
 import { waitForCheck } from "../../steps/wait-until-true.ts";
 import { docsPath } from "../../../src/core/command/command-line.ts";
-import { withStepSuffix } from "./steps-of-node.ts";
+import { withStepSuffix } from "../../steps/steps-of-node.ts";
 
 /** Rotates all that Nonet has generated for a cluster. The run ends with `verifyRotation`. */
 export async function rotateSecrets(run: Run, cluster: Cluster, measure?: Measure): Promise<void> {

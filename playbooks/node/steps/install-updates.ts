@@ -8,8 +8,8 @@ import { packageLists, aptUpgrade, upgradeDeadlineMs as deadlineMs } from "../..
 import { withoutOldKernels } from "../../../src/cluster/machine/ops/old-kernels.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { loadCluster } from "../../steps/load-cluster.ts";
-import { changeCluster } from "./change-cluster.ts";
-import { changeNodes } from "./change-nodes.ts";
+import { changeCluster } from "../../steps/inspection/change-cluster.ts";
+import { changeNodes } from "../../steps/maintenance/change-nodes.ts";
 import { convergeStep } from "../../steps/converge-step.ts";
 import {
   findPendingUpdates,
@@ -18,13 +18,13 @@ import {
   selectApproved,
   listUpgradable,
   describeSkipped,
-} from "./pending-updates.ts";
+} from "../../steps/maintenance/pending-updates.ts";
 import { restarts } from "../../../src/cluster/machine/ops/facts/restarts.ts";
 import { deadSources, type Update } from "../../../src/cluster/machine/ops/facts/updates.ts";
 import { restartedSince, unitStartTime } from "../../../src/cluster/machine/ops/restart.ts";
 import { findDueRestarts } from "../../../src/cluster/machine/checks/updates.ts";
 import { restartMachine } from "../../steps/machines/restart-machine.ts";
-import { returnLeftOut } from "./return-to-service.ts";
+import { returnLeftOut } from "../../steps/maintenance/return-to-service.ts";
 
 /**
  * Installs the pending updates, one node at a time: each is out of service meanwhile, and verified before the next.

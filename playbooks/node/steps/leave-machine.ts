@@ -4,7 +4,7 @@ import type { PlanDetails } from "../../../src/core/run/plan.ts";
 import { nodeStep, type HelpfulResult, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { findProviderMachine } from "../../steps/load-cluster.ts";
-import { planLeave } from "./check-leave.ts";
+import { planLeave } from "../../steps/maintenance/check-leave.ts";
 import { z } from "zod";
 
 const operation = "machine tags";

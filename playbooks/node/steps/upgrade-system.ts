@@ -1,4 +1,4 @@
-import { tryCopy } from "../../failover/steps/reseed.ts";
+import { tryCopy } from "../../steps/database/reseed.ts";
 import { z } from "zod";
 import {
   nodesWith,
@@ -15,21 +15,21 @@ import type { PlanDetails } from "../../../src/core/run/plan.ts";
 import type { PlanContext, HelpfulResult, Run } from "../../../src/core/run/playbook.ts";
 import { observePatiently } from "../../../src/cluster/health/observe-cluster.ts";
 import { systems } from "../../../src/cluster/machine/desired/debian.ts";
-import { activeNodes } from "../../failover/steps/active-nodes.ts";
-import { changeNodes } from "./change-nodes.ts";
-import { planLeave } from "./check-leave.ts";
+import { activeNodes } from "../../steps/pair/active-nodes.ts";
+import { changeNodes } from "../../steps/maintenance/change-nodes.ts";
+import { planLeave } from "../../steps/maintenance/check-leave.ts";
 import { checkRebuild } from "../../steps/machines/check-rebuild.ts";
-import { changeCluster } from "./change-cluster.ts";
-import { checkCopyRoom, keepCopy } from "../../failover/steps/keep-copy.ts";
+import { changeCluster } from "../../steps/inspection/change-cluster.ts";
+import { checkCopyRoom, keepCopy } from "../../steps/database/keep-copy.ts";
 import { adminOf, findNode, loadAppliedCluster } from "../../steps/load-cluster.ts";
-import { requireHealthyPair, sortForUpgrade } from "./plan-upgrade.ts";
+import { requireHealthyPair, sortForUpgrade } from "../../steps/maintenance/plan-upgrade.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { planPreparation, prepareServers } from "../../steps/machines/prepare-servers.ts";
 import { addOutage } from "../../steps/rollout/assess-rollout.ts";
 import { describePendingEdits } from "../../steps/rollout/pending-edits.ts";
 import { replaceMachine } from "../../steps/machines/replace-machine.ts";
 import { firstUpdatesNote } from "../../steps/machines/update-new-machine.ts";
-import { describeDatabaseMove } from "../../failover/steps/prepare-db-move.ts";
+import { describeDatabaseMove } from "../../steps/database/prepare-move.ts";
 
 /** Whether an operating system comes before another one. */
 export const isOlder = (one: OperatingSystem, other: OperatingSystem): boolean =>

@@ -2,8 +2,8 @@ import { listInService, type Cluster, type Node } from "../../../src/core/cluste
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";
 import { nodeStep, type Run } from "../../../src/core/run/playbook.ts";
-import { unlessUnreachable } from "./ask-web-server.ts";
-import { describeAnswer, isWell, requestPage } from "./visit-site.ts";
+import { unlessUnreachable } from "../../steps/web/ask-web-server.ts";
+import { describeAnswer, isWell, requestPage } from "../../steps/web/visit-site.ts";
 
 /** Paths of installers. They must not go live: the first visitor would own the site. */
 const installer = /\/(?:install|installation|setup)(?:\.php|\/|$)/;

@@ -8,7 +8,7 @@ import {
   siteWrites,
   type WritesSince,
 } from "../../../src/features/hosting/sites/ops/facts/site-writes.ts";
-import { askWebServer } from "./ask-web-server.ts";
+import { askWebServer } from "../../steps/web/ask-web-server.ts";
 
 /** Names the tables whose recent writes are lost if the database is replaced. The sentence begins with a space. */
 export async function describeWrites(

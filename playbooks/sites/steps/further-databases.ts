@@ -7,7 +7,7 @@ import { joinWithAnd } from "../../../src/core/util/format.ts";
 import { siteDatabases } from "../../../src/features/hosting/sites/ops/facts/site-databases.ts";
 import { formatDumpPattern, nameFurtherDump } from "../../../src/features/hosting/sites/ops/further-dumps.ts";
 import { siteVersions } from "../../../src/features/hosting/sites/ops/site-version.ts";
-import { askWebServer } from "./ask-web-server.ts";
+import { askWebServer } from "../../steps/web/ask-web-server.ts";
 import { requireExactDump } from "./require-exact-dump.ts";
 
 type VersionedSite = Pick<HostedSite, "name" | "source">;

@@ -10,7 +10,7 @@ import { listProxiesOf } from "../../../src/core/settings/served-site.ts";
 import { isProxyAddress } from "../../../src/features/hosting/traffic/proxy-addresses.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { adminOf } from "../../steps/load-cluster.ts";
-import { askWebServer } from "./ask-web-server.ts";
+import { askWebServer } from "../../steps/web/ask-web-server.ts";
 
 interface DomainReport {
   /** Domains that point neither to the cluster nor to a proxy of their site. */

@@ -3,7 +3,7 @@ import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { hasExactDump } from "../../../src/features/hosting/sites/ops/exact-dump.ts";
-import { askWebServer } from "./ask-web-server.ts";
+import { askWebServer } from "../../steps/web/ask-web-server.ts";
 
 /**
  * Refuses a node with the programs of an earlier version, whose dumps alter data and are not verified.

@@ -6,12 +6,12 @@ import type { HelpfulResult, Run, PlanContext } from "../../../src/core/run/play
 import { SiteVersion, siteVersions } from "../../../src/features/hosting/sites/ops/site-version.ts";
 import { previewPath } from "../../../src/features/hosting/sites/desired/site-versions.ts";
 import { joinLines } from "../../steps/join-text.ts";
-import { askWebServer } from "./ask-web-server.ts";
+import { askWebServer } from "../../steps/web/ask-web-server.ts";
 import { formatImportCommand } from "./copy-before-commands.ts";
 import { findNode } from "../../steps/load-cluster.ts";
 import { copyStaysUntil } from "./site-copies.ts";
 import { nameVersion, prepareFiles, switchVersion, type NewVersion } from "./site-versions.ts";
-import { describeAnswer, isWell, visitSite } from "./visit-site.ts";
+import { describeAnswer, isWell, visitSite } from "../../steps/web/visit-site.ts";
 
 interface ReadyVersion {
   readonly site: HostedSite;

@@ -7,7 +7,7 @@ import { siteDatabase } from "../../../src/core/settings/hosted-site.ts";
 import { filledDatabases, storedContent } from "../../../src/features/hosting/sites/ops/facts/site-content.ts";
 import { findActiveDatabase } from "../../db/steps/read-sessions.ts";
 import { findNode } from "../../steps/load-cluster.ts";
-import { askWebServer } from "./ask-web-server.ts";
+import { askWebServer } from "../../steps/web/ask-web-server.ts";
 import { omitClusterDatabase } from "./further-databases.ts";
 
 export const contentKinds = ["release", "import", "files", "tables"] as const;

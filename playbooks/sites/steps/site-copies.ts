@@ -16,7 +16,7 @@ import {
 } from "../../../src/features/hosting/sites/ops/site-copy.ts";
 import { formatDumpPattern, nameFurtherDump } from "../../../src/features/hosting/sites/ops/further-dumps.ts";
 import { servedCode } from "../../../src/features/hosting/sites/ops/site-folders.ts";
-import { askWebServer, chooseWebServer } from "./ask-web-server.ts";
+import { askWebServer, chooseWebServer } from "../../steps/web/ask-web-server.ts";
 import { convergeStep, type StepLabel } from "../../steps/converge-step.ts";
 import { formatDatabases, readSiteDatabases, type SiteDatabases } from "./further-databases.ts";
 import { isLostDatabaseError, waitForDatabase } from "./lost-database.ts";

@@ -19,8 +19,8 @@ import {
 } from "../../../src/features/hosting/sites/ops/site-release.ts";
 import { toStepOutcome } from "../../steps/converge-step.ts";
 import { loadBlueprint, loadCluster } from "../../steps/load-cluster.ts";
-import { askWebServer, unlessUnreachable } from "./ask-web-server.ts";
-import { describeAnswer, isWell, requestPage, visitSite } from "./visit-site.ts";
+import { askWebServer, unlessUnreachable } from "../../steps/web/ask-web-server.ts";
+import { describeAnswer, isWell, requestPage, visitSite } from "../../steps/web/visit-site.ts";
 
 /** Long enough for a failover of the storage, during which a node blocks. */
 const deadlineMs = 120_000;

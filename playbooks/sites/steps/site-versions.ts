@@ -22,7 +22,7 @@ import {
   versionLink,
 } from "../../../src/features/hosting/sites/ops/site-version.ts";
 import { toStepOutcome, type StepLabel } from "../../steps/converge-step.ts";
-import { askWebServer, unlessUnreachable } from "./ask-web-server.ts";
+import { askWebServer, unlessUnreachable } from "../../steps/web/ask-web-server.ts";
 import { readReleases } from "./site-releases.ts";
 
 /** Version that an import creates, with everything that its steps need to know. */

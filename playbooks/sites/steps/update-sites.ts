@@ -11,7 +11,7 @@ import { monitoringStages } from "../../../src/roles/admin.ts";
 import { balancerStages } from "../../../src/roles/lb.ts";
 import { nrpeStages } from "../../../src/roles/nrpe.ts";
 import { contentStages, webStages } from "../../../src/roles/web.ts";
-import { withOutageMeasurementPerNode } from "../../node/steps/measure-outage.ts";
+import { withOutageMeasurementPerNode } from "../../steps/measure-outage.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 import { loadAppliedCluster } from "../../steps/load-cluster.ts";
 import { recordMisses } from "../../steps/rollout/missed-changes.ts";

@@ -5,7 +5,7 @@ import { joinWithAnd } from "../../../src/core/util/format.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { observeValue } from "../../../src/cluster/observation/query-node.ts";
 import { machineSpec } from "./create.ts";
-import { listCopies } from "../../failover/steps/keep-copy.ts";
+import { listCopies } from "../database/keep-copy.ts";
 import { findProviderMachine } from "../load-cluster.ts";
 
 /**

@@ -15,7 +15,7 @@ import { formatPrice } from "../../../src/core/cards/plan-lines.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { formatSize, joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
 import type { PlannedChange, Plan } from "../../../src/core/run/plan.ts";
-import type { PlanContext } from "../../../src/core/run/playbook.ts";
+import { type PlanContext } from "../../../src/core/run/playbook.ts";
 import { formatStorage } from "../../../src/core/cluster/wanted-size.ts";
 import { unresponsiveMs } from "../../../src/core/cluster/target.ts";
 import { observePatiently } from "../../../src/cluster/health/observe-cluster.ts";
@@ -27,12 +27,12 @@ import { redoLogFileItem } from "../../../src/cluster/database/desired/redo-log.
 import { planRollout, type StagesOf } from "../rollout/plan-rollout.ts";
 import { joinSentences } from "../join-text.ts";
 import { checkStock, priceKey, rootDiskMb, type Prices } from "./availability.ts";
-import { planLeave } from "../../node/steps/check-leave.ts";
-import { failoverImpact } from "../../failover/steps/failover-impact.ts";
-import { requireHealthyPair, sortForUpgrade } from "../../node/steps/plan-upgrade.ts";
+import { planLeave } from "../maintenance/check-leave.ts";
+import { failoverImpact } from "../pair/failover-impact.ts";
+import { requireHealthyPair, sortForUpgrade } from "../maintenance/plan-upgrade.ts";
 import { canShareGroup } from "./web-groups.ts";
-import { largestStorageMb, type Machine } from "./storage-disk.ts";
-import { describeDatabaseMove } from "../../failover/steps/prepare-db-move.ts";
+import { largestStorageMb, type Machine } from "../storage/storage-disk.ts";
+import { describeDatabaseMove } from "../database/prepare-move.ts";
 
 /** A node whose machine differs from what the blueprint wants. */
 export interface Resize {
@@ -225,3 +225,11 @@ async function checkRoom(context: PlanContext, cluster: Cluster, node: Node, pri
     hint: "Choose a larger plan, or remove files first.",
   });
 }
+
+/** @param size what the cluster has, as a sentence without its end: `prod has 3 web servers` */
+export const sameSizeError = (name: string, size: string): OpsError =>
+  new OpsError({
+    code: "same_size",
+    message: `${size} already.`,
+    hint: `To see their state: /cluster status ${name}.`,
+  });

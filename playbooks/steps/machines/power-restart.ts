@@ -7,13 +7,13 @@ import type { PlanDetails } from "../../../src/core/run/plan.ts";
 import { nodeStep, type PlanContext, type HelpfulResult, type Run } from "../../../src/core/run/playbook.ts";
 import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { joinSentences } from "../join-text.ts";
-import { bootNode, returnToService } from "../../node/steps/return-to-service.ts";
+import { bootNode, returnToService } from "../maintenance/return-to-service.ts";
 import { findProviderMachine } from "../load-cluster.ts";
-import { withOutageMeasurement } from "../../node/steps/measure-outage.ts";
+import { withOutageMeasurement } from "../measure-outage.ts";
 import type { Condition } from "../wait-until-true.ts";
 import { waitForCondition } from "../wait-until-true.ts";
-import { withNagiosDowntime } from "../../node/steps/with-nagios-downtime.ts";
-import { hasOnlyGoodCopy } from "../../failover/steps/sync-record.ts";
+import { withNagiosDowntime } from "../admin/with-nagios-downtime.ts";
+import { hasOnlyGoodCopy } from "../pair/sync-record.ts";
 
 /** What is lost with the memory of a machine, and what is not. */
 const losses: Record<Node["role"], string> = {

@@ -5,7 +5,7 @@ import { nodesWith, listInService, type Cluster, type Node } from "../../../src/
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
 import { balancerStages } from "../../../src/roles/lb.ts";
 import { webStages } from "../../../src/roles/web.ts";
-import type { Measure } from "../../node/steps/measure-outage.ts";
+import type { Measure } from "../measure-outage.ts";
 import { isPairRole } from "../load-cluster.ts";
 import { planRollout, type PlannedRollout, type StagesOf } from "../rollout/plan-rollout.ts";
 import { rollOut } from "../rollout/roll-out.ts";

@@ -1,4 +1,4 @@
-import { handOverMail } from "../../mail/steps/hand-over-mail.ts";
+import { handOverMail } from "../web/hand-over-mail.ts";
 import { z } from "zod";
 import type { NodeSpec } from "../../../src/core/cluster/cloud.ts";
 import { peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
@@ -9,16 +9,16 @@ import { queryFact } from "../../../src/cluster/observation/query-node.ts";
 import { ban } from "../../../src/cluster/pair/ops/ban.ts";
 import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { convergeStep } from "../converge-step.ts";
-import { mountContent, setUpNodes } from "../../cluster/steps/configure.ts";
+import { mountContent, setUpNodes } from "../setup/configure.ts";
 import { isPairRole } from "../load-cluster.ts";
 import { machineSpec, updateNode } from "./create.ts";
 import { removeFirewalls } from "./remove-firewalls.ts";
-import type { ReturningNode } from "../../failover/steps/compare-tables.ts";
-import { seedDatabase } from "../../failover/steps/rejoin-db.ts";
-import { rejoinStorage } from "../../failover/steps/rejoin-nfs.ts";
-import { allowDatabase } from "../../failover/steps/reseed.ts";
-import { waitForMembership } from "../../failover/steps/wait-for-pair.ts";
+import { seedDatabase } from "../database/rejoin.ts";
+import { rejoinStorage } from "../storage/rejoin.ts";
+import { allowDatabase } from "../database/reseed.ts";
+import { waitForMembership } from "../pair/wait-for-pair.ts";
 import { waitUntilTrue, type Condition } from "../wait-until-true.ts";
+import type { ReturningNode } from "../pair/returning-node.ts";
 
 /** Pacemaker's id of the storage service. */
 const storageService = "nfs";

@@ -23,12 +23,11 @@ import { canonicalJson } from "../../../src/core/util/json.ts";
 import type { PlanDetails } from "../../../src/core/run/plan.ts";
 import type { PlanContext, HelpfulResult, Run } from "../../../src/core/run/playbook.ts";
 import { formatStorage, storageMbOf } from "../../../src/core/cluster/wanted-size.ts";
-import { sameSizeError } from "../../cluster/steps/plan-scale.ts";
 import { checkAvailability, monthlyTotal } from "./availability.ts";
-import { changeNodes, type NodeTurn } from "../../node/steps/change-nodes.ts";
-import { changeCluster } from "../../node/steps/change-cluster.ts";
+import { changeNodes, type NodeTurn } from "../maintenance/change-nodes.ts";
+import { changeCluster } from "../inspection/change-cluster.ts";
 import { loadBlueprint, loadAppliedCluster } from "../load-cluster.ts";
-import type { Measure } from "../../node/steps/measure-outage.ts";
+import type { Measure } from "../measure-outage.ts";
 import {
   adoptedPlans,
   adoptPlans,
@@ -36,9 +35,10 @@ import {
   findResizes,
   planResizes,
   sortResizes,
+  sameSizeError,
 } from "./plan-resize.ts";
 import { resizeMachine } from "./resize-machine.ts";
-import { fillStorage, listMachines, requireGrowth } from "./storage-disk.ts";
+import { fillStorage, listMachines, requireGrowth } from "../storage/storage-disk.ts";
 import { describeCostChange } from "../../../src/core/cards/run-question.ts";
 
 /** Another Linode plan for the nodes of a role, or more storage. */

@@ -2,7 +2,7 @@ import { pacemaker } from "../../../src/cluster/pair/ops/pacemaker.ts";
 import type { Role } from "../../../src/core/cluster/cluster.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
-import { failoverImpact } from "../../failover/steps/failover-impact.ts";
+import { failoverImpact } from "../pair/failover-impact.ts";
 import { joinSentences } from "../join-text.ts";
 import { isPairRole } from "../load-cluster.ts";
 import type { ServingNodes } from "./serving-nodes.ts";

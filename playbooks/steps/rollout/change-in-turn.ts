@@ -1,18 +1,18 @@
 import { drbdResource } from "../../../src/cluster/storage/ops/drbd.ts";
 import { revertChange } from "./revert-change.ts";
-import { checkLeave } from "../../node/steps/check-leave.ts";
+import { checkLeave } from "../maintenance/check-leave.ts";
 import { shortId } from "../../../src/core/cards/run-summary.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { type Stage } from "../../../src/core/cluster/converge.ts";
 import { nodeStep, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
-import type { Measure } from "../../node/steps/measure-outage.ts";
-import { withStepSuffix } from "../../node/steps/steps-of-node.ts";
-import { withNodeInMaintenance, withWebPaused } from "../../node/steps/with-node-in-maintenance.ts";
+import type { Measure } from "../measure-outage.ts";
+import { withStepSuffix } from "../steps-of-node.ts";
+import { withNodeInMaintenance, withWebPaused } from "../maintenance/with-node-in-maintenance.ts";
 import { convergeStep, type ConvergeOutcome, type PostponedStage, type StepLabel } from "../converge-step.ts";
 import { joinSentences } from "../join-text.ts";
-import { waitUntilHealthy } from "../../node/steps/node-health.ts";
+import { waitUntilHealthy } from "../maintenance/node-health.ts";
 import { guardStages, prepareTurn, Turn } from "./prepare-turn.ts";
 import { findServingNodes } from "./serving-nodes.ts";
 

@@ -1,7 +1,7 @@
 import { isDrained, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import type { Run } from "../../../src/core/run/playbook.ts";
-import { listPlannedAs, plannedState, setServiceState } from "../../node/steps/service-state.ts";
+import { listPlannedAs, plannedState, setServiceState } from "../maintenance/service-state.ts";
 import { loadCurrentState } from "../load-cluster.ts";
 
 const untilRejoined = "drained until it is rejoined";

@@ -17,7 +17,7 @@ import { describeMiss, plannedMisses } from "./missed-changes.ts";
 import { describePendingEdits } from "./pending-edits.ts";
 import { waitsForPeer } from "./prepare-turn.ts";
 import { findServingNodes } from "./serving-nodes.ts";
-import { describeDatabaseMove } from "../../failover/steps/prepare-db-move.ts";
+import { describeDatabaseMove } from "../database/prepare-move.ts";
 
 /** The part of each node's configuration that a command looks after. */
 export type StagesOf = (cluster: Cluster, node: Node, secrets: ClusterSecrets) => readonly Stage[];

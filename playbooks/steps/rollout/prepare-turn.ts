@@ -27,7 +27,7 @@ import { Disruption, findWorstDisruption } from "../../../src/core/cluster/disru
 import { procedureItem, type DesiredItem } from "../../../src/core/cluster/operation.ts";
 import type { Difference } from "../../../src/core/cluster/target.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
-import { findHealthProblems } from "../../node/steps/node-health.ts";
+import { findHealthProblems } from "../maintenance/node-health.ts";
 
 /** What is known of a node before its turn. */
 export const Turn = z.object({

@@ -15,7 +15,7 @@ import { nodeStep, type Run } from "../../../src/core/run/playbook.ts";
 import { OpsError, type Failure } from "../../../src/core/util/errors.ts";
 import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
 import { Condition } from "../wait-until-true.ts";
-import { waitUntilHealthy } from "../../node/steps/node-health.ts";
+import { waitUntilHealthy } from "../maintenance/node-health.ts";
 import { isRunningUnit, type Turn } from "./prepare-turn.ts";
 
 /** The change broke a node that had worked, and was taken back. */

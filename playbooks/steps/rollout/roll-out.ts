@@ -2,7 +2,7 @@ import { nodesWith, type Cluster, type Node, type Role } from "../../../src/core
 import type { Stage } from "../../../src/core/cluster/converge.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import { nodeStep, runInSequence, type Run } from "../../../src/core/run/playbook.ts";
-import type { Measure } from "../../node/steps/measure-outage.ts";
+import type { Measure } from "../measure-outage.ts";
 import { convergeStep, type StepLabel } from "../converge-step.ts";
 import { changeInTurn } from "./change-in-turn.ts";
 import type { StagesOf } from "./plan-rollout.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { aCluster } from "../../../harness/fixtures/cluster.ts";
 import { checkRestoreRoom } from "../../../playbooks/backups/steps/check-restore-room.ts";
-import { checkDiskSpace } from "../../../playbooks/failover/steps/reseed.ts";
+import { checkDiskSpace } from "../../../playbooks/steps/database/reseed.ts";
 import { databaseFiles } from "../../../src/cluster/database/ops/facts/database-files.ts";
 import { nodesWith } from "../../../src/core/cluster/cluster.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";

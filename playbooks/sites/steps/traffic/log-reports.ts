@@ -14,7 +14,7 @@ import {
 import type { ServedSite } from "../../../../src/core/settings/served-site.ts";
 import type { Cluster } from "../../../../src/core/cluster/cluster.ts";
 import type { PlanContext } from "../../../../src/core/run/playbook.ts";
-import type { InspectionReport } from "../../../inspect/steps/inspection.ts";
+import type { InspectionReport } from "../../../steps/inspection/inspection.ts";
 
 const maxRows = 8;
 

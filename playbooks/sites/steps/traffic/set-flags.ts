@@ -4,7 +4,7 @@ import { formatDateTime } from "../../../../src/core/util/format.ts";
 import { Duration } from "../../../../src/core/util/duration.ts";
 import { OpsError } from "../../../../src/core/util/errors.ts";
 import { convergeNode } from "../../../../src/cluster/observation/query-node.ts";
-import { unlessUnreachable } from "../ask-web-server.ts";
+import { unlessUnreachable } from "../../../steps/web/ask-web-server.ts";
 import { z } from "zod";
 import { dayMs } from "../../../../src/core/util/time-units.ts";
 import type { Change, DesiredItem } from "../../../../src/core/cluster/operation.ts";

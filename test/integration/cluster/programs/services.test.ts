@@ -11,7 +11,7 @@ import { dbCib } from "../../../../src/roles/db.ts";
 import { lbCib } from "../../../../src/roles/lb.ts";
 import { nfsCib } from "../../../../src/roles/nfs.ts";
 import { movableResources } from "../../../../src/cluster/pair/checks/movable-resources.ts";
-import { roleItem } from "../../../../playbooks/failover/steps/move-role.ts";
+import { roleItem } from "../../../../playbooks/steps/pair/move-role.ts";
 import { aCluster, aSite, secrets, theNode } from "../../../../harness/fixtures/cluster.ts";
 import {
   present,

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { describeClosedSsh } from "../../../../playbooks/cluster/steps/closed-ssh.ts";
+import { describeClosedSsh } from "../../../../playbooks/steps/setup/closed-ssh.ts";
 import { firewallRules } from "../../../../src/cluster/firewall/desired/firewall.ts";
 import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
 

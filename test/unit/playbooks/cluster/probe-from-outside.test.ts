@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer, type AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { probeFromOutside } from "../../../../playbooks/cluster/steps/probe-from-outside.ts";
+import { probeFromOutside } from "../../../../playbooks/steps/inspection/probe-from-outside.ts";
 import { createPortScanner } from "../../../../src/ssh/port-scan.ts";
 
 const { signal } = new AbortController();

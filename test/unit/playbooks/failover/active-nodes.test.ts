@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { findActiveNode } from "../../../../playbooks/failover/steps/active-nodes.ts";
+import { findActiveNode } from "../../../../playbooks/steps/pair/active-nodes.ts";
 import { OpsError } from "../../../../src/core/util/errors.ts";
 import type { PlanContext } from "../../../../src/core/run/playbook.ts";
 import { aCluster } from "../../../../harness/fixtures/cluster.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
-import { catchUp } from "../../../../playbooks/failover/steps/catch-up.ts";
+import { catchUp } from "../../../../playbooks/steps/database/catch-up.ts";
 import type { Fact } from "../../../../src/core/cluster/fact.ts";
 
 const cluster = aCluster();

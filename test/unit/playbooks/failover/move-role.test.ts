@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { moveRole, roleItem } from "../../../../playbooks/failover/steps/move-role.ts";
+import { moveRole, roleItem } from "../../../../playbooks/steps/pair/move-role.ts";
 import { OpsError } from "../../../../src/core/util/errors.ts";
 import type { Run } from "../../../../src/core/run/playbook.ts";
 import type { FailedAction, PairStatus } from "../../../../src/cluster/pair/ops/facts/pacemaker-status.ts";

@@ -4,7 +4,7 @@ import {
   withOutageMeasurementPerNode,
   readOutageProbes,
   startOutageProbes,
-} from "../../../../playbooks/node/steps/measure-outage.ts";
+} from "../../../../playbooks/steps/measure-outage.ts";
 import { OpsError } from "../../../../src/core/util/errors.ts";
 import { withFencingToken } from "../../../../src/core/run/fencing-token.ts";
 import { runInParallel, type Run } from "../../../../src/core/run/playbook.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { findHealthProblems, namePagesUnit } from "../../../../playbooks/node/steps/node-health.ts";
+import { findHealthProblems, namePagesUnit } from "../../../../playbooks/steps/maintenance/node-health.ts";
 import type { BatchQuery } from "../../../../src/core/cluster/batch-facts.ts";
 import { notObserved, type Observed } from "../../../../src/core/cluster/fact.ts";
 import type { PlanContext } from "../../../../src/core/run/playbook.ts";

@@ -1,0 +1,75 @@
+import { z } from "zod";
+import { observeValue } from "../../../src/cluster/observation/query-node.ts";
+import type { Cluster } from "../../../src/core/cluster/cluster.ts";
+import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
+import { findBuiltCluster } from "../../../src/core/run/built-cluster.ts";
+import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
+import { formatAgo } from "../../../src/core/util/format.ts";
+import { joinSentences } from "../join-text.ts";
+import { extendBackups, runBackupJob } from "./back-up-now.ts";
+import { findBackupRange, type BackupSource } from "./backup-range.ts";
+
+const sources: readonly BackupSource[] = ["databases", "files"];
+
+/** Not while it is being restored: its backups then have more than its nodes. */
+export async function isBackedUp({ services }: PlanContext, name: string): Promise<boolean> {
+  const access = await services.vault.backups.read(name);
+  return access !== null && access.restoring?.until !== null;
+}
+
+const describeLoss = (source: BackupSource): string =>
+  `A restore will lack what was written to the ${source} since their last regular backup.`;
+
+async function findRange(context: PlanContext, cluster: Cluster | undefined, source: BackupSource) {
+  return cluster && valueIfKnown(await observeValue(context, () => findBackupRange(context, cluster, source)));
+}
+
+/** For the plan of a run that deletes a cluster: what its backups will have. Empty without backups. */
+export async function describeLastBackup(context: PlanContext, name: string): Promise<string> {
+  if (!(await isBackedUp(context, name))) return "";
+  const cluster = await findBuiltCluster(context.services, name);
+  const describe = async (source: BackupSource) => {
+    const range = await findRange(context, cluster, source);
+    if (range === undefined) return `No node can make a last backup of the ${source}. ${describeLoss(source)}`;
+    const left =
+      range.until === null
+        ? "there is none"
+        : `the newest is from ${formatAgo(Math.max(0, context.services.clock.now() - range.until))}`;
+    return `The ${source} get a last backup; if that fails, ${left}.`;
+  };
+  return joinSentences(...(await Promise.all(sources.map(describe))));
+}
+
+/** Returns what the backups lack, if anything. A failure stops nothing, because broken clusters must be deleted, too. */
+export async function makeLastBackup(run: Run, name: string): Promise<string> {
+  const losses = await run.parallel(sources, (source) =>
+    run.step(
+      { name: `last backup of ${source}`, title: `Back up the ${source}`, value: z.string() },
+      async (context) => {
+        const cluster = await findBuiltCluster(run.services, name);
+        const made =
+          cluster &&
+          (await observeValue(context, () =>
+            extendBackups(context, cluster, source, { wanted: "now", runId: run.id }),
+          ));
+        if (made?.known === true) return { ...made.value, value: "" };
+        return { sentence: made?.why ?? "The cluster is not completely built.", value: describeLoss(source) };
+      },
+    ),
+  );
+  return joinSentences(...losses);
+}
+
+/** A pair must get its second copy back, also while the object storage is away. */
+const logBackupMs = 120_000;
+
+/** Before a database loses its disks: its peer may be a recent copy, whose log lacks what came before. A failure stops nothing. */
+export async function backUpBinaryLogs(context: PlanContext, cluster: Cluster, id: string): Promise<void> {
+  if (!(await isBackedUp(context, cluster.blueprint.name))) return;
+  const limited = { ...context, signal: AbortSignal.any([context.signal, AbortSignal.timeout(logBackupMs)]) };
+  const until = Math.floor(context.services.clock.now() / 1000);
+  await observeValue(context, async () => {
+    // The active database stores its log only once that of the standby has left a gap.
+    for (const round of [1, 2]) await runBackupJob(limited, cluster, "databases", { until, id: `${id}-${round}` });
+  });
+}

@@ -1,0 +1,94 @@
+import { queryFact, readFact, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+import { describeLag } from "../../../src/cluster/database/checks/databases.ts";
+import { lastWritten } from "../../../src/cluster/database/checks/db-move-preconditions.ts";
+import { describeApplier, markProgress } from "../../../src/cluster/database/checks/open-work.ts";
+import { hasApplied } from "../../../src/cluster/database/ops/facts/applied-position.ts";
+import { databaseState, type DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
+import { openTransactions, type OpenTransaction } from "../../../src/cluster/database/ops/facts/open-transactions.ts";
+import { peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
+import type { PlanContext } from "../../../src/core/run/playbook.ts";
+import { OpsError } from "../../../src/core/util/errors.ts";
+import { formatDuration } from "../../../src/core/util/format.ts";
+import { waitUntilTrue, type Condition } from "../wait-until-true.ts";
+
+/** Milliseconds without any progress after which a database counts as stuck. */
+export const stallMs = 300_000;
+
+/** A standby that applies a new write within so many seconds has caught up. */
+const closeSeconds = 1;
+
+interface CatchUpOutcome extends Condition {
+  readonly hasWaited: boolean;
+}
+
+/** Called at each look at a standby that is still behind. */
+type WorkListener = (work: readonly OpenTransaction[]) => Promise<void>;
+
+/** What a standby has open, and a text that changes while it applies anything, also within one transaction. */
+export async function readApplier(context: PlanContext, cluster: Cluster, node: Node, { applied }: DatabaseState) {
+  const work = valueIfKnown(await queryFact(context, cluster, node, openTransactions, slowQueryTimeouts)) ?? [];
+  return { work, progress: `${applied} ${markProgress(work.filter(({ isApplier }) => isApplier))}` };
+}
+
+/** Waits, for as long as it makes progress, until a database has applied what its active peer has written up to now. */
+export async function waitUntilApplied(
+  context: PlanContext,
+  cluster: Cluster,
+  node: Node,
+  onWork?: WorkListener,
+): Promise<CatchUpOutcome> {
+  const peer = peerOf(cluster, node);
+  const writer = peer && valueIfKnown(await queryFact(context, cluster, peer, databaseState, slowQueryTimeouts));
+  if (writer?.readOnly !== false)
+    return { ok: false, sentence: `${peer?.name} does not answer as the active database.`, hasWaited: false };
+  const arrival = hasApplied(lastWritten(writer), closeSeconds);
+  let hasWaited = false;
+  const look = async () => {
+    if (await readFact(context, cluster, node, arrival)) return { ok: true, sentence: `${node.name} has caught up.` };
+    hasWaited = true;
+    const state = await readFact(context, cluster, node, databaseState);
+    if (state?.source?.applies !== "Yes")
+      return { ok: false, sentence: `${node.name} does not replicate.`, isFinal: true };
+    const { work, progress } = await readApplier(context, cluster, node, state);
+    await onWork?.(work);
+    return { ok: false, sentence: `${describeLag(node, state, describeApplier(work))}.`, progress };
+  };
+  return { ...(await waitUntilTrue(context.services, context, look, stallMs)), hasWaited };
+}
+
+/**
+ * Lets a standby come as close to the active database as it can, which under steady writes is never a lag of 0. Each round applies what
+ * was written during the one before. It ends with a round that needs no wait, or when two in a row were hardly shorter.
+ */
+export async function catchUp(
+  context: PlanContext,
+  cluster: Cluster,
+  node: Node,
+  onWork?: WorkListener,
+): Promise<CatchUpOutcome> {
+  const { clock } = context.services;
+  let [shortestMs, lastMs, roundsWithoutGain] = [Infinity, 0, 0];
+  while (roundsWithoutGain < 2) {
+    const start = clock.now();
+    const round = await waitUntilApplied(context, cluster, node, onWork);
+    if (!round.ok || !round.hasWaited) return { ...round, hasWaited: round.hasWaited || shortestMs < Infinity };
+    const tookMs = clock.now() - start;
+    // After one large transaction, rounds shrink quickly without being the shortest. Mere jitter must not count as a gain.
+    roundsWithoutGain = tookMs < Math.max(0.9 * shortestMs, 0.5 * lastMs) ? 0 : roundsWithoutGain + 1;
+    [shortestMs, lastMs] = [Math.min(shortestMs, tookMs), tookMs];
+  }
+  return { ok: true, sentence: `${node.name} stays about ${formatDuration(lastMs)} behind.`, hasWaited: true };
+}
+
+/** @param state what the run has done so far @throws OpsError `not_caught_up` */
+export function requireCaughtUp({ blueprint: { name } }: Cluster, node: Node, outcome: Condition, state: string): void {
+  if (outcome.ok) return;
+  throw new OpsError({
+    code: "not_caught_up",
+    node: node.name,
+    message: `Its replication makes no progress: ${outcome.sentence}`,
+    state,
+    hint: `Find the cause with /inspect replication ${name} and /db sessions ${name} ${node.name}, then resume the run.`,
+  });
+}

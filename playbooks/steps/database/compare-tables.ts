@@ -1,0 +1,131 @@
+import { createFinding, type Finding } from "../../../src/cluster/observation/finding.ts";
+import {
+  compareDatabases,
+  fullPace,
+  type ComparisonContext,
+} from "../../../src/cluster/database/checks/tables/compare-databases.ts";
+import {
+  diffTables,
+  explainFailure,
+  listComparisonFindings,
+  nameTables,
+} from "../../../src/cluster/database/checks/tables/comparison-report.ts";
+import {
+  listDifferences,
+  loadComparison,
+  type TableComparison,
+} from "../../../src/cluster/database/checks/tables/comparison.ts";
+import { readChanges } from "../../../src/cluster/database/checks/tables/migrations.ts";
+import { findWayOut } from "../../../src/cluster/observation/ways-out.ts";
+import type { Cluster } from "../../../src/core/cluster/cluster.ts";
+import { SuggestedCommand } from "../../../src/core/command/action.ts";
+import type { Run, PlanContext } from "../../../src/core/run/playbook.ts";
+import { formatAgo, nameSome } from "../../../src/core/util/format.ts";
+import { joinSentences } from "../join-text.ts";
+import { findNode } from "../load-cluster.ts";
+import { isActive } from "../pair/active-nodes.ts";
+import { RejoinOutcome } from "../pair/returning-node.ts";
+
+/** Minimum milliseconds between two comparisons that people ask for. */
+const minIntervalMs = 10 * 60_000;
+/** Its time says when such a comparison last made progress. */
+const progressSnapshot = "checksums";
+
+interface TablesReport {
+  readonly findings: Finding[];
+  readonly diff: string[];
+  readonly next: SuggestedCommand[];
+}
+
+const reportFindings = (...findings: Finding[]): TablesReport => ({ findings, diff: [], next: [] });
+
+/** After a takeover, sites have used the rows of both databases, and the report says so. */
+async function reportComparison(
+  context: PlanContext,
+  cluster: Cluster,
+  comparison: TableComparison,
+): Promise<TablesReport> {
+  const { active, different } = comparison;
+  const findings = listComparisonFindings(comparison, context.services.clock.now());
+  const diff = diffTables(comparison);
+  const wasActive = listDifferences(comparison).find(({ found }) => found.active !== active)?.found.active ?? active;
+  if (different.length === 0) return { findings, diff, next: [] };
+  const next = [findWayOut("unequal", cluster.blueprint.name, comparison.standby)];
+  if (wasActive === active && (await isActive(context, cluster, findNode(cluster, active))))
+    return { findings, diff, next };
+  const doubt = `${wasActive} was active when that was found, and the roles may have changed; either copy may have rows that you need, so look at both before /repair standby`;
+  return { findings: [...findings, createFinding("note", doubt)], diff, next };
+}
+
+/** Empty if the last comparison found none. */
+export async function describeDifferentTables(
+  { services }: PlanContext,
+  { blueprint: { name } }: Cluster,
+): Promise<string> {
+  const { different = [] } = (await loadComparison(services, name)) ?? {};
+  if (different.length === 0) return "";
+  return `Tables differ between the databases, so a failover changes what sites read: ${nameTables(different)}. See /inspect replication ${name}.`;
+}
+
+/** For the plan of a failover: the tables that differ, and those that may. */
+export async function describeDoubtfulTables(context: PlanContext, cluster: Cluster): Promise<string> {
+  const { open = [] } = (await readChanges(context, cluster)) ?? {};
+  return joinSentences(
+    await describeDifferentTables(context, cluster),
+    open.length > 0 &&
+      `New or altered, and not compared yet: ${nameSome(open.map(({ name }) => name))}. A failover may change values that a migration has filled in.`,
+  );
+}
+
+/** What the last comparison has found. */
+export async function recallTables(context: PlanContext, cluster: Cluster): Promise<TablesReport> {
+  const last = await loadComparison(context.services, cluster.blueprint.name);
+  return last === undefined ? reportFindings() : reportComparison(context, cluster, last);
+}
+
+/** Compares all rows of all tables, unless somebody has just asked for that. */
+export async function compareTables(context: PlanContext, cluster: Cluster): Promise<TablesReport> {
+  const { snapshots, clock } = context.services;
+  const { name } = cluster.blueprint;
+  const progress = await snapshots.last(name, progressSnapshot);
+  const age = clock.now() - Date.parse(progress?.at ?? "1970-01-01");
+  if (age < minIntervalMs) {
+    const last = await recallTables(context, cluster);
+    const limit =
+      progress?.facts === "ended"
+        ? createFinding("note", "tables are compared at most once in 10 minutes")
+        : createFinding("unknown", `a comparison of the tables was at work ${formatAgo(age)} and has no result yet`);
+    return { ...last, findings: [limit, ...last.findings] };
+  }
+  const noteProgress = () => snapshots.keep(name, progressSnapshot, null);
+  await noteProgress();
+  const report = (sentence: string) => {
+    context.report(sentence);
+    return noteProgress();
+  };
+  const compared = await tryComparison({ ...context, report }, cluster);
+  if (typeof compared === "string") return reportFindings(createFinding("unknown", compared));
+  await snapshots.keep(name, progressSnapshot, "ended");
+  return reportComparison(context, cluster, compared);
+}
+
+/** Returns the result, or why there is none. */
+function tryComparison(context: ComparisonContext, cluster: Cluster): Promise<TableComparison | string> {
+  return compareDatabases(context, cluster, fullPace).catch((error: unknown) => {
+    context.signal.throwIfAborted();
+    return explainFailure(error);
+  });
+}
+
+/** Compares the tables, as one step. Those that are too busy are named, but cost the pair no second copy. */
+export async function compareContent(run: Run, cluster: Cluster): Promise<RejoinOutcome> {
+  return run.step({ name: "tables", title: "Compare the tables", value: RejoinOutcome }, async (context) => {
+    const compared = await tryComparison(context, cluster);
+    if (typeof compared === "string") return { sentence: `${compared}.`, value: { ok: false, said: compared } };
+    const { findings, diff, next } = await reportComparison(context, cluster, compared);
+    const sentence = findings.map(({ message }) => message).join("; ");
+    const differs = compared.different.length > 0;
+    const ok = !differs && compared.uncompared.every(({ verdict }) => verdict === "busy");
+    return { sentence: `${sentence}.`, value: { ok, said: sentence, ...(differs && { diff, next }) } };
+  });
+}

@@ -1,0 +1,96 @@
+import { isInService, nodesWith, type Cluster } from "../../../src/core/cluster/cluster.ts";
+import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
+import { desiredItem } from "../../../src/core/cluster/operation.ts";
+import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
+import { queryByName, queryRole, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+import { databaseState, readCanary } from "../../../src/cluster/database/ops/facts/database.ts";
+import { openTransactions } from "../../../src/cluster/database/ops/facts/open-transactions.ts";
+import { statusRow } from "../../../src/cluster/web/ops/status-row.ts";
+import { checkWriterMove } from "../../../src/cluster/database/checks/db-move-preconditions.ts";
+import { findDatabaseProblems, isAboutLag } from "../../../src/cluster/database/checks/databases.ts";
+import { isFine, summarizeFindings } from "../../../src/cluster/observation/finding.ts";
+import type { PlannedRoleMove } from "../../../src/cluster/pair/checks/move-preconditions.ts";
+import type { Precondition } from "../../../src/cluster/observation/precondition.ts";
+import { statusPage } from "../../../src/cluster/web/desired/status-page.ts";
+import { convergeStep } from "../converge-step.ts";
+import { moveRole, type RoleMove } from "../pair/move-role.ts";
+import type { Condition } from "../wait-until-true.ts";
+import { recheckMove } from "../pair/check-move.ts";
+import { prepareDatabaseMove } from "./prepare-move.ts";
+
+/**
+ * Failover of the database. Slow checks run while writes continue. The pause is that of Pacemaker's agents: the active
+ * database becomes read-only, the standby applies the last writes and opens. If it fails to, Pacemaker reopens the first one,
+ * also without Nonet.
+ */
+export const dbMove: RoleMove = {
+  checks,
+  move: (run, cluster, move) => moveRole(run, cluster, "db", move.to, (context) => prepare(context, cluster, move)),
+  writeTestData: writeTestRow,
+  postconditions: [
+    { name: "writes", title: "test row on both databases", verify: verifyTestRow },
+    { name: "replication", title: "replication", verify: verifyReplication },
+  ],
+};
+
+async function checks(context: PlanContext, cluster: Cluster, move: PlannedRoleMove): Promise<Precondition[]> {
+  const [active, standby] = await Promise.all([
+    queryByName(context, cluster, move.from, { database: databaseState, work: openTransactions }, slowQueryTimeouts),
+    queryByName(context, cluster, move.to, { database: databaseState }, slowQueryTimeouts),
+  ]);
+  return checkWriterMove(cluster, move, { databases: [active, standby], work: active.work });
+}
+
+/** After a wait, the checks are out of date. */
+async function prepare(context: PlanContext, cluster: Cluster, move: PlannedRoleMove): Promise<string> {
+  const done = await prepareDatabaseMove(context, cluster, move);
+  if (done !== "") await recheckMove(context, cluster, move, checks, `${done} The active role was not moved.`);
+  return done;
+}
+
+/** Text of the test row; the same at every replay. */
+const testRowText = (run: string, { to }: PlannedRoleMove): string => `${run} ${to.name}`;
+
+/**
+ * Writes a test row like the site does: from a web server, through the floating address, with the site's account. Uses the
+ * last web server, because the first one runs the outage probes, which starting PHP would delay.
+ */
+async function writeTestRow(run: Run, cluster: Cluster, move: PlannedRoleMove): Promise<void> {
+  const web = nodesWith(cluster, "web").findLast(isInService);
+  if (web === undefined) throw new TypeError(`${cluster.blueprint.name} has no web server`);
+  const step = { name: `write to ${move.to.name}`, title: `Write a test row from ${web.name}` };
+  const row = desiredItem(statusRow, { page: statusPage, row: "canary", text: testRowText(run.id, move) });
+  await convergeStep(run, cluster, web, step, row);
+}
+
+async function verifyTestRow(
+  context: PlanContext,
+  cluster: Cluster,
+  move: PlannedRoleMove,
+  run: string,
+): Promise<Condition> {
+  const facts = { row: readCanary(cluster.blueprint.site.database.name) };
+  const replies = await queryRole(context, cluster, "db", facts, slowQueryTimeouts);
+  const missing = replies.find(({ row }) => valueIfKnown(row) !== testRowText(run, move));
+  if (missing === undefined) return { ok: true, sentence: "Both databases have the row." };
+  const { node, row } = missing;
+  return { ok: false, sentence: `${node.name} does not have the row${row.known ? "" : `: ${row.why}`}.` };
+}
+
+async function verifyReplication(
+  context: PlanContext,
+  cluster: Cluster,
+  { from, to }: PlannedRoleMove,
+): Promise<Condition> {
+  const databases = await Promise.all(
+    [to, from].map((node) => queryByName(context, cluster, node, { database: databaseState })),
+  );
+  const findings = findDatabaseProblems(cluster, databases, to.name).filter((one) => !isAboutLag(one));
+  if (!isFine(findings)) return { ok: false, sentence: `${summarizeFindings(findings)}.` };
+  for (const { node, database } of databases) {
+    const source = valueIfKnown(database)?.semiSync.source;
+    if (source !== (node === to ? "ON" : "OFF"))
+      return { ok: false, sentence: `Semi-synchronous replication from ${node.name} is ${source}.` };
+  }
+  return { ok: true, sentence: `All replication threads run; ${from.name} acknowledges the writes of ${to.name}.` };
+}

@@ -1,0 +1,126 @@
+import { convergeNode, queryRole, readFact, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+import { describeCatchUp } from "../../../src/cluster/database/checks/db-move-preconditions.ts";
+import type { PlannedRoleMove } from "../../../src/cluster/pair/checks/move-preconditions.ts";
+import {
+  describeLongWork,
+  listBlockers,
+  listLongWrites,
+  markProgress,
+  nameSessions,
+  restSeconds,
+} from "../../../src/cluster/database/checks/open-work.ts";
+import { isClusterUser } from "../../../src/cluster/database/checks/sessions.ts";
+import { endedSession } from "../../../src/cluster/database/ops/ended-session.ts";
+import { databaseState } from "../../../src/cluster/database/ops/facts/database.ts";
+import { openTransactions, type OpenTransaction } from "../../../src/cluster/database/ops/facts/open-transactions.ts";
+import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
+import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
+import { desiredItem } from "../../../src/core/cluster/operation.ts";
+import type { PlanContext } from "../../../src/core/run/playbook.ts";
+import { OpsError } from "../../../src/core/util/errors.ts";
+import { joinSentences } from "../join-text.ts";
+import { waitUntilTrue } from "../wait-until-true.ts";
+import { catchUp, requireCaughtUp, stallMs } from "./catch-up.ts";
+import { describeDoubtfulTables } from "./compare-tables.ts";
+
+/** For the plan of a run that moves the database on its way. Empty if there is nothing to say. */
+export const describeDatabaseMove = async (context: PlanContext, cluster: Cluster): Promise<string> =>
+  joinSentences(await describeDoubtfulTables(context, cluster), await describeMoveWaits(context, cluster));
+
+/** For a plan: what a move of the database would wait for or end at this moment. Empty if there is nothing. */
+export async function describeMoveWaits(context: PlanContext, cluster: Cluster): Promise<string> {
+  const facts = { database: databaseState, work: openTransactions };
+  const replies = await queryRole(context, cluster, "db", facts, slowQueryTimeouts);
+  const sentences = replies.flatMap(({ node, database, work }) => {
+    const [state, open = []] = [valueIfKnown(database), valueIfKnown(work)];
+    if (!state) return [];
+    if (!state.readOnly) return describeLongWork(open);
+    const blockers = listBlockers(open).filter(mayEnd);
+    const ending = blockers.length > 0 && `It ends ${nameSessions(blockers)} on ${node.name}.`;
+    return [describeCatchUp(node, state), ending];
+  });
+  return joinSentences(...sentences);
+}
+
+/**
+ * Does the slow part of a move while sites still write: long writes finish or roll back, and the standby catches up. Returns what it did,
+ * which is empty if there was nothing to wait for.
+ * @throws OpsError `busy` or `not_caught_up` when there is no progress
+ */
+export async function prepareDatabaseMove(
+  context: PlanContext,
+  cluster: Cluster,
+  { from, to }: PlannedRoleMove,
+): Promise<string> {
+  const done = new Set<string>();
+  const describeState = () => joinSentences(...done, "The active role was not moved.");
+  const end = async (node: Node, work: readonly OpenTransaction[]) => {
+    for (const one of work.filter(mayEnd))
+      if (await endSession(context, cluster, node, one)) done.add(`Ended ${nameSessions([one])} on ${node.name}.`);
+  };
+  const waitForStandby = async () => {
+    const outcome = await catchUp(context, cluster, to, (work) => end(to, listBlockers(work)));
+    requireCaughtUp(cluster, to, outcome, describeState());
+    if (outcome.hasWaited) done.add(outcome.sentence);
+  };
+
+  // First, so that no client loses its work for a move that cannot happen.
+  await waitForStandby();
+  const writes = listLongWrites(await readFact(context, cluster, from, openTransactions));
+  if (writes.length === 0) return joinSentences(...done);
+
+  done.add(`Waited for ${nameSessions(writes)}.`);
+  const resting = await waitForWrites(context, cluster, from, writes, restSeconds * 1000);
+  const stuck = await endWrites(resting);
+  if (stuck.length > 0) {
+    throw new OpsError({
+      code: "busy",
+      node: from.name,
+      message: `A write neither advances nor can be ended: ${nameSessions(stuck)}.`,
+      state: describeState(),
+      hint: `See /db sessions ${cluster.blueprint.name}, and run the command again when it is gone.`,
+    });
+  }
+  await waitForStandby();
+  return joinSentences(...done);
+
+  /** Those that wait for a lock may go on once the others are gone, so they get another chance. Returns what is left. */
+  async function endWrites(work: readonly OpenTransaction[]): Promise<readonly OpenTransaction[]> {
+    const holders = work.filter(({ isBlocked }) => !isBlocked);
+    await end(from, holders);
+    const rest = await waitForWrites(context, cluster, from, work, restSeconds * 1000);
+    await end(from, rest);
+    return waitForWrites(context, cluster, from, rest, stallMs);
+  }
+}
+
+const mayEnd = ({ user }: OpenTransaction): boolean => !isClusterUser(user);
+
+/** Returns whether it was still in that transaction. */
+async function endSession(
+  context: PlanContext,
+  cluster: Cluster,
+  node: Node,
+  { session: id, host, since }: OpenTransaction,
+) {
+  const item = desiredItem(endedSession, { id, host, transactionSince: since, queryId: null, ended: true });
+  return (await convergeNode(context, cluster, node, item, 60_000)).changed.length > 0;
+}
+
+/** Waits while any of these makes progress, and returns those that are still open. Later ones do not count, or it might never end. */
+async function waitForWrites(
+  context: PlanContext,
+  cluster: Cluster,
+  node: Node,
+  writes: readonly OpenTransaction[],
+  patienceMs: number,
+): Promise<readonly OpenTransaction[]> {
+  let open = writes;
+  const look = async () => {
+    const now = await readFact(context, cluster, node, openTransactions);
+    open = now.filter((one) => open.some(({ session, seconds }) => one.session === session && one.seconds >= seconds));
+    return { ok: open.length === 0, sentence: `Waiting for ${nameSessions(open)}.`, progress: markProgress(open) };
+  };
+  if (open.length > 0) await waitUntilTrue(context.services, context, look, patienceMs);
+  return open;
+}

@@ -1,0 +1,290 @@
+import { type Node, type Cluster, peerOf } from "../../../src/core/cluster/cluster.ts";
+import { z } from "zod";
+import { backUpBinaryLogs } from "../backups/last-backup.ts";
+import {
+  convergeNode,
+  pipeNodes,
+  readFact,
+  readNode,
+  uninterruptible,
+} from "../../../src/cluster/observation/query-node.ts";
+import { toFailure, OpsError } from "../../../src/core/util/errors.ts";
+import { desiredItem } from "../../../src/core/cluster/operation.ts";
+import { nodeStep, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
+import { formatSize, nameSome, pluralize } from "../../../src/core/util/format.ts";
+import { ban } from "../../../src/cluster/pair/ops/ban.ts";
+import { databaseSize } from "../../../src/cluster/database/ops/facts/database-size.ts";
+import { databaseState } from "../../../src/cluster/database/ops/facts/database.ts";
+import {
+  decodeBinlog,
+  writePrivateFile,
+  affectedTables,
+  AffectedTables,
+} from "../../../src/cluster/database/ops/facts/orphaned-transactions.ts";
+import { countTransactions, formatGtidRange, type GtidRange } from "../../../src/cluster/database/ops/gtid.ts";
+import {
+  sendSample,
+  receiveSample,
+  receiveCopy,
+  seededData,
+  copyFormats,
+  hasZstd,
+} from "../../../src/cluster/database/ops/database-copy.ts";
+import type { Divergence, OrphanLocation } from "../../../src/cluster/database/checks/divergence.ts";
+import { convergeStep } from "../converge-step.ts";
+import { waitForCheck } from "../wait-until-true.ts";
+import { describeAcknowledgedWrites, type LostWrites } from "../../../src/cluster/pair/checks/sync/lost-writes.ts";
+import { checkReplaceable } from "../pair/sync-record.ts";
+import { computeRecloneNeed, estimateTemporaryServer, type RoomNeed } from "../../../src/cluster/health/room.ts";
+import { databaseFiles, uncopyableTables } from "../../../src/cluster/database/ops/facts/database-files.ts";
+import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
+import { blockingFinding } from "../../../src/cluster/observation/precondition.ts";
+import { refuseGoingAlone } from "../../../src/cluster/pair/checks/sync/preconditions.ts";
+import { forgetComparison } from "../../../src/cluster/database/checks/tables/comparison.ts";
+import { findWayOut } from "../../../src/cluster/observation/ways-out.ts";
+import { syncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
+import { sh } from "../../../src/core/cluster/shell.ts";
+import type { ReturningNode } from "../pair/returning-node.ts";
+
+/**
+ * How far a database has come on its way back. It is part of the names of steps that occur more than once in a run; stored runs
+ * have these names, so the words must stay.
+ */
+export type RejoinPhase = "at first" | "while it has no data" | "with the copy";
+
+/** Pacemaker's id of the MariaDB servers. */
+const servers = "mariadb-clone";
+
+const banDatabase = ({ name }: Node, banned: boolean) => desiredItem(ban, { resource: servers, node: name, banned });
+
+/** Allows or bans MariaDB on a node; configured on its active peer. */
+export async function allowDatabase(run: Run, pair: ReturningNode, allowed: boolean, phase: RejoinPhase) {
+  const { cluster, node, from } = pair;
+  const title = allowed ? `Allow MariaDB on ${node.name}` : `Stop MariaDB on ${node.name}`;
+  const step = { name: `${allowed ? "allow" : "stop"} database ${phase}`, title };
+  await convergeStep(run, cluster, from, step, banDatabase(node, !allowed));
+}
+
+/** The file with transactions, and the tables that they affect. */
+const OrphansFile = z.object({ path: z.string(), touched: AffectedTables });
+
+interface SavedOrphans extends z.infer<typeof OrphansFile>, Pick<OrphanLocation, "purged"> {
+  /** How many transactions the file has. */
+  readonly count: number;
+}
+
+/**
+ * Saves the transactions that only one server has, on both nodes, readable by root only. Returns the path and the affected
+ * tables; rows are never shown.
+ */
+export async function saveOrphans(
+  run: Run,
+  pair: ReturningNode,
+  { orphans }: Divergence,
+  { start, domains, purged }: OrphanLocation,
+): Promise<SavedOrphans> {
+  const { cluster, node, from } = pair;
+  const path = `/var/lib/nonet/orphans/${node.name}-${run.id}.sql`;
+  const count = Number(countTransactions(orphans) - countTransactions(purged));
+  const [decode, write] = [decodeBinlog(start, domains), writePrivateFile(path)];
+  const step = { ...nodeStep(node, "save", "Save its own transactions"), value: OrphansFile };
+  const file = await run.step(step, async (context) => {
+    await pipeNodes(uninterruptible(context), cluster, [node, decode], [from, write]);
+    await pipeNodes(uninterruptible(context), cluster, [from, sh`cat ${path}`], [node, write]);
+    const touched = await readFact(context, cluster, from, affectedTables(path), watchedDeadlineMs);
+    const sentence = `${pluralize(count, "transaction")} saved in ${path} on ${from.name} and ${node.name}.`;
+    return { sentence, value: { path, touched }, changed: 2 };
+  });
+  return { ...file, count, purged };
+}
+
+/** Before a database leaves service to be rebuilt, has its peer send a small copy through the bot to itself, and backs up the log. */
+export async function tryCopy(run: Run, cluster: Cluster, node: Node): Promise<void> {
+  const from = peerOf(cluster, node);
+  if (from?.role !== "db") return;
+  await run.step(
+    { name: `try copy for ${node.name}`, title: `Try a copy of ${from.name}`, node: from.name },
+    async (context) => {
+      await pipeNodes(context, cluster, [from, sendSample], [from, receiveSample]).catch((error: unknown) => {
+        const failure = toFailure(error);
+        const message = `It cannot be copied, so ${node.name} keeps its disks: ${failure.message}`;
+        throw new OpsError({ ...failure, message, cause: error });
+      });
+      await backUpBinaryLogs(context, cluster, `${run.id}-${node.name}`);
+      return { sentence: "A copy of its system tables arrived whole." };
+    },
+  );
+}
+
+/** Whether a version of MariaDB comes before another one: `10.11.19` before `11.8.9`. */
+const isOlderVersion = (one: string, other: string): boolean => one.localeCompare(other, "en", { numeric: true }) < 0;
+
+/**
+ * Checks that a copy is possible. Returns whether the server that is copied has an older version and has to complete the copy
+ * itself.
+ * @throws OpsError `no_room` or `other_version` when it is not
+ */
+export async function checkDiskSpace(run: Run, pair: ReturningNode): Promise<boolean> {
+  const { cluster, node, from } = pair;
+  return run.step({ ...nodeStep(node, "room", "Check free disk space"), value: z.boolean() }, async (context) => {
+    const source = await readFact(context, cluster, from, databaseSize, 120_000);
+    const destination = await readFact(context, cluster, node, databaseSize, 120_000);
+    const [server = "", tool = "", other = ""] = [source.server, source.tool, destination.tool].map(
+      (version) => version.split("-")[0],
+    );
+    const isOlder = isOlderVersion(server, other);
+    if (server !== tool || (server !== other && !isOlder)) {
+      throw new OpsError({
+        code: "other_version",
+        node: node.name,
+        message: `The versions are incompatible, so no copy is possible: ${from.name} has MariaDB ${server} and mariadb-backup ${tool || "missing"}, ${node.name} has mariadb-backup ${other || "missing"}.`,
+        state: "No data was changed.",
+        hint: `Install all updates on ${node.name}, then run the command again.`,
+      });
+    }
+    const { need, free } = await checkCopy(context, pair, isOlder);
+    const versions = isOlder ? ` ${from.name} completes the copy, because ${node.name} has MariaDB ${other}.` : "";
+    const sentence = `${formatSize(need)} required, ${formatSize(free)} free.${versions} The old data is kept until all checks have passed.`;
+    return { sentence, value: isOlder };
+  });
+}
+
+/** Checks that a copy can be made, and has room. @throws OpsError `no_room` or `uncopyable_table` */
+export async function checkCopy(
+  context: PlanContext,
+  { cluster, node, from }: ReturningNode,
+  isOlder: boolean,
+): Promise<RoomNeed> {
+  const [source, uncopyable] = await readNode(context, cluster, from, [databaseFiles, uncopyableTables], 120_000);
+  if (uncopyable.length > 0) {
+    throw new OpsError({
+      code: "uncopyable_table",
+      node: from.name,
+      message: `mariadb-backup cannot copy an Aria table with a backtick in its name: ${nameSome(uncopyable)}.`,
+      state: "No data was changed.",
+      hint: `Rename it on ${from.name}, or convert it with ALTER TABLE … ENGINE=InnoDB. Then run the command again.`,
+    });
+  }
+  const own = computeRecloneNeed(node, await readFact(context, cluster, node, databaseFiles, 120_000), source);
+  const completion = { node: from, need: isOlder ? estimateTemporaryServer(source) : 0, free: source.free };
+  const lack = [own, completion].find(({ need, free }) => need > free);
+  if (lack === undefined) return own;
+  const { name } = cluster.blueprint;
+  const otherWay = lack === own ? ` Or erase its old data first: /node replace ${name} ${node.name}.` : "";
+  throw new OpsError({
+    code: "no_room",
+    node: lack.node.name,
+    message: `Not enough disk space for a copy next to the existing data: ${formatSize(lack.need)} required, ${formatSize(lack.free)} free.`,
+    state: "No data was changed.",
+    hint: `Free space with /repair disk ${name} ${lack.node.name}, then run the command again.${otherWay}`,
+    next: [
+      ...(lack === own ? [findWayOut("unwritable", name, node.name)] : []),
+      { command: `/repair disk ${name} ${lack.node.name}`, label: "Free disk space" },
+    ],
+  });
+}
+
+/** Checks that the active database goes on accepting writes while its standby is stopped. @throws OpsError if it would not */
+export async function requireWriterAlone(context: PlanContext, { cluster, node, from }: ReturningNode): Promise<void> {
+  const [state, sync] = await readNode(context, cluster, from, [databaseState, syncState]);
+  const retry = "Run the command again once the roles have settled.";
+  const check =
+    state?.readOnly === false
+      ? refuseGoingAlone(cluster, from, { known: true, value: sync })
+      : blockingFinding("no_writer", `${from.name} does not accept writes.`, retry);
+  if (check?.refusal === undefined) return;
+  throw new OpsError({ ...check.refusal, message: check.finding, state: `${node.name} keeps its data.` });
+}
+
+interface ReseedOptions {
+  /** The copy is of an older version. */
+  readonly isOlder: boolean;
+  /** Where the old data stay until people delete them. */
+  readonly keptIn?: string | undefined;
+}
+
+/** Stops a server, receives a copy next to its data, and starts it with the copy. */
+export async function reseed(run: Run, pair: ReturningNode, { isOlder, keptIn }: ReseedOptions): Promise<void> {
+  const { cluster, node, from } = pair;
+  await run.step({ name: "stop database for the copy", title: `Stop MariaDB on ${node.name}` }, async (context) => {
+    await requireWriterAlone(context, pair);
+    const { changed } = await convergeNode(context, cluster, from, banDatabase(node, true));
+    return { sentence: `${from.name} goes on alone.`, changed: changed.length };
+  });
+  await waitForCheck(
+    run,
+    nodeStep(node, "stopped", "Wait for MariaDB to stop"),
+    async (context) => {
+      const state = await readFact(context, cluster, node, databaseState);
+      return { ok: state === null, sentence: state === null ? "MariaDB is stopped." : "MariaDB is still running." };
+    },
+    () => ({
+      code: "not_settled",
+      node: node.name,
+      message: "Pacemaker did not stop MariaDB.",
+      state: "Its data is unchanged.",
+      hint: `Check /inspect pacemaker ${cluster.blueprint.name}, then run the same command again.`,
+    }),
+  );
+  const copying = { name: `copy ${node.name}`, title: `Copy data from ${from.name} to ${node.name}`, node: node.name };
+  await run.step(copying, async (context) => {
+    // The approval may be hours old.
+    await checkReplaceable(context, pair);
+    await checkCopy(context, pair, isOlder);
+    const canPack = await Promise.all([from, node].map((database) => readFact(context, cluster, database, hasZstd)));
+    const format = isOlder ? "complete" : canPack.every(Boolean) ? "packed" : "plain";
+    const receive = receiveCopy(run.id, format);
+    await pipeNodes(context, cluster, [from, copyFormats[format].send], [node, receive], { beginsLate: isOlder });
+    return { sentence: "Copied next to the old data.", changed: 1 };
+  });
+  const seeded = desiredItem(seededData, { seed: run.id, ...(keptIn !== undefined && { keptIn }) });
+  const atEnd = () => forgetComparison(run.services, cluster.blueprint.name, { active: from.name, standby: node.name });
+  const activating = { ...nodeStep(node, "seed", "Activate the copy"), deadlineMs: watchedDeadlineMs, atEnd };
+  await convergeStep(run, cluster, node, activating, seeded);
+  await allowDatabase(run, pair, true, "with the copy");
+}
+
+/** Asks for approval to replace the data of a server. */
+export async function confirmReseed(
+  run: Run,
+  { node, from }: ReturningNode,
+  { orphans, missing, forgotten }: Divergence,
+  saved: SavedOrphans | null,
+  { acknowledged, wasFiltered }: { readonly acknowledged: LostWrites; readonly wasFiltered: boolean },
+): Promise<boolean> {
+  const count = (ranges: readonly GtidRange[]) =>
+    ranges.length === 0 ? "nothing" : `${countTransactions(ranges)} (${formatGtidRange(ranges)})`;
+  const facts: (readonly [string, string])[] = [
+    [`only on ${node.name}`, count(orphans)],
+    [`only on ${from.name}`, count(missing)],
+  ];
+  if (wasFiltered) facts.push(["why", `a replication filter on ${node.name} may have skipped rows`]);
+  if (forgotten.length > 0) facts.push(["no longer in binary logs", count(forgotten)]);
+  if (saved !== null) {
+    facts.push(["saved in", `${saved.path} on both nodes, readable by root only`]);
+    if (saved.purged.length > 0) facts.push(["not saved", count(saved.purged)]);
+    if (saved.touched.statements > 0) facts.push(["schema changes", `${saved.touched.statements}`]);
+  }
+  const rows = saved?.touched.rows.map(({ table, verb, count }) => [table, verb.toLowerCase(), String(count)]) ?? [];
+  const table = rows.length === 0 ? {} : { table: { columns: ["table", "change", "rows"], rows } };
+  const lost = saved === null ? "" : ` ${describeLoss(node.name, saved, acknowledged)}`;
+  const outcome = await run.ask({
+    name: `replace ${node.name}`,
+    title: `Approve replacing data of ${node.name}`,
+    risk: "dataloss",
+    evidence: { facts, ...table },
+    question: `Replace all data of ${node.name} with a copy of ${from.name}?${lost}`,
+    otherwise: `${node.name} keeps its data and ${wasFiltered ? "cannot take over" : "does not replicate"}`,
+  });
+  return outcome === "approved";
+}
+
+function describeLoss(node: string, { count, purged }: SavedOrphans, acknowledged: LostWrites): string {
+  const unsaved = pluralize(Number(countTransactions(purged)), "transaction");
+  const sentences = [
+    count > 0 && `${pluralize(count, "transaction")} of ${node} will remain only in the saved file.`,
+    purged.length > 0 && `${unsaved} will be lost for good: the binary logs of ${node} no longer go back that far.`,
+    describeAcknowledgedWrites(acknowledged),
+  ];
+  return sentences.filter(Boolean).join(" ");
+}

@@ -1,0 +1,133 @@
+import { excuseFindings, listDrained } from "../../../src/cluster/health/drained-nodes.ts";
+import { joinWithAnd } from "../../../src/core/util/format.ts";
+import { z } from "zod";
+import {
+  isInService,
+  joinInventory,
+  type Blueprint,
+  type Cluster,
+  type Node,
+} from "../../../src/core/cluster/cluster.ts";
+import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
+import { formatHunks, type DiffHunk } from "../../../src/core/cards/diff-hunks.ts";
+import type { Result, Run, PlanContext } from "../../../src/core/run/playbook.ts";
+import { ipFamilies } from "../../../src/cluster/firewall/ops/facts/firewall.ts";
+import { diffRules } from "../../../src/cluster/firewall/checks/firewall-diff.ts";
+import { isFine, summarizeFindings, Finding } from "../../../src/cluster/observation/finding.ts";
+import { findDifferences } from "../../../src/cluster/database/checks/tables/comparison-report.ts";
+import { loadComparison } from "../../../src/cluster/database/checks/tables/comparison.ts";
+import { loadCurrentStates } from "../load-cluster.ts";
+import { readFirewalls, checkFirewalls } from "./read-firewalls.ts";
+import { replicationReport } from "./replication-report.ts";
+
+/** Firewall and replication at one moment; `rules` of a node are `null` when they could not be read. */
+const InspectionSnapshot = z.object({
+  rules: z.record(z.string(), z.record(z.enum(ipFamilies), z.string()).nullable()),
+  firewall: z.array(Finding).readonly(),
+  replication: z.array(Finding).readonly(),
+});
+export type InspectionSnapshot = z.infer<typeof InspectionSnapshot>;
+
+const inspection = {
+  name: "inspect before",
+  title: "Inspect firewall and replication",
+  value: InspectionSnapshot.nullable(),
+};
+const comparison = {
+  name: "inspect after",
+  title: "Compare with the first inspection",
+  value: z.object({
+    text: z.string(),
+    diff: z.array(z.string()).readonly(),
+    /** What has a problem, or could not be read: `the firewall`. */
+    doubts: z.array(z.string()).default([]),
+  }),
+};
+
+/**
+ * Inspects firewall and replication before a run changes anything; `null` when the cluster is not completely built. Hand the
+ * result to `inspectAfter`, and its text to the result of the run.
+ */
+export async function inspectBefore(run: Run, blueprint: Blueprint): Promise<InspectionSnapshot | null> {
+  const { services } = run;
+  return run.step(inspection, async (context) => {
+    // Read within the step, so that machines created by this run do not change a replay.
+    const inventory = await services.clusters.inventory(blueprint.name);
+    const cluster = inventory && joinInventory(blueprint, inventory);
+    if (cluster === undefined) return { sentence: "The cluster is not built yet.", value: null };
+    const { snapshot } = await takeSnapshot(context, cluster);
+    return { sentence: formatSnapshot(snapshot), value: snapshot };
+  });
+}
+
+/** What the last inspection of a run adds to its result; a manual step unless all is well. */
+export type LastInspection = Required<Pick<Result, "text" | "diff">> & Pick<Result, "manualStep">;
+
+/** The verdict of a run whose own checks have passed. @param done without a full stop */
+export const formatChecked = (done: string, { manualStep }: LastInspection): string =>
+  manualStep === undefined ? `${done}; all checks passed.` : `${done}, but its last inspection did not pass.`;
+
+/** Inspects again, and describes what the run has changed in firewall and replication. */
+export async function inspectAfter(
+  run: Run,
+  cluster: Cluster,
+  before: InspectionSnapshot | null,
+): Promise<LastInspection> {
+  const { doubts, ...details } = await run.step(comparison, async (context) => {
+    const { snapshot, changes } = await takeSnapshot(context, await loadCurrentStates(context, cluster));
+    const hunks = before === null ? [] : cluster.nodes.flatMap((node) => compareRules(cluster, node, before, snapshot));
+    const lines = [
+      ...compareVerdicts("Firewall", before?.firewall, snapshot.firewall),
+      ...compareVerdicts("Replication", before?.replication, snapshot.replication),
+    ];
+    const diff = [...formatHunks(hunks), ...(before === null ? [] : changes)];
+    const subjects = { "the firewall": snapshot.firewall, replication: snapshot.replication };
+    const unconfirmed = Object.entries(subjects).flatMap(([subject, findings]) => (isFine(findings) ? [] : subject));
+    return { sentence: formatSnapshot(snapshot), value: { text: lines.join("\n"), diff, doubts: unconfirmed } };
+  });
+  if (doubts.length === 0) return details;
+  return { ...details, manualStep: `check ${joinWithAnd(doubts)} with /inspect all ${cluster.blueprint.name}` };
+}
+
+async function takeSnapshot(
+  context: PlanContext,
+  cluster: Cluster,
+): Promise<{ readonly snapshot: InspectionSnapshot; readonly changes: readonly string[] }> {
+  const [firewalls, replication, compared] = await Promise.all([
+    readFirewalls(context, cluster, cluster.nodes.filter(isInService)),
+    replicationReport(context, cluster),
+    loadComparison(context.services, cluster.blueprint.name),
+  ]);
+  const rules = firewalls.map(({ node, observed }) => [node.name, valueIfKnown(observed)?.running ?? null] as const);
+  const { findings: firewall } = checkFirewalls(cluster, firewalls);
+  const findings = excuseFindings(listDrained(cluster), replication.findings, "database", "sync db");
+  const snapshot = {
+    rules: Object.fromEntries(rules),
+    firewall,
+    replication: [...findings, ...findDifferences(compared?.different)],
+  };
+  return { snapshot, changes: replication.diff ?? [] };
+}
+
+const formatSnapshot = ({ firewall, replication }: InspectionSnapshot): string =>
+  `Firewall: ${summarizeFindings(firewall)}. Replication: ${summarizeFindings(replication)}.`;
+
+const listProblems = (findings: readonly Finding[]): string => summarizeFindings(findings).replace(/^\w+: /, "");
+
+/** A line where there was or is a problem. That all is well stands in the verdict, and in the step. */
+function compareVerdicts(what: string, before: readonly Finding[] | undefined, after: readonly Finding[]): string[] {
+  if (before === undefined) return isFine(after) ? [] : [`${what}: ${summarizeFindings(after)}.`];
+  if (isFine(before) && isFine(after)) return [];
+  const [then, now] = [listProblems(before), listProblems(after)];
+  if (then === now) return [`${what} has the same problem as before: ${now}.`];
+  if (isFine(after)) return [`${what} is in order again. Before this run: ${then}.`];
+  return [
+    `${what} has a problem: ${now}. ${isFine(before) ? "It was in order before this run." : `Before this run: ${then}.`}`,
+  ];
+}
+
+function compareRules(cluster: Cluster, node: Node, before: InspectionSnapshot, after: InspectionSnapshot): DiffHunk[] {
+  const [old, fresh] = [before.rules[node.name], after.rules[node.name]];
+  if (!old || !fresh) return [];
+  return ipFamilies.map((family) => diffRules({ cluster, node, family }, old[family], fresh[family]));
+}

@@ -1,0 +1,127 @@
+import { z } from "zod";
+import { ClusterName, type Cluster } from "../../../src/core/cluster/cluster.ts";
+import type { Drawing } from "../../../src/core/cards/drawing.ts";
+import type { Json } from "../../../src/core/util/json.ts";
+import { SuggestedCommand } from "../../../src/core/command/action.ts";
+import { playbook, type Access, type HelpfulResult, type PlanContext } from "../../../src/core/run/playbook.ts";
+import type { Services } from "../../../src/core/run/services.ts";
+import { Table } from "../../../src/core/cards/table.ts";
+import { pluralize } from "../../../src/core/util/format.ts";
+import { isFine, summarizeFindings, remainingFindings, Finding } from "../../../src/cluster/observation/finding.ts";
+import { helpfulCommands } from "../../../src/cluster/health/alerts/consistency.ts";
+import { observeCluster } from "../../../src/cluster/health/observe-cluster.ts";
+import type { ClusterObservation } from "../../../src/cluster/observation/observation.ts";
+import { fileSystems } from "../../../src/cluster/machine/ops/facts/file-systems.ts";
+import { loadCluster } from "../load-cluster.ts";
+import { warnIf } from "../../../src/core/cards/result-state.ts";
+
+const lines = z.array(z.string()).readonly();
+
+/** Result of an inspection. */
+export const InspectionReport = z.object({
+  /** The most severe first. */
+  findings: z.array(Finding).readonly(),
+  /** The verdict where nothing is wrong, for an inspection that answers a question. */
+  answer: z.string().exactOptional(),
+  /** Whether that answer is bad news. */
+  isBadNews: z.boolean().exactOptional(),
+  /** Where something is wrong: what the card says first, and the lines below it, instead of a list of all findings. */
+  explanation: z.object({ verdict: z.string(), lines }).exactOptional(),
+  table: Table.exactOptional(),
+  /** Details, a line each. */
+  lines: lines.exactOptional(),
+  /** Its shape never changes, because results in the journal have it, too. */
+  drawing: z.custom<Drawing>().exactOptional(),
+  diff: lines.exactOptional(),
+  next: z.array(SuggestedCommand).readonly().exactOptional(),
+  data: z.custom<Json>().exactOptional(),
+});
+export type InspectionReport = Readonly<z.infer<typeof InspectionReport>>;
+
+export const clusterInput = z.object({ cluster: ClusterName });
+
+/** Declares a read-only playbook with one step. */
+export function inspection<S extends z.ZodObject<{ cluster: typeof ClusterName }>>(parts: {
+  readonly name: string;
+  readonly summary: string;
+  readonly access: Access;
+  readonly title: string;
+  readonly input: S;
+  /** What its card says where nothing is wrong. Scripts read the verdict `consistent`. */
+  readonly healthy?: (input: z.infer<S>) => string;
+  readonly checkInput?: (services: Services, input: z.infer<S>) => Promise<void>;
+  readonly inspect: (context: PlanContext, cluster: Cluster, input: z.infer<S>) => Promise<InspectionReport>;
+  /** Offered for problems that neither the state of the cluster nor the report has a command for: `/inspect logs CLUSTER db1`. */
+  readonly otherwise: (input: z.infer<S>) => string;
+}) {
+  const { title, inspect, otherwise, healthy = () => "No problems found.", ...declaration } = parts;
+  return playbook({
+    ...declaration,
+    risk: "read",
+    async run(run, values) {
+      const cluster = await loadCluster(run.services, String(values["cluster"]));
+      const { isBadNews = false, ...report } = await run.step(
+        { name: "inspect", title, value: InspectionReport },
+        async (context) => {
+          const found = await inspect(context, cluster, values);
+          const value = { ...found, next: await findNext(context, cluster, found, otherwise(values)) };
+          return { sentence: countFindings(value.findings), value };
+        },
+      );
+      const result = warnIf(isBadNews, toResult(report));
+      return result.verdict === "consistent" ? { ...result, brief: { verdict: healthy(values) } } : result;
+    },
+  });
+}
+
+/** The report of an inspection that could not find out anything. */
+export const reportUnknown = (message: string): InspectionReport => ({ findings: [{ level: "unknown", message }] });
+
+/** Commands offered for the problems of one inspection. */
+const maxCommands = 4;
+
+/** The commands of a report, then those that end other problems of the cluster; none when all is well. */
+async function findNext(
+  context: PlanContext,
+  cluster: Cluster,
+  { findings, next = [] }: Pick<InspectionReport, "findings" | "next">,
+  otherwise: string,
+): Promise<readonly SuggestedCommand[]> {
+  if (isFine(findings)) return next;
+  const observation = await observeCluster(context, cluster, { disks: fileSystems });
+  return listNext([...next, ...findRepairs(observation)], otherwise);
+}
+
+/** What ends the problems of a cluster. Another inspection would send people in circles. */
+export const findRepairs = (observation: ClusterObservation): SuggestedCommand[] =>
+  helpfulCommands(observation).filter(({ command }) => !command.startsWith("/inspect "));
+
+/** Each command once. */
+export const uniqueCommands = (commands: readonly SuggestedCommand[]): SuggestedCommand[] => [
+  ...new Map(commands.map((one) => [one.command, one])).values(),
+];
+
+/** Each command once, and not too many; another one where there is none. */
+export function listNext(commands: readonly SuggestedCommand[], otherwise: string): readonly SuggestedCommand[] {
+  const found = uniqueCommands(commands);
+  return found.length === 0 ? [{ command: otherwise, label: "Investigate" }] : found.slice(0, maxCommands);
+}
+
+/** `3 problems.`, for a checklist; the verdict names them. */
+export function countFindings(findings: readonly Finding[]): string {
+  const problems = findings.filter(({ level }) => level !== "note").length;
+  return problems === 0 ? "No problems." : `${pluralize(problems, "problem")}.`;
+}
+
+function toResult({ findings, answer, explanation, lines = [], next = [], ...rest }: InspectionReport): HelpfulResult {
+  const text = [...(explanation?.lines ?? remainingFindings(findings)), ...lines].join("\n");
+  const problems = answer !== undefined && isFine(findings) ? undefined : summarizeFindings(findings);
+  return {
+    ok: isFine(findings),
+    verdict: [answer, problems].filter(Boolean).join("; "),
+    next,
+    ...(explanation && { brief: { verdict: explanation.verdict } }),
+    ...rest,
+    ...(text !== "" && { text }),
+  };
+}

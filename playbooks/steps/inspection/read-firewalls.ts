@@ -1,0 +1,37 @@
+import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
+import { notObserved, type Observed } from "../../../src/core/cluster/fact.ts";
+import type { PlanContext } from "../../../src/core/run/playbook.ts";
+import { firewallState, type FirewallState } from "../../../src/cluster/firewall/ops/facts/firewall.ts";
+import { firewallReport, type FirewallReport } from "../../../src/cluster/firewall/checks/firewall-report.ts";
+import { firewallRules } from "../../../src/cluster/firewall/desired/firewall.ts";
+import { queryNode, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+
+export interface FirewallObservation {
+  readonly node: Node;
+  readonly observed: Observed<FirewallState>;
+}
+
+export function readFirewalls(
+  context: PlanContext,
+  cluster: Cluster,
+  nodes: readonly Node[],
+): Promise<FirewallObservation[]> {
+  return Promise.all(
+    nodes.map(async (node) => {
+      const facts = [firewallState(firewallRules(cluster, node), cluster.blueprint.firewall?.chains)] as const;
+      const { observed, failure } = await queryNode(context, cluster, node, facts, slowQueryTimeouts);
+      return { node, observed: failure === null ? observed[0] : notObserved("unreachable") };
+    }),
+  );
+}
+
+export function checkFirewalls(cluster: Cluster, observations: readonly FirewallObservation[]): FirewallReport {
+  const reports = observations.map(({ node, observed }): FirewallReport => {
+    if (observed.known) return firewallReport(cluster, node, observed.value);
+    // Unread rules may be open to everybody, so they come first.
+    return { findings: [{ rank: 0, level: "unknown", message: `${node.name}: ${observed.why}` }] };
+  });
+  return {
+    findings: reports.flatMap(({ findings }) => findings).toSorted((a, b) => a.rank - b.rank),
+  };
+}

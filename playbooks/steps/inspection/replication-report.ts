@@ -1,0 +1,97 @@
+import { z } from "zod";
+import { databaseStates, providerMachine } from "../../../src/cluster/observation/observation.ts";
+import { toFindings } from "../../../src/cluster/observation/alert.ts";
+import { checkDatabaseVariables } from "../../../src/cluster/database/checks/database-variables.ts";
+import { databaseVariables } from "../../../src/cluster/database/ops/facts/database-variables.ts";
+import { nameSome } from "../../../src/core/util/format.ts";
+import { unprotectedTables } from "../../../src/cluster/database/ops/facts/unprotected-tables.ts";
+import type { Cluster } from "../../../src/core/cluster/cluster.ts";
+import { notObserved, valueIfKnown } from "../../../src/core/cluster/fact.ts";
+import type { Json } from "../../../src/core/util/json.ts";
+import type { PlanContext } from "../../../src/core/run/playbook.ts";
+import { databaseState, type DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
+import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import {
+  describeAbsence,
+  describeMissing,
+  replicationChanges,
+  replicationTable,
+  toReplicationSnapshot,
+} from "../../../src/cluster/database/checks/replication-report.ts";
+import { findDatabaseProblems } from "../../../src/cluster/database/checks/databases.ts";
+import { type Finding, createFinding } from "../../../src/cluster/observation/finding.ts";
+import { queryProvider } from "../../../src/cluster/health/observe-cluster.ts";
+import { observeValue, queryRole } from "../../../src/cluster/observation/query-node.ts";
+import type { InspectionReport } from "./inspection.ts";
+import { syncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
+import { findSyncProblems } from "../../../src/cluster/pair/checks/sync/problems.ts";
+
+const kind = "replication";
+
+/** What the last inspection has stored. Only this inspection writes it, so the states are taken as they are. */
+const StoredSnapshot = z.object({
+  writer: z.string().nullable(),
+  writerSince: z.string().optional(),
+  since: z.record(z.string(), z.string()),
+  states: z.record(z.string(), z.custom<DatabaseState | null>()),
+});
+
+/** Checks both directions of replication, and saves the state for the next inspection. */
+export async function replicationReport(context: PlanContext, cluster: Cluster): Promise<InspectionReport> {
+  const { services } = context;
+  const { name } = cluster.blueprint;
+  const observations = await queryRole(context, cluster, "db", {
+    database: databaseState,
+    pair: pairStatus,
+    sync: syncState,
+    unprotected: unprotectedTables,
+    variables: databaseVariables,
+  });
+  const settings = checkDatabaseVariables(name, observations);
+  const places = observations.flatMap(({ pair }) => valueIfKnown(pair)?.running["db_writer"] ?? []);
+  const writers = [...new Set(places.map(({ node }) => node))];
+  const writer = writers.length === 1 ? writers[0] : undefined;
+  const last = await services.snapshots.last(name, kind);
+  const before = StoredSnapshot.safeParse(last?.facts).data;
+  // The role may have moved there and back between two inspections. What the standby wrote meanwhile is not errant.
+  const [writerSince] = observations.flatMap(({ pair }) => valueIfKnown(pair)?.writerSince ?? []);
+  const isSameTerm = before?.writer === writer && before?.writerSince === writerSince;
+  const baseline = isSameTerm ? before : undefined;
+  const now = toReplicationSnapshot(observations, writer, baseline);
+  await services.snapshots.keep(name, kind, JSON.parse(JSON.stringify({ ...now, writerSince })) as Json);
+  const findings = [
+    ...findDatabaseProblems(cluster, observations, writer, baseline?.since),
+    ...findSyncProblems(name, "db", observations),
+    // A database that does not answer is named already.
+    ...toFindings(databaseStates(observations).length === 2 ? settings : { ...settings, unknownReasons: [] }),
+    ...describeMissing(observations),
+    ...describeUnprotected(observations.flatMap(({ unprotected }) => valueIfKnown(unprotected) ?? [])),
+    ...(writer === undefined ? [createFinding("unknown", "Pacemaker does not report the active database")] : []),
+  ];
+  // One that is slow to apply what it gets has too little of something.
+  const slow = observations.filter((reply) => findings.some(({ about }) => about === `lag ${reply.node.name}`));
+  const changes = replicationChanges(before, now, services.clock.now() - Date.parse(last?.at ?? ""));
+  const table = replicationTable(observations, writer);
+  const isAnyAway = observations.some(({ failure }) => failure !== null);
+  const provider = isAnyAway
+    ? await observeValue(context, () => queryProvider(context, cluster))
+    : notObserved("not asked");
+  const absence = describeAbsence(observations, (node) => providerMachine({ provider }, node));
+  return {
+    findings,
+    ...(absence !== undefined && { explanation: { verdict: absence, lines: [] } }),
+    next: [
+      ...settings.alerts.flatMap(({ next }) => next ?? []),
+      ...slow.map(({ node }) => ({ command: `/inspect node ${name} ${node.name}`, label: `Inspect ${node.name}` })),
+    ],
+    // The diff has both databases side by side, too.
+    table: changes.length === 0 ? table : { ...table, card: { columns: [], rows: [] } },
+    diff: [...changes, ...settings.alerts.flatMap(({ diff = [] }) => diff)],
+  };
+}
+
+function describeUnprotected(tables: readonly string[]): Finding[] {
+  if (tables.length === 0) return [];
+  const message = `not protected against lost writes, because the engine is not InnoDB: ${nameSome([...new Set(tables)])}`;
+  return [createFinding("note", `${message}; convert with ALTER TABLE … ENGINE=InnoDB`)];
+}

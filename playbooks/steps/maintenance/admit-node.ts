@@ -1,0 +1,127 @@
+import { z } from "zod";
+import { diskSpaceRows, findHelp } from "../../../src/cluster/health/alerts/consistency.ts";
+import { observeCluster } from "../../../src/cluster/health/observe-cluster.ts";
+import { nodeConsistency } from "../../../src/cluster/health/consistency/rows.ts";
+import { findWayOut } from "../../../src/cluster/observation/ways-out.ts";
+import { fileSystems } from "../../../src/cluster/machine/ops/facts/file-systems.ts";
+import { isDrained, isInService, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { SuggestedCommand } from "../../../src/core/command/action.ts";
+import { degraded, isFine, summarizeFindings, type Finding } from "../../../src/cluster/observation/finding.ts";
+import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
+import { endSentence, joinWithAnd } from "../../../src/core/util/format.ts";
+import { findNode, isPairRole, loadCurrentState, loadCurrentStates } from "../load-cluster.ts";
+import { Condition, waitUntilTrue } from "../wait-until-true.ts";
+import { listAvoiding, listBypassing } from "../web/balancing.ts";
+import { listBrokenSites, namePagesUnit, waitUntilHealthy, type HealthBaseline } from "./node-health.ts";
+import { enforceState, setServiceState } from "./service-state.ts";
+import { catchUp } from "../database/catch-up.ts";
+import { isAboutLag } from "../../../src/cluster/database/checks/databases.ts";
+
+/** Whether a node is back, and otherwise what leads on. Earlier versions failed the step instead, and stored nothing. */
+const Admission = Condition.extend({ next: z.array(SuggestedCommand) }).default({ ok: true, sentence: "", next: [] });
+type Admission = z.infer<typeof Admission>;
+
+interface AdmissionOptions {
+  /** Ends a person's drain, too. */
+  readonly isRejoin?: boolean;
+  /** How well a web server worked before it was taken out; without it, it has to work as well as the others. */
+  readonly baseline?: HealthBaseline | undefined;
+}
+
+const settleMs = 180_000;
+
+/**
+ * Milliseconds for the cluster to rely on a node again; for a database they begin once it has caught up. A storage disk
+ * that has grown synchronizes all of the new space; 40 ms for each MB are half of the highest speed. admin1 has nothing to
+ * catch up on, and its run must not hold the cluster while a pair waits for a command of its own.
+ */
+const catchUpMs = ({ blueprint }: Cluster, { role }: Node): number =>
+  ({ web: 60_000, admin: 300_000, lb: 900_000, db: 900_000, nfs: 900_000 + blueprint.storageMb * 40 })[role];
+
+/**
+ * The one way back into service, as a step. A web server has to work before it gets visitors; a node of a pair gets none, and its sync
+ * guard decides when it may take over. Then the cluster has to use the node.
+ */
+export function admitNode(
+  run: Run,
+  cluster: Cluster,
+  node: Node,
+  { isRejoin = false, baseline }: AdmissionOptions,
+): Promise<Admission> {
+  const name = isRejoin ? "prove" : `whole ${node.name}`;
+  // A run that is cancelled still ends a short pause.
+  const step = { name, title: `Verify that ${node.name} is back`, node: node.name, isCleanup: baseline !== undefined };
+  return run.step({ ...step, value: Admission }, async (context) => {
+    if (node.role === "web") {
+      const expected = baseline ?? (await compareWithOthers(context, cluster, node));
+      const { ok, sentence } = await waitUntilHealthy(context, cluster, node, expected, settleMs);
+      const logs = { command: `/inspect logs ${cluster.blueprint.name} ${node.name}`, label: "Show the log" };
+      // The cause may be on other nodes, such as a storage that does not let it in.
+      const repairs = (["different", "altered"] as const).map((trouble) =>
+        findWayOut(trouble, cluster.blueprint.name, node.name),
+      );
+      if (!ok) return { sentence, value: { ok, sentence, next: [...repairs, logs] } };
+    }
+    const before = await loadCurrentState(context, cluster, node);
+    const stays = isDrained(before) && !isRejoin;
+    if (stays) await enforceState(context, cluster, node);
+    else await setServiceState(context, cluster, node, undefined);
+
+    const current = await loadCurrentStates(context, cluster);
+    const isCaughtUp = node.role === "db" && !stays && (await catchUp(context, current, node)).ok;
+    let next: readonly SuggestedCommand[] = [];
+    const look = async (): Promise<Condition> => {
+      const found = await findNodeProblems(context, current, findNode(current, node.name), isRejoin);
+      ({ next } = found);
+      const findings = found.findings.filter((one) => !(isCaughtUp && isAboutLag(one)));
+      if (!isFine(findings)) return { ok: false, sentence: summarizeFindings(findings) };
+      const delay = stays || baseline?.failing.includes("page") ? null : await describeDelay(context, current, node);
+      return { ok: delay === null, sentence: delay ?? "All checks passed" };
+    };
+    const condition = await waitUntilTrue(run.services, context, look, isRejoin ? settleMs : catchUpMs(cluster, node));
+    const changed = stays || before.drain === undefined ? 0 : 1;
+    return { sentence: endSentence(condition.sentence), value: { ...condition, next: [...next] }, changed };
+  });
+}
+
+async function compareWithOthers(context: PlanContext, cluster: Cluster, web: Node): Promise<HealthBaseline> {
+  const running = cluster.blueprint.sites.map(({ name }) => namePagesUnit(name));
+  return { running, failing: await listBrokenSites(context, cluster, web, running) };
+}
+
+/**
+ * What keeps the cluster from relying on a node, and the commands that end it.
+ * @param isRejoin counts all that is wrong with the node itself; a run answers only for what its work may have disturbed
+ */
+export async function findNodeProblems(
+  context: PlanContext,
+  cluster: Cluster,
+  node: Node,
+  isRejoin = true,
+): Promise<{ readonly findings: readonly Finding[]; readonly next: readonly SuggestedCommand[] }> {
+  const avoiding = node.role === "web" && isInService(node) ? await listAvoiding(context, cluster, node) : [];
+  const unused = avoiding.map((lb) => degraded(`${lb} does not use ${node.name}`));
+  // A rejoin ends marks and rules; only a build adds a web server that a load balancer does not know.
+  const ways =
+    unused.length === 0
+      ? []
+      : (["unused", "different"] as const).map((trouble) => findWayOut(trouble, cluster.blueprint.name, node.name));
+  if (node.role === "web" && !isRejoin) return { findings: unused, next: ways };
+
+  const observation = await observeCluster(context, cluster, isRejoin ? { disks: fileSystems } : {});
+  const hasPairRows = isPairRole(node.role) || !isRejoin;
+  const rows = [
+    ...nodeConsistency(observation, node).filter(({ key }) =>
+      key.startsWith("node ") ? key === `node ${node.name}` : hasPairRows,
+    ),
+    ...diskSpaceRows(observation).filter(({ key }) => key === `disk ${node.name}`),
+  ];
+  const help = findHelp(observation, rows);
+  return { findings: [...rows.flatMap(({ findings }) => findings), ...unused], next: help.length > 0 ? help : ways };
+}
+
+/** What ends by itself, but has to before the next node may leave; `null` when nothing is left. */
+async function describeDelay(context: PlanContext, cluster: Cluster, node: Node): Promise<string | null> {
+  const bypassing = node.role === "web" ? await listBypassing(context, cluster, node) : [];
+  return bypassing.length === 0 ? null : `${node.name} gets no requests from ${joinWithAnd(bypassing)}`;
+}

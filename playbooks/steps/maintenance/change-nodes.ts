@@ -1,0 +1,55 @@
+import { z } from "zod";
+import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
+import { runInSequence, type Run } from "../../../src/core/run/playbook.ts";
+import { observeCluster } from "../../../src/cluster/health/observe-cluster.ts";
+import type { Measure } from "../measure-outage.ts";
+import { sortForUpgrade } from "./plan-upgrade.ts";
+import { stepsOfNode } from "../steps-of-node.ts";
+import { withNodeInMaintenance } from "./with-node-in-maintenance.ts";
+
+/** The node whose turn it is. */
+export interface NodeTurn {
+  /** The run, for the steps of this node. */
+  readonly run: Run;
+  /** With the nodes that were changed so far, and this one, as they are wanted. */
+  readonly cluster: Cluster;
+  readonly node: Node;
+}
+
+interface NodeChanges {
+  readonly measure: Measure;
+  readonly change: (turn: NodeTurn) => Promise<void>;
+  /** Done while the node is still in service. */
+  readonly prepare?: (turn: NodeTurn) => Promise<void>;
+  /** The command that returns a node to service after a failure, if it is not a rejoin. */
+  readonly again?: string;
+}
+
+/**
+ * Changes nodes one after the other, the standby node of a pair before the active one. Each is out of service meanwhile, and
+ * back and in sync before the next one. Returns their names in that order.
+ * @param nodes as they are wanted
+ */
+export async function changeNodes(
+  run: Run,
+  cluster: Cluster,
+  nodes: readonly Node[],
+  { measure, change, prepare, again }: NodeChanges,
+): Promise<readonly string[]> {
+  const title = "Choose the order of nodes";
+  const order = await run.step({ name: "order of nodes", title, value: z.array(z.string()) }, async (context) => {
+    const value = sortForUpgrade(await observeCluster(context, cluster), nodes).map(({ name }) => name);
+    return { sentence: `${value.join(", ")}.`, value };
+  });
+  const inOrder = order.flatMap((name) => nodes.find((node) => node.name === name) ?? []);
+  await runInSequence(inOrder, async (node) => {
+    const changed = inOrder.slice(0, inOrder.indexOf(node) + 1);
+    const soFar = cluster.nodes.map((one) => changed.find(({ name }) => name === one.name) ?? one);
+    const then = { ...cluster, nodes: soFar };
+    const turn = { run: stepsOfNode(run, node), cluster: then, node };
+    await prepare?.(turn);
+    const work = () => change(turn);
+    return measure(node, () => withNodeInMaintenance(run, then, node, work, again));
+  });
+  return order;
+}

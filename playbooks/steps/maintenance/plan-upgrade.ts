@@ -1,0 +1,148 @@
+import {
+  nodesWith,
+  pairRoles,
+  peerOf,
+  isDrained,
+  isLeftOut,
+  type Cluster,
+  type Node,
+} from "../../../src/core/cluster/cluster.ts";
+import { OpsError } from "../../../src/core/util/errors.ts";
+import type { PlannedChange, PlanDetails } from "../../../src/core/run/plan.ts";
+import type { PlanContext } from "../../../src/core/run/playbook.ts";
+import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
+import { observePatiently } from "../../../src/cluster/health/observe-cluster.ts";
+import { isFine, summarizeFindings } from "../../../src/cluster/observation/finding.ts";
+import { nodeConsistency } from "../../../src/cluster/health/consistency/rows.ts";
+import type { ClusterObservation } from "../../../src/cluster/observation/observation.ts";
+import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
+import { joinSentences } from "../join-text.ts";
+import { findNode, loadCluster } from "../load-cluster.ts";
+import { activeNodes } from "../pair/active-nodes.ts";
+import {
+  findPendingUpdates,
+  hasPendingUpdates,
+  selectApproved,
+  listUpgradable,
+  describeSkipped,
+  type PendingUpdates,
+} from "./pending-updates.ts";
+import { planLeave } from "./check-leave.ts";
+import { backInService, plannedState } from "./service-state.ts";
+import { isAboutLag } from "../../../src/cluster/database/checks/databases.ts";
+import { describeDatabaseMove } from "../database/prepare-move.ts";
+
+/**
+ * The plan of an upgrade, by the current package lists of the nodes.
+ * @throws OpsError `not_whole` when a pair has problems, or why a node cannot be taken out of service
+ */
+export async function planUpgrade(context: PlanContext, name: string): Promise<PlanDetails> {
+  const cluster = await loadCluster(context.services, name);
+  const [observation, found] = await Promise.all([
+    observePatiently(context, cluster),
+    findPendingUpdates(context, cluster, listUpgradable(cluster)),
+  ]);
+  const pending = sortForUpgrade(observation, listUpgradable(cluster)).flatMap((node) =>
+    found.filter((one) => one.node === node.name && hasPendingUpdates(one)),
+  );
+  // The lists change every day. A run for later keeps its plan, and installs what is left of it.
+  const approved = context.scheduledPlan?.changes;
+  const due = approved === undefined ? pending : selectApproved(pending, approved).due;
+  for (const { node } of due) await requireHealthyPair(context, observation, findNode(cluster, node));
+  // An upgrade that stopped at a node goes on once that one is back.
+  const returning = cluster.nodes.filter(
+    (one) => isLeftOut(one) && due.length > 0 && due.every(({ node }) => node !== one.name),
+  );
+  const changes = [...returning.map((node) => plannedState(node, backInService)), ...due.flatMap(toPlannedChanges)];
+  const movesDatabase = due.some(
+    ({ node }) => findNode(cluster, node).role === "db" && activeNodes(observation).has(node),
+  );
+  const isSecurity = ({ operation }: PlannedChange) => operation === "security update";
+  return {
+    summary: joinSentences(formatSummary(cluster, found, due), describeSkipped(cluster)),
+    impact: joinSentences(
+      "One node at a time is out of service; an active one fails over first.",
+      movesDatabase && (await describeDatabaseMove(context, cluster)),
+    ),
+    changes: approved ?? [...changes.filter(isSecurity), ...changes.filter((one) => !isSecurity(one))],
+  };
+}
+
+/**
+ * Nodes in the order in which they are upgraded: nodes with data last, and the standby of a pair before the active node.
+ */
+export function sortForUpgrade(observation: ClusterObservation, nodes: readonly Node[]): Node[] {
+  const active = activeNodes(observation);
+  return (["web", "admin", "lb", "nfs", "db"] as const).flatMap((role) => {
+    const ofRole = nodes.filter((node) => node.role === role);
+    return ofRole.toSorted(
+      (a, b) => Number(active.has(a.name)) - Number(active.has(b.name)) || Number(isLeftOut(b)) - Number(isLeftOut(a)),
+    );
+  });
+}
+
+/**
+ * Checks that a node can be taken out of service, and that its pair has no problems. Allows a node in standby, because stopped
+ * work on one node after the other leaves one that way and must be able to continue.
+ * @throws OpsError `not_whole`, or the first check that fails
+ */
+export async function requireHealthyPair(
+  context: PlanContext,
+  observation: ClusterObservation,
+  node: Node,
+): Promise<void> {
+  const { cluster } = observation;
+  const peer = peerOf(cluster, node);
+  const isInStandby = (name: string) =>
+    observation.observations.some(({ pair }) => valueIfKnown(pair)?.aside.includes(name) === true);
+  // This node is upgraded once its peer is back, and is checked again then.
+  if (peer !== undefined && !isDrained(peer) && isInStandby(peer.name)) return;
+  if (nodesWith(cluster, node.role).some((other) => other.name !== node.name && isLeftOut(other))) return;
+  await planLeave(context, cluster, node);
+  if (peer === undefined || isInStandby(node.name) || isLeftOut(node)) return;
+  const findings = nodeConsistency(observation, node).flatMap((row) => row.findings.filter((one) => !isAboutLag(one)));
+  if (isFine(findings)) return;
+  throw new OpsError({
+    code: "not_whole",
+    node: node.name,
+    message: `Its pair has problems: ${summarizeFindings(findings)}.`,
+    hint: `See /inspect all ${cluster.blueprint.name}; run the command again once the pair is healthy.`,
+  });
+}
+
+function toPlannedChanges({ node, packages, restarts: { machine, services } }: PendingUpdates): PlannedChange[] {
+  const versions = packages.map(({ name, installed, candidate, security }) => ({
+    node,
+    operation: security ? "security update" : "update",
+    key: name,
+    changes: [{ field: "version", have: installed, want: candidate }],
+  }));
+  const outdated = (operation: string, key: string, have: string) => {
+    return { node, operation, key, changes: [{ field: "runs", have, want: "the installed version" }] };
+  };
+  return [
+    ...versions,
+    ...(machine.length === 0 ? [] : [outdated("machine", node, `${joinWithAnd(machine)} from before an update`)]),
+    ...services.map((unit) => outdated("restart", unit, "a replaced version")),
+  ];
+}
+
+function formatSummary(cluster: Cluster, found: readonly PendingUpdates[], due: readonly PendingUpdates[]): string {
+  const { name } = cluster.blueprint;
+  const held = found.filter((one) => one.held.length > 0).map((one) => `${joinWithAnd(one.held)} on ${one.node}`);
+  const keptBack = found.reduce((sum, one) => sum + one.keptBack, 0);
+  const notes = joinSentences(
+    "The run updates the package lists first, and asks again if there are newer updates; a run for later leaves those out.",
+    held.length > 0 && `Held packages stay as they are: ${held.join("; ")}.`,
+    keptBack > 0 && `apt keeps back ${pluralize(keptBack, "package")}.`,
+  );
+  if (due.length === 0) return `No pending updates for ${name} in the current package lists. ${notes}`;
+  const all = due.flatMap(({ packages }) => packages);
+  const security = all.filter((one) => one.security).length;
+  const order = due.map(({ node }) => node).join(", ");
+  const moves = pairRoles.filter((role) =>
+    nodesWith(cluster, role).every((node) => due.some((one) => one.node === node.name)),
+  );
+  const roles = moves.length === 0 ? "" : ` One failover each: ${joinWithAnd(moves)}.`;
+  return `Installs ${pluralize(all.length, "update")} (${security} security) on ${pluralize(due.length, "node")}, one at a time: ${order}. Each node is out of service meanwhile, and keeps only one kernel that is older than the running one.${roles} ${notes}`;
+}

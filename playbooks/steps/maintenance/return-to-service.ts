@@ -1,0 +1,184 @@
+import { isAhead, findLastRecord } from "../../../src/cluster/pair/checks/sync/record.ts";
+import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
+import { syncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
+import { z } from "zod";
+import { activeRoleLabels } from "../../../src/cluster/pair/checks/movable-resources.ts";
+import { SuggestedCommand } from "../../../src/core/command/action.ts";
+import { peerOf, isDrained, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { toFailure, OpsError } from "../../../src/core/util/errors.ts";
+import { endSentence } from "../../../src/core/util/format.ts";
+import { nodeStep, type HelpfulResult, type Run } from "../../../src/core/run/playbook.ts";
+import { queryByName, convergeNode, readFact } from "../../../src/cluster/observation/query-node.ts";
+import { currentHolder } from "../../../src/cluster/pair/checks/readiness.ts";
+import { findWayOut } from "../../../src/cluster/observation/ways-out.ts";
+import { formatFailure, pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import { findObstacles, usableNode } from "../../../src/cluster/pair/ops/pacemaker-obstacles.ts";
+import { findSilence, findWayBack, isPairRole, readPowerState } from "../load-cluster.ts";
+import { rejoinDatabase } from "../database/rejoin.ts";
+import { rejoinStorage } from "../storage/rejoin.ts";
+import { joinPair, waitForPairService } from "../pair/wait-for-pair.ts";
+import { waitForNode } from "../machines/wait-for-ssh.ts";
+import { waitUntilTrue } from "../wait-until-true.ts";
+import { waitForFencing } from "../pair/wait-for-fencing.ts";
+import { admitNode } from "./admit-node.ts";
+import { backInService, listPlannedAs } from "./service-state.ts";
+import { withStepSuffix } from "../steps-of-node.ts";
+import type { RejoinOutcome, ReturningNode } from "../pair/returning-node.ts";
+
+export interface ReturnOptions {
+  /** Whether a person's drain ends, too. */
+  readonly endsDrain?: boolean;
+  /** Synchronizes a standby instead of the usual rejoin, and is also called if Pacemaker could not start its service. */
+  readonly repair?: (run: Run, pair: ReturningNode, hasStarted: boolean) => Promise<RejoinOutcome>;
+}
+
+/** Boots a node that was off, has Pacemaker use it, synchronizes its data with that of its peer, and only then admits it. */
+export async function returnToService(
+  run: Run,
+  cluster: Cluster,
+  node: Node,
+  { endsDrain = false, repair }: ReturnOptions = {},
+): Promise<HelpfulResult> {
+  await bootNode(run, cluster, node);
+  if (isDrained(node) && !endsDrain) {
+    const next = [{ ...findWayOut("unused", cluster.blueprint.name, node.name), isOptional: true }];
+    return { ok: true, verdict: `${node.name} runs, and stays drained.`, next };
+  }
+  const { ok, said, next, ...followUp } = await rejoin(run, cluster, node, repair);
+  const again = findWayOut(repair === undefined ? "unused" : "unequal", cluster.blueprint.name, node.name);
+  if (!ok) return { ...followUp, ok, verdict: endSentence(said), next: next ?? [{ ...again, label: "Retry" }] };
+  const health = await admitNode(run, cluster, node, { isRejoin: true });
+  if (health.ok) return { ...followUp, ok, verdict: endSentence(`${node.name} is back in service: ${said}`) };
+  const verdict = endSentence(
+    `${said.startsWith(node.name) ? said : `${node.name} runs`}, but problems remain: ${health.sentence}`,
+  );
+  const others = health.next.filter(({ command }) => command !== again.command);
+  return { ...followUp, ok: false, verdict, next: others.length > 0 ? others : [{ ...again, label: "Retry" }] };
+}
+
+/** Boots the machine of a node, and waits until it answers. */
+export async function bootNode(run: Run, cluster: Cluster, node: Node): Promise<void> {
+  const { services } = run;
+  await run.step(nodeStep(node, "boot", "Boot"), async (context) => {
+    await waitForFencing(context, cluster, node);
+    const status = await readPowerState(context, cluster, node);
+    const isOn = status === "running";
+    // For a machine that runs, this only waits for Linode's pending jobs, so a failing API need not hold it up.
+    await services.cloud.boot(node.linodeId, context).catch((error: unknown) => {
+      if (!isOn || context.signal.aborted) throw error;
+    });
+    return {
+      sentence: isOn ? `${node.name} was already running.` : `Booted ${node.name}, which was ${status}.`,
+      changed: isOn ? 0 : 1,
+    };
+  });
+  await waitForNode(run, cluster, node);
+}
+
+async function rejoin(run: Run, cluster: Cluster, node: Node, repair: ReturnOptions["repair"]): Promise<RejoinOutcome> {
+  const { role } = node;
+  const peer = peerOf(cluster, node);
+  if (role === "web") return { ok: true, said: "it serves the page" };
+  if (peer === undefined || !isPairRole(role)) return { ok: true, said: "it is online" };
+  const silent = await findSilentPeer(run, cluster, node, peer);
+  if (silent !== null) {
+    // A balancer has no data to compare, and may be the only one that can serve.
+    if (role === "lb") await removeObstacles(run, cluster, node, peer);
+    return { ok: false, said: `${node.name} runs, but ${peer.name} does not answer`, next: silent };
+  }
+  await joinPair(run, cluster, role, node);
+  const repeated = await removeObstacles(run, cluster, node, peer);
+  if (repeated !== null && repair === undefined) return { ok: false, ...repeated };
+  await waitForPairService(run, cluster, role);
+  const active = await findActiveNode(run, cluster, node);
+  if (active === node.name && repair !== undefined)
+    return { ok: false, said: `${node.name} has become the active ${activeRoleLabels[role]}, so nothing was compared` };
+  if (active === node.name) return { ok: true, said: `it is the active ${activeRoleLabels[role]}` };
+  if (role === "lb") return { ok: true, said: "it is online" };
+  const pair = { cluster, node, from: peer };
+  if (repair !== undefined) return repair(run, pair, repeated === null);
+  return (role === "db" ? rejoinDatabase : rejoinStorage)(run, pair);
+}
+
+/** @throws OpsError `not_settled` when neither node of the pair becomes active */
+function findActiveNode(run: Run, cluster: Cluster, node: Node): Promise<string> {
+  return run.step({ name: "see", title: "Find the active node", value: z.string() }, async (context) => {
+    let value: string | undefined;
+    const { sentence } = await waitUntilTrue(run.services, context, async () => {
+      value = currentHolder(await readFact(context, cluster, node, pairStatus, 20_000));
+      return { ok: value !== undefined, sentence: `${value ?? "Neither node"} is active.` };
+    });
+    if (value !== undefined) return { sentence, value };
+    throw new OpsError({
+      code: "not_settled",
+      message: `The ${node.role} pair did not become ready: ${sentence}`,
+      state: "No data was changed.",
+      hint: `Check /inspect pacemaker ${cluster.blueprint.name}, then run the same command again.`,
+    });
+  });
+}
+
+/** What helps a peer that does not answer, without which the pair cannot become complete; `null` when it answers. */
+function findSilentPeer(run: Run, cluster: Cluster, node: Node, peer: Node): Promise<SuggestedCommand[] | null> {
+  const title = `Check that ${peer.name} answers`;
+  return run.step({ name: "peer", title, value: z.array(SuggestedCommand).nullable() }, async (context) => {
+    if ((await findSilence(context, cluster, peer)) === null) return { sentence: `${peer.name} answers.`, value: null };
+    const back = await findWayBack(context, cluster, peer);
+    const { pair, sync } = await queryByName(context, cluster, node, { pair: pairStatus, sync: syncState });
+    const hasTakenOver =
+      isAhead(findLastRecord([sync]), node.name) || (pair.known && currentHolder(pair.value) === node.name);
+    const value = hasTakenOver ? [back] : [back, findWayOut("lost", cluster.blueprint.name, peer.name)];
+    return { sentence: `${peer.name} does not answer.`, value };
+  });
+}
+
+/** What fails again on a node, and the commands that lead on from there. */
+const RepeatedFailure = z.object({ said: z.string(), next: z.array(SuggestedCommand) });
+
+/** Ends standby and maintenance of a node, and has Pacemaker forget what failed there; `null` if it can use the node now. */
+function removeObstacles(
+  run: Run,
+  cluster: Cluster,
+  node: Node,
+  peer: Node,
+): Promise<z.infer<typeof RepeatedFailure> | null> {
+  const { name } = cluster.blueprint;
+  // Runs of earlier versions stored no value.
+  const step = {
+    name: "usable",
+    title: `Enable ${node.name} in Pacemaker`,
+    node: node.name,
+    value: RepeatedFailure.nullable().default(null),
+  };
+  return run.step(step, async (context) => {
+    const obstacles = findObstacles(await readFact(context, cluster, node, pairStatus, 20_000), node.name);
+    if (obstacles.length === 0) return { sentence: `Nothing keeps Pacemaker from using ${node.name}.`, value: null };
+    try {
+      await convergeNode(context, cluster, node, usableNode(node.name));
+      return { sentence: `Removed: ${obstacles.join(", ")}.`, changed: obstacles.length, value: null };
+    } catch (error) {
+      const { pair, sync } = await queryByName(context, cluster, peer, { pair: pairStatus, sync: syncState });
+      const status = valueIfKnown(pair);
+      if (toFailure(error).code !== "not_converged" || status === undefined) throw error;
+      if (node.role === "nfs" && findObstacles(status, node.name).join() === "no promotion score") {
+        return { sentence: `${node.name} gets its promotion score once its disk is in sync.`, value: null };
+      }
+      const failure = status.failures.find((one) => one.node === node.name && one.task === "start");
+      if (failure === undefined) throw error;
+      const isOnlyCopy = isAhead(findLastRecord([sync]), node.name);
+      const logs = { command: `/inspect logs ${name} ${node.name}`, label: "Show the log" };
+      const said = `Pacemaker tried again, but ${formatFailure(failure)}`;
+      const rebuild = findWayOut(isOnlyCopy ? "lost" : "unwritable", name, node.name);
+      const isStandbyDatabase = node.role === "db" && !isOnlyCopy && currentHolder(status) === peer.name;
+      const repairs = isStandbyDatabase ? [findWayOut("unequal", name, node.name)] : [];
+      return { sentence: `${said}.`, value: { said, next: [...repairs, logs, rebuild] } };
+    }
+  });
+}
+
+/** Returns the nodes that an earlier run left out, as far as the plan says so, and counts them. One that does not pass stays out. */
+export async function returnLeftOut(run: Run, cluster: Cluster): Promise<number> {
+  const nodes = listPlannedAs(run, cluster, backInService);
+  for (const node of nodes) await returnToService(withStepSuffix(run, ` to return ${node.name}`), cluster, node);
+  return nodes.length;
+}

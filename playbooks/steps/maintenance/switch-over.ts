@@ -1,0 +1,75 @@
+import { toFailure, OpsError, isUnreachable } from "../../../src/core/util/errors.ts";
+import { connectNode, readFact } from "../../../src/cluster/observation/query-node.ts";
+import { activeRoleLabels } from "../../../src/cluster/pair/checks/movable-resources.ts";
+import { nodesWith, type Cluster, type Node, type PairRole } from "../../../src/core/cluster/cluster.ts";
+import { findDifferences } from "../../../src/core/cluster/converge.ts";
+import { runInParallel, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
+import { interfaces } from "../../../src/cluster/machine/ops/facts/address.ts";
+import type { PlannedRoleMove } from "../../../src/cluster/pair/checks/move-preconditions.ts";
+import { firstOf } from "../load-cluster.ts";
+import { checkMove, moveToNode } from "../pair/check-move.ts";
+import { roleItem, type RoleMove, type RolePostcondition } from "../pair/move-role.ts";
+import { dbMove } from "../database/move.ts";
+import { lbMove } from "../balancer/move.ts";
+import { nfsMove } from "../storage/move.ts";
+import { waitForCheck, type Condition } from "../wait-until-true.ts";
+
+export const roleMoves: Readonly<Record<PairRole, RoleMove>> = { lb: lbMove, db: dbMove, nfs: nfsMove };
+
+/**
+ * Makes a node the active one of its pair: checks all preconditions, moves the role, and verifies the result.
+ * @throws OpsError the first failed precondition, with nothing changed; why the role did not move; or `not_proven` when a
+ *   check after the move fails
+ */
+export async function switchRole(run: Run, cluster: Cluster, role: PairRole, to: Node): Promise<void> {
+  const move = moveToNode(cluster, role, to.name);
+  const { checks, move: moveTo, writeTestData, postconditions } = roleMoves[role];
+  await checkMove(run, cluster, move, checks);
+  await moveTo(run, cluster, move);
+  await writeTestData?.(run, cluster, move).catch((error: unknown) => {
+    const failure = toFailure(error);
+    if (!isUnreachable(failure) && failure.code !== "action_failed") throw error;
+    throw new OpsError({
+      code: "not_proven",
+      message: `${to.name} is now the active ${activeRoleLabels[role]}, but whether sites can write to it could not be checked from ${failure.node ?? "a web server"}: ${failure.message}`,
+      state: `${to.name} stays active.`,
+      hint: `See /cluster status ${cluster.blueprint.name}.`,
+    });
+  });
+  for (const { name, title, verify: check } of [arrival, ...postconditions]) {
+    await waitForCheck(
+      run,
+      { name: `prove ${name} ${role} to ${to.name}`, title: `Verify ${title}` },
+      (context) => check(context, cluster, move, run.id),
+      (sentence) => ({
+        code: "not_proven",
+        message: `${to.name} is now the active ${activeRoleLabels[role]}, but a check failed: ${sentence}`,
+        state: `${to.name} stays active.`,
+        hint: `Fix the cause, or go back with /failover ${role} ${cluster.blueprint.name} to ${move.from.name}.`,
+      }),
+    );
+  }
+}
+
+const arrival: RolePostcondition = { name: "address", title: "floating address", verify: verifyAddress };
+
+/** Only the active node has the floating address, and no location constraint of the move is left. */
+async function verifyAddress(context: PlanContext, cluster: Cluster, move: PlannedRoleMove): Promise<Condition> {
+  const { role, from, to } = move;
+  const { address } = cluster.floating[role];
+  const deadlineMs = 60_000;
+  const holders = await runInParallel(nodesWith(cluster, role), async (node) => {
+    const { addresses } = await readFact(context, cluster, node, interfaces, deadlineMs);
+    return addresses.some((held) => held.address === address) ? [node.name] : [];
+  });
+  const names = holders.flat();
+  if (names.length !== 1 || names[0] !== to.name) {
+    return { ok: false, sentence: `${address} is on ${names.length === 0 ? "no node" : names.join(" and ")}.` };
+  }
+  const target = connectNode(context, cluster, firstOf(cluster, role));
+  const [left] = await findDifferences(target, [roleItem(role, from, to)], { signal: context.signal, deadlineMs });
+  if (left === undefined)
+    return { ok: true, sentence: `${address} is on ${to.name} only; no location constraint is left.` };
+  const fields = left.changes.map(({ field }) => field).join(", ");
+  return { ok: false, sentence: `Pacemaker differs from the planned state: ${fields}.` };
+}

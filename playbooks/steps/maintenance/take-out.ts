@@ -1,0 +1,119 @@
+import { z } from "zod";
+import { convergeNode } from "../../../src/cluster/observation/query-node.ts";
+import { describeDrain } from "../../../src/cluster/health/drained-nodes.ts";
+import type { LeaveAssessment } from "../../../src/cluster/health/leave-preconditions.ts";
+import { standbyItem } from "../../../src/cluster/pair/ops/standby.ts";
+import { peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import type { Drain } from "../../../src/core/cluster/temporary-rules.ts";
+import type { Run } from "../../../src/core/run/playbook.ts";
+import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
+import { endSentence, joinWithAnd } from "../../../src/core/util/format.ts";
+import { watchVisitors } from "../../../src/features/hosting/availability/served-sites.ts";
+import { switchRole } from "./switch-over.ts";
+import { joinSentences } from "../join-text.ts";
+import { isPairRole, loadCurrentState } from "../load-cluster.ts";
+import { mayCloseConnections, waitForLastRequests } from "../web/drain.ts";
+import { resumeServices, setServiceState } from "./service-state.ts";
+
+/** Who takes a node out, and how patiently. */
+export interface Departure {
+  /** A person's drain, or the reason for which the run itself needs the node. */
+  readonly order: Drain | string;
+  /** Milliseconds to wait for the last requests of a web server. */
+  readonly waitMs?: number;
+  /** Asks before it goes on with a web server that still has connections. */
+  readonly mustBeIdle?: boolean;
+}
+
+interface Departed {
+  /** Load balancers in service that did not answer, and would still use it. */
+  readonly silent: readonly string[];
+  /** Why a web server is not idle; `null` if it is. */
+  readonly busy: string | null;
+}
+
+/**
+ * The one way out of service, for people and runs: an active node hands over, its state is stored, and the cluster stops using it.
+ * If that fails, or visitors do, the node is put back.
+ * @throws OpsError `visitors_fail`, `not_drained`, or what a step throws
+ */
+export async function takeOut(
+  run: Run,
+  cluster: Cluster,
+  node: Node,
+  leave: LeaveAssessment,
+  departure: Departure,
+): Promise<Departed> {
+  const peer = peerOf(cluster, node);
+  if (leave.active === true && peer && isPairRole(peer.role)) await switchRole(run, cluster, peer.role, peer);
+  try {
+    const silent = await leaveService(run, cluster, node, leave, departure);
+    return { silent, busy: node.role === "web" ? await finishRequests(run, cluster, node, departure) : null };
+  } catch (error) {
+    if (leave.isOut === true || !(error instanceof OpsError)) throw error;
+    const failure = toFailure(error);
+    await putBack(run, cluster, node, leave).catch(() => {
+      throw toLeftOutError(cluster, node, error);
+    });
+    throw new OpsError({ ...failure, state: joinSentences(failure.state, `${node.name} is in service again.`) });
+  }
+}
+
+/** PHP needs a moment to reach a role that has just moved. */
+const failoverMs = 15_000;
+
+function leaveService(run: Run, cluster: Cluster, node: Node, leave: LeaveAssessment, { order }: Departure) {
+  const isOwn = typeof order === "string";
+  const step = { name: `standby ${node.name}`, title: `Take ${node.name} out of service`, node: node.name };
+  return run.step({ ...step, value: z.array(z.string()).default([]) }, async (context) => {
+    const { drain: former } = await loadCurrentState(context, cluster, node);
+    const drain = isOwn
+      ? (former ?? { by: run.actor, run: run.id, reason: order, since: run.services.clock.now(), until: null })
+      : { ...order, ...((former?.isOutdated ?? former?.isLeftOut) && { isOutdated: true as const }) };
+    const silent = await setServiceState(context, cluster, node, drain);
+    if (isOwn && leave.member === true) await convergeNode(context, cluster, node, standbyItem(node.name, true));
+    if (isOwn) await resumeServices(context, cluster, node);
+    if (node.role !== "web" && leave.isOut !== true) await watchVisitors(context, cluster, failoverMs);
+    const skipped = silent.length > 0 && `Skipped ${joinWithAnd(silent)}, which does not answer.`;
+    return {
+      sentence: joinSentences(endSentence(describeDrain({ ...node, drain })), skipped),
+      value: silent,
+      changed: 1,
+    };
+  });
+}
+
+async function finishRequests(run: Run, cluster: Cluster, web: Node, { waitMs, mustBeIdle }: Departure) {
+  const undrained = await waitForLastRequests(run, cluster, [web], waitMs);
+  const why = undrained[0]?.why ?? null;
+  const question = { name: `cut ${web.name}`, verb: "Take down", otherwise: `${web.name} stays in use` };
+  if (mustBeIdle !== true || (await mayCloseConnections(run, undrained, question))) return why;
+  throw new OpsError({
+    code: "not_drained",
+    node: web.name,
+    message: `It still has connections. ${why}`,
+    hint: "Run the command again when these connections have ended.",
+  });
+}
+
+/** Nothing was done to the node yet, so it needs no check. */
+function putBack(run: Run, cluster: Cluster, node: Node, { member }: LeaveAssessment): Promise<void> {
+  const step = { name: `put back ${node.name}`, title: `Put ${node.name} back`, node: node.name, isCleanup: true };
+  return run.step(step, async (context) => {
+    if (member === true) await convergeNode(context, cluster, node, standbyItem(node.name, false));
+    await setServiceState(context, cluster, node, undefined);
+    return { sentence: `${node.name} is in service again.`, changed: 1 };
+  });
+}
+
+/** Adds to a failure that its node stays out, and the button that ends this. @param again the command that returns the node */
+export function toLeftOutError({ blueprint }: Cluster, node: Node, error: unknown, again = "/node rejoin"): OpsError {
+  const failure = toFailure(error);
+  const command = `${again} ${blueprint.name} ${node.name}`;
+  const state =
+    node.role === "admin"
+      ? `Nagios and the third quorum vote on ${node.name} may be missing.`
+      : `${node.name} stays out of service. Once the cause is fixed, run ${command}.`;
+  const next = [...(failure.next ?? []), { command, label: `Return ${node.name}` }];
+  return new OpsError({ ...failure, state: joinSentences(failure.state, state), next });
+}

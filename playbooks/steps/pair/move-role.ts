@@ -1,0 +1,139 @@
+import { convergeNode, readFact, uninterruptible } from "../../../src/cluster/observation/query-node.ts";
+import { nodesWith, peerOf, type Cluster, type Node, type PairRole } from "../../../src/core/cluster/cluster.ts";
+import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
+import { desiredItem, type DesiredItem } from "../../../src/core/cluster/operation.ts";
+import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
+import { isPacemakerIdle } from "../../../src/cluster/pair/ops/facts/pacemaker-idle.ts";
+import { formatFailure, pairStatus, type PairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import { placement } from "../../../src/cluster/pair/ops/placement.ts";
+import type { PlannedRoleMove } from "../../../src/cluster/pair/checks/move-preconditions.ts";
+import { movableResources, activeRoleLabels } from "../../../src/cluster/pair/checks/movable-resources.ts";
+import { currentHolder, isAgentWorking } from "../../../src/cluster/pair/checks/readiness.ts";
+import { firstOf } from "../load-cluster.ts";
+import type { RoleChecks } from "./check-move.ts";
+import { waitUntilTrue, type Condition } from "../wait-until-true.ts";
+import { joinSentences } from "../join-text.ts";
+import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
+
+export interface RoleMove {
+  readonly checks: RoleChecks;
+  readonly move: (run: Run, cluster: Cluster, move: PlannedRoleMove) => Promise<void>;
+  /** Writes what the postconditions look for, as a site would. */
+  readonly writeTestData?: (run: Run, cluster: Cluster, move: PlannedRoleMove) => Promise<void>;
+  /** Checks after the move that only this role has, in this order. */
+  readonly postconditions: readonly RolePostcondition[];
+}
+
+export interface RolePostcondition {
+  readonly name: string;
+  readonly title: string;
+  /** @param run id of the run */
+  readonly verify: (context: PlanContext, cluster: Cluster, move: PlannedRoleMove, run: string) => Promise<Condition>;
+}
+
+/** Longer than the script on the node waits for the role to arrive and Pacemaker to become idle. */
+const deadlineMs = 330_000;
+/** Milliseconds to wait until Pacemaker is idle after the move. */
+const idleMs = 60_000;
+
+/**
+ * Moves the active role of a pair through Pacemaker. Returns once it has arrived and no location constraint is left. Safe to
+ * repeat.
+ * @param prepare runs right before the move, and says what it did
+ * @throws OpsError `moved_meanwhile` with nothing changed, or `did_not_move` with the node that is active now
+ */
+export async function moveRole(
+  run: Run,
+  cluster: Cluster,
+  role: PairRole,
+  to: Node,
+  prepare?: (context: PlanContext) => Promise<string>,
+): Promise<void> {
+  const from = peerOf(cluster, to);
+  if (from === undefined || to.role !== role) throw new TypeError(`${to.name} is not in the ${role} pair`);
+  const name = { name: `move ${role} to ${to.name}`, title: `Move ${role} from ${from.name} to ${to.name}` };
+  await run.step({ ...name, node: to.name }, async (context) => {
+    const pair = watchPair(uninterruptible(context), cluster, role);
+    const before = await pair.holder();
+    if (before !== from.name && before !== to.name) throw movedMeanwhileError(role, from, before);
+    const prepared = before === from.name && (await prepare?.(context));
+    // The agent of the databases works for as long as it makes progress, and the script waits for it.
+    const limitMs = role === "db" ? watchedDeadlineMs : deadlineMs;
+    try {
+      const { changed } = await convergeNode(context, cluster, pair.first, roleItem(role, from, to), limitMs);
+      const { sentence } = await pair.waitUntilIdle();
+      return { sentence: joinSentences(prepared, `${to.name} is active.`, sentence), changed: changed.length };
+    } catch (error) {
+      const { code, output } = toFailure(error);
+      if (code !== "action_failed" && code !== "not_converged") throw error;
+      await pair.waitUntilIdle();
+      throw moveError(await pair.status(), { role, from, to }, output);
+    }
+  });
+}
+
+/** Reads a pair through its first node. */
+function watchPair(context: PlanContext, cluster: Cluster, role: PairRole) {
+  const { services } = context;
+  const first = firstOf(cluster, role);
+  const isIdle = isPacemakerIdle(nodesWith(cluster, role).map(({ name }) => name));
+  const status = () => readFact(context, cluster, first, pairStatus);
+  return {
+    first,
+    status,
+    /** The active node. Waits while there is none, for example because a crashed instance of the bot had begun a move. */
+    async holder(): Promise<string | undefined> {
+      let found: string | undefined;
+      const look = async () => {
+        const now = await status();
+        found = currentHolder(now);
+        const progress = isAgentWorking(now) ? String(services.clock.now()) : undefined;
+        return {
+          ok: found !== undefined,
+          sentence: `There is no active ${activeRoleLabels[role]} at the moment.`,
+          progress,
+        };
+      };
+      await waitUntilTrue(services, context, look, deadlineMs);
+      return found;
+    },
+    waitUntilIdle(): Promise<Condition> {
+      const look = async () => {
+        const ok = await readFact(context, cluster, first, isIdle);
+        return { ok, sentence: ok ? "No location constraint is left." : "Pacemaker is still busy." };
+      };
+      return waitUntilTrue(services, context, look, idleMs);
+    },
+  };
+}
+
+const movedMeanwhileError = (role: PairRole, from: Node, now: string | undefined): OpsError =>
+  new OpsError({
+    code: "moved_meanwhile",
+    node: from.name,
+    message: `It is no longer the active ${activeRoleLabels[role]}: ${now === undefined ? "there is none" : `${now} is`}.`,
+    state: "Nothing was changed.",
+    hint: "Pacemaker or another operator moved it. Check /inspect pacemaker, then run the command again if you still need it.",
+  });
+
+function moveError(now: PairStatus, { role, from, to }: PlannedRoleMove, output: string | undefined): OpsError {
+  const serving = currentHolder(now);
+  const failure = now.failures.find(({ node }) => node === to.name);
+  return new OpsError({
+    code: "did_not_move",
+    node: to.name,
+    message: `It did not become the active ${activeRoleLabels[role]}: ${failure === undefined ? "Pacemaker reports no reason" : formatFailure(failure)}.`,
+    state:
+      serving === undefined
+        ? `There is no active ${activeRoleLabels[role]}. Pacemaker keeps trying on both nodes; no location constraint is left.`
+        : `${serving} is ${serving === from.name ? "still " : ""}the active ${activeRoleLabels[role]}; no location constraint is left.`,
+    hint: `Read the log with “journalctl -u pacemaker” on ${to.name}, fix the cause, then run the command again.`,
+    ...(output === undefined ? {} : { output }),
+  });
+}
+
+/** The role active on a node, without a location constraint. */
+export function roleItem(role: PairRole, from: Node, to: Node): DesiredItem {
+  const want = { ...movableResources[role], from: from.name, node: to.name, pinned: false };
+  return desiredItem(placement, want);
+}

@@ -1,0 +1,41 @@
+import { queryFact } from "../../../src/cluster/observation/query-node.ts";
+import { awaitsShutdown, findCurrentRecord, isDataRole } from "../../../src/cluster/pair/checks/sync/record.ts";
+import { wayOutCommand } from "../../../src/cluster/observation/ways-out.ts";
+import { peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { OpsError } from "../../../src/core/util/errors.ts";
+import type { PlanContext } from "../../../src/core/run/playbook.ts";
+import { syncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
+import { findProviderMachine } from "../load-cluster.ts";
+import { waitUntilTrue } from "../wait-until-true.ts";
+
+/** admin1 repeats an order after five minutes, and Linode takes up to two for a shutdown. */
+const fencingMs = 10 * 60_000;
+
+/** What must happen before a fenced node can rejoin, to follow “until”; `null` when nothing, or admin1 does not say. */
+export async function findPendingFencing(context: PlanContext, cluster: Cluster, node: Node): Promise<string | null> {
+  const peer = peerOf(cluster, node);
+  if (peer === undefined || !isDataRole(node.role)) return null;
+  const record = findCurrentRecord([await queryFact(context, cluster, peer, syncState)]);
+  if (awaitsShutdown(record, node.name))
+    return `admin1 has powered ${node.name} off through Linode, because ${peer.name} fenced it`;
+  if (record?.fenced !== node.name) return null;
+  const { status } = await findProviderMachine(context, cluster, node);
+  return status === "running" ? `${node.name} has restarted, because ${peer.name} fenced it` : null;
+}
+
+/** Waits until no late shutdown or reset can hit a node. @throws OpsError `not_settled` */
+export async function waitForFencing(context: PlanContext, cluster: Cluster, node: Node): Promise<void> {
+  const check = async () => {
+    const pending = await findPendingFencing(context, cluster, node);
+    return { ok: pending === null, sentence: pending === null ? "It is not fenced." : `Waiting until ${pending}.` };
+  };
+  const { ok, sentence } = await waitUntilTrue(context.services, context, check, fencingMs);
+  if (ok) return;
+  throw new OpsError({
+    code: "not_settled",
+    node: node.name,
+    message: `It cannot rejoin, because its fencing did not end within ${fencingMs / 60_000} minutes. ${sentence}`,
+    state: `${node.name} stays shut out of its pair, and admin1 keeps trying.`,
+    hint: `Power it off in Linode's Cloud Manager, then run the command again. If it is off already, check LINODE_FENCE_TOKEN and run ${wayOutCommand(cluster, "different", node.name)}.`,
+  });
+}

@@ -1,0 +1,236 @@
+import { isBrokenByChange } from "../rollout/revert-change.ts";
+import { corosyncKeyStage } from "../../../src/cluster/pair/desired/corosync.ts";
+import { replicationStages } from "../../../src/cluster/storage/desired/replicated-disk.ts";
+import { drbdSecret } from "../../../src/cluster/storage/ops/drbd-secret.ts";
+import { pacemaker } from "../../../src/cluster/pair/ops/pacemaker.ts";
+import { nodesWith, type Cluster, type Node, type PairRole, type Role } from "../../../src/core/cluster/cluster.ts";
+import { nodeStep, runInSequence, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
+import { toFailure } from "../../../src/core/util/errors.ts";
+import { desiredState, type Phase } from "../../../src/roles/desired-state.ts";
+import { postponeFencing, requireNewFencing } from "../pair/exchange-fencing.ts";
+import { waitForPair, waitForPairService } from "../pair/wait-for-pair.ts";
+import type { Measure } from "../measure-outage.ts";
+import { withStepSuffix } from "../steps-of-node.ts";
+import { convergeStep, type ConvergeOutcome } from "../converge-step.ts";
+import { updateNode } from "../machines/create.ts";
+import { changeInTurn } from "../rollout/change-in-turn.ts";
+import { hasPlannedChange, listServingNodes } from "../rollout/roll-out.ts";
+import { connectAndCompare } from "./connect-and-compare.ts";
+
+interface Totals {
+  checked: number;
+  changed: number;
+  /** Differences that stay. */
+  readonly left: { readonly key: string; readonly node: string }[];
+  /** Nodes that still fence as an earlier version set them up. */
+  readonly waiting: Node[];
+}
+
+interface ConfigureOptions {
+  readonly measure?: Measure;
+  /** Brings data to databases and storage, once they serve and before web servers do. Such a cluster has no visitors yet. */
+  readonly fill?: () => Promise<void>;
+}
+
+interface Work extends ConfigureOptions {
+  readonly run: Run;
+  readonly cluster: Cluster;
+  readonly totals: Totals;
+  /** The nodes are new and have no data yet. */
+  readonly empty?: true;
+}
+
+type Lane = Promise<unknown>;
+
+/**
+ * Brings all nodes to their desired state. Those that serve nobody are set up in parallel: the nodes of a pair wait for one another, and
+ * the content of the web servers waits for database and storage. Those that serve take turns, in the order of every rollout. A node
+ * without differences is read once and nothing else.
+ */
+export async function configure(run: Run, cluster: Cluster, options: ConfigureOptions = {}): Promise<Totals> {
+  const work = { ...startWork(run, cluster), ...options };
+  const admin = buildServers(work, "admin", []);
+  const nfs = buildPair(work, "nfs", [admin]);
+  const db = buildPair(work, "db", [admin, nfs]);
+  const haveBackends = Promise.allSettled([nfs, db]).then(async (ends) => {
+    const haveAll = ends.every(({ status }) => status === "fulfilled");
+    if (haveAll) await options.fill?.();
+    return haveAll;
+  });
+  const web = buildServers(work, "web", [admin, nfs, db], haveBackends);
+  const lb = buildPair(work, "lb", [admin, nfs, db, web]);
+  const fencing = Promise.allSettled([lb, db, nfs]).then(() => requireNewFencing(cluster, work.totals.waiting));
+  await run.parallel<Lane, unknown>([lb, db, nfs, haveBackends, web, admin, fencing], (lane) => lane);
+  return work.totals;
+}
+
+const startWork = (run: Run, cluster: Cluster): Work => ({
+  run,
+  cluster,
+  totals: { checked: 0, changed: 0, left: [], waiting: [] },
+});
+
+/** Waits for the roles that come first. One that is broken keeps nobody from repairing others, but a change that broke it stops all. */
+async function waitForTurn(earlier: readonly Lane[]): Promise<boolean> {
+  const ends = await Promise.allSettled(earlier);
+  return ends.every((end) => end.status === "fulfilled" || !isBrokenByChange(toFailure(end.reason)));
+}
+
+/** Those of these nodes that serve, in the order of their turns. */
+async function findServing({ run, cluster, fill }: Work, role: Role, old: readonly Node[]): Promise<Node[]> {
+  if (old.length === 0 || fill !== undefined) return [];
+  return (await listServingNodes(run, cluster, role, "build")).filter((node) => old.includes(node));
+}
+
+/** @param earlier begins with admin1, which a pair asks when it fences */
+async function buildPair(work: Work, role: PairRole, earlier: readonly Lane[]): Promise<void> {
+  const { run, cluster, totals } = work;
+  const both = await run.parallel(nodesWith(cluster, role), async (node) => ({
+    node,
+    ...(await connectAndCompare(run, cluster, node)),
+  }));
+  const reached = both.filter(({ isDrained }) => isDrained !== true);
+  const nodes = reached.map(({ node }) => node);
+  if (reached.every(({ checked }) => checked > 0)) {
+    totals.checked += reached.reduce((sum, { checked }) => sum + checked, 0);
+    return;
+  }
+  const old = nodes.filter((_, at) => reached[at]?.isOld);
+  const serving = await findServing(work, role, old);
+  const others = nodes.filter((node) => !serving.includes(node));
+  const admin = Promise.allSettled(earlier.slice(0, 1));
+  await run.parallel(others, (node) => applyPhase(work, node, "base"));
+  if (old.length > 0) await admin;
+  if (serving.length > 0 && !(await waitForTurn(earlier))) return;
+  await shareSecrets(work, role, serving);
+  const turns = runInSequence(serving, (node) => takeTurn(work, node, ["base", "role"]));
+  await run.parallel<Lane, unknown>([...others.map((node) => applyPhase(work, node, "role")), turns], (lane) => lane);
+  // What both share waits until the drained one is back.
+  if (nodes.length < both.length) return;
+  await waitForPair(run, cluster, role);
+  // Pacemaker tries its way to fence as soon as it knows it.
+  await admin;
+  // Settings of an earlier version suit both agents, but they do not know a machine that is new.
+  if (old.length < nodes.length || !totals.waiting.some((node) => nodes.includes(node)))
+    await changeService(work, role);
+  await waitForPairService(run, cluster, role);
+}
+
+/** Corosync reads its key on both nodes at once, and DRBD gives up a connection whose sides have different secrets. */
+async function shareSecrets({ run, cluster, totals }: Work, role: PairRole, serving: readonly Node[]): Promise<void> {
+  const secrets = await run.services.vault.secrets(cluster.blueprint.name);
+  const ofDisk = role === "nfs" ? replicationStages(cluster, secrets) : [];
+  const stages = [corosyncKeyStage(role, secrets), ...ofDisk.filter(({ items }) => items[0]?.operation === drbdSecret)];
+  await run.parallel(serving, async (node) => {
+    if (!hasPlannedChange(run, node, stages)) return;
+    totals.changed += (
+      await convergeStep(run, cluster, node, nodeStep(node, "secrets", "Shared secrets"), stages)
+    ).changed;
+  });
+}
+
+/** Configures Pacemaker, and measures what it costs where that restarts a service. */
+async function changeService(work: Work, role: PairRole): Promise<void> {
+  const { run, cluster, measure } = work;
+  const nodes = nodesWith(cluster, role);
+  const change = () => run.parallel(nodes, (node) => applyPhase(work, node, "pair"));
+  const isCostly = run.coverage?.plan?.changes.some(
+    ({ node, operation, disruption }) =>
+      node === nodes[0]?.name && operation === pacemaker.name && disruption !== undefined,
+  );
+  await (isCostly === true && measure ? measure(undefined, change, withStepSuffix(run, ` for ${role}`)) : change());
+}
+
+/** Web servers, or admin1. @param haveBackends without database and storage there is no content */
+async function buildServers(
+  work: Work,
+  role: Role,
+  earlier: readonly Lane[],
+  haveBackends?: Promise<boolean>,
+): Promise<void> {
+  const { run, cluster, totals } = work;
+  const setUp = async (node: Node) => {
+    for (const phase of ["base", "role"] as const) await applyPhase(work, node, phase);
+    if (await haveBackends) await applyPhase(work, node, "content");
+  };
+  const old = new Set<Node>();
+  const lanes = nodesWith(cluster, role).map(async (node) => {
+    const { checked, isOld, isDrained } = await connectAndCompare(run, cluster, node);
+    if (isDrained) return;
+    totals.checked += checked;
+    if (!isOld) await setUp(node);
+    else if (checked === 0) old.add(node);
+  });
+  const changeOld = async () => {
+    await Promise.allSettled(lanes);
+    const due = cluster.nodes.filter((node) => old.has(node));
+    const serving = await findServing(work, role, due);
+    const repairs = run.parallel(
+      due.filter((node) => !serving.includes(node)),
+      setUp,
+    );
+    const turns = Promise.allSettled([repairs]).then(async () => {
+      if (serving.length === 0 || !(await waitForTurn(earlier))) return;
+      const phases: Phase["name"][] = (await haveBackends) ? ["base", "role", "content"] : ["base", "role"];
+      await runInSequence(serving, (node) => takeTurn(work, node, phases));
+    });
+    await run.parallel<Lane, unknown>([turns, repairs], (lane) => lane);
+  };
+  await run.parallel([changeOld(), ...lanes], (lane) => lane);
+}
+
+/** Sets up new machines as far as they need no other node: a database does not replicate yet. */
+export async function setUpNodes(run: Run, cluster: Cluster, nodes: readonly Node[]): Promise<void> {
+  const work: Work = { ...startWork(run, cluster), empty: true };
+  await run.parallel(nodes, async (node) => {
+    if ((await connectAndCompare(run, cluster, node)).checked > 0) return;
+    for (const phase of ["base", "role"] as const) await applyPhase(work, node, phase);
+  });
+}
+
+/** Sets up a pair, until it serves its floating address. */
+export const setUpPair = (run: Run, cluster: Cluster, role: PairRole): Promise<void> =>
+  buildPair(startWork(run, cluster), role, []);
+
+/** Mounts the content on new web servers; storage and database must let them in by now. */
+export async function mountContent(run: Run, cluster: Cluster, webs: readonly Node[]): Promise<void> {
+  await run.parallel(webs, (node) => applyPhase(startWork(run, cluster), node, "content"));
+}
+
+async function listPhases({ run, cluster }: Work, node: Node, names: readonly Phase["name"][]): Promise<Phase[]> {
+  const secrets = await run.services.vault.secrets(cluster.blueprint.name);
+  return desiredState(cluster, node, secrets).filter(({ name, stages }) => names.includes(name) && stages.length > 0);
+}
+
+async function takeTurn(work: Work, node: Node, names: readonly Phase["name"][]): Promise<void> {
+  const { run, cluster, measure } = work;
+  const stages = (await listPhases(work, node, names)).flatMap((phase) => phase.stages);
+  const postpone = (context: PlanContext) => postponeFencing(context, cluster, node, stages);
+  count(
+    work,
+    node,
+    await changeInTurn(run, cluster, node, { name: "change", title: "Apply the changes", stages, measure, postpone }),
+  );
+}
+
+async function applyPhase(work: Work, node: Node, name: Phase["name"]): Promise<void> {
+  const { run, cluster, empty } = work;
+  const [phase] = await listPhases(work, node, [name]);
+  if (phase === undefined) return;
+  const step = {
+    ...nodeStep(node, name, phase.title),
+    postpone: async (context: PlanContext) =>
+      name === "role" ? postponeFencing(context, cluster, node, phase.stages) : null,
+    // From the end of this phase, SSH listens on port 322 only.
+    atEnd: async () => (name === "base" ? updateNode(run.services, cluster, node, { sshPort: 322 }) : undefined),
+  };
+  const stages = empty === true ? phase.stages.filter((stage) => stage.name !== "replication") : phase.stages;
+  count(work, node, await convergeStep(run, cluster, node, step, stages));
+}
+
+function count({ totals }: Work, node: Node, { checked, changed, postponed, left = [] }: ConvergeOutcome): void {
+  totals.checked += checked;
+  totals.changed += changed;
+  totals.left.push(...left.map((key) => ({ key, node: node.name })));
+  if (postponed !== undefined) totals.waiting.push(node);
+}

@@ -1,0 +1,99 @@
+import { type Observed } from "../../../src/core/cluster/fact.ts";
+import { mountPoint } from "../../../src/cluster/storage/desired/replicated-disk.ts";
+import { type DiskHolder, diskHolders } from "../../../src/cluster/storage/ops/facts/disk-holders.ts";
+import { isInService, nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { runInParallel, nodeStep, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
+import { pluralize } from "../../../src/core/util/format.ts";
+import { queryFact, queryRole, readFact, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+import { drbdState } from "../../../src/cluster/storage/ops/facts/drbd.ts";
+import { smallFiles } from "../../../src/cluster/machine/ops/facts/small-files.ts";
+import { findDiskProblems } from "../../../src/cluster/storage/checks/disks.ts";
+import { isFine, summarizeFindings } from "../../../src/cluster/observation/finding.ts";
+import type { PlannedRoleMove } from "../../../src/cluster/pair/checks/move-preconditions.ts";
+import {
+  type CheckOutcome,
+  blockingFinding,
+  type Precondition,
+} from "../../../src/cluster/observation/precondition.ts";
+import { canary, canaryPath } from "../../../src/cluster/storage/desired/content.ts";
+import { convergeStep } from "../converge-step.ts";
+import { moveRole, type RoleMove } from "../pair/move-role.ts";
+import type { Condition } from "../wait-until-true.ts";
+
+/** Failover of the storage. Open files on web servers block for a moment, then continue on the other node. */
+export const nfsMove: RoleMove = {
+  checks,
+  move: (run, cluster, { to }) => moveRole(run, cluster, "nfs", to),
+  writeTestData: writeTestFiles,
+  postconditions: [
+    { name: "disks", title: "both disks", verify: (context, cluster, { to }) => checkDisks(context, cluster, to) },
+    { name: "files", title: "test files on web servers", verify: verifyTestFiles },
+  ],
+};
+
+async function checks(context: PlanContext, cluster: Cluster, { from }: PlannedRoleMove): Promise<Precondition[]> {
+  const [{ ok, sentence }, holders] = await Promise.all([
+    checkDisks(context, cluster, from),
+    queryFact(context, cluster, from, diskHolders(mountPoint), slowQueryTimeouts),
+  ]);
+  const hint = `See /inspect drbd ${cluster.blueprint.name}, and wait until the disks are in sync.`;
+  const found = ok ? { finding: sentence } : blockingFinding("not_synced", sentence, hint);
+  return [
+    { name: "disks", title: "Disks in sync", ...found },
+    { name: "holders", title: "No other mount of the disk", ...checkHolders(from, holders) },
+  ];
+}
+
+/** A disk that is mounted elsewhere cannot be demoted: files would stand still until its node is fenced. */
+function checkHolders({ name }: Node, holders: Observed<readonly DiskHolder[]>): CheckOutcome {
+  if (!holders.known)
+    return blockingFinding("not_known", `The mounts of ${name} are unknown: ${holders.why}`, "Run the command again.");
+  const [holder] = holders.value;
+  if (holder === undefined) return { finding: `Only Pacemaker has mounted it on ${name}.` };
+  const { path, pid } = holder;
+  return blockingFinding(
+    "busy",
+    `The disk of ${name} is also mounted at ${path}${pid === null ? "" : `, by process ${pid}`}.`,
+    `${pid === null ? "Unmount it there" : "End that process"}, then run the command again.`,
+  );
+}
+
+/** Both nodes report connected, up-to-date disks, no resynchronization, and the expected primary. */
+async function checkDisks(context: PlanContext, cluster: Cluster, primary: Node): Promise<Condition> {
+  const observations = await queryRole(context, cluster, "nfs", { drbd: drbdState }, slowQueryTimeouts);
+  const findings = findDiskProblems(observations, [primary.name]);
+  return isFine(findings)
+    ? { ok: true, sentence: "Connected, UpToDate/UpToDate, no resynchronization." }
+    : { ok: false, sentence: `Problem with the disks: ${summarizeFindings(findings)}.` };
+}
+
+/** Content of the test files; the same at every replay. */
+const testFileText = (run: string, { to }: PlannedRoleMove): string => `${run} ${to.name}`;
+
+async function writeTestFiles(run: Run, cluster: Cluster, move: PlannedRoleMove): Promise<void> {
+  await run.parallel(nodesWith(cluster, "web").filter(isInService), (web) => {
+    const step = nodeStep(web, `write to ${move.to.name}`, "Write a test file");
+    return convergeStep(run, cluster, web, step, canary(web, testFileText(run.id, move)));
+  });
+}
+
+/** Every web server reads the new test files of all others. An NFS client may cache old content for a moment. */
+async function verifyTestFiles(
+  context: PlanContext,
+  cluster: Cluster,
+  move: PlannedRoleMove,
+  run: string,
+): Promise<Condition> {
+  const webs = nodesWith(cluster, "web").filter(isInService);
+  const text = testFileText(run, move);
+  const mismatches = await runInParallel(webs, async (web) => {
+    const found = await readFact(context, cluster, web, smallFiles(webs.map(canaryPath)), 60_000);
+    return webs.flatMap((writer) =>
+      found[canaryPath(writer)] === text ? [] : [`${web.name} does not read the file of ${writer.name}`],
+    );
+  });
+  const [first] = mismatches.flat();
+  return first === undefined
+    ? { ok: true, sentence: `${pluralize(webs.length, "web server")} read all test files.` }
+    : { ok: false, sentence: `${first} as it was written.` };
+}

@@ -1,0 +1,64 @@
+import { z } from "zod";
+import { convergeNode } from "../../../src/cluster/observation/query-node.ts";
+import type { Cloud, CloudContext, CloudNode } from "../../../src/core/cluster/cloud.ts";
+import { clusterTag, type Blueprint, type Cluster } from "../../../src/core/cluster/cluster.ts";
+import { OpsError } from "../../../src/core/util/errors.ts";
+import { desiredItem } from "../../../src/core/cluster/operation.ts";
+import type { Run } from "../../../src/core/run/playbook.ts";
+import { formatStorage } from "../../../src/core/cluster/wanted-size.ts";
+import { storage } from "../../../src/cluster/storage/desired/replicated-disk.ts";
+import { storageSize } from "../../../src/cluster/storage/ops/drbd.ts";
+import { findActiveNode } from "../pair/active-nodes.ts";
+
+/** A machine at Linode, with the MB of its storage disk; `null` if it has none. */
+export interface Machine extends CloudNode {
+  readonly storageMb: number | null;
+}
+
+/** Lists the machines of a cluster. */
+export async function listMachines(cloud: Cloud, cluster: string, context: CloudContext): Promise<Machine[]> {
+  const machines = await cloud.listNodes(clusterTag(cluster), context);
+  return Promise.all(
+    machines.map(async (machine) => {
+      const isStorage = machine.tags.includes("ha:role=nfs");
+      return { ...machine, storageMb: isStorage ? await cloud.dataDiskMb(machine.id, context) : null };
+    }),
+  );
+}
+
+/** MB of the largest storage disk; 0 without any. */
+export const largestStorageMb = (machines: readonly Machine[]): number =>
+  Math.max(0, ...machines.map(({ storageMb }) => storageMb ?? 0));
+
+/** @throws OpsError `storage_shrinks` when the cluster has more storage than `storageMb` */
+export function requireGrowth({ name, storageMb: known }: Blueprint, machines: readonly Machine[], storageMb: number) {
+  const have = Math.max(known, largestStorageMb(machines));
+  if (storageMb >= have) return;
+  throw new OpsError({
+    code: "storage_shrinks",
+    message: `The storage of ${name} has ${formatStorage(have)}, and a disk with files on it cannot shrink.`,
+    hint: `To pay for less, define another cluster with ${formatStorage(storageMb)} in nonet.yaml, build it, copy the files there, and then run /cluster destroy ${name}.`,
+  });
+}
+
+/**
+ * Lets DRBD and the file system fill the disks of the storage, on the node that serves them. It does not interrupt anybody.
+ * Returns the number of changes.
+ */
+export async function fillStorage(run: Run, cluster: Cluster): Promise<number> {
+  const { name, storageMb } = cluster.blueprint;
+  return run.step({ name: "storage size", title: "Use the whole storage disk", value: z.int() }, async (context) => {
+    const node = await findActiveNode(context, cluster, "nfs");
+    if (node === undefined) {
+      throw new OpsError({
+        code: "no_holder",
+        message: "No node serves the storage, so its file system cannot grow.",
+        state: "The file system was not changed.",
+        hint: `See /inspect pacemaker ${name}, then run the command again; it continues here.`,
+      });
+    }
+    const { changed } = await convergeNode(context, cluster, node, desiredItem(storageSize, { ...storage, storageMb }));
+    const value = changed.length;
+    return { sentence: `The storage has ${formatStorage(storageMb)}.`, changed: value, value };
+  });
+}

@@ -1,0 +1,92 @@
+import {
+  convergeNode,
+  observeValue,
+  queryByName,
+  queryFact,
+  readFact,
+  slowQueryTimeouts,
+} from "../../../src/cluster/observation/query-node.ts";
+import { drainRulesItem } from "../../../src/cluster/firewall/desired/firewall.ts";
+import { livenessPath } from "../../../src/cluster/nginx/desired/nginx.ts";
+import { httpGet } from "../../../src/cluster/machine/ops/facts/http.ts";
+import { leftOut } from "../../../src/cluster/web/ops/facts/left-out.ts";
+import {
+  activeUpstreams,
+  balancerConfPath,
+  balancerConfText,
+  unmarkServer,
+} from "../../../src/cluster/balancer/ops/facts/nginx-upstreams.ts";
+import { fileItem } from "../../../src/cluster/machine/ops/file.ts";
+import { isInService, listInService, nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { asProcedure } from "../../../src/core/cluster/converge.ts";
+import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
+import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.ts";
+import { OpsError } from "../../../src/core/util/errors.ts";
+import { balancerUnit } from "../../../src/features/hosting/certificates/desired/site-certificate.ts";
+import { listAnswering } from "../load-cluster.ts";
+import { listServers } from "../status-page.ts";
+
+/**
+ * Has the load balancers avoid exactly the web servers that are out. One that does not answer is skipped, and catches up when it is
+ * rejoined. Returns those of them that are in service.
+ * @param web the one whose state changes
+ * @throws OpsError `unreachable` if none in service answers
+ */
+export async function updateBalancers(context: PlanContext, cluster: Cluster, web: Node): Promise<string[]> {
+  const answering = await listAnswering(context, cluster, nodesWith(cluster, "lb"));
+  if (!answering.some(isInService)) {
+    const hint = `See /cluster status ${cluster.blueprint.name}, which offers the next step.`;
+    throw new OpsError({ code: "unreachable", message: "No load balancer in service answers.", hint });
+  }
+  await runInParallel(answering, async (lb) => {
+    const update = () => convergeNode(context, cluster, lb, drainRulesItem(cluster), 60_000);
+    if (!isInService(lb)) return void (await observeValue(context, update));
+    await update();
+    if (web.drain === undefined) await removeDownMark(context, cluster, lb, web);
+  });
+  return listInService(cluster, "lb").flatMap((lb) => (answering.includes(lb) ? [] : lb.name));
+}
+
+/** People and earlier versions may have marked a web server as `down` in nginx. */
+async function removeDownMark(context: PlanContext, cluster: Cluster, lb: Node, web: Node): Promise<void> {
+  const have = await readFact(context, cluster, lb, balancerConfText);
+  const want = unmarkServer(have, web.privateIp ?? "");
+  if (want === have) return;
+  const stages = [
+    { name: "web servers", items: [fileItem(balancerConfPath, want)] },
+    { name: "balancer", items: [balancerUnit(balancerConfPath)] },
+  ];
+  await convergeNode(context, cluster, lb, asProcedure(stages), 60_000);
+}
+
+/** Names the load balancers in service that answer, but do not list a web server or cannot connect to it. */
+export async function listAvoiding(context: PlanContext, cluster: Cluster, web: Node): Promise<string[]> {
+  const facts = { listed: activeUpstreams, alive: httpGet(`http://${web.privateIp}${livenessPath}`, 1, 5) };
+  const replies = await runInParallel(listInService(cluster, "lb"), (lb) =>
+    queryByName(context, cluster, lb, facts, slowQueryTimeouts),
+  );
+  return replies.flatMap(({ node, listed, alive }) =>
+    valueIfKnown(listed)?.includes(web.privateIp ?? "") === false || valueIfKnown(alive)?.[0]?.status === 0
+      ? node.name
+      : [],
+  );
+}
+
+/** Names those that serve pages, but none from this web server: nginx avoids one for five seconds after it has refused connections. */
+export async function listBypassing(context: PlanContext, cluster: Cluster, web: Node): Promise<string[]> {
+  // One without room on its disk refuses them on purpose.
+  if (valueIfKnown(await queryFact(context, cluster, web, leftOut))) return [];
+  const times = nodesWith(cluster, "web").length * 4;
+  const names = await runInParallel(listInService(cluster, "lb"), async (lb) => {
+    const pages = await queryFact(
+      context,
+      cluster,
+      lb,
+      httpGet(`http://${lb.privateIp}/?json`, times),
+      slowQueryTimeouts,
+    );
+    const servers = listServers(valueIfKnown(pages) ?? []);
+    return servers.length === 0 || servers.includes(web.name) ? [] : [lb.name];
+  });
+  return names.flat();
+}

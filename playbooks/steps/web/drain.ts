@@ -1,0 +1,100 @@
+import { z } from "zod";
+import { nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { nodeStep, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
+import { joinWithAnd, pluralize } from "../../../src/core/util/format.ts";
+import { webPorts } from "../../../src/cluster/firewall/desired/flows.ts";
+import { connectedClients } from "../../../src/cluster/machine/ops/facts/connections.ts";
+import { observeValue, queryFact } from "../../../src/cluster/observation/query-node.ts";
+import { watchVisitors } from "../../../src/features/hosting/availability/served-sites.ts";
+import { findProviderMachine, loadCurrentState } from "../load-cluster.ts";
+import { waitUntilTrue, type Condition } from "../wait-until-true.ts";
+
+/** A load balancer times out after a minute; longer connections are large downloads. */
+const timeoutMs = 120_000;
+/** Consecutive checks that must find no connection: an nginx worker that is shutting down may still begin a request. */
+const idleChecks = 3;
+
+/** A web server to which connections stay open. */
+export interface Undrained {
+  readonly node: string;
+  readonly why: string;
+}
+
+/** A web server, and why connections to it are open, if they are. */
+const Drained = z.object({ node: z.string(), why: z.string().nullable() });
+
+/** The question when connections stay open. */
+interface DrainQuestion {
+  readonly name: string;
+  /** First word of the question: `Delete`. */
+  readonly verb: string;
+  /** What happens without approval. */
+  readonly otherwise: string;
+}
+
+const deletion: DrainQuestion = { name: "cut", verb: "Delete", otherwise: "nothing is deleted" };
+
+/** Waits until no load balancer has a connection to these web servers. Returns those for which that takes too long, or is unknown. */
+export async function waitForLastRequests(
+  run: Run,
+  cluster: Cluster,
+  webs: readonly Node[],
+  limitMs = timeoutMs,
+): Promise<Undrained[]> {
+  const waited = await run.parallel(webs, (node) =>
+    run.step({ ...nodeStep(node, "drain", "Drain connections"), value: Drained }, async (context) => {
+      const { ok, sentence } = await waitUntilIdle(context, cluster, node, limitMs);
+      return { sentence, value: { node: node.name, why: ok ? null : sentence } };
+    }),
+  );
+  return waited.flatMap(({ node, why }) => (why === null ? [] : [{ node, why }]));
+}
+
+/** Asks for approval to go on, if connections stay open. */
+export async function mayCloseConnections(
+  run: Run,
+  undrained: readonly Undrained[],
+  { name, verb, otherwise }: DrainQuestion = deletion,
+): Promise<boolean> {
+  if (undrained.length === 0) return true;
+  const names = joinWithAnd(undrained.map(({ node }) => node));
+  const outcome = await run.ask({
+    name,
+    title: `Approve closing connections`,
+    risk: "outage",
+    evidence: { facts: undrained.map(({ node, why }) => [node, why] as const) },
+    question: `${verb} ${names} now? Open connections will be closed.`,
+    otherwise,
+  });
+  return outcome === "approved";
+}
+
+async function waitUntilIdle(context: PlanContext, cluster: Cluster, node: Node, limitMs: number): Promise<Condition> {
+  const balancers = new Map(nodesWith(cluster, "lb").map(({ name, privateIp }) => [privateIp ?? "", name]));
+  // No new connection reaches a node that is out.
+  const isOut = (await loadCurrentState(context, cluster, node)).drain !== undefined;
+  const checks = isOut ? 1 : idleChecks;
+  let idle = 0;
+  const check = async () => {
+    const connected = await queryFact(context, cluster, node, connectedClients(webPorts));
+    // Visitors depend on the other web servers only as these connections close, so each look asks again.
+    if (isOut) await watchVisitors(context, cluster);
+    if (!connected.known) {
+      const off = await isOff(context, cluster, node);
+      const sentence = off ? `${node.name} is off.` : `Its connections are unknown: ${connected.why}`;
+      return { ok: off, sentence };
+    }
+    const from = connected.value.flatMap((address) => balancers.get(address) ?? []);
+    idle = from.length === 0 ? idle + 1 : 0;
+    const ok = idle >= checks;
+    if (from.length === 0) return { ok, sentence: ok ? "No open connections." : "No open connections at the moment." };
+    return { ok, sentence: `${pluralize(from.length, "connection")} from ${joinWithAnd([...new Set(from)])}.` };
+  };
+  return waitUntilTrue(context.services, context, check, limitMs);
+}
+
+/** Whether Linode reports the machine as off; `false` when it does not answer. */
+async function isOff(context: PlanContext, cluster: Cluster, node: Node): Promise<boolean> {
+  const machine = await observeValue(context, () => findProviderMachine(context, cluster, node));
+  return machine.known && machine.value.status === "offline";
+}

@@ -1,0 +1,24 @@
+import { bootId } from "../../../src/cluster/machine/ops/reboot.ts";
+import { readFact, convergeNode } from "../../../src/cluster/observation/query-node.ts";
+import { unlessUnreachable } from "./ask-web-server.ts";
+import { handedOverMail } from "../../../src/features/hosting/mail/ops/mail.ts";
+import { desiredItem } from "../../../src/core/cluster/operation.ts";
+import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
+import { type Run, nodeStep } from "../../../src/core/run/playbook.ts";
+import { minuteMs } from "../../../src/core/util/time-units.ts";
+
+const deadlineMs = 30 * minuteMs;
+
+/** Hands the mail queue of a web server that is about to lose its disk to the others, unless it is unreachable. */
+export async function handOverMail(run: Run, cluster: Cluster, node: Node): Promise<void> {
+  if (node.role !== "web" || cluster.blueprint.mail === undefined) return;
+
+  await run.step(nodeStep(node, "mail", "Hand over the mail queue"), async (context) => {
+    // Reachability is tested apart: once the handover has begun, any failure must stop the run and save the disk.
+    const probe = await unlessUnreachable(context, () => readFact(context, cluster, node, bootId));
+    if (!probe.known) return { sentence: `Mails that wait there are lost, because it does not answer: ${probe.why}` };
+
+    await convergeNode(context, cluster, node, desiredItem(handedOverMail, { isLeft: true }), deadlineMs);
+    return { sentence: "Its mails are on the storage, from where another web server sends them.", changed: 1 };
+  });
+}

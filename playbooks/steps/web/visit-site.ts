@@ -1,0 +1,79 @@
+import { listInService, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import type { HostedSite } from "../../../src/core/settings/hosted-site.ts";
+import { nodeStep, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
+import { observeValue, readFact } from "../../../src/cluster/observation/query-node.ts";
+import { siteAnswer, SiteAnswer } from "../../../src/features/hosting/sites/ops/facts/site-answer.ts";
+import { findOverloaded } from "../../../src/features/hosting/availability/checks/find-overloaded.ts";
+import { listMeasuredSites } from "../../../src/features/hosting/availability/measured-sites.ts";
+import { probeFailures } from "../../../src/features/hosting/availability/ops/facts/site-probes.ts";
+import { adminOf } from "../load-cluster.ts";
+
+export const isWell = ({ status }: SiteAnswer): boolean => status >= 200 && status < 400;
+
+/** `answered with status 500: PHP Fatal error …` */
+export function describeAnswer({ status, complaint, isBusy }: SiteAnswer): string {
+  if (isBusy === true) return "found no free PHP worker (status 503)";
+  const outcome = status === 0 ? "did not answer in time" : `answered with status ${status}`;
+  return complaint === null ? outcome : `${outcome}: ${complaint}`;
+}
+
+/** New code is not in the opcode cache yet, so its first pages may take longer than a visitor would wait. */
+const retryPeriodMs = 90_000;
+
+type PageRequest = Parameters<typeof siteAnswer>[0];
+
+/** Request for the check page of a site through the load balancer, as a visitor would send it. */
+export const fromOutside = ({ floating }: Cluster, site: Pick<HostedSite, "domains" | "check">): PageRequest => ({
+  domain: site.domains[0] ?? "",
+  path: site.check,
+  at: { address: floating.lb.address },
+});
+
+/**
+ * Requests a page from a node, and retries for a while after a timeout or a status above 500. Returns the last answer.
+ */
+export async function requestPage(
+  context: PlanContext,
+  cluster: Cluster,
+  from: Node,
+  request: PageRequest,
+): Promise<SiteAnswer> {
+  const { clock } = context.services;
+  const deadline = clock.now() + retryPeriodMs;
+  for (;;) {
+    const answer = await readFact(context, cluster, from, siteAnswer(request), 60_000);
+    const shouldRetry = answer.status === 0 || answer.status > 500;
+    if (!shouldRetry || clock.now() > deadline) return answer;
+
+    context.report(`It ${describeAnswer(answer)}. Retrying.`);
+    await clock.sleep(2000, context.signal);
+  }
+}
+
+/** Requests a site from outside as a visitor would. Returns `null` if the request could not be made, or overload kept turning it away. */
+export function visitSite(
+  run: Run,
+  cluster: Cluster,
+  site: Pick<HostedSite, "domains" | "check">,
+): Promise<SiteAnswer | null> {
+  const admin = adminOf(cluster);
+  const request = fromOutside(cluster, site);
+  const step = { ...nodeStep(admin, "visit", `Visit ${request.domain}`), value: SiteAnswer.nullable() };
+  return run.step(step, async (context) => {
+    const answer = await observeValue(context, () => requestPage(context, cluster, admin, request));
+    if (!answer.known) return { sentence: `Unknown: ${answer.why}`, value: null };
+    const isInconclusive = answer.value.isBusy === true && (await isOverloaded(context, cluster, request.domain));
+    return {
+      sentence: `${request.domain} ${describeAnswer(answer.value)}.`,
+      value: isInconclusive ? null : answer.value,
+    };
+  });
+}
+
+/** Code that hangs turns requests away, too, and must still be rolled back. */
+async function isOverloaded(context: PlanContext, cluster: Cluster, domain: string): Promise<boolean> {
+  const probes = listMeasuredSites(cluster)
+    .filter((site) => site.domain === domain)
+    .map(({ name }) => ({ site: name, failure: probeFailures.busy }));
+  return (await findOverloaded(context, cluster, listInService(cluster, "lb"), probes)).length > 0;
+}
