@@ -1,7 +1,7 @@
 import { defineConfig } from "vitest/config";
 import { selectTests } from "./scripts/test-files.ts";
 import { TotalsReporter } from "./scripts/totals-reporter.ts";
-import { compileCache } from "./harness/compile-cache.ts";
+import { compileCache } from "./test/harness/compile-cache.ts";
 
 // Workers and all that they start inherit it.
 Object.assign(process.env, compileCache);
@@ -37,7 +37,11 @@ const shared = {
   test: {
     ...withServers,
     name: "shared",
-    include: ["test/{unit,integration}/**/*.test.ts", "packages/*/test/**/*.test.ts", "{bench,trials}/**/*.test.ts"],
+    include: [
+      "test/{unit,integration}/**/*.test.ts",
+      "packages/*/test/**/*.test.ts",
+      "{bench,test/trials}/**/*.test.ts",
+    ],
     exclude: [...machines, ...isolated],
     isolate: false,
     restoreMocks: true,
@@ -79,9 +83,9 @@ export default defineConfig(({ mode }) => ({
       "--min-semi-space-size=64",
       "--initial-old-space-size=512",
       // Once for each worker; `setupFiles` run again for each file.
-      `--import=${new URL("harness/quick-rsa-keys.ts", import.meta.url).href}`,
+      `--import=${new URL("test/harness/quick-rsa-keys.ts", import.meta.url).href}`,
     ],
-    globalSetup: ["harness/own-settings.ts", "harness/temporary-folder.ts"],
+    globalSetup: ["test/harness/own-settings.ts", "test/harness/temporary-folder.ts"],
     reporters: [["minimal", { summary: true }], new TotalsReporter(mode)],
     projects: [shared, { test: { ...withServers, name: "isolated", include: isolated } }, chaos, lab],
   },

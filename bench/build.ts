@@ -2,8 +2,8 @@ import type { Cluster } from "../src/core/cluster/cluster.ts";
 import { findDifferences } from "../src/core/cluster/converge.ts";
 import { desiredState } from "../src/roles/desired-state.ts";
 import { ansibleFor, whyNoComparison } from "./ansible/ansible.ts";
-import { nineNodes, type NineNodes } from "../harness/lab/nine-nodes.ts";
-import { setUp } from "../harness/lab/set-up.ts";
+import { nineNodes, type NineNodes } from "../test/harness/lab/nine-nodes.ts";
+import { setUp } from "../test/harness/lab/set-up.ts";
 import { timed } from "./timed.ts";
 
 /**

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { recordedCluster } from "../harness/fixtures/recorded.ts";
+import { recordedCluster } from "../test/harness/fixtures/recorded.ts";
 import { statusFacts } from "../src/cluster/health/observe-cluster.ts";
 import { batchFacts } from "../src/core/cluster/batch-facts.ts";
 import { briefSeconds, listWitnesses } from "../src/features/hosting/availability/checks/ask-sites.ts";

@@ -3,7 +3,7 @@ import { siteShares } from "../src/cluster/storage/ops/facts/site-shares.ts";
 import { largestFiles } from "../src/cluster/machine/ops/facts/largest-files.ts";
 import { rootKeysFact } from "../src/cluster/machine/ops/facts/root-keys.ts";
 import { databaseVariables } from "../src/cluster/database/ops/facts/database-variables.ts";
-import { createReport } from "../harness/fixtures/sync-state.ts";
+import { createReport } from "../test/harness/fixtures/sync-state.ts";
 import { syncState } from "../src/cluster/pair/ops/facts/sync-state.ts";
 import { readFileSync } from "node:fs";
 import { itemStates } from "../src/cluster/machine/ops/facts/item-states.ts";
@@ -16,7 +16,7 @@ import { reachableCorosyncPeers } from "../src/cluster/pair/ops/facts/corosync-p
 import { hostState } from "../src/cluster/machine/ops/facts/host.ts";
 import { batchFacts } from "../src/core/cluster/batch-facts.ts";
 import { listPeriodicChecks } from "../src/monitor/periodic-checks.ts";
-import { framed, recordings } from "../harness/fixtures/recorded.ts";
+import { framed, recordings } from "../test/harness/fixtures/recorded.ts";
 import { latestChecks } from "../src/features/hosting/availability/ops/facts/recorded-spans.ts";
 import { siteProbes } from "../src/features/hosting/availability/ops/facts/site-probes.ts";
 import { briefSeconds } from "../src/features/hosting/availability/checks/ask-sites.ts";

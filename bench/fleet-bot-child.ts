@@ -8,9 +8,9 @@ import { createFleet, type Fleet } from "../src/ssh/fleet.ts";
 import { openMetrics } from "../src/telemetry/metrics.ts";
 import { createMonitorMetrics } from "../src/telemetry/monitor-metrics.ts";
 import { Monitor } from "../src/monitor/monitor.ts";
-import { never, openTestEngine } from "../harness/engine.ts";
-import { watchedNodes } from "../harness/monitored-nodes.ts";
-import { recordedCluster } from "../harness/fixtures/recorded.ts";
+import { never, openTestEngine } from "../test/harness/engine.ts";
+import { watchedNodes } from "../test/harness/monitored-nodes.ts";
+import { recordedCluster } from "../test/harness/fixtures/recorded.ts";
 import { features } from "../src/bot/features.ts";
 
 /** What a bot of the benchmark works with. */

@@ -3,7 +3,7 @@ import { createServer, type AddressInfo, type Socket } from "node:net";
 import { duplexPair, type Duplex } from "node:stream";
 import ssh2, { type Connection, type ServerChannel } from "ssh2";
 import type { Node } from "../src/core/cluster/cluster.ts";
-import { recordedCluster } from "../harness/fixtures/recorded.ts";
+import { recordedCluster } from "../test/harness/fixtures/recorded.ts";
 import { answersOf } from "./fleet-answers.ts";
 
 /** What the nodes are, and what they let in. */

@@ -8,8 +8,8 @@ import { file } from "../src/cluster/machine/ops/file.ts";
 import { keyFile } from "../src/cluster/machine/ops/key-file.ts";
 import { desiredState } from "../src/roles/desired-state.ts";
 import { knownHosts } from "./ansible/ansible.ts";
-import { isLeftOut } from "../harness/lab/left-out.ts";
-import type { NineNodes } from "../harness/lab/nine-nodes.ts";
+import { isLeftOut } from "../test/harness/lab/left-out.ts";
+import type { NineNodes } from "../test/harness/lab/nine-nodes.ts";
 
 /** The least that a look at all nodes can be: `ssh` reads the files that are to be compared, on all nodes at once. */
 export interface Floor {

@@ -15,9 +15,9 @@ import { openBot } from "../src/bot/bot.ts";
 import { machineOwner, socketPath } from "../src/config/state-dir.ts";
 import { commands } from "../src/config/registry/registry.ts";
 import { liveConfig } from "../src/config/reload.ts";
-import { runningDemo } from "../harness/lab/demo.ts";
-import { nineNodes } from "../harness/lab/nine-nodes.ts";
-import { setUp } from "../harness/lab/set-up.ts";
+import { runningDemo } from "../test/harness/lab/demo.ts";
+import { nineNodes } from "../test/harness/lab/nine-nodes.ts";
+import { setUp } from "../test/harness/lab/set-up.ts";
 
 const times = 30;
 /** Milliseconds between two looks: people wait for an answer before they ask again, and translated machines need a rest. */

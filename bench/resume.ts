@@ -2,8 +2,8 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import type { StorageLocation } from "../src/store/state.ts";
-import { secondInstance, freshDir, never, openTestEngine, testPlaybook } from "../harness/engine.ts";
-import { noPostgres, postgresServer, stopPostgres } from "../harness/postgres.ts";
+import { secondInstance, freshDir, never, openTestEngine, testPlaybook } from "../test/harness/engine.ts";
+import { noPostgres, postgresServer, stopPostgres } from "../test/harness/postgres.ts";
 
 const runs = 5;
 const steps = 300;

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { setTimeout } from "node:timers/promises";
-import { onNode } from "../harness/lab/on-nodes.ts";
-import { openTrialLab, waitUntil } from "../harness/lab/open-lab.ts";
+import { onNode } from "../test/harness/lab/on-nodes.ts";
+import { openTrialLab, waitUntil } from "../test/harness/lab/open-lab.ts";
 import { mountPoint } from "../src/cluster/storage/desired/replicated-disk.ts";
 import { ClusterName } from "../src/core/cluster/blueprint.ts";
 

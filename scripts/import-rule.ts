@@ -121,7 +121,7 @@ const homes: Readonly<Record<string, string>> = {
 /** A pattern for everything in some layers; a layer may be a single file. */
 const within = (names: readonly string[]): string => `^(${names.join("|")})(/|$)`;
 
-const ownCode = within(["src", "commands", "playbooks", "packages", "scripts", "harness", "test", "trials", "bench"]);
+const ownCode = within(["src", "commands", "playbooks", "packages", "scripts", "test", "bench"]);
 
 function toLayerRule(layer: string, allowed: readonly string[]): IForbiddenRuleType {
   const names = Object.keys(layers);

@@ -2,8 +2,8 @@ import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { join, parse } from "node:path";
 
-/** `npm run trial -- NAME …`: runs a script in `trials/`, for the shell or Node, or else the rows of the release check with that name. */
-const folder = join(import.meta.dirname, "../trials");
+/** `npm run trial -- NAME …`: runs a script in `test/trials/`, for the shell or Node, or else the rows of the release check with that name. */
+const folder = join(import.meta.dirname, "../test/trials");
 const scripts = new Map(
   readdirSync(folder)
     .filter((file) => parse(file).ext !== "")
@@ -15,7 +15,7 @@ if (script !== undefined) {
   const program = script.endsWith(".ts") ? process.execPath : "sh";
   process.exitCode = spawnSync(program, [join(folder, script), ...args], { stdio: "inherit" }).status ?? 1;
 } else {
-  const { playTrial } = await import("../trials/release-check/play-trial.ts");
+  const { playTrial } = await import("../test/trials/release-check/play-trial.ts");
   await playTrial(name, args).catch((error: unknown) => {
     if (!(error instanceof RangeError)) throw error;
     console.error(`${error.message}\nScripts: ${[...scripts.keys()].join(", ")}.\nUsage: npm run trial -- NAME …`);

@@ -33,7 +33,7 @@ export function selectTests(mode: string): { tagsFilter?: string[]; exclude?: st
   const selected = listTiers(mode);
   if (selected === tiers) return {};
   const filters = { quick: "(!ci && !full)", ci: "(ci && !full)", full: "full" };
-  const files = globSync(["{test,bench,trials}/**/*.test.ts", "packages/*/test/**/*.test.ts"], { cwd: repository });
+  const files = globSync(["{test,bench}/**/*.test.ts", "packages/*/test/**/*.test.ts"], { cwd: repository });
   return {
     tagsFilter: [selected.map((tier) => filters[tier]).join(" || ")],
     // Vitest loads a file before it filters by tags, and loading many of them starts a server or builds a cluster.

@@ -5,8 +5,8 @@ import { promisify } from "node:util";
 import type { Cluster } from "../../src/core/cluster/cluster.ts";
 import { desiredState } from "../../src/roles/desired-state.ts";
 import { findLabObstacle } from "../../packages/lab/src/host-check.ts";
-import { isLeftOut } from "../../harness/lab/left-out.ts";
-import type { NineNodes } from "../../harness/lab/nine-nodes.ts";
+import { isLeftOut } from "../../test/harness/lab/left-out.ts";
+import type { NineNodes } from "../../test/harness/lab/nine-nodes.ts";
 import { findMachine } from "../../packages/lab/src/list.ts";
 import { variablesOf } from "./variables.ts";
 

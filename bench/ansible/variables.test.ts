@@ -4,8 +4,8 @@ import { expect, test } from "vitest";
 import { databaseMemory } from "../../src/cluster/machine/ops/memory-settings.ts";
 import { desiredItem, type Operation } from "../../src/core/cluster/operation.ts";
 import { desiredState } from "../../src/roles/desired-state.ts";
-import { aCluster, secrets } from "../../harness/fixtures/cluster.ts";
-import { isLeftOut } from "../../harness/lab/left-out.ts";
+import { aCluster, secrets } from "../../test/harness/fixtures/cluster.ts";
+import { isLeftOut } from "../../test/harness/lab/left-out.ts";
 import { kinds, variablesOf } from "./variables.ts";
 
 const ops = join(import.meta.dirname, "../../src/cluster");

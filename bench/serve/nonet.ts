@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { aCluster } from "../../harness/fixtures/cluster.ts";
-import { renderedFiles } from "../../harness/rendered-files.ts";
-import { startStack } from "../../harness/serving/stack.ts";
-import { checkOut } from "../../harness/update/old-version.ts";
+import { aCluster } from "../../test/harness/fixtures/cluster.ts";
+import { renderedFiles } from "../../test/harness/rendered-files.ts";
+import { startStack } from "../../test/harness/serving/stack.ts";
+import { checkOut, loadRenderedFiles } from "../../test/harness/update/old-version.ts";
 import { ownFiles } from "../../src/features/hosting/sites/ops/site-folders.ts";
 import { domain, phpWorkers, type OpenContender } from "./contender.ts";
 
@@ -39,9 +39,9 @@ export const baselineCommit = "9ab4e434";
 export async function loadBaseline(): Promise<OpenContender> {
   const folder = join(mkdtempSync(join(tmpdir(), "baseline-")), "nonet");
   checkOut(baselineCommit, folder);
-  const baseline = (await import(join(folder, "harness/rendered-files.ts"))) as { renderedFiles: typeof renderedFiles };
+  const renderOldFiles = await loadRenderedFiles(folder);
   return createOpener("Nonet without queue", (...of) => {
-    const files = [...baseline.renderedFiles(...of)];
+    const files = [...renderOldFiles(...of)];
     // Its nodes have no Lua module.
     return new Map(files.map(([path, text]) => [path, text.replace(/include .*modules-enabled.*\n/, "")]));
   });

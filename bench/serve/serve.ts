@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCommit } from "../../harness/update/old-version.ts";
+import { hasCommit } from "../../test/harness/update/old-version.ts";
 import { renderPng } from "../../src/render/pictures/draw.ts";
 import { repository } from "../results.ts";
 import { baselineCommit, loadBaseline, openNonet } from "./nonet.ts";

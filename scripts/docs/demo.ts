@@ -1,9 +1,9 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { chromium, type Locator } from "playwright-core";
-import { startDemo } from "../../harness/demo/process.ts";
-import { visit } from "../../harness/demo/visitor.ts";
-import { browserPath } from "../../harness/screenshots.ts";
+import { startDemo } from "../../test/harness/demo/process.ts";
+import { visit } from "../../test/harness/demo/visitor.ts";
+import { browserPath } from "../../test/harness/screenshots.ts";
 import { joinFrames, type Frame } from "./animation.ts";
 import { repository } from "./page-files.ts";
 

@@ -7,7 +7,7 @@ import { barsSvg, type Bar, type BarChart } from "./bar-chart.ts";
 import { repository } from "./page-files.ts";
 import { formatReleaseTables } from "./release-tables.ts";
 import { formatServingTables } from "./serving-tables.ts";
-import { readRowResults } from "../../trials/release-check/results.ts";
+import { readRowResults } from "../../test/trials/release-check/results.ts";
 
 // `npm run docs:performance`: writes the latest results of all benchmarks to bench/results.md, and the tables of
 // docs/performance.md from those and from the release check.

@@ -1,5 +1,5 @@
-import type { RowResult, RowResults } from "../../trials/release-check/results.ts";
-import { sections } from "../../trials/release-check/table.ts";
+import type { RowResult, RowResults } from "../../test/trials/release-check/results.ts";
+import { sections } from "../../test/trials/release-check/table.ts";
 import { markdownTable } from "./markdown-table.ts";
 
 const countByCommit = (results: readonly RowResult[]): string =>

@@ -18,7 +18,7 @@ import {
 import { readChanges } from "../../../src/cluster/database/checks/tables/migrations.ts";
 import { findWayOut } from "../../../src/cluster/observation/ways-out.ts";
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
-import { SuggestedCommand } from "../../../src/core/command/action.ts";
+import type { SuggestedCommand } from "../../../src/core/command/action.ts";
 import type { Run, PlanContext } from "../../../src/core/run/playbook.ts";
 import { formatAgo, nameSome } from "../../../src/core/util/format.ts";
 import { joinSentences } from "../join-text.ts";

@@ -10,8 +10,8 @@ import {
 } from "../../../src/core/cluster/backup-access.ts";
 import { Secret } from "../../../src/core/util/secret.ts";
 import type { BackupNotes } from "../../../src/features/backups/ops/facts/backup-notes.ts";
-import { aSite } from "../../../harness/fixtures/cluster.ts";
-import { freshDir } from "../../../harness/engine.ts";
+import { aSite } from "../../harness/fixtures/cluster.ts";
+import { freshDir } from "../../harness/engine.ts";
 import { carol, openWatched } from "../monitor/monitored-bot.ts";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";
 

@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { openDemoEnvironment, type DemoEnvironment } from "../../../packages/demo/src/environment.ts";
-import { browserPath, openCamera, phone } from "../../../harness/screenshots.ts";
-import { breakIt, buildIt } from "../../../harness/two-chats/session.ts";
-import { openHarness, type Harness } from "../../../harness/two-chats/harness.ts";
+import { browserPath, openCamera, phone } from "../../harness/screenshots.ts";
+import { breakIt, buildIt } from "../../harness/two-chats/session.ts";
+import { openHarness, type Harness } from "../../harness/two-chats/harness.ts";
 
 let environment: DemoEnvironment;
 let harness: Harness;

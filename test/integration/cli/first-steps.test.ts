@@ -6,9 +6,9 @@ import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import packageJson from "../../../package.json" with { type: "json" };
 import { freePort } from "../../../packages/fake-authority/src/free-port.ts";
-import { freshDir } from "../../../harness/engine.ts";
-import { noPty, openPty } from "../../../harness/terminal.ts";
-import { openTeam, teamEnvironment, teamFile } from "../../../harness/two-chats/people.ts";
+import { freshDir } from "../../harness/engine.ts";
+import { noPty, openPty } from "../../harness/terminal.ts";
+import { openTeam, teamEnvironment, teamFile } from "../../harness/two-chats/people.ts";
 
 const repository = join(import.meta.dirname, "../../..");
 const home = freshDir();

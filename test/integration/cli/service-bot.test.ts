@@ -8,7 +8,7 @@ import {
   readServiceVariables,
   rememberTakenOver,
 } from "../../../src/cli/service/service-bot.ts";
-import { freshDir } from "../../../harness/engine.ts";
+import { freshDir } from "../../harness/engine.ts";
 
 const before = process.cwd();
 let paths: ReturnType<typeof servicePathsIn>;

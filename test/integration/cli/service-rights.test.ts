@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { checkService } from "../../../src/cli/service/check.ts";
 import { installService } from "../../../src/cli/service/service.ts";
-import { freshDir } from "../../../harness/engine.ts";
-import { createFakeHost, type FakeHost, openUsedFolder } from "../../../harness/service-host.ts";
+import { freshDir } from "../../harness/engine.ts";
+import { createFakeHost, type FakeHost, openUsedFolder } from "../../harness/service-host.ts";
 
 let root: string;
 let host: FakeHost;

@@ -11,7 +11,7 @@ import { isServiceMeant } from "../../../src/cli/service/service-bot.ts";
 import { goBack, update } from "../../../src/cli/service/update.ts";
 import { readFormatNumber } from "../../../src/store/sql/backup.ts";
 import { openState } from "../../../src/store/state.ts";
-import { freshDir, key } from "../../../harness/engine.ts";
+import { freshDir, key } from "../../harness/engine.ts";
 import {
   createFakeHost,
   type FakeHost,
@@ -19,7 +19,7 @@ import {
   settings,
   unit,
   writeInstallation,
-} from "../../../harness/service-host.ts";
+} from "../../harness/service-host.ts";
 
 let root: string;
 let host: FakeHost;

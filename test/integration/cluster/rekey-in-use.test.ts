@@ -1,6 +1,6 @@
 // @module-tag ci
 import { expect, test } from "vitest";
-import { aSite } from "../../../harness/fixtures/cluster.ts";
+import { aSite } from "../../harness/fixtures/cluster.ts";
 import { fileItem } from "../../../src/cluster/machine/ops/file.ts";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";
 import { findDifferences } from "../../../src/core/cluster/converge.ts";

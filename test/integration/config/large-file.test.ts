@@ -3,8 +3,8 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { compileCache } from "../../../harness/compile-cache.ts";
-import { freshDir } from "../../../harness/engine.ts";
+import { compileCache } from "../../harness/compile-cache.ts";
+import { freshDir } from "../../harness/engine.ts";
 import { readConfig } from "../../../src/config/config.ts";
 
 it("refuses 3.8 MB of YAML in one line, with the heap of a machine that has 1 GB", { timeout: 120_000 }, () => {

@@ -1,6 +1,6 @@
 // @module-tag ci
 import { expect, onTestFinished, test } from "vitest";
-import { freshDir } from "../../../harness/engine.ts";
+import { freshDir } from "../../harness/engine.ts";
 import { clusterName, siteName } from "../../../packages/demo/src/browser/settings.ts";
 import { openStage } from "../../../packages/demo/src/browser/stage.ts";
 import { demoConfigFor, openDemoEnvironment } from "../../../packages/demo/src/environment.ts";

@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { hasCommit, release } from "../../../harness/update/old-version.ts";
+import { hasCommit, release } from "../../harness/update/old-version.ts";
 import { repository } from "../../../scripts/docs/page-files.ts";
 import { readVersion } from "../../../src/bot/version.ts";
 

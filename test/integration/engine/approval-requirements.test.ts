@@ -11,9 +11,9 @@ import {
   testPlan,
   testPlaybook,
   type TestEngine,
-} from "../../../harness/engine.ts";
-import { onBothStores, type StoreKind } from "../../../harness/stores.ts";
-import { FakeNotifier } from "../../../harness/fake-notifier.ts";
+} from "../../harness/engine.ts";
+import { onBothStores, type StoreKind } from "../../harness/stores.ts";
+import { FakeNotifier } from "../../harness/fake-notifier.ts";
 
 const opened: TestEngine[] = [];
 afterEach(async () => {

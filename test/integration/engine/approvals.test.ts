@@ -3,8 +3,8 @@ import type { Approval } from "../../../src/core/run/approval.ts";
 import { runCard } from "../../../src/core/cards/run-card.ts";
 import type { Risk } from "../../../src/core/run/plan.ts";
 import { approvalTimeoutMs } from "../../../src/engine/approvals/approvals.ts";
-import { eventOf, never, openTestEngine, testPlan, testPlaybook, type TestEngine } from "../../../harness/engine.ts";
-import { onBothStores, type StoreKind } from "../../../harness/stores.ts";
+import { eventOf, never, openTestEngine, testPlan, testPlaybook, type TestEngine } from "../../harness/engine.ts";
+import { onBothStores, type StoreKind } from "../../harness/stores.ts";
 
 const opened: TestEngine[] = [];
 afterEach(async () => {

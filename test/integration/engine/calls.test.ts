@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { alertNoticeKey } from "../../../src/core/monitoring/monitoring.ts";
 import type { NoticeInput } from "../../../src/core/monitoring/notice.ts";
-import { secondInstance } from "../../../harness/engine.ts";
+import { secondInstance } from "../../harness/engine.ts";
 import { lag, open, routing } from "./notice-routes.ts";
-import { onBothStores, onPostgres } from "../../../harness/stores.ts";
+import { onBothStores, onPostgres } from "../../harness/stores.ts";
 
 const minute = 60_000;
 const onCall = {

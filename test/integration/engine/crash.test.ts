@@ -14,9 +14,9 @@ import {
   openTestEngine,
   testPlaybook,
   type TestEngine,
-} from "../../../harness/engine.ts";
-import { postgresServer } from "../../../harness/postgres.ts";
-import { onBothStores, onPostgres } from "../../../harness/stores.ts";
+} from "../../harness/engine.ts";
+import { postgresServer } from "../../harness/postgres.ts";
+import { onBothStores, onPostgres } from "../../harness/stores.ts";
 
 const children: ChildProcess[] = [];
 const opened: TestEngine[] = [];

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import type { RunEvent } from "../../../src/core/run/run-events.ts";
 import { Secret } from "../../../src/core/util/secret.ts";
-import { secondInstance, eventOf, key, never, openTestEngine, testPlaybook } from "../../../harness/engine.ts";
+import { secondInstance, eventOf, key, never, openTestEngine, testPlaybook } from "../../harness/engine.ts";
 import { LeaseLostError, openJournal, type Journal } from "../../../src/engine/journal/journal.ts";
 import type { Store } from "../../../src/store/sql/store.ts";
 import { openState } from "../../../src/store/state.ts";
-import { onBothStores, onPostgres } from "../../../harness/stores.ts";
+import { onBothStores, onPostgres } from "../../harness/stores.ts";
 
 const demo = { cluster: "demo" };
 const waiting = testPlaybook({

@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from "vitest";
-import { eventOf, freshDir, never, openTestEngine, testPlan, testPlaybook } from "../../../harness/engine.ts";
-import { aCluster, theNode } from "../../../harness/fixtures/cluster.ts";
+import { eventOf, freshDir, never, openTestEngine, testPlan, testPlaybook } from "../../harness/engine.ts";
+import { aCluster, theNode } from "../../harness/fixtures/cluster.ts";
 import { convergeStep } from "../../../playbooks/steps/converge-step.ts";
 import { apt } from "../../../src/cluster/machine/ops/apt.ts";
 import { fileItem } from "../../../src/cluster/machine/ops/file.ts";

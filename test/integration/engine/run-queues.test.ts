@@ -9,9 +9,9 @@ import {
   testPlaybook,
   type Input,
   type TestEngine,
-} from "../../../harness/engine.ts";
-import { demo, held, ok, quick, describeTurn } from "../../../harness/queued-runs.ts";
-import { onBothStores, onPostgres } from "../../../harness/stores.ts";
+} from "../../harness/engine.ts";
+import { demo, held, ok, quick, describeTurn } from "../../harness/queued-runs.ts";
+import { onBothStores, onPostgres } from "../../harness/stores.ts";
 
 const opened: TestEngine[] = [];
 afterEach(async () => {

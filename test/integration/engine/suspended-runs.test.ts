@@ -20,8 +20,8 @@ import {
   testPlaybook,
   type TestEngine,
   workflowTable,
-} from "../../../harness/engine.ts";
-import { onBothStores, onPostgres } from "../../../harness/stores.ts";
+} from "../../harness/engine.ts";
+import { onBothStores, onPostgres } from "../../harness/stores.ts";
 
 const opened: TestEngine[] = [];
 afterEach(async () => {

@@ -1,6 +1,6 @@
 // @module-tag full
 import { expect, it } from "vitest";
-import { aTransaction } from "../../../harness/fixtures/open-transaction.ts";
+import { aTransaction } from "../../harness/fixtures/open-transaction.ts";
 import { databaseState } from "../../../src/cluster/database/ops/facts/database.ts";
 import type { TableRisk } from "../../../src/cluster/database/ops/facts/table-risks.ts";
 import { builtStage } from "../main/cluster-harness.ts";

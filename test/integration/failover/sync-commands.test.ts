@@ -5,7 +5,7 @@ import { OpsError } from "../../../src/core/util/errors.ts";
 import type { DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
 import type { DrbdState } from "../../../src/cluster/storage/ops/facts/drbd.ts";
 import type { SyncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
-import { aloneSince, createReport } from "../../../harness/fixtures/sync-state.ts";
+import { aloneSince, createReport } from "../../harness/fixtures/sync-state.ts";
 import { buildSyncStage } from "./sync-harness.ts";
 
 const harness = await buildSyncStage();

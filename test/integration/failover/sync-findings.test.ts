@@ -3,7 +3,7 @@ import { checkConsistency } from "../../../src/cluster/health/alerts/consistency
 import { parseAlertKey } from "../../../src/core/monitoring/alert-kinds.ts";
 import { causeOfLoss, isConsequence } from "../../../src/cluster/health/alerts/consequences.ts";
 import { trackLosses, weighAlerts, type NodeLosses } from "../../../src/cluster/health/alerts/lost-nodes.ts";
-import { aloneSince, createReport } from "../../../harness/fixtures/sync-state.ts";
+import { aloneSince, createReport } from "../../harness/fixtures/sync-state.ts";
 import { buildSyncStage } from "./sync-harness.ts";
 
 const harness = await buildSyncStage();

@@ -5,7 +5,7 @@ import { type Traffic, noTraffic } from "../../../src/features/hosting/traffic/o
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { Blueprint } from "../../../src/core/cluster/blueprint.ts";
 import { describe, expect, test } from "vitest";
-import { never } from "../../../harness/engine.ts";
+import { never } from "../../harness/engine.ts";
 import { builtStage, titles } from "../main/cluster-harness.ts";
 
 const sites = [{ name: "shop", domains: ["shop.example.org"], app: "wordpress" }];

@@ -1,6 +1,6 @@
 // @module-tag ci
 import { expect, test } from "vitest";
-import { freshDir, never } from "../../../harness/engine.ts";
+import { freshDir, never } from "../../harness/engine.ts";
 import { createComparisonJob } from "../../../src/background/comparison/job.ts";
 import { features } from "../../../src/bot/features.ts";
 import { requestFirstComparison } from "../../../src/cluster/database/checks/tables/comparison.ts";

@@ -1,6 +1,6 @@
 // @module-tag ci
 import { expect, test } from "vitest";
-import { freshDir, never } from "../../../harness/engine.ts";
+import { freshDir, never } from "../../harness/engine.ts";
 import { features } from "../../../src/bot/features.ts";
 import type { DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
 import { listPeriodicChecks } from "../../../src/monitor/periodic-checks.ts";

@@ -1,6 +1,6 @@
 // @module-tag ci
 import { expect, test } from "vitest";
-import { freshDir } from "../../../harness/engine.ts";
+import { freshDir } from "../../harness/engine.ts";
 import type { DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
 import type { PairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { openWatched } from "./monitored-bot.ts";

@@ -1,9 +1,9 @@
 // @module-tag ci
 import { expect, test } from "vitest";
-import { onBothStores } from "../../../harness/stores.ts";
+import { onBothStores } from "../../harness/stores.ts";
 import { type PairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { alice } from "./monitored-bot.ts";
-import { never } from "../../../harness/engine.ts";
+import { never } from "../../harness/engine.ts";
 import type { ClockState } from "../../../src/cluster/machine/ops/facts/clock.ts";
 import { quorumState, type QuorumState } from "../../../src/cluster/pair/ops/facts/quorum.ts";
 import { noticeCard } from "../../../src/core/cards/notice-card.ts";

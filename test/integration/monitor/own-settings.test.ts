@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { freshDir } from "../../../harness/engine.ts";
+import { freshDir } from "../../harness/engine.ts";
 import { features } from "../../../src/bot/features.ts";
 import type { UsedSettings } from "../../../src/cluster/machine/ops/facts/used-settings.ts";
 import { listPeriodicChecks } from "../../../src/monitor/periodic-checks.ts";

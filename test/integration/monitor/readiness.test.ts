@@ -2,7 +2,7 @@ import { type DrbdState } from "../../../src/cluster/storage/ops/facts/drbd.ts";
 import { arpReplies } from "../../../src/cluster/pair/ops/facts/arp.ts";
 import { type Interfaces } from "../../../src/cluster/machine/ops/facts/address.ts";
 import { expect, test, vi } from "vitest";
-import { freshDir } from "../../../harness/engine.ts";
+import { freshDir } from "../../harness/engine.ts";
 import { features } from "../../../src/bot/features.ts";
 import { durableSettings } from "../../../src/cluster/database/checks/database-variables.ts";
 import type { DatabaseVariables } from "../../../src/cluster/database/ops/facts/database-variables.ts";

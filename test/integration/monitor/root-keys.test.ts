@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { listPeriodicChecks } from "../../../src/monitor/periodic-checks.ts";
-import { freshDir } from "../../../harness/engine.ts";
+import { freshDir } from "../../harness/engine.ts";
 import { openWatched } from "./monitored-bot.ts";
 import { features } from "../../../src/bot/features.ts";
 

@@ -1,5 +1,5 @@
 import { createBotApi } from "../../../src/app/bot-api.ts";
-import { release } from "../../../harness/fixtures/release.ts";
+import { release } from "../../harness/fixtures/release.ts";
 import type { AccessConfig } from "../../../src/auth/access-config.ts";
 import { createApprovalPolicy, openAuthorizer } from "../../../src/auth/authorize.ts";
 import { NotifyConfig, routesFor } from "../../../src/chat/notification-routes.ts";
@@ -13,8 +13,8 @@ import { serviceUser } from "../../../src/cli/service/host.ts";
 import { Monitor } from "../../../src/monitor/monitor.ts";
 import { createNightJob } from "../../../src/background/nights/job.ts";
 import { openState } from "../../../src/store/state.ts";
-import { key } from "../../../harness/engine.ts";
-import type { FakeNotifier } from "../../../harness/fake-notifier.ts";
+import { key } from "../../harness/engine.ts";
+import type { FakeNotifier } from "../../harness/fake-notifier.ts";
 import { simulateCloud } from "./cloud.ts";
 import { connectTo, rememberClusters } from "./nodes.ts";
 import type { World } from "./world.ts";

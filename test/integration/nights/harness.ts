@@ -1,6 +1,6 @@
 import { cpSync, rmSync } from "node:fs";
 import { expect, onTestFinished } from "vitest";
-import { freshDir } from "../../../harness/engine.ts";
+import { freshDir } from "../../harness/engine.ts";
 import { nightLog } from "../../../src/features/nights/records.ts";
 import { isFinished, type RunView } from "../../../src/core/run/run-events.ts";
 import { hour, MovedClock, second } from "./clock.ts";

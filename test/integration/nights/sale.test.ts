@@ -1,6 +1,6 @@
 // @module-tag ci
 import { expect, test } from "vitest";
-import { never } from "../../../harness/engine.ts";
+import { never } from "../../harness/engine.ts";
 import { book, readBooked } from "./booking.ts";
 import { awaitOwnRun, openStage, order, passQuietly } from "./harness.ts";
 import { readBookedEnd } from "../../../src/features/nights/temporary-servers.ts";

@@ -1,7 +1,7 @@
 import { summarizePlan } from "../../../src/core/cards/plan-summary.ts";
 import { describe, expect, test } from "vitest";
-import { pendingUpdates, type Fault } from "../../../harness/update/faults.ts";
-import { hasCommit } from "../../../harness/update/old-version.ts";
+import { pendingUpdates, type Fault } from "../../harness/update/faults.ts";
+import { hasCommit } from "../../harness/update/old-version.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { listBrokenPromises } from "./broken-promises.ts";
 import { builtCluster, editCluster } from "./edits.ts";

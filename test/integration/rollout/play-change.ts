@@ -1,8 +1,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll } from "vitest";
-import { inMemory } from "../../../harness/memory-folder.ts";
-import { checkOut, loadVersion, type Version } from "../../../harness/update/old-version.ts";
+import { inMemory } from "../../harness/memory-folder.ts";
+import { checkOut, loadVersion, type Version } from "../../harness/update/old-version.ts";
 import {
   breakMachines,
   copySite,
@@ -12,8 +12,8 @@ import {
   removeSite,
   type Ending,
   type SavedSite,
-} from "../../../harness/update/site.ts";
-import type { Fault } from "../../../harness/update/faults.ts";
+} from "../../harness/update/site.ts";
+import type { Fault } from "../../harness/update/faults.ts";
 import { nodesWith, peerOf } from "../../../src/core/cluster/cluster.ts";
 import type { Difference } from "../../../src/core/cluster/target.ts";
 import type { Plan } from "../../../src/core/run/plan.ts";

@@ -1,8 +1,8 @@
 // @module-tag ci
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { hasCommit, release } from "../../../harness/update/old-version.ts";
-import { aCluster, secrets } from "../../../harness/fixtures/cluster.ts";
+import { hasCommit, release } from "../../harness/update/old-version.ts";
+import { aCluster, secrets } from "../../harness/fixtures/cluster.ts";
 import { desiredState } from "../../../src/roles/desired-state.ts";
 import { listBrokenPromises } from "./broken-promises.ts";
 import { builtCluster, editCluster, edits } from "./edits.ts";

@@ -15,7 +15,7 @@ import {
 } from "../../../src/ssh/frames.ts";
 import { excerpt, keepTail, secretsIn } from "../../../src/ssh/output.ts";
 import { writeScript } from "../../../src/ssh/write.ts";
-import { anyText } from "../../../harness/fixtures/text.ts";
+import { anyText } from "../../harness/fixtures/text.ts";
 
 const nonce = "0123456789abcdef0123456789abcdef";
 

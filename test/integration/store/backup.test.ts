@@ -6,8 +6,8 @@ import { DatabaseSync } from "node:sqlite";
 import { expect, test } from "vitest";
 import { appendToChain, openAuditChain } from "../../../src/engine/journal/audit-chain.ts";
 import { openState } from "../../../src/store/state.ts";
-import { freshDir, key } from "../../../harness/engine.ts";
-import { maskEnvFile } from "../../../harness/own-settings.ts";
+import { freshDir, key } from "../../harness/engine.ts";
+import { maskEnvFile } from "../../harness/own-settings.ts";
 
 const repository = resolve(import.meta.dirname, "../../..");
 

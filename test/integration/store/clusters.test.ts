@@ -4,7 +4,7 @@ import { HostedSite } from "../../../src/core/settings/hosted-site.ts";
 import { monitorUser, replicationUser } from "../../../src/cluster/database/desired/db-accounts.ts";
 import { newKeyPair } from "../../../src/store/login-keys.ts";
 import { openState } from "../../../src/store/state.ts";
-import { freshDir } from "../../../harness/engine.ts";
+import { freshDir } from "../../harness/engine.ts";
 
 const blueprint = (parts: object = {}) => Blueprint.parse({ name: "demo", operators: ["198.18.0.1/32"], ...parts });
 

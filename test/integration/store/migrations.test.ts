@@ -6,9 +6,9 @@ import type { CheckRound } from "../../../src/core/monitoring/monitoring.ts";
 import { pendingMigrations, toPostgres } from "../../../src/store/sql/migrations.ts";
 import { upgradeSqlite } from "../../../src/store/sql/upgrade-sqlite.ts";
 import { openState, type StorageLocation } from "../../../src/store/state.ts";
-import { key } from "../../../harness/engine.ts";
-import { literal, openSecondConnection } from "../../../harness/second-connection.ts";
-import { onBothStores } from "../../../harness/stores.ts";
+import { key } from "../../harness/engine.ts";
+import { literal, openSecondConnection } from "../../harness/second-connection.ts";
+import { onBothStores } from "../../harness/stores.ts";
 
 const env = { NONET_KEY: key };
 

@@ -10,11 +10,11 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { Secret } from "../../../src/core/util/secret.ts";
 import { describePostgres, openPostgres } from "../../../src/store/sql/postgres.ts";
 import { openState } from "../../../src/store/state.ts";
-import { eventOf, freshDir, openTestEngine, testPlaybook } from "../../../harness/engine.ts";
-import { throwawayPem } from "../../../harness/rendered-files.ts";
-import { freePort } from "../../../harness/sshd.ts";
-import { postgresServer } from "../../../harness/postgres.ts";
-import { onPostgres } from "../../../harness/stores.ts";
+import { eventOf, freshDir, openTestEngine, testPlaybook } from "../../harness/engine.ts";
+import { throwawayPem } from "../../harness/rendered-files.ts";
+import { freePort } from "../../harness/sshd.ts";
+import { postgresServer } from "../../harness/postgres.ts";
+import { onPostgres } from "../../harness/stores.ts";
 
 onPostgres((kind) => {
   test("the doctor tells whether the way is encrypted, and the certificate checked", async () => {

@@ -17,8 +17,8 @@ import { cardLines } from "../../../src/render/terminal.ts";
 import { readMasterKey } from "../../../src/store/key.ts";
 import { openSecretRows } from "../../../src/store/secret-rows.ts";
 import { openState } from "../../../src/store/state.ts";
-import { openSecondConnection } from "../../../harness/second-connection.ts";
-import { release as lastRelease } from "../../../harness/update/old-version.ts";
+import { openSecondConnection } from "../../harness/second-connection.ts";
+import { release as lastRelease } from "../../harness/update/old-version.ts";
 import { copyRelease, noReleases, readPromises, releases } from "./releases.ts";
 
 const repository = join(import.meta.dirname, "../../..");

@@ -9,7 +9,7 @@ import { Blueprint, type Inventory } from "../../../src/core/cluster/cluster.ts"
 import { Secret } from "../../../src/core/util/secret.ts";
 import { newKeyPair } from "../../../src/store/login-keys.ts";
 import { openState, type StorageLocation } from "../../../src/store/state.ts";
-import { freshDir } from "../../../harness/engine.ts";
+import { freshDir } from "../../harness/engine.ts";
 
 const sshKeygen = "ssh-keygen";
 const mode = (path: string) => (statSync(path).mode & 0o777).toString(8);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { freshDir } from "../../../harness/engine.ts";
+import { freshDir } from "../../harness/engine.ts";
 import type { DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
 import { firewallState, type FirewallState } from "../../../src/cluster/firewall/ops/facts/firewall.ts";
 import { hourMs } from "../../../src/core/util/time-units.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { aCluster } from "../../../harness/fixtures/cluster.ts";
+import { aCluster } from "../../harness/fixtures/cluster.ts";
 import { installCertificate } from "../../../playbooks/sites/install-certificate.ts";
 import type { Run, StepName } from "../../../src/core/run/playbook.ts";
 

@@ -1,13 +1,13 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { createMessage, inheritSigns, type Button } from "../../../harness/operator/channel.ts";
-import { checkLastMessage, checkLeftButtons, type Violation } from "../../../harness/operator/checks.ts";
-import { drawBlows, formatBlow, parseBlow } from "../../../harness/operator/draw.ts";
-import { faultKinds } from "../../../harness/operator/faults.ts";
-import { hasCommit } from "../../../harness/update/old-version.ts";
+import { createMessage, inheritSigns, type Button } from "../../harness/operator/channel.ts";
+import { checkLastMessage, checkLeftButtons, type Violation } from "../../harness/operator/checks.ts";
+import { drawBlows, formatBlow, parseBlow } from "../../harness/operator/draw.ts";
+import { faultKinds } from "../../harness/operator/faults.ts";
+import { hasCommit } from "../../harness/update/old-version.ts";
 
-const trial = join(import.meta.dirname, "../../../trials/sequences.ts");
+const trial = join(import.meta.dirname, "../../trials/sequences.ts");
 
 /** In a process of its own, because virtual time replaces all its clocks. Returns the codes of each seed. */
 async function play(...options: readonly string[]) {

@@ -1,8 +1,8 @@
 // @module-tag ci
 import { afterAll, expect, onTestFinished, test } from "vitest";
-import { openSimulatedTestbed } from "../../../harness/sequences/simulated-testbed.ts";
-import { commandLines, drawSequence, formatStep, parseStep } from "../../../harness/sequences/steps.ts";
-import { hasCommit } from "../../../harness/update/old-version.ts";
+import { openSimulatedTestbed } from "../../harness/sequences/simulated-testbed.ts";
+import { commandLines, drawSequence, formatStep, parseStep } from "../../harness/sequences/steps.ts";
+import { hasCommit } from "../../harness/update/old-version.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
 
 const testbed = await openSimulatedTestbed();

@@ -5,10 +5,10 @@ import { createInterface } from "node:readline";
 import { z } from "zod";
 import type { Card } from "../../../src/core/cards/card.ts";
 import type { Result } from "../../../src/core/run/playbook.ts";
-import { compileCache } from "../../../harness/compile-cache.ts";
-import { key } from "../../../harness/engine.ts";
+import { compileCache } from "../../harness/compile-cache.ts";
+import { key } from "../../harness/engine.ts";
 import type { BotOptions } from "./bot.ts";
-import type { Moment } from "../../../harness/update/crash-moments.ts";
+import type { Moment } from "../../harness/update/crash-moments.ts";
 
 /** How the run ended, as the bot's API reported it. */
 export interface Ending {

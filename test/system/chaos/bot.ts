@@ -9,9 +9,9 @@ import { openBot } from "../../../src/bot/bot.ts";
 import { machineOwner } from "../../../src/config/state-dir.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { nodeServerAccess } from "../../../harness/node-servers/access.ts";
+import { nodeServerAccess } from "../../harness/node-servers/access.ts";
 import { blueprint } from "./blueprint.ts";
-import { reportMoments, type Moment } from "../../../harness/update/crash-moments.ts";
+import { reportMoments, type Moment } from "../../harness/update/crash-moments.ts";
 
 /** The options of a bot process, as JSON on its command line. */
 const BotOptions = z.object({

@@ -5,12 +5,12 @@ import type { RunEvent } from "../../../src/core/run/run-events.ts";
 import { openAuditChain } from "../../../src/engine/journal/audit-chain.ts";
 import { readEvents } from "../../../src/engine/journal/events.ts";
 import { openState, type StorageLocation } from "../../../src/store/state.ts";
-import { key } from "../../../harness/engine.ts";
-import { startNodeServers, type NodeServers } from "../../../harness/node-servers/nodes.ts";
+import { key } from "../../harness/engine.ts";
+import { startNodeServers, type NodeServers } from "../../harness/node-servers/nodes.ts";
 import { blueprint } from "./blueprint.ts";
 import type { BotOptions } from "./bot.ts";
 import { startBot, type Bot, type Ending } from "./bot-process.ts";
-import type { Moment } from "../../../harness/update/crash-moments.ts";
+import type { Moment } from "../../harness/update/crash-moments.ts";
 
 /** Nodes, an API and a store that several bots use one after the other. */
 export interface Site {

@@ -7,8 +7,8 @@ import {
   testPlan,
   testPlaybook,
   type TestEngine,
-} from "../../../harness/engine.ts";
-import { onBothStores } from "../../../harness/stores.ts";
+} from "../../harness/engine.ts";
+import { onBothStores } from "../../harness/stores.ts";
 
 const opened: TestEngine[] = [];
 afterEach(async () => {

@@ -2,10 +2,10 @@ import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { plannedNodes } from "../../../src/core/cluster/cluster.ts";
 import { openState, type StorageLocation } from "../../../src/store/state.ts";
-import { key } from "../../../harness/engine.ts";
-import { postgresServer } from "../../../harness/postgres.ts";
-import type { StoreKind } from "../../../harness/stores.ts";
-import { inMemory } from "../../../harness/memory-folder.ts";
+import { key } from "../../harness/engine.ts";
+import { postgresServer } from "../../harness/postgres.ts";
+import type { StoreKind } from "../../harness/stores.ts";
+import { inMemory } from "../../harness/memory-folder.ts";
 import { blueprint } from "./blueprint.ts";
 
 /** Stores with the same cluster and secrets, so that builds with them can be compared. */

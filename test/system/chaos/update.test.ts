@@ -4,12 +4,12 @@ import { basename, join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { openRegistry } from "../../../src/config/registry/registry.ts";
-import { hasCommit, release } from "../../../harness/update/old-version.ts";
-import { playbookOf, scenarios } from "../../../harness/update/scenarios.ts";
+import { hasCommit, release } from "../../harness/update/old-version.ts";
+import { playbookOf, scenarios } from "../../harness/update/scenarios.ts";
 import { builtInFiles } from "../../../src/config/registry/built-in.ts";
 
 const root = join(import.meta.dirname, "../../..");
-const trial = join(root, "trials/update.ts");
+const trial = join(root, "test/trials/update.ts");
 const obstacle = hasCommit(release) ? "" : `: the history of this clone does not have ${release}`;
 
 /** They need what its cluster lacks: object storage, mail, traffic, database sessions, full disks or nights. */

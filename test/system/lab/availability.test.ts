@@ -1,11 +1,11 @@
 // @module-tag full
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { recover } from "../../../harness/lab/faults/recover.ts";
-import { onNode } from "../../../harness/lab/on-nodes.ts";
-import { openTrialLab, waitUntil, type TrialLab } from "../../../harness/lab/open-lab.ts";
-import { openSmallLab } from "../../../harness/lab/small-lab.ts";
-import { findPageFailure } from "../../../harness/lab/visitors.ts";
-import { startWriters } from "../../../harness/lab/writers.ts";
+import { recover } from "../../harness/lab/faults/recover.ts";
+import { onNode } from "../../harness/lab/on-nodes.ts";
+import { openTrialLab, waitUntil, type TrialLab } from "../../harness/lab/open-lab.ts";
+import { openSmallLab } from "../../harness/lab/small-lab.ts";
+import { findPageFailure } from "../../harness/lab/visitors.ts";
+import { startWriters } from "../../harness/lab/writers.ts";
 import { findLabObstacle } from "../../../packages/lab/src/host-check.ts";
 
 describe.skipIf((await findLabObstacle()) !== null)("where a healthy copy exists", () => {

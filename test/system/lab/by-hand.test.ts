@@ -1,8 +1,8 @@
 // @module-tag full
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { onNode } from "../../../harness/lab/on-nodes.ts";
-import { openLabInUse, type LabInUse } from "../../../harness/lab/in-use/lab-in-use.ts";
-import { openSmallLab } from "../../../harness/lab/small-lab.ts";
+import { onNode } from "../../harness/lab/on-nodes.ts";
+import { openLabInUse, type LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
+import { openSmallLab } from "../../harness/lab/small-lab.ts";
 import { findLabObstacle } from "../../../packages/lab/src/host-check.ts";
 
 describe.skipIf((await findLabObstacle()) !== null)("changes by hand in the small lab", () => {

@@ -2,7 +2,7 @@
 import { rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { onNode } from "../../../harness/lab/on-nodes.ts";
+import { onNode } from "../../harness/lab/on-nodes.ts";
 import { defaultRegions } from "../../../packages/lab/src/api/catalog.ts";
 import { startLab, type RunningLab } from "../../../packages/lab/src/daemon.ts";
 import { mirrorName } from "../../../packages/lab/src/dnsmasq.ts";
@@ -14,7 +14,7 @@ import { gatewayOf } from "../../../packages/lab/src/network.ts";
 import { usualSystem } from "../../../packages/lab/src/recipe.ts";
 import type { Settings } from "../../../packages/lab/src/settings.ts";
 import { teardown } from "../../../packages/lab/src/teardown.ts";
-import { keyPair, machine, ownSettings, sshdAnswers } from "../../../harness/lab/own-lab.ts";
+import { keyPair, machine, ownSettings, sshdAnswers } from "../../harness/lab/own-lab.ts";
 import { imageProblems } from "../../../src/cluster/machine/ops/facts/image-problems.ts";
 import { publicAddress } from "../../../src/cluster/machine/ops/public-address.ts";
 

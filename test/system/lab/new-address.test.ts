@@ -1,9 +1,9 @@
 // @module-tag full
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { openTrialLab, type TrialLab } from "../../../harness/lab/open-lab.ts";
-import { host } from "../../../harness/lab/own-lab.ts";
-import { openSmallLab } from "../../../harness/lab/small-lab.ts";
+import { openTrialLab, type TrialLab } from "../../harness/lab/open-lab.ts";
+import { host } from "../../harness/lab/own-lab.ts";
+import { openSmallLab } from "../../harness/lab/small-lab.ts";
 import { findLabObstacle } from "../../../packages/lab/src/host-check.ts";
 import { uplink } from "../../../packages/lab/src/network.ts";
 import type { NodeAccess } from "../../../src/bot/bot.ts";

@@ -2,9 +2,9 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { nineNodes, type NineNodes } from "../../../harness/lab/nine-nodes.ts";
-import { onNode } from "../../../harness/lab/on-nodes.ts";
-import { setUp } from "../../../harness/lab/set-up.ts";
+import { nineNodes, type NineNodes } from "../../harness/lab/nine-nodes.ts";
+import { onNode } from "../../harness/lab/on-nodes.ts";
+import { setUp } from "../../harness/lab/set-up.ts";
 import { findLabObstacle } from "../../../packages/lab/src/host-check.ts";
 import { Blueprint, defaultSystem, operatingSystems } from "../../../src/core/cluster/cluster.ts";
 import { findDifferences } from "../../../src/core/cluster/converge.ts";
@@ -49,7 +49,7 @@ describe.skipIf(reason !== null).each(others)("nine containers with %s", (os) =>
     const way = await nodes.open();
     await setUp(way.run, { ...cluster, blueprint });
     way.close();
-    const intruder = await readFile(join(import.meta.dirname, "../../../harness/lab/intruder.php"), "utf8");
+    const intruder = await readFile(join(import.meta.dirname, "../../harness/lab/intruder.php"), "utf8");
     const folders = {
       "site-blog": "sites/blog/files/site",
       "site-news": "sites/news/files/site",

@@ -12,7 +12,7 @@ import { realMachines } from "../../../packages/lab/src/machines.ts";
 import { usualSystem } from "../../../packages/lab/src/recipe.ts";
 import type { Settings } from "../../../packages/lab/src/settings.ts";
 import { teardown } from "../../../packages/lab/src/teardown.ts";
-import { host, keyPair, machine, ownSettings, sshdAnswers } from "../../../harness/lab/own-lab.ts";
+import { host, keyPair, machine, ownSettings, sshdAnswers } from "../../harness/lab/own-lab.ts";
 
 const reason = await findLabObstacle();
 if (reason !== null) console.log(`lab tests are skipped: ${reason}`);

@@ -1,15 +1,15 @@
 // @module-tag ci
 import { spawn } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { parseFault } from "../../../harness/lab/faults/fault.ts";
-import { recover } from "../../../harness/lab/faults/recover.ts";
-import { playRound } from "../../../harness/lab/faults/round.ts";
-import { findLiveDatabase, usualSites } from "../../../harness/lab/in-use/sites.ts";
-import { onNode } from "../../../harness/lab/on-nodes.ts";
-import { openLabInUse, type LabInUse } from "../../../harness/lab/in-use/lab-in-use.ts";
-import { openSmallLab } from "../../../harness/lab/small-lab.ts";
-import { startWriters } from "../../../harness/lab/writers.ts";
-import { scriptOf, statesIn } from "../../../harness/read-state.ts";
+import { parseFault } from "../../harness/lab/faults/fault.ts";
+import { recover } from "../../harness/lab/faults/recover.ts";
+import { playRound } from "../../harness/lab/faults/round.ts";
+import { findLiveDatabase, usualSites } from "../../harness/lab/in-use/sites.ts";
+import { onNode } from "../../harness/lab/on-nodes.ts";
+import { openLabInUse, type LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
+import { openSmallLab } from "../../harness/lab/small-lab.ts";
+import { startWriters } from "../../harness/lab/writers.ts";
+import { scriptOf, statesIn } from "../../harness/read-state.ts";
 import { findLabObstacle } from "../../../packages/lab/src/host-check.ts";
 import { folderInView } from "../../../src/features/hosting/sites/ops/folder-in-view.ts";
 

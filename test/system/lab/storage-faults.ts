@@ -1,10 +1,10 @@
 import { expect, it, onTestFinished } from "vitest";
-import type { Harness } from "../../../harness/lab/cluster.ts";
-import { recover } from "../../../harness/lab/faults/recover.ts";
-import { onNode } from "../../../harness/lab/on-nodes.ts";
-import { waitUntil } from "../../../harness/lab/open-lab.ts";
-import { shareProcessor } from "../../../harness/lab/stage.ts";
-import { startWriters } from "../../../harness/lab/writers.ts";
+import type { Harness } from "../../harness/lab/cluster.ts";
+import { recover } from "../../harness/lab/faults/recover.ts";
+import { onNode } from "../../harness/lab/on-nodes.ts";
+import { waitUntil } from "../../harness/lab/open-lab.ts";
+import { shareProcessor } from "../../harness/lab/stage.ts";
+import { startWriters } from "../../harness/lab/writers.ts";
 
 /** Tests that need real storage nodes. They share the nine machines of another file, whose build takes minutes. */
 export function testStorageFaults(open: () => Promise<Harness>): void {

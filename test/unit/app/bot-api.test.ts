@@ -14,14 +14,14 @@ import { request, submit } from "../../../src/chat/console/client.ts";
 import { createConsoleNotifier } from "../../../src/chat/console/notifier.ts";
 import { serveConsole } from "../../../src/chat/console/server.ts";
 import { createBotApi } from "../../../src/app/bot-api.ts";
-import { release } from "../../../harness/fixtures/release.ts";
+import { release } from "../../harness/fixtures/release.ts";
 import { ClusterName } from "../../../src/core/cluster/cluster.ts";
 import { command } from "../../../src/core/command/command.ts";
 import type { BotApi } from "../../../src/core/command/bot-api.ts";
 import { playbook } from "../../../src/core/run/playbook.ts";
 import type { Engine } from "../../../src/engine/engine.ts";
-import { console, slack } from "../../../harness/people.ts";
-import { freshDir, eventOf, never, openTestEngine, testPlan, type TestEngine } from "../../../harness/engine.ts";
+import { console, slack } from "../../harness/people.ts";
+import { freshDir, eventOf, never, openTestEngine, testPlan, type TestEngine } from "../../harness/engine.ts";
 
 const scale = playbook({
   name: "scale",

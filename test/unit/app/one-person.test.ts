@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
 import accessList from "../../../commands/access-list.ts";
 import reviewsAck from "../../../commands/reviews-ack.ts";
 import { createBotApi } from "../../../src/app/bot-api.ts";
-import { release } from "../../../harness/fixtures/release.ts";
+import { release } from "../../harness/fixtures/release.ts";
 import { AccessConfig } from "../../../src/auth/access-config.ts";
 import { createApprovalPolicy, openAuthorizer } from "../../../src/auth/authorize.ts";
 import { submit } from "../../../src/chat/console/client.ts";
@@ -13,8 +13,8 @@ import type { BotApi } from "../../../src/core/command/bot-api.ts";
 import { runCard } from "../../../src/core/cards/run-card.ts";
 import { consoleCaller, type Caller, type Identity } from "../../../src/core/command/caller.ts";
 import { command } from "../../../src/core/command/command.ts";
-import { eventOf, freshDir, never, openTestEngine, restartPlaybook, type TestEngine } from "../../../harness/engine.ts";
-import { slack } from "../../../harness/people.ts";
+import { eventOf, freshDir, never, openTestEngine, restartPlaybook, type TestEngine } from "../../harness/engine.ts";
+import { slack } from "../../harness/people.ts";
 
 const commands = [
   command({ name: "cluster restart", summary: "", access: "operator", playbook: restartPlaybook }),

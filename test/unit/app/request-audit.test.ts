@@ -11,13 +11,13 @@ import { followNotices } from "../../../src/chat/console/client.ts";
 import { createConsoleNotifier } from "../../../src/chat/console/notifier.ts";
 import { serveConsole } from "../../../src/chat/console/server.ts";
 import { createBotApi } from "../../../src/app/bot-api.ts";
-import { release } from "../../../harness/fixtures/release.ts";
+import { release } from "../../harness/fixtures/release.ts";
 import { command } from "../../../src/core/command/command.ts";
 import type { BotApi } from "../../../src/core/command/bot-api.ts";
 import { openLog } from "../../../src/telemetry/log.ts";
 import { createRequestLog } from "../../../src/telemetry/request-log.ts";
-import { console, slack } from "../../../harness/people.ts";
-import { FakeNotifier } from "../../../harness/fake-notifier.ts";
+import { console, slack } from "../../harness/people.ts";
+import { FakeNotifier } from "../../harness/fake-notifier.ts";
 import {
   eventOf,
   freshDir,
@@ -26,7 +26,7 @@ import {
   openTestEngine,
   restartPlaybook,
   type TestEngine,
-} from "../../../harness/engine.ts";
+} from "../../harness/engine.ts";
 
 const commands = [
   auditHead,

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { z } from "zod";
-import { release } from "../../../harness/fixtures/release.ts";
+import { release } from "../../harness/fixtures/release.ts";
 import { createBotApi } from "../../../src/app/bot-api.ts";
 import type { BotApiOptions } from "../../../src/app/context.ts";
 import { AccessConfig } from "../../../src/auth/access-config.ts";

@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { z } from "zod";
-import { aCluster, aSite } from "../../../harness/fixtures/cluster.ts";
+import { aCluster, aSite } from "../../harness/fixtures/cluster.ts";
 import type { BotApiContext } from "../../../src/app/context.ts";
 import { submitText } from "../../../src/app/submit.ts";
 import { addExtension } from "../../../src/config/registry/extension-names.ts";

@@ -4,7 +4,7 @@ import { expect, test, vi } from "vitest";
 import { Recorder } from "../../../src/bot/recorder/recorder.ts";
 import { lastExchanges, lastFailures } from "../../../src/bot/recorder/records.ts";
 import { writeReport } from "../../../src/cli/report/write-report.ts";
-import { freshDir } from "../../../harness/engine.ts";
+import { freshDir } from "../../harness/engine.ts";
 
 function openRecorder(stateDir = freshDir()) {
   const warn = vi.fn<() => void>();

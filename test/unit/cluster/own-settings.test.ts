@@ -3,7 +3,7 @@ import { formatDatabaseSettings, isSetByPeople } from "../../../src/cluster/mach
 import { describeExposure } from "../../../src/cluster/firewall/desired/flows.ts";
 import { maskValues } from "../../../src/cluster/database/ops/mask-values.ts";
 import { removeOtherChains } from "../../../src/cluster/firewall/ops/other-chains.ts";
-import { aCluster } from "../../../harness/fixtures/cluster.ts";
+import { aCluster } from "../../harness/fixtures/cluster.ts";
 
 test.each([
   [{ mariadb: { sync_binlog: 0 } }, "sync_binlog cannot be set, because no acknowledged write may be lost"],

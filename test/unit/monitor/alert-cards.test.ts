@@ -1,15 +1,8 @@
 import { afterAll, expect, test } from "vitest";
-import { addRule, setVariable } from "../../../harness/alerts/periodic-faults.ts";
-import {
-  combine,
-  cutPower,
-  putAhead,
-  setUnit,
-  stopFenceDevice,
-  takeOver,
-} from "../../../harness/alerts/role-faults.ts";
-import { faults, playScene } from "../../../harness/alerts/scenes.ts";
-import { cluster, createAlertStage, type Fault } from "../../../harness/alerts/stage.ts";
+import { addRule, setVariable } from "../../harness/alerts/periodic-faults.ts";
+import { combine, cutPower, putAhead, setUnit, stopFenceDevice, takeOver } from "../../harness/alerts/role-faults.ts";
+import { faults, playScene } from "../../harness/alerts/scenes.ts";
+import { cluster, createAlertStage, type Fault } from "../../harness/alerts/stage.ts";
 import { findWording } from "../../../src/cluster/observation/alert-wording.ts";
 import { noticeCard } from "../../../src/core/cards/notice-card.ts";
 import { fitsPhone } from "../../../src/core/cards/title-width.ts";

@@ -4,8 +4,8 @@ import type { Json } from "../../../src/core/util/json.ts";
 import type { Clock, Services } from "../../../src/core/run/services.ts";
 import type { CheckRoundRecord, MonitorStore } from "../../../src/core/monitoring/monitoring.ts";
 import { startMonitorLoop, type MonitorOptions } from "../../../src/monitor/monitor.ts";
-import { watchedNodes } from "../../../harness/monitored-nodes.ts";
-import { aCluster } from "../../../harness/fixtures/cluster.ts";
+import { watchedNodes } from "../../harness/monitored-nodes.ts";
+import { aCluster } from "../../harness/fixtures/cluster.ts";
 import { features } from "../../../src/bot/features.ts";
 
 /** Clusters that are looked at with a clock that always says that the next look is due. */

@@ -6,7 +6,7 @@ import { missingMachines } from "../../../playbooks/cluster/steps/plan-changes.t
 import { checkCreation } from "../../../playbooks/steps/machines/check-creation.ts";
 import type { Cloud, CloudRegion } from "../../../src/core/cluster/cloud.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
-import { aCluster } from "../../../harness/fixtures/cluster.ts";
+import { aCluster } from "../../harness/fixtures/cluster.ts";
 import { cloudOn, failure, testContext, webSpec } from "../cloud/cloud.ts";
 
 const builder = "builder-token-11ee";

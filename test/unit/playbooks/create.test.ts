@@ -6,7 +6,7 @@ import { createMachine } from "../../../playbooks/steps/machines/create.ts";
 import { clusterTag, nodePlan, type Inventory, type OperatingSystem } from "../../../src/core/cluster/cluster.ts";
 import type { Run } from "../../../src/core/run/playbook.ts";
 import { Secret } from "../../../src/core/util/secret.ts";
-import { aCluster } from "../../../harness/fixtures/cluster.ts";
+import { aCluster } from "../../harness/fixtures/cluster.ts";
 import { cloudOn } from "../cloud/cloud.ts";
 
 const { blueprint } = aCluster();

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { aCluster } from "../../../harness/fixtures/cluster.ts";
+import { aCluster } from "../../harness/fixtures/cluster.ts";
 import { checkRestoreRoom } from "../../../playbooks/backups/steps/check-restore-room.ts";
 import { checkDiskSpace } from "../../../playbooks/steps/database/reseed.ts";
 import { databaseFiles } from "../../../src/cluster/database/ops/facts/database-files.ts";

@@ -3,8 +3,8 @@ import { checkPages } from "../../../playbooks/steps/status-page.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import type { HttpAnswer } from "../../../src/cluster/machine/ops/facts/http.ts";
 import { leftOut } from "../../../src/cluster/web/ops/facts/left-out.ts";
-import { aCluster } from "../../../harness/fixtures/cluster.ts";
-import { watchedNodes } from "../../../harness/monitored-nodes.ts";
+import { aCluster } from "../../harness/fixtures/cluster.ts";
+import { watchedNodes } from "../../harness/monitored-nodes.ts";
 
 const page = (server: string): HttpAnswer => ({
   status: 200,

@@ -3,7 +3,7 @@ import { waitForNewMachine, waitForSsh } from "../../../playbooks/steps/machines
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import type { Services } from "../../../src/core/run/services.ts";
-import { aCluster, theNode } from "../../../harness/fixtures/cluster.ts";
+import { aCluster, theNode } from "../../harness/fixtures/cluster.ts";
 
 const minute = 60_000;
 const cluster = aCluster();

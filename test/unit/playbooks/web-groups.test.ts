@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from "vitest";
-import { aCluster } from "../../../harness/fixtures/cluster.ts";
+import { aCluster } from "../../harness/fixtures/cluster.ts";
 import { startBench } from "../../../packages/lab/test/api/harness.ts";
 import { chooseWebGroups } from "../../../playbooks/steps/machines/web-groups.ts";
 import { withMachineType, withWebCount } from "../../../src/core/cluster/cluster.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { aCluster } from "../../../harness/fixtures/cluster.ts";
+import { aCluster } from "../../harness/fixtures/cluster.ts";
 import { activeNodeOf, setState, type SimulatedCluster } from "../../../src/sim/cluster-state.ts";
 import { stopReplication, takeOverFrom } from "../../../src/sim/faults.ts";
 

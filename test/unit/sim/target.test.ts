@@ -6,7 +6,7 @@ import { sh } from "../../../src/core/cluster/shell.ts";
 import type { FencingToken } from "../../../src/core/cluster/target.ts";
 import { readCanary } from "../../../src/cluster/database/ops/facts/database.ts";
 import { simulatedTarget } from "../../../src/sim/target.ts";
-import { aCluster, theNode } from "../../../harness/fixtures/cluster.ts";
+import { aCluster, theNode } from "../../harness/fixtures/cluster.ts";
 
 const { signal } = new AbortController();
 const cluster = aCluster();

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { readLab } from "../../src/lab.ts";
 import { findLabObstacle } from "../../src/host-check.ts";
 import { ended, signal } from "../../src/process.ts";
-import { host } from "../../../../harness/lab/own-lab.ts";
+import { host } from "../../../../test/harness/lab/own-lab.ts";
 
 const reason = await findLabObstacle();
 if (reason !== null) console.log(`lab tests are skipped: ${reason}`);

@@ -19,7 +19,7 @@ import { ensureHostPackages } from "../../src/host-packages.ts";
 import type { Settings } from "../../src/settings.ts";
 import type { Outcome } from "../../src/shell.ts";
 import { teardown } from "../../src/teardown.ts";
-import { pauseMachine } from "../../../../harness/lab/faults/pause.ts";
+import { pauseMachine } from "../../../../test/harness/lab/faults/pause.ts";
 import {
   host,
   keyPair,
@@ -28,7 +28,7 @@ import {
   ownSettings,
   sshdAnswers,
   type KeyPair,
-} from "../../../../harness/lab/own-lab.ts";
+} from "../../../../test/harness/lab/own-lab.ts";
 
 const reason = await findLabObstacle();
 if (reason !== null) console.log(`lab tests are skipped: ${reason}`);

@@ -14,11 +14,11 @@ import { contentPath } from "../../../../src/cluster/storage/desired/content.ts"
 import { siteFolders } from "../../../../src/features/hosting/sites/desired/hosted-sites.ts";
 import { backupSettings, backupTools } from "../../../../src/features/backups/ops/backup-files.ts";
 import { BackupNote } from "../../../../src/features/backups/ops/facts/backup-notes.ts";
-import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
-import { present } from "../../../../harness/rendered-files.ts";
-import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
-import { createRepository } from "../../../../harness/restic-repository.ts";
-import { installedBackupPrograms as programs } from "../../../../harness/installed-programs.ts";
+import { aCluster, aSite } from "../../../harness/fixtures/cluster.ts";
+import { present } from "../../../harness/rendered-files.ts";
+import { scriptOf, statesIn } from "../../../harness/read-state.ts";
+import { createRepository } from "../../../harness/restic-repository.ts";
+import { installedBackupPrograms as programs } from "../../../harness/installed-programs.ts";
 
 const run = promisify(execFile);
 const bucket = "prod-files";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { sh, type Script } from "../../../../src/core/cluster/shell.ts";
 import { backupSettings, backupTools } from "../../../../src/features/backups/ops/backup-files.ts";
-import { checkOut } from "../../../../harness/update/old-version.ts";
+import { checkOut } from "../../../harness/update/old-version.ts";
 import { backupRelease, type openDatabaseBackups, type ReplicatingPair } from "./database-backups.ts";
 
 type Backups = Awaited<ReturnType<typeof openDatabaseBackups>>;

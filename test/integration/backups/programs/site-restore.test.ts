@@ -7,7 +7,7 @@ import { receiveDump } from "../../../../src/features/backups/ops/received-dump.
 import { exactDumpFolder } from "../../../../src/features/hosting/sites/ops/exact-dump.ts";
 import { dumpRestoredDatabase } from "../../../../src/features/backups/ops/restored-databases.ts";
 import { siteCopies } from "../../../../src/features/hosting/sites/ops/site-folders.ts";
-import { present } from "../../../../harness/rendered-files.ts";
+import { present } from "../../../harness/rendered-files.ts";
 import { programs } from "../../hosting/sites/programs/site-import/programs.ts";
 import {
   hasDatabasePrograms,

@@ -8,10 +8,10 @@ import { backupSettings, backupTools } from "../../../../src/features/backups/op
 import { newestBackups } from "../../../../src/features/backups/ops/facts/newest-backups.ts";
 import { loadedDatabases } from "../../../../src/features/backups/ops/loaded-databases.ts";
 import { restoredStorage } from "../../../../src/features/backups/ops/restored-files.ts";
-import { aCluster } from "../../../../harness/fixtures/cluster.ts";
-import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
-import { present } from "../../../../harness/rendered-files.ts";
-import { startPools, startWeb } from "../../../../harness/web-server.ts";
+import { aCluster } from "../../../harness/fixtures/cluster.ts";
+import { scriptOf, statesIn } from "../../../harness/read-state.ts";
+import { present } from "../../../harness/rendered-files.ts";
+import { startPools, startWeb } from "../../../harness/web-server.ts";
 import { hasDatabasePrograms, openDatabaseBackups, startReplicatingPair } from "./database-backups.ts";
 import { blog, canStore, StorageNode } from "./files-harness.ts";
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { loadedDatabases } from "../../../../src/features/backups/ops/loaded-databases.ts";
-import { present } from "../../../../harness/rendered-files.ts";
+import { present } from "../../../harness/rendered-files.ts";
 import {
   hasDatabasePrograms,
   openDatabaseBackups,

@@ -4,7 +4,7 @@ import { identifyDelay, recentIdentifies } from "../../../../src/chat/discord/se
 import { Secret } from "../../../../src/core/util/secret.ts";
 import { ids } from "../../../../packages/fake-discord/src/sample.ts";
 import { playZombie } from "../../../../packages/fake-discord/test/zombie.ts";
-import { never } from "../../../../harness/engine.ts";
+import { never } from "../../../harness/engine.ts";
 import { identifyPauseMs, openTeam, type Team } from "./harness.ts";
 
 const opcodes = ({ discord }: Team, op: number) => discord.gateway.received.filter((each) => each.op === op).length;

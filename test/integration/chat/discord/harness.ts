@@ -11,14 +11,14 @@ import unfreeze from "../../../../commands/unfreeze.ts";
 import { createApprovalPolicy, openAuthorizer } from "../../../../src/auth/authorize.ts";
 import { AccessConfig } from "../../../../src/auth/access-config.ts";
 import { createBotApi } from "../../../../src/app/bot-api.ts";
-import { release } from "../../../../harness/fixtures/release.ts";
+import { release } from "../../../harness/fixtures/release.ts";
 import { openDiscord, type Discord, type DiscordOptions } from "../../../../src/chat/discord/discord.ts";
 import { ClusterName } from "../../../../src/core/cluster/cluster.ts";
 import { command } from "../../../../src/core/command/command.ts";
 import type { BotApi } from "../../../../src/core/command/bot-api.ts";
 import { type Run, playbook } from "../../../../src/core/run/playbook.ts";
 import { Secret } from "../../../../src/core/util/secret.ts";
-import { freshDir, openTestEngine, testPlan, type TestEngine } from "../../../../harness/engine.ts";
+import { freshDir, openTestEngine, testPlan, type TestEngine } from "../../../harness/engine.ts";
 import {
   type FakeDiscord,
   type FakeDiscordOptions,

@@ -1,7 +1,7 @@
 import { InteractionType } from "discord-api-types/v10";
 import { expect, it } from "vitest";
 import { Blueprint } from "../../../../src/core/cluster/cluster.ts";
-import { eventOf, never } from "../../../../harness/engine.ts";
+import { eventOf, never } from "../../../harness/engine.ts";
 import { ids } from "../../../../packages/fake-discord/src/sample.ts";
 import { asking, openTeam, read, stored, type Work } from "./harness.ts";
 

@@ -6,7 +6,7 @@ import { z } from "zod";
 import type { BotApi } from "../../../../src/core/command/bot-api.ts";
 import { TestClock } from "../../../../packages/fake-slack/src/clock.ts";
 import type { FakeSlack } from "../../../../packages/fake-slack/src/slack.ts";
-import { never } from "../../../../harness/engine.ts";
+import { never } from "../../../harness/engine.ts";
 import { Secret } from "../../../../src/core/util/secret.ts";
 import { openHarness, privately, shows } from "./fixture.ts";
 

@@ -2,8 +2,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { consoleCaller, webCaller } from "../../../../src/core/command/caller.ts";
-import { inSlack, openHarness, type Harness } from "../../../../harness/web/harness.ts";
-import { Visitor } from "../../../../harness/web/client.ts";
+import { inSlack, openHarness, type Harness } from "../../../harness/web/harness.ts";
+import { Visitor } from "../../../harness/web/client.ts";
 
 let harness: Harness;
 beforeAll(async () => {

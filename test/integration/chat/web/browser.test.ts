@@ -4,16 +4,10 @@ import fc from "fast-check";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { webCaller } from "../../../../src/core/command/caller.ts";
-import { hostileCard } from "../../../../harness/hostile-cards.ts";
-import { browserPath } from "../../../../harness/screenshots.ts";
-import { openHarness, type Harness } from "../../../../harness/web/harness.ts";
-import {
-  buildByKeyboard,
-  visitPages,
-  openBrowsing,
-  tabTo,
-  type Browsing,
-} from "../../../../harness/web/walkthrough.ts";
+import { hostileCard } from "../../../harness/hostile-cards.ts";
+import { browserPath } from "../../../harness/screenshots.ts";
+import { openHarness, type Harness } from "../../../harness/web/harness.ts";
+import { buildByKeyboard, visitPages, openBrowsing, tabTo, type Browsing } from "../../../harness/web/walkthrough.ts";
 
 const why = browserPath === undefined ? ": there is no Chromium on this machine" : "";
 

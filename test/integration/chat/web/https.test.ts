@@ -6,7 +6,7 @@ import { WebConfig } from "../../../../src/chat/web/settings.ts";
 import { serveWeb } from "../../../../src/bot/web.ts";
 import type { Log } from "../../../../src/telemetry/log.ts";
 import { listen } from "../../../../src/telemetry/http.ts";
-import { Visitor } from "../../../../harness/web/client.ts";
+import { Visitor } from "../../../harness/web/client.ts";
 
 const log = { info: () => undefined, warn: () => undefined, error: () => undefined };
 const api = {

@@ -1,8 +1,8 @@
 // @module-tag full
 import { expect, onTestFinished, test } from "vitest";
-import { browserPath } from "../../../../harness/screenshots.ts";
-import { openHarness } from "../../../../harness/web/harness.ts";
-import { openBrowsing } from "../../../../harness/web/walkthrough.ts";
+import { browserPath } from "../../../harness/screenshots.ts";
+import { openHarness } from "../../../harness/web/harness.ts";
+import { openBrowsing } from "../../../harness/web/walkthrough.ts";
 
 const viewport = { width: 390, height: 664 };
 

@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { consoleCaller } from "../../../../src/core/command/caller.ts";
 import type { ActionResult, RunSummary, PageState } from "../../../../src/core/command/web-protocol.ts";
-import { openHarness, type Harness } from "../../../../harness/web/harness.ts";
-import { Visitor, type Answer } from "../../../../harness/web/client.ts";
+import { openHarness, type Harness } from "../../../harness/web/harness.ts";
+import { Visitor, type Answer } from "../../../harness/web/client.ts";
 
 let harness: Harness;
 beforeAll(async () => {

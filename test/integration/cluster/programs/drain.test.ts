@@ -2,9 +2,9 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { freshDir } from "../../../../harness/engine.ts";
-import { aCluster, secrets, theNode } from "../../../../harness/fixtures/cluster.ts";
-import { present } from "../../../../harness/rendered-files.ts";
+import { freshDir } from "../../../harness/engine.ts";
+import { aCluster, secrets, theNode } from "../../../harness/fixtures/cluster.ts";
+import { present } from "../../../harness/rendered-files.ts";
 import { firewallRules } from "../../../../src/cluster/firewall/desired/firewall.ts";
 import { drainRules, findDrainRules } from "../../../../src/cluster/firewall/ops/drain-rules.ts";
 import { drainMaintenance } from "../../../../src/cluster/pair/ops/drain.ts";

@@ -2,12 +2,12 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster, theNode } from "../../../harness/fixtures/cluster.ts";
 import { firewallRules } from "../../../../src/cluster/firewall/desired/firewall.ts";
 import { normalizeRules } from "../../../../src/cluster/firewall/ops/facts/firewall.ts";
 import type { TemporaryRule } from "../../../../src/core/cluster/temporary-rules.ts";
 
-const probe = join(import.meta.dirname, "../../../../harness/connection_probe.py");
+const probe = join(import.meta.dirname, "../../../harness/connection_probe.py");
 const cluster = aCluster();
 const isPossible = spawnSync("unshare", ["-n", "iptables-save"]).status === 0;
 

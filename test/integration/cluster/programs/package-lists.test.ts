@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { present, putBelow } from "../../../../harness/rendered-files.ts";
+import { present, putBelow } from "../../../harness/rendered-files.ts";
 import { readShellFunctions } from "../../../../src/core/cluster/node-program.ts";
 import { sha256 } from "../../../../src/core/util/hash.ts";
 

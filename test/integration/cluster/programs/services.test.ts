@@ -12,7 +12,7 @@ import { lbCib } from "../../../../src/roles/lb.ts";
 import { nfsCib } from "../../../../src/roles/nfs.ts";
 import { movableResources } from "../../../../src/cluster/pair/checks/movable-resources.ts";
 import { roleItem } from "../../../../playbooks/steps/pair/move-role.ts";
-import { aCluster, aSite, secrets, theNode } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster, aSite, secrets, theNode } from "../../../harness/fixtures/cluster.ts";
 import {
   present,
   putBelow,
@@ -20,8 +20,8 @@ import {
   serviceStages,
   throwawayPem,
   validate,
-} from "../../../../harness/rendered-files.ts";
-import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
+} from "../../../harness/rendered-files.ts";
+import { scriptOf, statesIn } from "../../../harness/read-state.ts";
 
 const cluster = aCluster({ site: { domains: ["example.org"] }, sites: [aSite("shop")] });
 const folder = mkdtempSync(join(tmpdir(), "nonet-policy-"));

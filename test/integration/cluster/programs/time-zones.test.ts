@@ -3,9 +3,9 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { desiredItem } from "../../../../src/core/cluster/operation.ts";
 import { firstTimeZones, timeZones } from "../../../../src/cluster/database/ops/time-zones.ts";
 import { listZoneChecks } from "../../../../src/cluster/database/desired/default-time-zone.ts";
-import { aCluster } from "../../../../harness/fixtures/cluster.ts";
-import { present, serviceStages, validate } from "../../../../harness/rendered-files.ts";
-import { openPair, type Pair } from "../../../../harness/mariadb-pair.ts";
+import { aCluster } from "../../../harness/fixtures/cluster.ts";
+import { present, serviceStages, validate } from "../../../harness/rendered-files.ts";
+import { openPair, type Pair } from "../../../harness/mariadb-pair.ts";
 
 describe.runIf(["mariadbd", "mariadb-tzinfo-to-sql"].every(present))("a database", () => {
   let pair: Pair;

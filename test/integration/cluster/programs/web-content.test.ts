@@ -8,10 +8,10 @@ import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { contentStages } from "../../../../src/roles/web.ts";
 import { releaseCheckEndpoint } from "../../../../src/features/hosting/sites/ops/site-release.ts";
-import { aCluster, aSite, secrets, theNode } from "../../../../harness/fixtures/cluster.ts";
-import { present, renderedFiles } from "../../../../harness/rendered-files.ts";
-import { freePort } from "../../../../harness/sshd.ts";
-import { startFpm, startWeb } from "../../../../harness/web-server.ts";
+import { aCluster, aSite, secrets, theNode } from "../../../harness/fixtures/cluster.ts";
+import { present, renderedFiles } from "../../../harness/rendered-files.ts";
+import { freePort } from "../../../harness/sshd.ts";
+import { startFpm, startWeb } from "../../../harness/web-server.ts";
 
 const run = promisify(execFile);
 const cluster = aCluster({

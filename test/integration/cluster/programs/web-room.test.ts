@@ -11,10 +11,10 @@ import { nodesWith, type Node } from "../../../../src/core/cluster/cluster.ts";
 import { readNodeProgram } from "../../../../src/core/cluster/node-program.ts";
 import { firewallRules } from "../../../../src/cluster/firewall/desired/firewall.ts";
 import { createWebCertificate, generateSecrets } from "../../../../src/store/generate.ts";
-import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
-import { startBalancer } from "../../../../harness/balancer.ts";
-import { layVlan } from "../../../../harness/vlan.ts";
-import { present } from "../../../../harness/rendered-files.ts";
+import { aCluster, theNode } from "../../../harness/fixtures/cluster.ts";
+import { startBalancer } from "../../../harness/balancer.ts";
+import { layVlan } from "../../../harness/vlan.ts";
+import { present } from "../../../harness/rendered-files.ts";
 
 const run = promisify(execFile);
 const cluster = aCluster({ nodes: { web: { count: 3 } } });

@@ -1,7 +1,7 @@
 // @module-tag ci
 import { expect, onTestFinished, test } from "vitest";
-import { openPair } from "../../../../harness/mariadb-pair.ts";
-import { present } from "../../../../harness/rendered-files.ts";
+import { openPair } from "../../../harness/mariadb-pair.ts";
+import { present } from "../../../harness/rendered-files.ts";
 import { hasApplied } from "../../../../src/cluster/database/ops/facts/applied-position.ts";
 
 test.runIf(present("mariadbd"))(

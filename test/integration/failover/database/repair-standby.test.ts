@@ -2,8 +2,8 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { pollUntil } from "../../../../harness/poll-until.ts";
-import { startWorkload, workloadAccount } from "../../../../harness/workload/on-pair.ts";
+import { pollUntil } from "../../../harness/poll-until.ts";
+import { startWorkload, workloadAccount } from "../../../harness/workload/on-pair.ts";
 import { describeDoubtfulTables } from "../../../../playbooks/steps/database/compare-tables.ts";
 import { compareDatabases } from "../../../../src/cluster/database/checks/tables/compare-databases.ts";
 import { loadComparison } from "../../../../src/cluster/database/checks/tables/comparison.ts";

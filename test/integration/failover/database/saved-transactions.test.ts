@@ -11,8 +11,8 @@ import { databaseState } from "../../../../src/cluster/database/ops/facts/databa
 import { decodeBinlog, writePrivateFile } from "../../../../src/cluster/database/ops/facts/orphaned-transactions.ts";
 import { formatGtidRange } from "../../../../src/cluster/database/ops/gtid.ts";
 import { watchProgress } from "../../../../src/cluster/machine/ops/watch-progress.ts";
-import { present } from "../../../../harness/rendered-files.ts";
-import { openPair, type Pair } from "../../../../harness/mariadb-pair.ts";
+import { present } from "../../../harness/rendered-files.ts";
+import { openPair, type Pair } from "../../../harness/mariadb-pair.ts";
 
 let pair: Pair;
 

@@ -1,7 +1,7 @@
 // @module-tag ci
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { openPair, type Pair } from "../../../../harness/mariadb-pair.ts";
-import { present } from "../../../../harness/rendered-files.ts";
+import { openPair, type Pair } from "../../../harness/mariadb-pair.ts";
+import { present } from "../../../harness/rendered-files.ts";
 import { hasApplied } from "../../../../src/cluster/database/ops/facts/applied-position.ts";
 import { tableRisks } from "../../../../src/cluster/database/ops/facts/table-risks.ts";
 import { tableKey } from "../../../../src/cluster/database/ops/table-key.ts";

@@ -1,6 +1,6 @@
 // @module-tag full
 import { expect, test } from "vitest";
-import { ways } from "../../../../harness/ways-to-differ/way.ts";
+import { ways } from "../../../harness/ways-to-differ/way.ts";
 import { databaseState } from "../../../../src/cluster/database/ops/facts/database.ts";
 import { openStandbyBot, pressFirstButton } from "./standby-bot.ts";
 

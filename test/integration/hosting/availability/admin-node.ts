@@ -8,7 +8,7 @@ import { onTestFinished } from "vitest";
 import type { Cluster } from "../../../../src/core/cluster/cluster.ts";
 import type { Fact } from "../../../../src/core/cluster/fact.ts";
 import { spanFolder } from "../../../../src/features/hosting/availability/ops/facts/recorded-spans.ts";
-import { putBelow, renderedFiles } from "../../../../harness/rendered-files.ts";
+import { putBelow, renderedFiles } from "../../../harness/rendered-files.ts";
 
 const run = promisify(execFile);
 

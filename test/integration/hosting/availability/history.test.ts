@@ -14,9 +14,9 @@ import { createMonthlyReporter } from "../../../../src/background/availability/m
 import { buildReport } from "../../../../src/features/hosting/availability/report.ts";
 import { deleteOldMetrics, writeStateSamples } from "../../../../src/store/metric-history.ts";
 import type { StorageLocation } from "../../../../src/store/state.ts";
-import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
-import { FakeClock, never, openTestEngine, secondInstance, testPlaybook } from "../../../../harness/engine.ts";
-import { onBothStores, onPostgres } from "../../../../harness/stores.ts";
+import { aCluster, aSite } from "../../../harness/fixtures/cluster.ts";
+import { FakeClock, never, openTestEngine, secondInstance, testPlaybook } from "../../../harness/engine.ts";
+import { onBothStores, onPostgres } from "../../../harness/stores.ts";
 
 const cluster = aCluster({ sites: [aSite("shop"), aSite("fresh")] });
 const { name } = cluster.blueprint;

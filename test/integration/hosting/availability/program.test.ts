@@ -6,8 +6,8 @@ import { createServer, type AddressInfo, type Server, type Socket } from "node:n
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { recordedSpans } from "../../../../src/features/hosting/availability/ops/facts/recorded-spans.ts";
-import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
-import { throwawayPem } from "../../../../harness/rendered-files.ts";
+import { aCluster, aSite } from "../../../harness/fixtures/cluster.ts";
+import { throwawayPem } from "../../../harness/rendered-files.ts";
 import { createAdminNode, type AdminNode } from "./admin-node.ts";
 
 const patience = { timeout: 120_000 };

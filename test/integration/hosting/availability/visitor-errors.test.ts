@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { freshDir } from "../../../../harness/engine.ts";
+import { freshDir } from "../../../harness/engine.ts";
 import type { Fact } from "../../../../src/core/cluster/fact.ts";
 import { judgeOverload, judgeSite } from "../../../../src/features/hosting/availability/checks/judge-site.ts";
 import { siteProgress, visitorErrors } from "../../../../src/features/hosting/availability/ops/facts/visitor-errors.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { freshDir, never } from "../../../../harness/engine.ts";
-import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
+import { freshDir, never } from "../../../harness/engine.ts";
+import { aCluster, aSite } from "../../../harness/fixtures/cluster.ts";
 import { mountPoint } from "../../../../src/cluster/storage/desired/replicated-disk.ts";
 import { nodeLoad, type NodeLoad } from "../../../../src/cluster/machine/ops/facts/load.ts";
 import { withWebCount, type Role, withMachineType } from "../../../../src/core/cluster/cluster.ts";

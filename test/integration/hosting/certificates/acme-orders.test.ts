@@ -4,9 +4,9 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createAccountKey } from "../../../../src/background/hosting/certificates/acme/account-key.ts";
 import { deactivateAccount } from "../../../../src/background/hosting/certificates/acme/deactivation.ts";
 import { findRenewal } from "../../../../src/background/hosting/certificates/acme/renewal.ts";
-import { startAcmeClient } from "../../../../harness/acme-client.ts";
+import { startAcmeClient } from "../../../harness/acme-client.ts";
 import { createProblem } from "../../../../packages/fake-authority/src/refusals.ts";
-import { present } from "../../../../harness/rendered-files.ts";
+import { present } from "../../../harness/rendered-files.ts";
 
 const { signal } = new AbortController();
 const serialOf = (certificate: string): string => new X509Certificate(certificate).serialNumber;

@@ -17,11 +17,11 @@ import { findRenewal } from "../../../../src/background/hosting/certificates/acm
 import type { PublicCertificate } from "../../../../src/core/cluster/site-certificates.ts";
 import { createWebCertificate, generateSecrets } from "../../../../src/store/generate.ts";
 import { createCertificateRequest, readSignedCertificate } from "../../../../src/store/pki.ts";
-import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster, aSite } from "../../../harness/fixtures/cluster.ts";
 import { startAuthority, type Authority } from "../../../../packages/fake-authority/src/authority.ts";
-import { startBalancer, type Balancer } from "../../../../harness/balancer.ts";
-import { openMemory } from "../../../../harness/certificate-memory.ts";
-import { present } from "../../../../harness/rendered-files.ts";
+import { startBalancer, type Balancer } from "../../../harness/balancer.ts";
+import { openMemory } from "../../../harness/certificate-memory.ts";
+import { present } from "../../../harness/rendered-files.ts";
 
 /** Sites of a cluster, the nginx of its balancer, and a real ACME authority whose certificates last twelve seconds. */
 describe.runIf(present("pebble") && present("nginx"))("the certificates of sites", () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { never } from "../../../../harness/engine.ts";
+import { never } from "../../../harness/engine.ts";
 import { countTo, isFull, minute, second } from "../clock.ts";
 import { awaitAnnouncement, awaitOwnRun, openStage, order, withNights } from "../harness.ts";
 import { carol, type Stage } from "../stage.ts";

@@ -9,8 +9,8 @@ import { HostedSite } from "../../../../src/core/settings/hosted-site.ts";
 import { runInParallel, type Result, type Run } from "../../../../src/core/run/playbook.ts";
 import type { Services } from "../../../../src/core/run/services.ts";
 import { hasApplied } from "../../../../src/cluster/database/ops/facts/applied-position.ts";
-import { aCluster } from "../../../../harness/fixtures/cluster.ts";
-import { openPair, type Pair } from "../../../../harness/mariadb-pair.ts";
+import { aCluster } from "../../../harness/fixtures/cluster.ts";
+import { openPair, type Pair } from "../../../harness/mariadb-pair.ts";
 import { openWebMachine, readTree, type SmallDisk, type WebMachine } from "./web-machine.ts";
 
 const site = HostedSite.parse({ name: "blog", domains: ["blog.example.org"] });

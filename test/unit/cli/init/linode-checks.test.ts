@@ -6,7 +6,7 @@ import { listAccountWarnings } from "../../../../src/cli/init/account.ts";
 import { openInterview } from "../../../../src/cli/init/interview.ts";
 import { askRegions } from "../../../../src/cli/init/regions.ts";
 import { describeCost } from "../../../../src/cli/init/sizes.ts";
-import { aCluster } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster } from "../../../harness/fixtures/cluster.ts";
 import { cloudOn, testContext, webSpec } from "../../cloud/cloud.ts";
 
 const { blueprint } = aCluster();

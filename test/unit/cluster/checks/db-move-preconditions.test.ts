@@ -7,9 +7,9 @@ import {
   lastWritten,
   type WriterObservation,
 } from "../../../../src/cluster/database/checks/db-move-preconditions.ts";
-import { recordedCluster, recordings } from "../../../../harness/fixtures/recorded.ts";
-import { theNode } from "../../../../harness/fixtures/cluster.ts";
-import { aTransaction } from "../../../../harness/fixtures/open-transaction.ts";
+import { recordedCluster, recordings } from "../../../harness/fixtures/recorded.ts";
+import { theNode } from "../../../harness/fixtures/cluster.ts";
+import { aTransaction } from "../../../harness/fixtures/open-transaction.ts";
 
 const cluster = recordedCluster();
 const move = { role: "db", from: theNode(cluster, "db1"), to: theNode(cluster, "db2") } as const;

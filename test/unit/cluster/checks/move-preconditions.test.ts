@@ -7,7 +7,7 @@ import {
   checkMovePreconditions,
   type PairObservation,
 } from "../../../../src/cluster/pair/checks/move-preconditions.ts";
-import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster, theNode } from "../../../harness/fixtures/cluster.ts";
 
 const cluster = aCluster();
 const known = <T>(value: T): Observed<T> => ({ known: true, value });

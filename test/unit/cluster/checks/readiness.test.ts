@@ -3,7 +3,7 @@ import { drbdState } from "../../../../src/cluster/storage/ops/facts/drbd.ts";
 import { pairStatus } from "../../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { pairNotReady } from "../../../../src/cluster/pair/checks/pairs.ts";
 import { addressNotReady } from "../../../../src/cluster/pair/checks/readiness.ts";
-import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster, theNode } from "../../../harness/fixtures/cluster.ts";
 import { drbdNotReady } from "../../../../src/cluster/storage/checks/disks.ts";
 
 const resource = (id: string, role: string, node: string, active = "true") =>

@@ -9,7 +9,7 @@ import {
   assessDiskLoss,
   assessNodeLoss,
 } from "../../../../src/cluster/health/replace-preconditions.ts";
-import { aCluster } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster } from "../../../harness/fixtures/cluster.ts";
 
 const cluster = aCluster();
 const named = (name: string): Node => {

@@ -16,7 +16,7 @@ import {
   type ReplicationSnapshot,
 } from "../../../../src/cluster/database/checks/replication-report.ts";
 import { findDatabaseProblems, type DatabaseObservation } from "../../../../src/cluster/database/checks/databases.ts";
-import { recordedCluster, recordings, type Scene } from "../../../../harness/fixtures/recorded.ts";
+import { recordedCluster, recordings, type Scene } from "../../../harness/fixtures/recorded.ts";
 
 const cluster = recordedCluster();
 const all = recordings(cluster).filter(({ kind }) => kind === "database");

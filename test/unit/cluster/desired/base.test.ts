@@ -5,7 +5,7 @@ import { absentItem } from "../../../../src/cluster/machine/ops/paths.ts";
 import { loginStages } from "../../../../src/roles/exchange.ts";
 import { webStages } from "../../../../src/roles/web.ts";
 import { Secret } from "../../../../src/core/util/secret.ts";
-import { aCluster, secrets, theNode } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster, secrets, theNode } from "../../../harness/fixtures/cluster.ts";
 import { nodeNamed, sampleCluster } from "./sample.ts";
 
 const cluster = sampleCluster();

@@ -7,8 +7,8 @@ import { pacemakerConfig, pacemaker, waitForPacemakerLeader } from "../../../../
 import { simulateNodeFailure } from "../../../../src/cluster/pair/ops/facts/simulated-failover.ts";
 import { lbCib } from "../../../../src/roles/lb.ts";
 import { routeServers } from "../../../../src/cluster/balancer/desired/route-servers.ts";
-import { aCluster, secrets } from "../../../../harness/fixtures/cluster.ts";
-import { present, putBelow, renderedFiles, validate } from "../../../../harness/rendered-files.ts";
+import { aCluster, secrets } from "../../../harness/fixtures/cluster.ts";
+import { present, putBelow, renderedFiles, validate } from "../../../harness/rendered-files.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "nonet-bgp-"));
 const cluster = aCluster();

@@ -5,7 +5,7 @@ import { normalizeRules } from "../../../../src/cluster/firewall/ops/facts/firew
 import { firewallRules } from "../../../../src/cluster/firewall/desired/firewall.ts";
 import { flowMatrix } from "../../../../src/cluster/firewall/desired/flows.ts";
 import { evaluatePacket, parsePacketFilter } from "../../../../src/cluster/firewall/checks/packet-filter.ts";
-import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster, aSite } from "../../../harness/fixtures/cluster.ts";
 import { nodeNamed, sampleCluster } from "./sample.ts";
 
 const cluster = sampleCluster();

@@ -7,7 +7,7 @@ import { readNodeProgram } from "../../../../src/core/cluster/node-program.ts";
 
 /** What `crm_mon` printed on a balancer of the lab. */
 const printed = readFileSync(
-  join(import.meta.dirname, "../../../../harness/fixtures/recorded/healthy/lb1.pair.txt"),
+  join(import.meta.dirname, "../../../harness/fixtures/recorded/healthy/lb1.pair.txt"),
   "utf8",
 );
 const vip = /<resource id="vip"[^>]*>[^]*?<\/resource>/;

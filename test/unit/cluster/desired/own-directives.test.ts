@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { aCluster, aSite, secrets } from "../../../../harness/fixtures/cluster.ts";
-import { renderedFiles } from "../../../../harness/rendered-files.ts";
+import { aCluster, aSite, secrets } from "../../../harness/fixtures/cluster.ts";
+import { renderedFiles } from "../../../harness/rendered-files.ts";
 import { listVisitedBlocks } from "../../../../src/cluster/nginx/desired/nginx-placement.ts";
 import { findChildren, parseNginx } from "../../../../src/cluster/nginx/desired/nginx-syntax.ts";
 import { explainDirective } from "../../../../src/core/settings/nginx-problems.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { aCluster, aSite, secrets, theNode } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster, aSite, secrets, theNode } from "../../../harness/fixtures/cluster.ts";
 import { fencingServiceStages } from "../../../../src/cluster/pair/desired/fencing-service.ts";
 import { sftpUserExample } from "../../../../src/core/settings/sftp-user.ts";
 import { desiredState } from "../../../../src/roles/desired-state.ts";

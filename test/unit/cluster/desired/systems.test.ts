@@ -4,7 +4,7 @@ import { operatingSystems, type OperatingSystem } from "../../../../src/core/clu
 import { baseStages } from "../../../../src/cluster/machine/desired/base.ts";
 import { packagesOf, requiredUnits, systems } from "../../../../src/cluster/machine/desired/debian.ts";
 import { sftpStages } from "../../../../src/features/hosting/sites/desired/sftp.ts";
-import { aCluster, aSite, secrets, theNode } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster, aSite, secrets, theNode } from "../../../harness/fixtures/cluster.ts";
 
 test.each(operatingSystems)("the lab has the image and the PHP of %s", (os) => {
   const { install, name } = recipe(systemById(systems[os].image), "image", 4096);

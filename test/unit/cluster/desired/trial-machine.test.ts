@@ -5,8 +5,8 @@ import { reveal, type MaybeSecret } from "../../../../src/core/util/secret.ts";
 import { trialCluster, trialNode, trialRules, trialStages } from "../../../../src/roles/trial-machine.ts";
 import { servedContentStages } from "../../../../src/roles/web.ts";
 import { backupSettings } from "../../../../src/features/backups/ops/backup-files.ts";
-import { aCluster, aSite, secrets, theNode } from "../../../../harness/fixtures/cluster.ts";
-import { aBackupAccess } from "../../../../harness/backup-access.ts";
+import { aCluster, aSite, secrets, theNode } from "../../../harness/fixtures/cluster.ts";
+import { aBackupAccess } from "../../../harness/backup-access.ts";
 
 const living = aCluster({ sites: [aSite("shop")] });
 const node = trialNode(living.blueprint, theNode(living, "admin1"));

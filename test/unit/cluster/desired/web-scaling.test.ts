@@ -3,7 +3,7 @@ import { createCluster, withWebCount, type Cluster, type Node } from "../../../.
 import { deepEqual } from "../../../../src/core/cluster/operation.ts";
 import { desiredState } from "../../../../src/roles/desired-state.ts";
 import { webAccessStages, webScalingStages } from "../../../../src/roles/web-scaling.ts";
-import { aCluster, secrets } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster, secrets } from "../../../harness/fixtures/cluster.ts";
 
 const four = aCluster({ nodes: { web: { count: 4 } } });
 const few = four.nodes.filter(({ name }) => name !== "web3" && name !== "web4");

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { aCluster, secrets, theNode } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster, secrets, theNode } from "../../../harness/fixtures/cluster.ts";
 import { file, File } from "../../../../src/cluster/machine/ops/file.ts";
 import { unit } from "../../../../src/cluster/machine/ops/systemd.ts";
 import { predictChanges } from "../../../../src/core/cluster/converge.ts";

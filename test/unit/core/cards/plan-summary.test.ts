@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { formatPlan, formatPlanDiff } from "../../../../src/core/cards/plan-lines.ts";
 import { summarizePlan } from "../../../../src/core/cards/plan-summary.ts";
 import { planHash, type Plan, type PlannedChange } from "../../../../src/core/run/plan.ts";
-import { testPlan } from "../../../../harness/engine.ts";
+import { testPlan } from "../../../harness/engine.ts";
 
 const planOf = (...changes: PlannedChange[]): Plan => ({ ...testPlan("reversible", "demo"), creates: [], changes });
 

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { applyRunEvent, type RunEvent, type RunEventBody, type RunView } from "../../../../src/core/run/run-events.ts";
 import { pictureOf, runCard, timelineOf } from "../../../../src/core/cards/run-card.ts";
 import { runDetails } from "../../../../src/core/cards/run-details.ts";
-import { testPlan } from "../../../../harness/engine.ts";
+import { testPlan } from "../../../harness/engine.ts";
 import { slackMessage } from "../../../../src/chat/slack/card.ts";
 import { cardLines } from "../../../../src/render/terminal.ts";
 import { cardHeadline, checklistItems } from "../../../../src/render/message/checklist.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { testPlan } from "../../../../harness/engine.ts";
+import { testPlan } from "../../../harness/engine.ts";
 import { createQuestion } from "../../../../src/core/cards/run-question.ts";
 import { requirementFor } from "../../../../src/core/run/approval-requirement.ts";
 import type { ApprovalView } from "../../../../src/core/run/approval.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { testPlan } from "../../../../harness/engine.ts";
+import { testPlan } from "../../../harness/engine.ts";
 import { listRealDifferences } from "../../../../src/core/run/plan-after-update.ts";
 import type { Plan, PlannedChange } from "../../../../src/core/run/plan.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster, theNode } from "../../../harness/fixtures/cluster.ts";
 import { catchUp } from "../../../../playbooks/steps/database/catch-up.ts";
 import type { Fact } from "../../../../src/core/cluster/fact.ts";
 

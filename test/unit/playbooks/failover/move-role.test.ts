@@ -4,7 +4,7 @@ import { OpsError } from "../../../../src/core/util/errors.ts";
 import type { Run } from "../../../../src/core/run/playbook.ts";
 import type { FailedAction, PairStatus } from "../../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import type { Target } from "../../../../src/core/cluster/target.ts";
-import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster, theNode } from "../../../harness/fixtures/cluster.ts";
 
 const cluster = aCluster();
 const [lb1, lb2] = [theNode(cluster, "lb1"), theNode(cluster, "lb2")];

@@ -12,7 +12,7 @@ import type { Services } from "../../../../src/core/run/services.ts";
 import { timelineOf } from "../../../../src/core/cards/run-card.ts";
 import type { RunView } from "../../../../src/core/run/run-events.ts";
 import { simulatedTarget } from "../../../../src/sim/target.ts";
-import { aCluster } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster } from "../../../harness/fixtures/cluster.ts";
 
 const cluster = aCluster();
 const down = (node: string) => new OpsError({ code: "unreachable", node, message: "it does not answer" });

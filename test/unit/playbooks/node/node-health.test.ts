@@ -5,7 +5,7 @@ import { notObserved, type Observed } from "../../../../src/core/cluster/fact.ts
 import type { PlanContext } from "../../../../src/core/run/playbook.ts";
 import type { Services } from "../../../../src/core/run/services.ts";
 import type { SiteRequest } from "../../../../src/features/hosting/sites/ops/facts/site-answer.ts";
-import { aCluster, aSite, theNode } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster, aSite, theNode } from "../../../harness/fixtures/cluster.ts";
 
 const names = Array.from({ length: 50 }, (_, at) => `shop${at}`);
 const cluster = aCluster({ sites: names.map((name) => aSite(name)) });

@@ -4,7 +4,7 @@ import { exportPath } from "../../../../src/cluster/storage/desired/replicated-d
 import type { PlanContext } from "../../../../src/core/run/playbook.ts";
 import type { Services } from "../../../../src/core/run/services.ts";
 import { ArchiveInspection } from "../../../../src/features/hosting/sites/ops/facts/archive-inspection.ts";
-import { aCluster } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster } from "../../../harness/fixtures/cluster.ts";
 
 test("an import that would fill the storage or a database is refused with the size that it needs", async () => {
   const disk = { path: "/", device: "/dev/sda", inodes: null, writable: "yes", bytes: { total: 5e9, free: 1e8 } };

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { aCluster } from "../../../../harness/fixtures/cluster.ts";
+import { aCluster } from "../../../harness/fixtures/cluster.ts";
 import { runInSite } from "../../../../playbooks/sites/steps/run-in-site.ts";
 import type { Node } from "../../../../src/core/cluster/cluster.ts";
 import type { CallOptions } from "../../../../src/core/cluster/target.ts";

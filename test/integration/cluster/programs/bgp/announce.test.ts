@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { processRef, signal } from "../../../../../packages/lab/src/process.ts";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
 import { until } from "../../../../../packages/lab/test/api/harness.ts";
-import { present } from "../../../../../harness/rendered-files.ts";
+import { present } from "../../../../harness/rendered-files.ts";
 import { layWires, type Wires } from "./network.ts";
 
 const able = process.getuid?.() === 0 && ["vtysh", "ip6tables", "nsenter", "unshare"].every(present);

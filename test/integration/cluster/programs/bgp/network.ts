@@ -11,9 +11,9 @@ import { attempt, run } from "../../../../../packages/lab/src/shell.ts";
 import { startInLab } from "../../../../../packages/lab/src/start.ts";
 import { firewallRules } from "../../../../../src/cluster/firewall/desired/firewall.ts";
 import { floatingAddress, floatingAddressAgent } from "../../../../../src/cluster/pair/desired/floating.ts";
-import { aCluster, theNode } from "../../../../../harness/fixtures/cluster.ts";
+import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
 import { until } from "../../../../../packages/lab/test/api/harness.ts";
-import { putBelow, renderedFiles } from "../../../../../harness/rendered-files.ts";
+import { putBelow, renderedFiles } from "../../../../harness/rendered-files.ts";
 
 /** A data centre in namespaces of its own: a router with the lab's route servers, and balancers with real FRR. */
 export interface Wires {

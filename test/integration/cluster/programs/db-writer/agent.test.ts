@@ -10,9 +10,9 @@ import { openTransactions } from "../../../../../src/cluster/database/ops/facts/
 import { hasApplied } from "../../../../../src/cluster/database/ops/facts/applied-position.ts";
 import { database, databaseUser } from "../../../../../src/cluster/database/ops/mariadb.ts";
 import { replication } from "../../../../../src/cluster/database/ops/replication.ts";
-import { present } from "../../../../../harness/rendered-files.ts";
+import { present } from "../../../../harness/rendered-files.ts";
 import { startGuardedPair, type GuardedPair } from "./guarded-pair.ts";
-import type { Index } from "../../../../../harness/mariadb-pair.ts";
+import type { Index } from "../../../../harness/mariadb-pair.ts";
 
 const here = ["mariadbd", "mariadb-install-db", "crm_attribute", "cibadmin"].every((program) => present(program));
 

@@ -1,6 +1,6 @@
 // @module-tag ci
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { present } from "../../../../../harness/rendered-files.ts";
+import { present } from "../../../../harness/rendered-files.ts";
 import { eventually } from "../../../failover/takeover/guards.ts";
 import { startServingPair, type GuardedPair } from "./guarded-pair.ts";
 

@@ -1,7 +1,7 @@
 // @module-tag ci
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { present } from "../../../../../harness/rendered-files.ts";
+import { present } from "../../../../harness/rendered-files.ts";
 import { eventually } from "../../../failover/takeover/guards.ts";
 import { address, startNetworkedPair } from "./networked-pair.ts";
 

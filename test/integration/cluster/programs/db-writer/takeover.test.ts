@@ -4,11 +4,11 @@ import { checkDatabaseVariables } from "../../../../../src/cluster/database/chec
 import { databaseVariables } from "../../../../../src/cluster/database/ops/facts/database-variables.ts";
 import { existsSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { canAcknowledge, sampleQuery, samplesIn } from "../../../../../harness/lab/sampler.ts";
-import { present } from "../../../../../harness/rendered-files.ts";
+import { canAcknowledge, sampleQuery, samplesIn } from "../../../../harness/lab/sampler.ts";
+import { present } from "../../../../harness/rendered-files.ts";
 import { eventually } from "../../../failover/takeover/guards.ts";
 import { startGuardedPair, type GuardedPair } from "./guarded-pair.ts";
-import type { Index } from "../../../../../harness/mariadb-pair.ts";
+import type { Index } from "../../../../harness/mariadb-pair.ts";
 
 const here = ["mariadbd", "mariadb-install-db", "crm_attribute", "cibadmin"].every((program) => present(program));
 

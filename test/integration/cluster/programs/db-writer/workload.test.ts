@@ -1,10 +1,10 @@
 // @module-tag ci
 import { describe, expect, onTestFinished, test } from "vitest";
-import type { Index } from "../../../../../harness/mariadb-pair.ts";
-import { pollUntil } from "../../../../../harness/poll-until.ts";
-import { present } from "../../../../../harness/rendered-files.ts";
-import { Kind } from "../../../../../harness/workload/history.ts";
-import { startWorkload, workloadAccount } from "../../../../../harness/workload/on-pair.ts";
+import type { Index } from "../../../../harness/mariadb-pair.ts";
+import { pollUntil } from "../../../../harness/poll-until.ts";
+import { present } from "../../../../harness/rendered-files.ts";
+import { Kind } from "../../../../harness/workload/history.ts";
+import { startWorkload, workloadAccount } from "../../../../harness/workload/on-pair.ts";
 import { startServingPair } from "./guarded-pair.ts";
 
 const here = ["mariadbd", "mariadb-install-db", "crm_attribute", "cibadmin"].every((program) => present(program));

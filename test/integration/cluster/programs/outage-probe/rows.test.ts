@@ -7,10 +7,10 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
 import { settingsPhp } from "../../../../../src/cluster/web/desired/status-page.ts";
-import { present, validate } from "../../../../../harness/rendered-files.ts";
-import { findAnomalies } from "../../../../../harness/workload/checker.ts";
-import { parseHistory } from "../../../../../harness/workload/history.ts";
-import { formatSnapshotQuery, parseSnapshot } from "../../../../../harness/workload/snapshot.ts";
+import { present, validate } from "../../../../harness/rendered-files.ts";
+import { findAnomalies } from "../../../../harness/workload/checker.ts";
+import { parseHistory } from "../../../../harness/workload/history.ts";
+import { formatSnapshotQuery, parseSnapshot } from "../../../../harness/workload/snapshot.ts";
 import { killPrograms, startProgram } from "./meter.ts";
 
 const root = mkdtempSync(join(tmpdir(), "nonet-rows-"));
@@ -134,7 +134,7 @@ describe.runIf(here)("a real server, with the account of the site", () => {
   });
 
   test("the writers of trials remember over a power cut what was acknowledged", async () => {
-    const program = join(import.meta.dirname, "../../../../../harness/lab/writers.py");
+    const program = join(import.meta.dirname, "../../../../harness/lab/writers.py");
     const [folder, reports] = [mkdtempSync(join(root, "writers-")), mkdtempSync(join(root, "reports-"))];
     writeFileSync(join(folder, "probe.py"), readNodeProgram("cluster/outage/programs/measure_outage.py"));
     writeFileSync(join(folder, "snapshot.sql"), formatSnapshotQuery("writes_"));

@@ -10,8 +10,8 @@ import type { Fact } from "../../../../../src/core/cluster/fact.ts";
 import { siteUser } from "../../../../../src/core/settings/hosted-site.ts";
 import { Secret } from "../../../../../src/core/util/secret.ts";
 import { mailPrograms, mailQueue } from "../../../../../src/features/hosting/mail/ops/mail.ts";
-import { aCluster, aSite, secrets } from "../../../../../harness/fixtures/cluster.ts";
-import { present, putBelow, renderedFiles } from "../../../../../harness/rendered-files.ts";
+import { aCluster, aSite, secrets } from "../../../../harness/fixtures/cluster.ts";
+import { present, putBelow, renderedFiles } from "../../../../harness/rendered-files.ts";
 
 export const canRun =
   process.getuid?.() === 0 && ["nullmailer-send", "unshare", "nsenter", "setpriv", "openssl"].every(present);

@@ -8,7 +8,7 @@ import { createInterface } from "node:readline";
 import { expect, onTestFinished, test } from "vitest";
 import { findMovedMail } from "../../../../../src/features/hosting/mail/checks/moved-mail.ts";
 import { mailRecords } from "../../../../../src/features/hosting/mail/ops/facts/mail-records.ts";
-import { present } from "../../../../../harness/rendered-files.ts";
+import { present } from "../../../../harness/rendered-files.ts";
 
 const address = "127.0.53.71";
 const canAsk = process.getuid?.() === 0 && present("dnsmasq") && present("php");

@@ -7,9 +7,9 @@ import { expect, test } from "vitest";
 import { siteUser } from "../../../../../src/core/settings/hosted-site.ts";
 import { compiledCode, compilerPath } from "../../../../../src/features/hosting/sites/ops/facts/compiled-code.ts";
 import { previewCookie, versionFolder } from "../../../../../src/features/hosting/sites/ops/site-version.ts";
-import { aCluster, aSite } from "../../../../../harness/fixtures/cluster.ts";
-import { present } from "../../../../../harness/rendered-files.ts";
-import { startPools, startWeb } from "../../../../../harness/web-server.ts";
+import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
+import { present } from "../../../../harness/rendered-files.ts";
+import { startPools, startWeb } from "../../../../harness/web-server.ts";
 
 const { source: _, ...blog } = aSite("blog");
 const host = "blog.example.org";

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { present } from "../../../../../harness/rendered-files.ts";
+import { present } from "../../../../harness/rendered-files.ts";
 
 const programs = join(import.meta.dirname, "../../../../../src/features/hosting/sites/programs");
 const read = `require '${programs}/read_htaccess.php'; echo json_encode(read_htaccess($argv[1]));`;

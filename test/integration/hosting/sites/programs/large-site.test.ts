@@ -4,8 +4,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { aCluster } from "../../../../../harness/fixtures/cluster.ts";
-import { present } from "../../../../../harness/rendered-files.ts";
+import { aCluster } from "../../../../harness/fixtures/cluster.ts";
+import { present } from "../../../../harness/rendered-files.ts";
 import { describeWrittenFiles } from "../../../../../playbooks/sites/steps/describe-writes.ts";
 import type { Fact } from "../../../../../src/core/cluster/fact.ts";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";

@@ -7,8 +7,8 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { siteShares } from "../../../../../src/cluster/storage/ops/facts/site-shares.ts";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
-import { aCluster, aSite } from "../../../../../harness/fixtures/cluster.ts";
-import { present, renderedFiles, validate } from "../../../../../harness/rendered-files.ts";
+import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
+import { present, renderedFiles, validate } from "../../../../harness/rendered-files.ts";
 
 const program = fileURLToPath(new URL("../../../../../src/cluster/storage/programs/limit_sites.sh", import.meta.url));
 

@@ -3,10 +3,10 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { freshDir } from "../../../../../harness/engine.ts";
-import { startPair } from "../../../../../harness/mariadb-pair.ts";
-import { present } from "../../../../../harness/rendered-files.ts";
-import { addSite } from "../../../../../harness/site-on-pair.ts";
+import { freshDir } from "../../../../harness/engine.ts";
+import { startPair } from "../../../../harness/mariadb-pair.ts";
+import { present } from "../../../../harness/rendered-files.ts";
+import { addSite } from "../../../../harness/site-on-pair.ts";
 import { filledDatabases, storedContent } from "../../../../../src/features/hosting/sites/ops/facts/site-content.ts";
 
 const empty = { hasRelease: false, hasFiles: false, versions: [] };

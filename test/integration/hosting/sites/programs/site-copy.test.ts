@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { HostedSite } from "../../../../../src/core/settings/hosted-site.ts";
 import { siteCopy } from "../../../../../src/features/hosting/sites/ops/site-copy.ts";
 import { servedCode } from "../../../../../src/features/hosting/sites/ops/site-folders.ts";
-import { aSite } from "../../../../../harness/fixtures/cluster.ts";
+import { aSite } from "../../../../harness/fixtures/cluster.ts";
 
 const { source, ...withoutRepository } = HostedSite.parse(aSite("shop"));
 

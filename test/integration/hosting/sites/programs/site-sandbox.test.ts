@@ -4,10 +4,10 @@ import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { nodesWith } from "../../../../../src/core/cluster/cluster.ts";
 import { siteUser } from "../../../../../src/core/settings/hosted-site.ts";
-import { aCluster, aSite } from "../../../../../harness/fixtures/cluster.ts";
-import { present, renderedFiles } from "../../../../../harness/rendered-files.ts";
-import { freePort } from "../../../../../harness/sshd.ts";
-import { startWeb } from "../../../../../harness/web-server.ts";
+import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
+import { present, renderedFiles } from "../../../../harness/rendered-files.ts";
+import { freePort } from "../../../../harness/sshd.ts";
+import { startWeb } from "../../../../harness/web-server.ts";
 
 /** A site with its files on the storage, and one with releases. */
 const { source: _, ...blog } = aSite("blog");

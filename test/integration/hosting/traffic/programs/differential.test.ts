@@ -1,8 +1,8 @@
 // @module-tag ci
 import { describe, expect, it } from "vitest";
-import { formatDifference } from "../../../../../harness/serving/differential/compare.ts";
-import { openNonet } from "../../../../../harness/serving/differential/nonet-server.ts";
-import { playSeeds } from "../../../../../harness/serving/differential/play-seeds.ts";
+import { formatDifference } from "../../../../harness/serving/differential/compare.ts";
+import { openNonet } from "../../../../harness/serving/differential/nonet-server.ts";
+import { playSeeds } from "../../../../harness/serving/differential/play-seeds.ts";
 import { canServe } from "./load/busy-sites.ts";
 
 describe.runIf(canServe)("Nonet beside one plain nginx", () => {

@@ -10,7 +10,7 @@ import { checkDisks, hoursLeft } from "../../../../../src/cluster/health/alerts/
 import { checkHost } from "../../../../../src/cluster/machine/checks/hosts.ts";
 import { toFindings, type DetailedCheckResult } from "../../../../../src/cluster/observation/alert.ts";
 import { checkPendingRestarts, checkUpdates } from "../../../../../src/cluster/machine/checks/updates.ts";
-import { aCluster } from "../../../../../harness/fixtures/cluster.ts";
+import { aCluster } from "../../../../harness/fixtures/cluster.ts";
 
 const known = <T>(value: T): Observed<T> => ({ known: true, value });
 const said = ({ alerts }: DetailedCheckResult) => alerts.map(({ severity, title }) => `${severity}: ${title}`);

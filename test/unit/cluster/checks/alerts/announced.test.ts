@@ -6,7 +6,7 @@ import type { DetailedCheckResult } from "../../../../../src/cluster/observation
 import { checkApiTokens } from "../../../../../src/cluster/health/alerts/api-tokens.ts";
 import { checkMaintenance } from "../../../../../src/cluster/health/alerts/maintenance.ts";
 import { checkNagios } from "../../../../../src/cluster/admin/checks/nagios.ts";
-import { recordedCluster } from "../../../../../harness/fixtures/recorded.ts";
+import { recordedCluster } from "../../../../harness/fixtures/recorded.ts";
 
 const known = <T>(value: T): Observed<T> => ({ known: true, value });
 const said = ({ alerts }: DetailedCheckResult) => alerts.map(({ severity, title }) => `${severity}: ${title}`);

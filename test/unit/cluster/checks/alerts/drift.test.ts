@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { aCluster, secrets } from "../../../../../harness/fixtures/cluster.ts";
+import { aCluster, secrets } from "../../../../harness/fixtures/cluster.ts";
 import { checkDrift } from "../../../../../src/cluster/health/alerts/drift.ts";
 import { itemStates } from "../../../../../src/cluster/machine/ops/facts/item-states.ts";
 import { connectionLimit } from "../../../../../src/cluster/database/ops/mariadb.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { aCluster, theNode } from "../../../../../harness/fixtures/cluster.ts";
+import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
 import { compareSettings } from "../../../../../src/cluster/machine/checks/used-settings.ts";
 import type { UsedSettings } from "../../../../../src/cluster/machine/ops/facts/used-settings.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { aCluster } from "../../../../../harness/fixtures/cluster.ts";
+import { aCluster } from "../../../../harness/fixtures/cluster.ts";
 import { updateAlerts } from "../../../../../src/cluster/health/alerts/alert-state.ts";
 import type { Alert } from "../../../../../src/cluster/observation/alert.ts";
 import { findRootCause } from "../../../../../src/cluster/health/alerts/incidents.ts";

@@ -7,8 +7,8 @@ import { checkDisks } from "../../../../../src/cluster/health/alerts/disks.ts";
 import type { DetailedCheckResult } from "../../../../../src/cluster/observation/alert.ts";
 import { checkNagios } from "../../../../../src/cluster/admin/checks/nagios.ts";
 import { checkUpdates } from "../../../../../src/cluster/machine/checks/updates.ts";
-import { mutation } from "../../../../../harness/fixtures/mutations.ts";
-import { framed, recordedCluster, recordings, toldBy } from "../../../../../harness/fixtures/recorded.ts";
+import { mutation } from "../../../../harness/fixtures/mutations.ts";
+import { framed, recordedCluster, recordings, toldBy } from "../../../../harness/fixtures/recorded.ts";
 
 const cluster = recordedCluster();
 const all = recordings(cluster).filter(({ scene }) => scene === "watched");

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { aCluster, aSite } from "../../../../../harness/fixtures/cluster.ts";
+import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
 import { checkRoom } from "../../../../../src/cluster/health/alerts/room.ts";
 import { listRestoreNeeds, toRoomReading, type RoomReading } from "../../../../../src/cluster/health/room.ts";
 

@@ -5,17 +5,9 @@ import type { PairStatus } from "../../../../../src/cluster/pair/ops/facts/pacem
 import { isFine, summarizeFindings, type Finding } from "../../../../../src/cluster/observation/finding.ts";
 import { clusterConsistency } from "../../../../../src/cluster/health/consistency/rows.ts";
 import type { ClusterObservation } from "../../../../../src/cluster/observation/observation.ts";
-import { mutation } from "../../../../../harness/fixtures/mutations.ts";
-import { framed, toldBy } from "../../../../../harness/fixtures/recorded.ts";
-import {
-  all,
-  edit,
-  recordedIn,
-  seen,
-  split,
-  unreachable,
-  whole,
-} from "../../../../../harness/fixtures/observations.ts";
+import { mutation } from "../../../../harness/fixtures/mutations.ts";
+import { framed, toldBy } from "../../../../harness/fixtures/recorded.ts";
+import { all, edit, recordedIn, seen, split, unreachable, whole } from "../../../../harness/fixtures/observations.ts";
 
 const row = (of: ClusterObservation, what: string) => {
   const found = clusterConsistency(of).find((one) => one.what.startsWith(what));

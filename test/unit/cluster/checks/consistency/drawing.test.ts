@@ -4,7 +4,7 @@ import { topologyDrawing } from "../../../../../src/cluster/health/consistency/d
 import { nodeTable } from "../../../../../src/cluster/health/consistency/node-table.ts";
 import { clusterConsistency } from "../../../../../src/cluster/health/consistency/rows.ts";
 import type { NodeObservation, ClusterObservation } from "../../../../../src/cluster/observation/observation.ts";
-import { edit, off, seen, split, unreachable } from "../../../../../harness/fixtures/observations.ts";
+import { edit, off, seen, split, unreachable } from "../../../../harness/fixtures/observations.ts";
 import type { HostState } from "../../../../../src/cluster/machine/ops/facts/host.ts";
 
 const healthy = seen(["healthy"]);

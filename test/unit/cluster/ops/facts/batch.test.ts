@@ -2,7 +2,7 @@ import { compareStates } from "../../../../../src/core/cluster/converge.ts";
 import { itemStates } from "../../../../../src/cluster/machine/ops/facts/item-states.ts";
 import { fileItem } from "../../../../../src/cluster/machine/ops/file.ts";
 import { absentItem } from "../../../../../src/cluster/machine/ops/paths.ts";
-import { freshDir } from "../../../../../harness/engine.ts";
+import { freshDir } from "../../../../harness/engine.ts";
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

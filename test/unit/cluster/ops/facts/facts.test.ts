@@ -126,7 +126,7 @@ describe("whether Pacemaker has something under way", () => {
 
 it("reads the simulation of a failure as Pacemaker 3.0.0 prints it", () => {
   const output = readFileSync(
-    new URL("../../../../../harness/fixtures/pacemaker-3-transition.txt", import.meta.url),
+    new URL("../../../../harness/fixtures/pacemaker-3-transition.txt", import.meta.url),
     "utf8",
   );
   expect(simulateNodeFailure("nfs2", true).parse(output)).toMatchObject({

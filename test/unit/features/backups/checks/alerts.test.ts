@@ -8,7 +8,7 @@ import {
 } from "../../../../../src/features/backups/checks/alerts.ts";
 import { judgeBackups, summarizeBackups, type NodeNotes } from "../../../../../src/features/backups/checks/backups.ts";
 import type { BackupNote, BackupNotes } from "../../../../../src/features/backups/ops/facts/backup-notes.ts";
-import { aCluster, aSite } from "../../../../../harness/fixtures/cluster.ts";
+import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
 
 const cluster = aCluster({ sites: [aSite("shop"), aSite("blog")] });
 const now = Date.parse("2026-12-22T12:00:00Z");

@@ -15,7 +15,7 @@ import {
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { siteWrites } from "../../../../../../src/features/hosting/sites/ops/facts/site-writes.ts";
-import { present } from "../../../../../../harness/rendered-files.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
 import {
   querySite,
   bring,

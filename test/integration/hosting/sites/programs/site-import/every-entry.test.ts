@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { crc32, gzipSync } from "node:zlib";
 import { afterAll, describe, expect, test } from "vitest";
 import { describeEntries } from "../../../../../../playbooks/sites/steps/describe-entries.ts";
-import { present } from "../../../../../../harness/rendered-files.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
 import { expectAccounted, type Fate } from "./accounted.ts";
 import { cleanUp, look, put } from "./look.ts";
 import { tar, zip, type Entries } from "./packed.ts";

@@ -24,7 +24,7 @@ import {
   archiveInspection,
   type ArchiveRequest,
 } from "../../../../../../src/features/hosting/sites/ops/facts/archive-inspection.ts";
-import { present, throwawayPem } from "../../../../../../harness/rendered-files.ts";
+import { present, throwawayPem } from "../../../../../harness/rendered-files.ts";
 import { expectAccounted, type Accounting } from "./accounted.ts";
 import { programs } from "./programs.ts";
 

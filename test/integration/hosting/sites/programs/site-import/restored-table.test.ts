@@ -8,7 +8,7 @@ import { currentDataDump, receiveDump } from "../../../../../../src/features/bac
 import { exactDumpFolder } from "../../../../../../src/features/hosting/sites/ops/exact-dump.ts";
 import { dumpRestoredDatabase, restoredData } from "../../../../../../src/features/backups/ops/restored-databases.ts";
 import { siteCopies } from "../../../../../../src/features/hosting/sites/ops/site-folders.ts";
-import { present } from "../../../../../../harness/rendered-files.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
 import {
   bring,
   cleanUp,

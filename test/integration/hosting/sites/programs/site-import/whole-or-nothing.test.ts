@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { toFailure } from "../../../../../../src/core/util/errors.ts";
-import { present } from "../../../../../../harness/rendered-files.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
 import { Journal, openImportedSite, type ImportedSite } from "../../../../../system/chaos/site-import/imported-site.ts";
 import { readTree } from "../../../../../system/chaos/site-import/web-machine.ts";
 import { cleanUp, look } from "./look.ts";

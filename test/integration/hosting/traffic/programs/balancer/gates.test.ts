@@ -8,8 +8,8 @@ import { crawlerAgents, logins, otherAgents, otherForms } from "./gate-inputs.ts
 import { passPath } from "../../../../../../src/features/hosting/traffic/desired/traffic.ts";
 import { siteTraffic, trafficLogs } from "../../../../../../src/features/hosting/traffic/ops/facts/site-logs.ts";
 import { flagNames, flagsFolder } from "../../../../../../src/features/hosting/traffic/ops/flag-files.ts";
-import { aCluster } from "../../../../../../harness/fixtures/cluster.ts";
-import { present, renderedFiles } from "../../../../../../harness/rendered-files.ts";
+import { aCluster } from "../../../../../harness/fixtures/cluster.ts";
+import { present, renderedFiles } from "../../../../../harness/rendered-files.ts";
 import { readFact } from "../logs/programs.ts";
 import { nodeAddress, startSites, type Sites, type RequestOptions } from "./visits.ts";
 

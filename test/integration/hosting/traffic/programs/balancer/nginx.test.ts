@@ -8,12 +8,12 @@ import { json, text } from "node:stream/consumers";
 import type { Duplex } from "node:stream";
 import { connect as connectSecurely } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
-import { aCluster, aSite } from "../../../../../../harness/fixtures/cluster.ts";
+import { aCluster, aSite } from "../../../../../harness/fixtures/cluster.ts";
 import { generateSecrets, createWebCertificate } from "../../../../../../src/store/generate.ts";
 import { openAuthority } from "../../../../../../src/store/pki.ts";
-import { startBalancer } from "../../../../../../harness/balancer.ts";
-import { present } from "../../../../../../harness/rendered-files.ts";
-import { freePort } from "../../../../../../harness/sshd.ts";
+import { startBalancer } from "../../../../../harness/balancer.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
+import { freePort } from "../../../../../harness/sshd.ts";
 
 const cluster = aCluster();
 const { authority } = await generateSecrets("demo", [], Date.now());
@@ -132,7 +132,7 @@ test.runIf(present("nginx"))("a WebSocket is passed on, and browsers get HTTP/2"
 
 test.runIf(present("nginx")).each([
   ["built today", undefined],
-  ["that an earlier version built", readFileSync("harness/fixtures/earlier-balancer.conf", "utf8")],
+  ["that an earlier version built", readFileSync("test/harness/fixtures/earlier-balancer.conf", "utf8")],
 ])("a balancer %s serves each site with its own certificate", async (_what, earlier) => {
   const long = `${"a".repeat(63)}.${"b".repeat(63)}.${"c".repeat(63)}.${"d".repeat(50)}.org`;
   const names = { wild: ["example.org", "*.example.org"], shop: ["shop.example.org"], long: [long] };

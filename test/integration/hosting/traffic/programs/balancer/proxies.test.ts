@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { flagNames } from "../../../../../../src/features/hosting/traffic/ops/flag-files.ts";
 import { firstOf } from "../../../../../../playbooks/steps/load-cluster.ts";
-import { aCluster } from "../../../../../../harness/fixtures/cluster.ts";
-import { cloudflareAddress } from "../../../../../../harness/balancer.ts";
-import { present } from "../../../../../../harness/rendered-files.ts";
+import { aCluster } from "../../../../../harness/fixtures/cluster.ts";
+import { cloudflareAddress } from "../../../../../harness/balancer.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
 import { nodeAddress, startSites, type RequestOptions, type Sites } from "./visits.ts";
 
 let sites: Sites;

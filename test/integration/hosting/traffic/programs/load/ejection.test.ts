@@ -1,7 +1,7 @@
 // @module-tag ci
 import { beforeAll, describe, expect, test } from "vitest";
-import { countStatuses, sendLoadDuring, sendLoadFor } from "../../../../../../harness/serving/load.ts";
-import { pollUntil } from "../../../../../../harness/poll-until.ts";
+import { countStatuses, sendLoadDuring, sendLoadFor } from "../../../../../harness/serving/load.ts";
+import { pollUntil } from "../../../../../harness/poll-until.ts";
 import { canServe, closeAfterAll, startBusySites, type BusySites } from "./busy-sites.ts";
 
 /** What PHP does on web2. Without `code` it is stopped. */

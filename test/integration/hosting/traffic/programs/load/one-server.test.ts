@@ -5,7 +5,7 @@ import { chmodSync, readFileSync, renameSync, rmSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { get } from "node:https";
 import { beforeAll, describe, expect, test } from "vitest";
-import { askPage, countStatuses, sendLoadFor } from "../../../../../../harness/serving/load.ts";
+import { askPage, countStatuses, sendLoadFor } from "../../../../../harness/serving/load.ts";
 import { ownFiles } from "../../../../../../src/features/hosting/sites/ops/site-folders.ts";
 import { canServe, closeAfterAll, startBusySites, type BusySites } from "./busy-sites.ts";
 

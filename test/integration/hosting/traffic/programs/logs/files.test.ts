@@ -15,7 +15,7 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
 import { siteTraffic, trafficLogs } from "../../../../../../src/features/hosting/traffic/ops/facts/site-logs.ts";
 import { totalTraffic } from "../../../../../../src/features/hosting/traffic/checks/traffic.ts";
-import { present } from "../../../../../../harness/rendered-files.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
 import { makeFolder, readFact } from "./programs.ts";
 
 const minute = 60_000;

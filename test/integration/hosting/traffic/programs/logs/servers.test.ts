@@ -8,8 +8,8 @@ import { promisify } from "node:util";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { phpLog, slowQueries } from "../../../../../../src/features/hosting/traffic/ops/facts/site-logs.ts";
 import { slowQueryFile } from "../../../../../../src/cluster/database/ops/mariadb.ts";
-import { present } from "../../../../../../harness/rendered-files.ts";
-import { freePort } from "../../../../../../harness/sshd.ts";
+import { present } from "../../../../../harness/rendered-files.ts";
+import { freePort } from "../../../../../harness/sshd.ts";
 import { makeFolder, readFact } from "./programs.ts";
 
 const run = promisify(execFile);

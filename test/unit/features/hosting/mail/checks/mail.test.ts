@@ -2,7 +2,7 @@ import { countWorkers } from "../../../../../../src/core/settings/served-site.ts
 import { updateAlerts } from "../../../../../../src/cluster/health/alerts/alert-state.ts";
 import { checkMail, explainRefusal } from "../../../../../../src/features/hosting/mail/checks/alerts.ts";
 import type { MailState } from "../../../../../../src/features/hosting/mail/ops/mail.ts";
-import { aCluster } from "../../../../../../harness/fixtures/cluster.ts";
+import { aCluster } from "../../../../../harness/fixtures/cluster.ts";
 import {
   listRecordNames,
   findMissingRecords,

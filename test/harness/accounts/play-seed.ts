@@ -1,0 +1,130 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import type { DemoEnvironment } from "../../../packages/demo/src/environment.ts";
+import { Variation } from "../../../packages/lab/src/api/variation/variation.ts";
+import { linodeCloud } from "../../../src/cloud/linode.ts";
+import type { Inventory } from "../../../src/core/cluster/cluster.ts";
+import { withTimeout } from "../../../src/core/util/with-timeout.ts";
+import type { NodeAccess } from "../../../src/bot/bot.ts";
+import type { State } from "../../../src/store/state.ts";
+import { openQuickEnvironment } from "../quick-environment.ts";
+import { openBotIn, type SimulatedBot } from "../simulated-bot.ts";
+import { Account } from "./account.ts";
+
+/** A command that hangs must not hold up the other seeds. */
+const commandMs = 170_000;
+const toHangError = () =>
+  new Error("It has not ended. It may wait for a second approval, because its plan has changed.");
+
+interface AccountBot extends SimulatedBot {
+  readonly readInventory: () => Promise<Inventory | undefined>;
+}
+
+interface AccountStage {
+  readonly variation: Variation;
+  readonly account: Account;
+  readonly bot: AccountBot;
+  /** What has happened so far. */
+  readonly story: string[];
+}
+
+/**
+ * Takes a cluster from its build to its end, on the account of a seed. Returns what happened.
+ * @throws Error with the seed, and the command that repeats it
+ */
+export async function playSeed(seed: number): Promise<string[]> {
+  const variation = new Variation(seed);
+  const environment = await openQuickEnvironment(variation);
+  const story: string[] = [];
+  try {
+    const account = new Account(environment, variation);
+    const bot = await openAccountBot(environment);
+    try {
+      await playLife({ variation, account, bot, story });
+    } finally {
+      await bot.close();
+    }
+    return story;
+  } catch (cause) {
+    const lines = [
+      `Seed ${seed} (${variation.traits.join(", ")}) failed at ${story.at(-1) ?? "its start"}:`,
+      cause instanceof Error ? cause.message : String(cause),
+      `Repeat it with: npm run trial -- accounts --seed ${seed}`,
+    ];
+    throw new Error(lines.join("\n"), { cause });
+  } finally {
+    await environment.remove();
+  }
+}
+
+/** A bot that polls quickly, and gives up a wait after two minutes. Its store ends with the environment. */
+async function openAccountBot(environment: DemoEnvironment): Promise<AccountBot> {
+  const { token, apiUrl: baseUrl, folder } = environment;
+  assert.ok(folder !== null);
+  let clusters: State["clusters"] | undefined;
+  const access: NodeAccess = (state, current, onRoundTrip) => {
+    ({ clusters } = state);
+    return environment.access(state, current, onRoundTrip, linodeCloud({ token, baseUrl, pollMs: 40, jobMs: 120_000 }));
+  };
+  const bot = await openBotIn({ ...environment, access }, join(folder, "bot"));
+  return { ...bot, readInventory: async () => clusters?.inventory("demo") };
+}
+
+async function playLife(stage: AccountStage): Promise<void> {
+  const { variation, account, story } = stage;
+  const isNew = variation.draw("is new", 2) === 0;
+  story.push(isNew ? "a new account" : "an account in use");
+  if (!isNew) await account.addNeighbours();
+  const before = account.listProperty();
+  const replaced = variation.pick("replaced", ["lb1", "lb2", "web1", "db1", "db2", "nfs1", "nfs2", "admin1"]);
+  const scaled = variation.pick("scaled", [["web 3"], ["web 4", "web 2"], ["web 3", "lb g6-standard-2"]]);
+  for (const command of [
+    "/cluster build demo",
+    ...scaled.map((size) => `/cluster scale demo ${size}`),
+    `/node replace demo ${replaced}`,
+    "/backup enable demo",
+  ]) {
+    await runCommand(stage, command);
+    await checkMachines(stage);
+  }
+  const verdict = await runCommand(stage, "/cluster destroy demo");
+  assert.deepEqual(account.listProperty(), before);
+  assert.match(verdict, /backups are kept and still cost money/);
+  assert.doesNotMatch(verdict, /no more costs/);
+}
+
+/** A command may fail only for a restriction that it names, and must succeed once that is lifted. Returns its verdict. */
+async function runCommand(stage: AccountStage, command: string): Promise<string> {
+  const { account, bot, story } = stage;
+  const before = account.listProperty();
+  story.push(command);
+  const { ok, verdict } = await withTimeout(commandMs, bot.type(command), toHangError);
+  if (ok) return verdict;
+  const lifted = account.answerTicket(verdict);
+  assert.ok(lifted !== null, verdict);
+  story.push(`a ticket for ${lifted}`);
+  if (lifted === "closedRegions" || command.startsWith("/cluster scale")) {
+    assert.deepEqual(account.listProperty(), before);
+  } else if (stage.variation.drawNext("gives up", 2) === 0) {
+    await runCommand(stage, "/cluster destroy demo");
+  }
+  await checkMachines(stage);
+  return runCommand(stage, command);
+}
+
+/** The inventory has each machine with the address that it got first, and only the floating address was bought beside those. */
+async function checkMachines({ account, bot }: AccountStage): Promise<void> {
+  const { nodes = {}, publicAddress = null } = (await bot.readInventory()) ?? {};
+  const { linodes, addresses } = account.readState();
+  const actual = linodes
+    .filter(({ tags }) => tags.includes("ha:demo"))
+    .map(({ id, label, status }) => {
+      const assigned = addresses.filter(({ linodeId }) => linodeId === id).map(({ address }) => address);
+      return [label, id, status, ...assigned].join(" ");
+    });
+  const expected = Object.entries(nodes).map(([name, { label, linodeId, ipv4 }]) => {
+    const floating = name === "lb1" && publicAddress !== null ? [publicAddress.address] : [];
+    return [label, linodeId, "running", ipv4.address, ...floating].join(" ");
+  });
+  assert.deepEqual(actual.toSorted(), expected.toSorted());
+}

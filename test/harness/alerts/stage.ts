@@ -1,0 +1,109 @@
+import type { Alert } from "../../../src/cluster/observation/alert.ts";
+import type { SiteSurvey } from "../../../src/cluster/health/site-survey.ts";
+import { periodicCheck } from "../../../src/cluster/observation/periodic-check.ts";
+import type { CheckRoundRecord } from "../../../src/core/monitoring/monitoring.ts";
+import type { Notice } from "../../../src/core/monitoring/notice.ts";
+import type { SiteHealth } from "../../../src/core/monitoring/site-health.ts";
+import type { Services } from "../../../src/core/run/services.ts";
+import { createSemaphore } from "../../../src/core/util/semaphore.ts";
+import { selectNotices } from "../../../src/engine/notices/notice-row.ts";
+import { raiseNotice, resolveNotice } from "../../../src/engine/notices/raise-notice.ts";
+import { updateNotice } from "../../../src/engine/notices/update-notice.ts";
+import { checkSiteHealth } from "../../../src/features/hosting/availability/checks/site-alerts.ts";
+import { runCheckRound } from "../../../src/monitor/check-round.ts";
+import { initialMonitorState, type CheckRoundContext, type MonitorState } from "../../../src/monitor/monitor-state.ts";
+import { createProviderCache } from "../../../src/monitor/provider-cache.ts";
+import type { Sql } from "../../../src/store/sql/store.ts";
+import { aCluster, aSite } from "../fixtures/cluster.ts";
+import { watchedNodes } from "../monitored-nodes.ts";
+
+export const cluster = aCluster({ name: "prod", sites: [aSite("shop")] });
+export const start = Date.parse("2027-01-04T03:00:00Z");
+const roundMs = 12_000;
+
+export type Fault = (stage: AlertStage) => void;
+
+/** A cluster under the product's own check rounds, whose notices go to a store. */
+class AlertStage {
+  readonly nodes = watchedNodes(cluster);
+  cluster = cluster;
+  /** How the shop differs from a healthy site. */
+  shop: Partial<SiteHealth> = {};
+  /** What the periodic checks find. */
+  found: readonly Alert[] = [];
+  now = start;
+  openKeys: readonly string[] = [];
+  #state = initialMonitorState;
+  readonly #sql: Sql;
+
+  constructor(sql: Sql) {
+    this.#sql = sql;
+  }
+
+  heal(): void {
+    this.nodes.heal();
+    [this.cluster, this.shop, this.found] = [cluster, {}, []];
+  }
+
+  /** Runs check rounds, and returns all notices so far. */
+  async look(rounds: number): Promise<Notice[]> {
+    for (let round = 0; round < rounds; round += 1) {
+      this.now += roundMs;
+      const { kept } = await runCheckRound(this.#createContext(), this.cluster, this.#state);
+      this.#state = JSON.parse(JSON.stringify(kept.state)) as MonitorState;
+      this.openKeys = kept.round.open.map(({ key }) => key);
+      await this.#store(kept);
+    }
+    return selectNotices(this.#sql, "topic = 'watch' order by first_at");
+  }
+
+  /** The lines below the cards. */
+  async listReplies(name: "timeline" | "resolved"): Promise<string[]> {
+    const rows = await this.#sql.all("select text from outbox where id like ? order by seq", [`line:%:${name}%`]);
+    return rows.flatMap(({ text }) => String(text).split("\n"));
+  }
+
+  async #store({ raised, updated = [], resolved }: CheckRoundRecord): Promise<void> {
+    const context = { at: this.now, routesFor: () => [{ channelRef: "slack:C1", quiet: null, calls: [] }] };
+    for (const resolution of resolved) await resolveNotice(this.#sql, resolution.key, this.now, resolution);
+    for (const update of updated) await updateNotice(this.#sql, update, context);
+    for (const notice of raised) await raiseNotice(this.#sql, notice, context);
+  }
+
+  #createContext(): CheckRoundContext {
+    const services = {
+      ...this.nodes.reached,
+      clock: { now: () => this.now, sleep: () => Promise.withResolvers().promise },
+      monitor: { round: async () => undefined },
+      availability: { listRuns: async () => [] },
+    } as unknown as Services;
+    const sites: SiteHealth[] = [{ site: "shop", state: "up", probe: null, errors: null, servers: [], ...this.shop }];
+    const survey: SiteSurvey = {
+      listFacts: () => ({}),
+      conclude: async () => sites,
+      spotCheck: async () => sites,
+      findAlerts: (judged) => checkSiteHealth(services, cluster.blueprint.name, judged),
+    };
+    const evaluate = () => ({ results: [{ alerts: this.found, unknown: [] }] });
+    return {
+      services,
+      provider: createProviderCache(services),
+      features: [{ createSiteSurvey: async () => survey }],
+      schedules: [periodicCheck({ name: "scene", keyPrefixes: [], everyMs: roundMs, evaluate })],
+      slots: { sound: createSemaphore(9), silent: createSemaphore(9) },
+      changes: async () => [],
+      mutes: async () => [],
+      stopped: [],
+      signal: new AbortController().signal,
+    };
+  }
+}
+
+/** Empties the store of notices, and lets monitoring see the healthy cluster once. */
+export async function createAlertStage(sql: Sql): Promise<AlertStage> {
+  await sql.run("delete from outbox");
+  await sql.run("delete from notices");
+  const stage = new AlertStage(sql);
+  await stage.look(1);
+  return stage;
+}

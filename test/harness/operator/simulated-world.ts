@@ -1,0 +1,111 @@
+import { findSimulatedCluster, type SimulatedMachines } from "../../../packages/demo/src/simulated-access.ts";
+import type { NodeAccess } from "../../../src/bot/bot.ts";
+import type { Cloud } from "../../../src/core/cluster/cloud.ts";
+import { isInService, type Node } from "../../../src/core/cluster/cluster.ts";
+import { systemClock } from "../../../src/engine/clock.ts";
+import { placeRoles, undoByBoot } from "../../../src/sim/faults.ts";
+import { requestPages } from "../../../src/sim/requests.ts";
+import type { State } from "../../../src/store/state.ts";
+import { findRole, findTargets, nodeFaults, type FaultName } from "./faults.ts";
+import { followRounds, type Rounds } from "./rounds.ts";
+
+/** The real state, found out without asking the bot. */
+export interface Truth {
+  readonly isServed: boolean;
+  /** The nodes without power. */
+  readonly off: readonly string[];
+  /** All that is wrong, such as `power db1`; empty when the cluster is healthy. */
+  readonly wrong: readonly string[];
+}
+
+export type World = ReturnType<typeof createWorld>;
+
+const context = { signal: new AbortController().signal, report: () => undefined };
+
+/** The simulated cluster `demo` as the judge has it: it breaks nodes, and knows how they are. */
+export function createWorld(machines: SimulatedMachines) {
+  let bot: { readonly state: State; readonly cloud: Cloud; readonly rounds: Rounds } | undefined;
+  let changes = 0;
+  const isOff = ({ linodeId }: Node) => machines.off.has(linodeId);
+
+  function getBot() {
+    if (bot === undefined) throw new Error("no bot was opened yet");
+    return bot;
+  }
+
+  async function findCluster(off = machines.off) {
+    const simulated = await findSimulatedCluster(getBot().state.clusters, { ...machines, off }, "demo");
+    if (simulated === undefined) throw new Error("the cluster is gone");
+    return simulated;
+  }
+
+  /** Lets Pacemaker react to what has happened. */
+  const settle = async () => placeRoles(await findCluster(new Set()), (node) => !isOff(node));
+
+  async function follow(change: Promise<void>): Promise<void> {
+    await change;
+    changes += 1;
+    await settle();
+  }
+
+  const wrap =
+    (access: NodeAccess): NodeAccess =>
+    async (state, ...rest) => {
+      const { cloud, connect, ...others } = await access(state, ...rest);
+      bot = { state, cloud, rounds: followRounds(state) };
+      const connectFollowed: typeof connect = (...to) => {
+        const target = connect(...to);
+        return { ...target, apply: (...change) => follow(target.apply(...change)) };
+      };
+      const boot: Cloud["boot"] = async (id, ...more) => {
+        const simulated = await findCluster(new Set());
+        const node = simulated.cluster.nodes.find(({ linodeId }) => linodeId === id);
+        if (node !== undefined && isOff(node)) undoByBoot(simulated, node.name);
+        await follow(cloud.boot(id, ...more));
+      };
+      return { ...others, clock: systemClock, connect: connectFollowed, cloud: { ...cloud, boot } };
+    };
+
+  /** Returns the nodes that it has struck: none that is off, or has this fault already. */
+  async function inflict(fault: FaultName, target: string): Promise<string[]> {
+    const simulated = await findCluster();
+    const struck = findTargets(simulated, target).filter(
+      (node) => !isOff(node) && (fault === "power" || !nodeFaults[fault].isOn(simulated, node)),
+    );
+    if (fault === "power") await Promise.all(struck.map(({ linodeId }) => getBot().cloud.shutdown(linodeId, context)));
+    else for (const node of struck) nodeFaults[fault].inflict(simulated, node);
+    await settle();
+    return struck.map(({ name }) => name);
+  }
+
+  async function readTruth(): Promise<Truth> {
+    const simulated = await findCluster();
+    const { nodes, floating } = simulated.cluster;
+    const pages = requestPages(simulated, "192.0.2.1", { url: `https://${floating.lb.address}/`, times: 2 });
+    const isServed = pages.every(({ status }) => status === 200);
+    const known = Object.entries(nodeFaults);
+    const listFaults = (node: Node): string[] => {
+      if (isOff(node)) return ["power"];
+      const possible = known.filter(([, { targets }]) => targets.some((target) => findRole(target) === node.role));
+      const found = possible.filter(([, { isOn }]) => isOn(simulated, node)).map(([name]) => name);
+      return isInService(node) ? found : [...found, "drained"];
+    };
+    const wrong = nodes.flatMap((node) => listFaults(node).map((fault) => `${fault} ${node.name}`));
+    const off = nodes.filter(isOff).map(({ name }) => name);
+    return { isServed, off, wrong: isServed ? wrong : [...wrong, "visitors are not served"] };
+  }
+
+  return {
+    wrap,
+    inflict,
+    readTruth,
+    waitForRound: () => getBot().rounds.waitForNext(),
+    /** How often the bot has changed or booted a node. */
+    countChanges: () => changes,
+    /** Whether the newest run is one that only reads. */
+    async isLastRunReading(): Promise<boolean> {
+      const run = await getBot().state.store.get("select risk from runs order by created_at desc limit 1");
+      return run?.["risk"] === "read";
+    },
+  };
+}

@@ -1,0 +1,130 @@
+import { setTimeout } from "node:timers/promises";
+import { z } from "zod";
+import type { Result } from "../../../src/core/run/playbook.ts";
+import { toFailure } from "../../../src/core/util/errors.ts";
+import { findViolations, isFailing, type Excuses, type Violation } from "./invariants.ts";
+import { edits, formatStep, type Interruption, type Step } from "./steps.ts";
+import type { Testbed } from "./testbed.ts";
+
+const RunData = z.object({ code: z.string().optional() });
+const EmptyPlan = z.object({ creates: z.literal(0), changes: z.literal(0) });
+
+/** Eight steps can take eight nodes out, and a button may first lead to another one. */
+const maxPresses = 16;
+
+const listOffers = ({ next = [] }: Result): string[] => next.map(({ command }) => command);
+
+/**
+ * Plays steps until one of them violates an invariant. Then it presses the offered buttons, which must lead to a healthy cluster
+ * with an empty plan. Returns the violations.
+ */
+export async function playSequence(
+  testbed: Testbed,
+  steps: readonly Step[],
+  log: (line: string) => void,
+): Promise<Violation[]> {
+  const { faults } = testbed;
+  const violations: Violation[] = [];
+  const excuses: Excuses = { hasLostRole: false, hasPaused: false };
+  const keys = new Map<string, unknown>();
+  /** The buttons under the last run, if it failed. */
+  let followUps: string[] = [];
+
+  const ask = (text: string): Promise<Result> =>
+    testbed.type(text).catch((error: unknown) => {
+      const { code, message, next = [] } = toFailure(error);
+      return { ok: false, verdict: message, next, data: { code } };
+    });
+
+  async function runCommand(text: string, interruption?: Interruption): Promise<void> {
+    let result = await Promise.race([faults.plan(interruption), ask(text)]);
+    void faults.plan(undefined);
+    if (typeof result === "string") {
+      log("  the bot is killed");
+      await testbed.restart(Object.fromEntries(keys));
+      result = await ask(`/runs show ${result}`);
+    }
+    const { code } = RunData.parse(result.data ?? {});
+    log(`  ${result.ok ? "done" : (code ?? "failed")}: ${result.verdict} [${listOffers(result).join(", ")}]`);
+    if (code === "internal") violations.push({ code: "crash", detail: `${text}: ${result.verdict}` });
+    excuses.hasPaused ||= text.startsWith("/site pause");
+    followUps = result.ok && !text.startsWith("/inspect") ? [] : listOffers(result);
+  }
+
+  async function switchOff(node: string): Promise<void> {
+    await faults.switchOff(node);
+    const nodes = await faults.listNodes();
+    const countOn = (role: string) => nodes.filter((one) => one.role === role && one.isOn).length;
+    const isServed = (role: string) => nodes.some((one) => one.role === role && one.isOn && one.isInService);
+    const lacksQuorum = countOn("admin") === 0 && ["lb", "db", "nfs"].some((role) => countOn(role) < 2);
+    excuses.hasLostRole ||= lacksQuorum || !["lb", "web", "db", "nfs"].every(isServed);
+  }
+
+  async function takeStep(step: Step): Promise<void> {
+    log(formatStep(step));
+    if (step.kind === "command") return runCommand(step.text, step.interruption);
+    if (step.kind === "off") return switchOff(step.node);
+    if (!keys.delete(step.key)) keys.set(step.key, edits[step.key]);
+    return testbed.restart(Object.fromEntries(keys));
+  }
+
+  /** Returns the status, once the invariants hold and it is as awaited, or the time to settle is over. */
+  async function checkInvariants(isAwaited = (_status: Result) => true): Promise<Result> {
+    const deadline = performance.now() + testbed.settleSeconds * 1000;
+    for (;;) {
+      const visit = await testbed.visit();
+      const status = await ask("/cluster status demo");
+      const found = await findViolations(testbed, visit, status, excuses);
+      if ((found.length === 0 && isAwaited(status)) || performance.now() >= deadline) {
+        log(`  status: ${status.brief?.verdict ?? status.verdict} [${listOffers(status).join(", ")}]`);
+        excuses.hasLostRole &&= isFailing(visit) || !status.ok;
+        violations.push(...found);
+        return status;
+      }
+      log(`  settling: ${found[0]?.detail ?? status.verdict}`);
+      await setTimeout(2000);
+    }
+  }
+
+  /** The buttons that lead on from here; `null` when all is well. */
+  async function findButtons(status: Result): Promise<string[] | null> {
+    const isWhole = status.ok && (await faults.listNodes()).every(({ isOn, isInService }) => isOn && isInService);
+    if (!isWhole) return [...followUps, ...listOffers(status)];
+    const plan = await ask("/cluster plan demo");
+    if (EmptyPlan.safeParse(plan.data).success) return null;
+    log(`  plan: ${plan.verdict} ${plan.table?.rows[0]?.slice(0, 2).join(" ") ?? ""}`);
+    return [...followUps, ...listOffers(plan)];
+  }
+
+  let status: Result | undefined;
+  for (const step of steps) {
+    await takeStep(step);
+    status = await checkInvariants();
+    if (violations.length > 0) break;
+  }
+
+  // Nobody wants the refused commands of the sequence any more.
+  followUps = [];
+  const pressed: string[] = [];
+  const countPresses = (command: string) => pressed.filter((one) => one === command).length;
+  let hasWaited = false;
+  while (status !== undefined) {
+    const buttons = await findButtons(status);
+    if (buttons === null) break;
+    const [button] = buttons.toSorted((a, b) => countPresses(a) - countPresses(b));
+    // What no new button helps against may pass by itself, as a copy that catches up does.
+    if (!status.ok && !hasWaited && (button === undefined || countPresses(button) > 0)) {
+      status = await checkInvariants(({ ok }) => ok);
+      hasWaited = true;
+      continue;
+    }
+    if (button === undefined || countPresses(button) === 3 || pressed.length === maxPresses)
+      return [...violations, { code: "dead_end", detail: `${status.verdict} Pressed: ${pressed.join(", ")}` }];
+    log(`press ${button}`);
+    pressed.push(button);
+    hasWaited = false;
+    await runCommand(button);
+    status = await checkInvariants();
+  }
+  return violations;
+}

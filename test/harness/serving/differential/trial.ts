@@ -1,0 +1,42 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { z } from "zod";
+import { checkOut, loadRenderedFiles } from "../../update/old-version.ts";
+import { formatDifference } from "./compare.ts";
+import { openNonet } from "./nonet-server.ts";
+import { openPlainServer } from "./plain-server.ts";
+import { playSeeds } from "./play-seeds.ts";
+import type { OpenComparedServer } from "./server.ts";
+
+const trialOptions = z.object({
+  seeds: z.coerce.number().int().positive().optional(),
+  seed: z.coerce.number().int().nonnegative().optional(),
+  release: z.string().optional(),
+  patience: z.coerce.number().positive().default(5),
+});
+
+async function loadOpener(release: string | undefined, folder: string): Promise<OpenComparedServer> {
+  if (release === undefined) return openNonet;
+  if (release === "plain") return openPlainServer;
+  checkOut(release, folder);
+  const renderOldFiles = await loadRenderedFiles(folder);
+  return (setUp, page) => openNonet(setUp, page, renderOldFiles);
+}
+
+/** Plays `seeds` seeds from `seed` on, prints each difference and their counts, and says whether there was none. */
+export async function runDifferentialTrial(options: unknown): Promise<boolean> {
+  const { seed, seeds = seed === undefined ? 200 : 1, release, patience } = trialOptions.parse(options);
+  using owner = new DisposableStack();
+  const folder = owner.adopt(mkdtempSync(join(tmpdir(), "release-")), (path) => rmSync(path, { recursive: true }));
+  const open = await loadOpener(release, join(folder, "nonet"));
+  const numbers = Array.from({ length: seeds }, (_, at) => (seed ?? 0) + at);
+  const differences: Record<string, number> = {};
+  for await (const difference of playSeeds(numbers, open, patience * 1000)) {
+    console.log(formatDifference(difference));
+    differences[difference.code] = (differences[difference.code] ?? 0) + 1;
+  }
+  const ok = Object.keys(differences).length === 0;
+  console.log(JSON.stringify({ trial: "reported-faults", ok, seeds, release, differences }));
+  return ok;
+}

@@ -1,0 +1,113 @@
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { onNode } from "../harness/lab/on-nodes.ts";
+import { prefer } from "../harness/lab/prefer.ts";
+import { countFailed, visit, type Visits } from "../harness/lab/visitors.ts";
+import { ownFiles } from "../../src/features/hosting/sites/ops/site-folders.ts";
+import { openLabInUse } from "../harness/lab/in-use/lab-in-use.ts";
+import { report } from "../harness/lab/open-lab.ts";
+
+/**
+ * `npm run trial -- neighbours [REQUESTS-A-SECOND]`: three sites of different owners on the demo in the lab. Code of each looks for the others;
+ * then one takes all the processes, connections, memory and disk that it can get, in turns with quiet times, while people visit another. A
+ * line of JSON says what was found, and how long visitors waited; the trial fails if something was, or if they waited more than twice as
+ * long. Where a lab runs, it goes on there.
+ */
+const perSecond = Number(process.argv[2] ?? 2);
+const turns = 3;
+const turnMs = 45_000;
+const names = ["calm", "greedy", "other"];
+const sites = names.map((name) => ({ name, domains: [`${name}.example.org`] }));
+const { stateDir, webs, address, finish } = await openLabInUse({ sites });
+
+/** A page as sites have them: a query, and a file on the storage. */
+const calmPage = `<?php
+$database = new mysqli(getenv('DB_HOST'), getenv('DB_USERNAME'), getenv('DB_PASSWORD'), getenv('DB_DATABASE'));
+$database->query('CREATE TABLE IF NOT EXISTS visits (id INT AUTO_INCREMENT PRIMARY KEY, at DATETIME)');
+$database->query('INSERT INTO visits (at) VALUES (NOW())');
+echo $database->query('SELECT COUNT(*) FROM visits')->fetch_row()[0], ' ', filesize(__FILE__);
+`;
+/** Processes, connections, memory and processor that a site can take, for eight seconds. */
+const greedyPage = `<?php
+ini_set('memory_limit', '-1');
+$end = microtime(true) + 8;
+$connections = $memory = [];
+while (microtime(true) < $end) {
+    try {
+        $connections[] = new mysqli(getenv('DB_HOST'), getenv('DB_USERNAME'), getenv('DB_PASSWORD'));
+    } catch (mysqli_sql_exception) {
+    }
+    if (count($memory) < 300) $memory[] = str_repeat(chr(count($memory)), 1 << 20);
+    for ($i = 0; $i < 100000; $i++) $sum = md5((string) $i);
+}
+echo count($connections), ' connections';
+`;
+const intruder = await readFile(join(import.meta.dirname, "../harness/lab/intruder.php"), "utf8");
+
+const put = (name: string, file: string, text: string): Promise<string> =>
+  onNode(
+    stateDir,
+    webs[0] ?? "",
+    ["sh", "-euc", `cd ${ownFiles({ name })}; cat >${file}; chown site-${name}: ${file}`],
+    text,
+  );
+for (const name of ["calm", "other"]) await put(name, "index.php", calmPage);
+await put("greedy", "index.php", greedyPage);
+
+/** What code of each site gets of the others on the first web server; the second time, each has left there what it can. */
+async function intrude(name: string): Promise<readonly string[]> {
+  await put(name, "intruder.php", intruder);
+  const others = names.filter((other) => other !== name).join(",");
+  const page = `http://${name}.example.org/intruder.php?others=${others}`;
+  const ask = ["curl", "-s", "--connect-to", "::127.0.0.1:80", page];
+  const { got } = JSON.parse(await onNode(stateDir, webs[0] ?? "", ask)) as { got: string[] };
+  return got.map((one) => `${name}: ${one}`);
+}
+for (const name of names) await intrude(name);
+const found: string[] = [];
+for (const name of names) found.push(...(await intrude(name)));
+report(found.length === 0 ? "No site got anything of the others." : `Found: ${found.join(", ")}`);
+
+// Until its share is full, or a tenth of what the storage has is left.
+const fill = `cd ${ownFiles({ name: "greedy" })}; while [ $(df --output=pcent . | tail -1 | tr -d ' %') -lt 90 ]; do head -c 10M /dev/zero >>taken || break; done; true`;
+await onNode(stateDir, webs[0] ?? "", [
+  "/usr/lib/nonet/in_site",
+  "greedy",
+  "300",
+  ownFiles({ name: "greedy" }),
+  "sh",
+  "-c",
+  fill,
+]);
+
+const restore = await prefer(stateDir, ["lb1", "lb2", ...webs]);
+const urls = [`https://${address}/`];
+const measure = async (): Promise<Visits> => {
+  const stop = visit(urls, perSecond, { host: "calm.example.org" });
+  await setTimeout(turnMs);
+  return stop();
+};
+await measure();
+const quiet: Visits[] = [];
+const crowded: Visits[] = [];
+for (let turn = 0; turn < turns; turn += 1) {
+  quiet.push(await measure());
+  const stop = visit(urls, 3, { host: "greedy.example.org" });
+  // Until all that it can get is taken.
+  await setTimeout(5000);
+  crowded.push(await measure());
+  await stop();
+  report(JSON.stringify({ quiet: quiet.at(-1), crowded: crowded.at(-1) }));
+}
+await restore();
+await onNode(stateDir, webs[0] ?? "", ["rm", "-f", `${ownFiles({ name: "greedy" })}/taken`]);
+
+const middle = (visits: readonly Visits[]): number =>
+  visits.map(({ p95Ms }) => p95Ms).toSorted((a, b) => a - b)[Math.floor(visits.length / 2)] ?? 0;
+const ratio = Math.round((middle(crowded) / middle(quiet)) * 100) / 100;
+const failed = [...quiet, ...crowded].reduce((sum, visits) => sum + countFailed(visits), 0);
+const p95Ms = { quiet: middle(quiet), crowded: middle(crowded), ratio };
+console.log(JSON.stringify({ trial: "neighbours", found, p95Ms, failed, at: new Date().toISOString() }));
+if (found.length > 0 || failed > 0 || ratio > 2) process.exitCode = 1;
+await finish();

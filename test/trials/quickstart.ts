@@ -1,0 +1,140 @@
+import { execFileSync } from "node:child_process";
+import { chmodSync, copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { openDemoEnvironment } from "../../packages/demo/src/environment.ts";
+import { installAuthority } from "../../packages/demo/src/hosting.ts";
+import { startAuthority } from "../../packages/fake-authority/src/authority.ts";
+import { openFakeSlack } from "../../packages/fake-slack/src/open.ts";
+import { installFrom } from "../../packages/fake-slack/src/setup.ts";
+import { createAppLink } from "../../src/cli/init/slack.ts";
+import { openPty } from "../harness/terminal.ts";
+import { report } from "../harness/lab/open-lab.ts";
+import { createSlackChannel } from "../harness/first-day/channel.ts";
+import { playFirstDay } from "./quickstart/first-day.ts";
+import { site } from "./quickstart/first-site.ts";
+
+const repository = join(import.meta.dirname, "../..");
+
+/**
+ * `npm run trial -- quickstart [USER…]`: types the commands of the quick start's numbered steps into a shell, as root and as an ordinary
+ * user, from the package to a first day in the small lab and the stand-in of Slack. A line of JSON for each user lists what
+ * looked like a fault, and says how large the installation is and how much processor time it took. The last step needs systemd,
+ * and is left to the trial `service`.
+ */
+const page = readFileSync(join(repository, "docs/quickstart.md"), "utf8")
+  .split(/\n## \d+\. Run it as a service\n/, 1)
+  .join("");
+const commands = [...page.matchAll(/^```sh\n(.*?)\n```$/gms)].flatMap(([, block = ""]) => block.split("\n"));
+const packed = mkdtempSync(join(tmpdir(), "nonet-package-"));
+execFileSync("npm", ["pack", "--pack-destination", packed], { cwd: repository, stdio: "ignore" });
+const [archive = ""] = readdirSync(packed);
+
+process.env["LAB_NODES"] ??= "container";
+
+/** What lets npm reach its registry from this machine. */
+const forNpm = Object.entries(process.env).filter(([name]) =>
+  /^(https?_proxy|no_proxy|npm_config_registry)$/i.test(name),
+);
+
+async function follow(user: string) {
+  const lab = await openDemoEnvironment(false, report);
+  if (lab.reason !== null || !lab.isNew) throw new Error(lab.reason ?? "End the lab that runs: npm run lab -- down");
+  await using slack = await openFakeSlack(
+    installFrom(new URL(createAppLink()).searchParams.get("manifest_yaml") ?? ""),
+  );
+  const home = mkdtempSync(join(tmpdir(), "nonet-home-"));
+  copyFileSync(join(packed, archive), join(home, archive));
+  await installAuthority("the trial", report);
+  const authority = await startAuthority({ folder: packed, httpPort: 80 });
+  const [hostsFile, rootFile] = [join(home, "hosts"), join(home, "roots.pem")];
+  const pointDomainTo = (address: string) => {
+    writeFileSync(hostsFile, `${readFileSync("/etc/hosts", "utf8")}\n${address} ${site.domain}\n`);
+    return authority.leadTo(address);
+  };
+  await pointDomainTo("127.0.0.1");
+  writeFileSync(
+    rootFile,
+    `${readFileSync(process.env["NODE_EXTRA_CA_CERTS"] ?? "/dev/null", "utf8")}\n${authority.directoryRoot}`,
+  );
+  chmodSync(home, 0o755);
+  execFileSync("chown", ["-R", user, home]);
+  const variables = {
+    ...Object.fromEntries(forNpm),
+    ...{ HOME: home, USER: user, PATH: "/usr/local/bin:/usr/bin:/bin", TERM: "xterm", PS1: "[$?] $ " },
+    ...{ LINODE_API_URL: lab.apiUrl, LINODE_FENCE_URL: lab.fencing.url, SLACK_API_URL: slack.apiUrl },
+    NODE_EXTRA_CA_CERTS: rootFile,
+  };
+  const asUser = ["setpriv", `--reuid=${user}`, "--regid=nogroup", "--clear-groups"];
+  const env = Object.entries(variables).map(([name, value]) => `${name}=${value}`);
+  const withHosts = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', hostsFile];
+  const shell = openPty([...withHosts, "env", "-i", "-C", home, ...env, ...asUser, "bash", "--norc"], 100, 900_000);
+  let shown: readonly string[] = [];
+  const until = (last: RegExp) => shell.until((screen) => last.test((shown = screen).at(-1) ?? ""));
+  const answer = async (question: RegExp, keys: string) => {
+    await until(question);
+    const { length } = shown;
+    shell.type(`${keys}\r`);
+    await shell.until((screen) => screen.length > length);
+  };
+  const channel = createSlackChannel(slack);
+  let steps = {};
+  const dialogues: Record<string, () => Promise<void>> = {
+    async "nonet demo"() {
+      for (const command of ["/cluster build", "/failover db"]) {
+        await answer(/^nonet>$/, command);
+        await answer(/Type yes to approve/, "yes");
+      }
+      await answer(/^nonet>$/, "exit");
+    },
+    async "nonet init"() {
+      const ofLinode = [lab.token.reveal(), lab.fencing.token.reveal()];
+      // The lab's authority stands for a yes to Let's Encrypt.
+      const ofCluster = ["", "", site.domain, authority.directory, "yes", `${lab.operator} 198.51.100.0/24`];
+      const ofChat = ["slack", slack.tokens.bot, slack.tokens.app, "ops", "alice admin", ""];
+      for (const keys of [...ofLinode, ...ofCluster, ...ofChat]) await answer(/:$/, keys);
+    },
+    async "nonet start"() {
+      await until(/^nonet>$/);
+      steps = await playFirstDay(channel, await authority.root(), pointDomainTo);
+      await answer(/^nonet>$/, "exit");
+    },
+  };
+  const prompt = /^\[\d+\] \$$/;
+  try {
+    for (const command of commands) {
+      report(`${user}: ${command}`);
+      await answer(prompt, command);
+      await dialogues[command]?.();
+    }
+    await until(prompt);
+    // From then on, the prompt also shows the alerts about the faults that the trial causes.
+    const started = shown.findIndex((line) => line.endsWith("$ nonet start"));
+    const faults = [...shown.slice(0, started), ...shown.slice(-1)].filter((line) =>
+      /npm (warn|error)|warning|error(?! +none)|EACCES|not found|^ *[✗!] |^\[[1-9]\d*\] /i.test(line),
+    );
+    // Once more, with a warm cache.
+    await answer(prompt, `cd; rm -r .local/lib .local/bin; TIMEFORMAT='processor %U %S'; time ${commands[0]}`);
+    await until(prompt);
+    const seconds = /^processor (\S+) (\S+)$/m.exec(shown.join("\n"))?.slice(1).map(Number) ?? [];
+    const sizes = execFileSync("du", ["-sm", "--exclude=node", ".local/lib"], { cwd: home, encoding: "utf8" });
+    const install = {
+      mb_beside_node: Number.parseInt(sizes, 10),
+      cpu_seconds: seconds.reduce((sum, one) => sum + one, 0),
+    };
+    return { faults, install, seconds: steps };
+  } finally {
+    console.error([...shown, ...slack.messages("C0OPS").map(({ text }) => `#ops: ${text}`)].join("\n"));
+    await shell.close();
+    await authority.close();
+    await lab.remove();
+    rmSync(home, { recursive: true });
+  }
+}
+
+for (const user of process.argv.length > 2 ? process.argv.slice(2) : ["root", "nobody"]) {
+  const found = await follow(user);
+  console.log(JSON.stringify({ trial: "quickstart", user, ...found, at: new Date() }));
+  if (found.faults.length > 0) process.exitCode = 1;
+}
+rmSync(packed, { recursive: true });

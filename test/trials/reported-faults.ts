@@ -1,0 +1,103 @@
+import { execFileSync } from "node:child_process";
+import { Agent } from "node:http";
+import { parseArgs } from "node:util";
+import { aCluster } from "../harness/fixtures/cluster.ts";
+import { runDifferentialTrial } from "../harness/serving/differential/trial.ts";
+import { askPage, sendLoadFor, type Answer } from "../harness/serving/load.ts";
+import { startStack } from "../harness/serving/stack.ts";
+import { ownFiles } from "../../src/features/hosting/sites/ops/site-folders.ts";
+import { reportedFaults, type ReportedFault } from "./reported-faults/faults.ts";
+import { furtherFaults } from "./reported-faults/further-faults.ts";
+import { thirdFaults } from "./reported-faults/third-faults.ts";
+
+/**
+ * `npm run trial -- reported-faults [--further | --third] [NAME…]`: ten ways for one web server or one site to go bad, all at once and each on a site of its own.
+ * Eight must pass: a wrong page with the usual status goes unnoticed. Each option plays another ten. It needs root, nginx and PHP, but no lab.
+ *
+ * `--differential [--seeds 200] [--seed N] [--release COMMIT] [--patience SECONDS]` instead compares Nonet with one plain nginx.
+ * `--release plain` compares that with another plain one, which tests the comparison.
+ */
+const { values, positionals: named } = parseArgs({
+  allowPositionals: true,
+  options: {
+    further: { type: "boolean" },
+    third: { type: "boolean" },
+    differential: { type: "boolean" },
+    seeds: { type: "string" },
+    seed: { type: "string" },
+    release: { type: "string" },
+    patience: { type: "string" },
+  },
+});
+if (values.differential === true) process.exit((await runDifferentialTrial(values)) ? 0 : 1);
+let known = reportedFaults;
+if (values.further === true) known = furtherFaults;
+if (values.third === true) known = thirdFaults;
+const faults = known.filter(({ name }) => named.length === 0 || named.includes(name));
+if (faults.length < named.length) throw new Error(`The faults are ${known.map(({ name }) => name).join(", ")}.`);
+const perSecond = 40;
+const seconds = { before: 5, toNotice: 10, counted: 25 };
+const totalSeconds = seconds.before + seconds.toNotice + seconds.counted;
+
+const names = ["neighbour", ...faults.map(({ name }) => name)];
+const stack = await startStack(
+  aCluster({ sites: names.map((name) => ({ name, domains: [`${name}.example.org`], phpWorkers: 10 })) }),
+);
+for (const name of names) {
+  stack.putFile(
+    name,
+    "index.php",
+    "<?php eval(file_get_contents(__DIR__ . '/fault.php')); echo str_repeat('a', 1000);",
+  );
+  stack.putFile(name, "style.css", "a".repeat(1000));
+  stack.putFile(name, "fault.php", "");
+}
+
+const agent = new Agent({ keepAlive: true });
+async function ask(site: string, number: number): Promise<Answer> {
+  const [file, product] = ["/style.css", `/product/${number}`];
+  const path = ["/", file, product, file, "/", file, product, file, "/", "/checkout"][number % 10];
+  const question = {
+    agent,
+    headers: { host: `${site}.example.org` },
+    method: path === "/checkout" ? "POST" : "GET",
+    patienceMs: 5000,
+  };
+  const answer = await askPage(`http://127.0.0.1:${stack.balancer.http}${path}`, question);
+  // The front controller answers for a missing file, with a page.
+  return path === file && answer.headers["content-type"] !== "text/css" ? { ...answer, body: "" } : answer;
+}
+
+const countSuffering = (answers: readonly Answer[]): number =>
+  answers.filter(({ status, body, ms }) => status !== 200 || body.length !== 1000 || ms > 1000).length;
+
+function begin({ name, scope, php, shell, signal }: ReportedFault): void {
+  for (const web of stack.webs.slice(scope === "site" ? 0 : 1)) {
+    if (shell !== undefined) execFileSync("sh", ["-c", shell], { cwd: web.root + ownFiles({ name }) });
+    if (php !== undefined) web.putFile(name, "fault.php", php);
+    if (signal !== undefined) web.signal(name, signal);
+  }
+}
+
+const ofNeighbour = sendLoadFor(totalSeconds, perSecond, (number) => ask("neighbour", number));
+async function play(fault: ReportedFault): Promise<boolean> {
+  const answers = await sendLoadFor(totalSeconds, perSecond, (number) => {
+    if (number === seconds.before * perSecond) begin(fault);
+    return ask(fault.name, number);
+  });
+  const counted = fault.scope === "site" ? await ofNeighbour : answers.slice(-seconds.counted * perSecond);
+  const suffered = countSuffering(counted);
+  const ok = countSuffering(await ofNeighbour) === 0 && suffered <= counted.length / 100;
+  const ejections = (await stack.listEjections()).filter((line) => line.startsWith(`${fault.name} `));
+  console.log(
+    JSON.stringify({ trial: "reported-faults", fault: fault.name, ok, suffered, of: counted.length, ejections }),
+  );
+  return ok;
+}
+try {
+  const passed = (await Promise.all(faults.map(play))).filter(Boolean);
+  if (passed.length < 0.8 * faults.length) process.exitCode = 1;
+} finally {
+  agent.destroy();
+  await stack.close();
+}

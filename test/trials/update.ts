@@ -1,0 +1,86 @@
+import { mkdtempSync } from "node:fs";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { removeAtExit } from "../../packages/demo/src/remove-at-exit.ts";
+import { inMemory } from "../harness/memory-folder.ts";
+import { inLanes } from "../harness/update/crash-points.ts";
+import { ageValues } from "../harness/update/age.ts";
+import {
+  continueRun,
+  interruptAfterSteps,
+  watchSteps,
+  type InterruptedRun,
+} from "../harness/update/interrupted-runs.ts";
+import { checkOut, hasCommit, loadVersion, release as usualRelease } from "../harness/update/old-version.ts";
+import { cluster, playbookOf, scenarios } from "../harness/update/scenarios.ts";
+import { copySite, createSite, type OpenSite, type SavedSite } from "../harness/update/site.ts";
+
+/**
+ * `npm run trial -- update [--from COMMIT] [--steps STEP,…] [SCENARIO…]`: lets a released version do each run that changes something, saves everything
+ * after each step as `kill -9` would leave it, and continues from there with the version of today. Prints a line for each scenario,
+ * and ends with 1 when a run ended neither well nor by asking for its command again. A part of a scenario's name is enough.
+ */
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { from: { type: "string", default: usualRelease }, steps: { type: "string" } },
+});
+const release = values.from;
+const steps = values.steps?.split(",");
+/** Runs that are continued at once: each waits for a part of its time. */
+const lanes = 4;
+
+if (!hasCommit(release)) {
+  console.error(`The history of this clone does not have ${release}.`);
+  process.exit(2);
+}
+const folder = mkdtempSync(join(inMemory, "nonet-update-"));
+removeAtExit(folder);
+// Bots and the provider keep their sockets there.
+process.env["TMPDIR"] = folder;
+checkOut(release, join(folder, "old"));
+const [old, today] = [await loadVersion(join(folder, "old")), await loadVersion()];
+const watch = await watchSteps(old);
+
+const isTried = (name: string) =>
+  positionals.length === 0 || positionals.some((part) => (part in scenarios ? part === name : name.includes(part)));
+const isNeeded = (name: string): boolean =>
+  isTried(name) || Object.entries(scenarios).some(([next, { from }]) => from === name && isNeeded(next));
+
+/** Every fourth run, and each that was named, is continued with values of the first release, too. */
+function withOldValues(run: InterruptedRun, at: number): InterruptedRun[] {
+  if (at % 4 > 0 && steps === undefined) return [run];
+  const site = copySite(run.site);
+  ageValues(site);
+  return [run, { step: `${run.step}, with old values`, site }];
+}
+
+const registry = await old.openRegistry(null);
+/** What each run has left. */
+const left = new Map<string | null, SavedSite>([[null, createSite(folder)]]);
+for (const [name, { from, fault, unasked }] of Object.entries(scenarios).filter(([one]) => isNeeded(one))) {
+  const base = left.get(from);
+  if (base === undefined || playbookOf(name, registry) === undefined) {
+    console.log(`${name}: not tried, because ${release} does not have it or what it begins with`);
+    continue;
+  }
+  const wanted = (step: string) => isTried(name) && (steps?.includes(step) ?? true);
+  const attempt = { cluster, start: unasked?.start ?? ((open: OpenSite) => open.type(name)) };
+  const { runs, ending, left: site } = await interruptAfterSteps(old, watch, attempt, { from: base, fault, wanted });
+  if (!ending.result.ok) {
+    console.log(`${name}: ${release} failed: ${ending.result.verdict}`);
+    process.exitCode = 1;
+    continue;
+  }
+  left.set(name, site);
+  if (!isTried(name)) continue;
+  const counts = { done: 0, again: 0, failed: 0 };
+  await inLanes(runs.flatMap(withOldValues), lanes, async (run) => {
+    const { outcome, problem } = await continueRun(today, run, attempt);
+    counts[problem === null ? outcome : "failed"] += 1;
+    if (problem !== null) console.log(`  after “${run.step}”: ${problem}`);
+  });
+  const { done, again, failed } = counts;
+  console.log(`${name}: ${runs.length} steps; ${done} runs ended well, ${again} when given again, ${failed} failed`);
+  if (failed > 0) process.exitCode = 1;
+}
+process.exit();
