@@ -19,6 +19,7 @@ import { endDrain } from "../steps/maintenance/end-drain.ts";
 import { plannedRejoin, planReturn } from "../steps/maintenance/plan-return.ts";
 import { returnToService } from "../steps/maintenance/return-to-service.ts";
 import { backInService, listPlannedAs } from "../steps/maintenance/service-state.ts";
+import { isDataRole } from "../../src/cluster/pair/checks/sync/record.ts";
 
 /** What follows once the node runs; its data can only be compared then. */
 const nextSteps: Record<Node["role"], string> = {
@@ -102,7 +103,7 @@ function requireThisWay(
 /** @throws OpsError `is_active`: what is wrong with the data of a pair is put right on its other node */
 async function requireStandby(context: PlanContext, cluster: Cluster, node: Node): Promise<void> {
   const peer = peerOf(cluster, node);
-  if (peer === undefined || (node.role !== "db" && node.role !== "nfs")) return;
+  if (peer === undefined || !isDataRole(node.role)) return;
   if (!(await isActive(context, cluster, node))) return;
   throw new OpsError({
     code: "is_active",

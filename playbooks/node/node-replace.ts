@@ -17,7 +17,6 @@ import {
 } from "./steps/exchange-secrets.ts";
 import { verifyRotation } from "./steps/verify-rotation.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
-import { aptTimeouts } from "../steps/maintenance/pending-updates.ts";
 import { checkRebuild } from "../steps/machines/check-rebuild.ts";
 import { describeLeaveImpact, plannedRoleChange, planLeave } from "../steps/maintenance/check-leave.ts";
 import { withNodeInMaintenance } from "../steps/maintenance/with-node-in-maintenance.ts";
@@ -28,19 +27,11 @@ import { addOutage } from "../steps/rollout/assess-rollout.ts";
 import { describePendingEdits } from "../steps/rollout/pending-edits.ts";
 import { withPeerSystem } from "./steps/upgrade-system.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
-import { queryFact, queryNode, slowQueryTimeouts } from "../../src/cluster/observation/query-node.ts";
-import { databaseState } from "../../src/cluster/database/ops/facts/database.ts";
-import { drbdState } from "../../src/cluster/storage/ops/facts/drbd.ts";
-import { updates } from "../../src/cluster/machine/ops/facts/updates.ts";
 import type { LeaveAssessment } from "../../src/cluster/health/leave-preconditions.ts";
-import {
-  assessDatabaseLoss,
-  assessDiskLoss,
-  assessNodeLoss,
-  type DataLoss,
-} from "../../src/cluster/health/replace-preconditions.ts";
+import { assessNodeLoss, type DataLoss } from "../../src/cluster/health/replace-preconditions.ts";
 import { docsPath } from "../../src/core/command/command-line.ts";
 import { firstUpdatesNote } from "../steps/machines/update-new-machine.ts";
+import { roleSteps } from "../steps/roles.ts";
 
 const reason = z
   .enum(["compromised"])
@@ -163,12 +154,7 @@ async function assessLoss(
   { active }: LeaveAssessment,
 ): Promise<DataLoss> {
   const peer = peerOf(cluster, node);
-  if (peer === undefined || (node.role !== "db" && node.role !== "nfs")) return assessNodeLoss(node);
-  if (node.role === "nfs") {
-    return assessDiskLoss(cluster, node, peer, await queryFact(context, cluster, node, drbdState, slowQueryTimeouts));
-  }
-  const own = await queryFact(context, cluster, node, databaseState, slowQueryTimeouts);
-  const [writer, pending] = (await queryNode(context, cluster, peer, [databaseState, updates], aptTimeouts)).observed;
-  // The active role moves only once the standby has every write, and the old active node writes nothing afterwards.
-  return assessDatabaseLoss(cluster, node, peer, { own: active === true ? writer : own, writer, updates: pending });
+  const { data } = roleSteps[node.role];
+  if (peer === undefined || data === undefined) return assessNodeLoss(node);
+  return data.assessLoss(context, { cluster, node, from: peer }, active === true);
 }

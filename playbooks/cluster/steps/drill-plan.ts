@@ -3,7 +3,7 @@ import { observePatiently } from "../../../src/cluster/health/observe-cluster.ts
 import { clusterConsistency } from "../../../src/cluster/health/consistency/rows.ts";
 import type { DrillMove } from "../../../src/cluster/health/drills/drill-results.ts";
 import { isFine, summarizeFindings } from "../../../src/cluster/observation/finding.ts";
-import { movableResources } from "../../../src/cluster/pair/checks/movable-resources.ts";
+import { movableResources, activeRoleLabels } from "../../../src/cluster/pair/checks/movable-resources.ts";
 import type { PlannedRoleMove } from "../../../src/cluster/pair/checks/move-preconditions.ts";
 import { pairRoles, type Cluster } from "../../../src/core/cluster/cluster.ts";
 import type { PlanDetails, PlannedChange } from "../../../src/core/run/plan.ts";
@@ -11,10 +11,8 @@ import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { endSentence } from "../../../src/core/util/format.ts";
 import { findMove, moveToNode, planMove } from "../../steps/pair/check-move.ts";
-import { roleMoves } from "../../steps/maintenance/switch-over.ts";
 import { failoverReport } from "../../inspect/inspect-failover.ts";
-import { describeDifferentTables } from "../../steps/database/compare-tables.ts";
-import { describeMoveWaits } from "../../steps/database/prepare-move.ts";
+import { roleSteps } from "../../steps/roles.ts";
 
 /** The node of each pair that is active before a drill, and after it. */
 export const OriginalActives = z.record(z.enum(pairRoles), z.string());
@@ -75,17 +73,18 @@ function toPlannedChange({ role, from, to, hard }: PlannedDrillMove): PlannedCha
 export async function requireTakeover(context: PlanContext, cluster: Cluster, move: PlannedRoleMove): Promise<void> {
   const { role, from, to } = move;
   const refusal = `${to.name} cannot take over from ${from.name}.`;
-  await planMove(context, cluster, move, roleMoves[role].checks).catch((error: unknown) => {
+  const { checks, describeDifferences, describeWaits } = roleSteps[role].move;
+  await planMove(context, cluster, move, checks).catch((error: unknown) => {
     context.signal.throwIfAborted();
     if (!(error instanceof OpsError)) throw error;
     throw new OpsError({ ...toFailure(error), message: `${refusal} ${error.message}` });
   });
-  const different = role === "db" ? await describeDifferentTables(context, cluster) : "";
+  const different = (await describeDifferences?.(context, cluster)) ?? "";
   if (different !== "")
     throw new OpsError({ code: "no_takeover", message: different, hint: "Repair them, then run the drill again." });
-  const waits = role === "db" ? await describeMoveWaits(context, cluster) : "";
+  const waits = (await describeWaits?.(context, cluster)) ?? "";
   if (waits !== "") {
-    const message = `The database is too busy for a drill. The plan of a failover would say: ${waits}`;
+    const message = `The ${activeRoleLabels[role]} is too busy for a drill. The plan of a failover would say: ${waits}`;
     throw new OpsError({ code: "busy", message, hint: "Run the drill again at a calmer time." });
   }
   const { findings } = await failoverReport(context, cluster, role, from.name);

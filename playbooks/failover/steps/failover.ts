@@ -1,8 +1,3 @@
-import { slowQueryTimeouts, queryRole } from "../../../src/cluster/observation/query-node.ts";
-import { toFindings } from "../../../src/cluster/observation/alert.ts";
-import { checkDatabaseVariables } from "../../../src/cluster/database/checks/database-variables.ts";
-import { databaseVariables } from "../../../src/cluster/database/ops/facts/database-variables.ts";
-import { failoverImpact } from "../../steps/pair/failover-impact.ts";
 import { z } from "zod";
 import { ClusterName, type Cluster, type Node, type PairRole } from "../../../src/core/cluster/cluster.ts";
 import type { PlanDetails } from "../../../src/core/run/plan.ts";
@@ -13,12 +8,11 @@ import { movableResources, activeRoleLabels } from "../../../src/cluster/pair/ch
 import { loadCluster } from "../../steps/load-cluster.ts";
 import { formatChecked, inspectAfter, inspectBefore } from "../../steps/inspection/compare-inspections.ts";
 import { isActive } from "../../steps/pair/active-nodes.ts";
-import { describeDoubtfulTables } from "../../steps/database/compare-tables.ts";
 import { findMove, planMove, moveToNode } from "../../steps/pair/check-move.ts";
 import { withOutageMeasurement } from "../../steps/measure-outage.ts";
-import { roleMoves, switchRole } from "../../steps/maintenance/switch-over.ts";
+import { switchRole } from "../../steps/maintenance/switch-over.ts";
 import { joinLines, joinSentences, listSentences } from "../../steps/join-text.ts";
-import { describeMoveWaits } from "../../steps/database/prepare-move.ts";
+import { roleSteps } from "../../steps/roles.ts";
 
 /** Declares the failover of a pair. */
 export const failover = (role: PairRole, summary: string) =>
@@ -51,29 +45,21 @@ async function planFailover(context: PlanContext, { name, role, to }: FailoverOp
   if (context.isAgain === true && (await isActive(context, cluster, move.to))) {
     return { summary: describeActive(role, move.to) };
   }
-  await planMove(context, cluster, move, roleMoves[role].checks);
-  const differences =
-    role === "db"
-      ? listSentences(await describeDoubtfulTables(context, cluster), await describeOtherSettings(context, cluster))
-      : [];
+  const { checks, impact, describeDoubts, describeSettings, describeWaits } = roleSteps[role].move;
+  await planMove(context, cluster, move, checks);
+  const differences = listSentences(
+    await describeDoubts?.(context, cluster),
+    await describeSettings?.(context, cluster),
+  );
   const change = { field: "runs on", have: move.from.name, want: move.to.name };
   return {
     // A run of an earlier version has not settled it, and is approved as it was asked for.
     ...(context.isAgain !== true && { input: { cluster: name, to: move.to.name } }),
     summary: `Makes ${move.to.name} the active ${activeRoleLabels[role]} of ${name}, instead of ${move.from.name}.${differences.length === 0 ? " All checks passed." : ""}`,
     warnings: listSentences(...differences, await describeLastMove(context, name, role)),
-    impact: joinSentences(failoverImpact[role], role === "db" && (await describeMoveWaits(context, cluster))),
+    impact: joinSentences(impact, await describeWaits?.(context, cluster)),
     changes: [{ node: move.to.name, operation: "placement", key: movableResources[role].resource, changes: [change] }],
   };
-}
-
-/** Settings that differ stop no failover, because that is how they are changed without an outage. */
-async function describeOtherSettings(context: PlanContext, cluster: Cluster): Promise<string> {
-  const { name } = cluster.blueprint;
-  const readings = await queryRole(context, cluster, "db", { variables: databaseVariables }, slowQueryTimeouts);
-  const findings = toFindings(checkDatabaseVariables(name, readings));
-  if (findings.length === 0) return "";
-  return `${findings.map(({ message }) => message).join("; ")}. /inspect replication ${name} shows the values.`;
 }
 
 /** Milliseconds after a failover in which another one may lead back to the node that had failed. */

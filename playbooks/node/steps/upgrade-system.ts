@@ -29,7 +29,7 @@ import { addOutage } from "../../steps/rollout/assess-rollout.ts";
 import { describePendingEdits } from "../../steps/rollout/pending-edits.ts";
 import { replaceMachine } from "../../steps/machines/replace-machine.ts";
 import { firstUpdatesNote } from "../../steps/machines/update-new-machine.ts";
-import { describeDatabaseMove } from "../../steps/database/prepare-move.ts";
+import { describeMoves } from "../../steps/maintenance/switch-over.ts";
 
 /** Whether an operating system comes before another one. */
 export const isOlder = (one: OperatingSystem, other: OperatingSystem): boolean =>
@@ -87,7 +87,7 @@ export async function planSystem(context: PlanContext, name: string, os: Operati
   return {
     summary: joinSentences(
       describe(cluster, order, moves, os),
-      moves.includes("db") && (await describeDatabaseMove(context, cluster)),
+      await describeMoves(context, cluster, moves),
       await describePendingEdits(context.services, cluster),
     ),
     warnings: due.filter(isDrained).map((node) => `This also erases the drained ${node.name}.`),

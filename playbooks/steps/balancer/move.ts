@@ -15,6 +15,7 @@ import type { Condition } from "../wait-until-true.ts";
 
 /** Failover of the load balancer, which moves the public address. Both must have the same configuration. */
 export const lbMove: RoleMove = {
+  impact: "Open connections to the public address close. For a moment, new ones wait or fail.",
   checks,
   move: (run, cluster, { role, to }) => moveRole(run, cluster, role, to),
   postconditions: [

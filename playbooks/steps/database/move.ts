@@ -16,7 +16,12 @@ import { convergeStep } from "../converge-step.ts";
 import { moveRole, type RoleMove } from "../pair/move-role.ts";
 import type { Condition } from "../wait-until-true.ts";
 import { recheckMove } from "../pair/check-move.ts";
-import { prepareDatabaseMove } from "./prepare-move.ts";
+import { prepareDatabaseMove, describeMoveWaits } from "./prepare-move.ts";
+import { toFindings } from "../../../src/cluster/observation/alert.ts";
+import { checkDatabaseVariables } from "../../../src/cluster/database/checks/database-variables.ts";
+import { databaseVariables } from "../../../src/cluster/database/ops/facts/database-variables.ts";
+import { describeDoubtfulTables, describeDifferentTables } from "./compare-tables.ts";
+import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
 
 /**
  * Failover of the database. Slow checks run while writes continue. The pause is that of Pacemaker's agents: the active
@@ -24,8 +29,19 @@ import { prepareDatabaseMove } from "./prepare-move.ts";
  * also without Nonet.
  */
 export const dbMove: RoleMove = {
+  impact:
+    "Requests wait up to 2 s. Database connections that last over 1 s close, and their open transactions roll back. Acknowledged writes are kept.",
+  describeWaits: describeMoveWaits,
+  describeDoubts: describeDoubtfulTables,
+  describeDifferences: describeDifferentTables,
+  describeSettings: describeOtherSettings,
   checks,
-  move: (run, cluster, move) => moveRole(run, cluster, "db", move.to, (context) => prepare(context, cluster, move)),
+  move: (run, cluster, move) =>
+    moveRole(run, cluster, "db", move.to, {
+      prepare: (context) => prepare(context, cluster, move),
+      // The resource agent works for as long as it makes progress, and the script on the node waits for it.
+      limitMs: watchedDeadlineMs,
+    }),
   writeTestData: writeTestRow,
   postconditions: [
     { name: "writes", title: "test row on both databases", verify: verifyTestRow },
@@ -93,4 +109,12 @@ async function verifyReplication(
       return { ok: false, sentence: `Semi-synchronous replication from ${node.name} is ${source}.` };
   }
   return { ok: true, sentence: `All replication threads run; ${from.name} acknowledges the writes of ${to.name}.` };
+}
+
+async function describeOtherSettings(context: PlanContext, cluster: Cluster): Promise<string> {
+  const { name } = cluster.blueprint;
+  const readings = await queryRole(context, cluster, "db", { variables: databaseVariables }, slowQueryTimeouts);
+  const findings = toFindings(checkDatabaseVariables(name, readings));
+  if (findings.length === 0) return "";
+  return `${findings.map(({ message }) => message).join("; ")}. /inspect replication ${name} shows the values.`;
 }

@@ -21,11 +21,6 @@ import { OpsError } from "../../../src/core/util/errors.ts";
 import { joinSentences } from "../join-text.ts";
 import { waitUntilTrue } from "../wait-until-true.ts";
 import { catchUp, requireCaughtUp, stallMs } from "./catch-up.ts";
-import { describeDoubtfulTables } from "./compare-tables.ts";
-
-/** For the plan of a run that moves the database on its way. Empty if there is nothing to say. */
-export const describeDatabaseMove = async (context: PlanContext, cluster: Cluster): Promise<string> =>
-  joinSentences(await describeDoubtfulTables(context, cluster), await describeMoveWaits(context, cluster));
 
 /** For a plan: what a move of the database would wait for or end at this moment. Empty if there is nothing. */
 export async function describeMoveWaits(context: PlanContext, cluster: Cluster): Promise<string> {

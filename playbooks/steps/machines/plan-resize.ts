@@ -28,11 +28,11 @@ import { planRollout, type StagesOf } from "../rollout/plan-rollout.ts";
 import { joinSentences } from "../join-text.ts";
 import { checkStock, priceKey, rootDiskMb, type Prices } from "./availability.ts";
 import { planLeave } from "../maintenance/check-leave.ts";
-import { failoverImpact } from "../pair/failover-impact.ts";
 import { requireHealthyPair, sortForUpgrade } from "../maintenance/plan-upgrade.ts";
 import { canShareGroup } from "./web-groups.ts";
 import { largestStorageMb, type Machine } from "../storage/storage-disk.ts";
-import { describeDatabaseMove } from "../database/prepare-move.ts";
+import { describeMoves } from "../maintenance/switch-over.ts";
+import { roleSteps } from "../roles.ts";
 
 /** A node whose machine differs from what the blueprint wants. */
 export interface Resize {
@@ -116,7 +116,11 @@ export async function planResizes(
     }),
   );
   const obstacles = await describeObstacles(context, newMachines);
-  const waits = newMachines.some(({ role }) => role === "db") && (await describeDatabaseMove(context, cluster));
+  const waits = await describeMoves(
+    context,
+    cluster,
+    newMachines.map(({ role }) => role),
+  );
   const nodes = newMachines
     .filter(({ role }) => role === "web" || role === "db")
     .map((node) => ({ ...node, machineType: node.type }));
@@ -194,7 +198,7 @@ function describe(order: readonly Resize[], { name, storageMb }: Blueprint): str
 /** What visitors notice while machines are resized. */
 export function describeResizeImpact(resizes: readonly Resize[]): string {
   const moves = pairRoles.filter((role) => resizes.some(({ node }) => node.role === role));
-  const failovers = moves.map((role) => `One ${role} failover. ${failoverImpact[role]}`);
+  const failovers = moves.map((role) => `One ${role} failover. ${roleSteps[role].move.impact}`);
   if (failovers.length > 0) return joinSentences(...failovers);
   return resizes.length === 0
     ? "None; no machine changes."

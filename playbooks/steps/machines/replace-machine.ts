@@ -3,25 +3,17 @@ import { z } from "zod";
 import type { NodeSpec } from "../../../src/core/cluster/cloud.ts";
 import { peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
-import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import { nodeStep, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
 import { queryFact } from "../../../src/cluster/observation/query-node.ts";
-import { ban } from "../../../src/cluster/pair/ops/ban.ts";
 import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
-import { convergeStep } from "../converge-step.ts";
 import { mountContent, setUpNodes } from "../setup/configure.ts";
 import { isPairRole } from "../load-cluster.ts";
 import { machineSpec, updateNode } from "./create.ts";
 import { removeFirewalls } from "./remove-firewalls.ts";
-import { seedDatabase } from "../database/rejoin.ts";
-import { rejoinStorage } from "../storage/rejoin.ts";
-import { allowDatabase } from "../database/reseed.ts";
 import { waitForMembership } from "../pair/wait-for-pair.ts";
 import { waitUntilTrue, type Condition } from "../wait-until-true.ts";
 import type { ReturningNode } from "../pair/returning-node.ts";
-
-/** Pacemaker's id of the storage service. */
-const storageService = "nfs";
+import { roleSteps } from "../roles.ts";
 
 /**
  * Rebuilds the machine of a node that is out of service, sets it up and copies the data of its peer. The node leaves its pair
@@ -35,7 +27,7 @@ export async function replaceMachine(run: Run, cluster: Cluster, node: Node): Pr
     return { sentence: `${node.name} has the disks ${value.join(" and ")}.`, value };
   });
   const peer = peerOf(cluster, node);
-  if (peer !== undefined) await allowService(run, { cluster, node, from: peer }, false);
+  if (peer !== undefined) await roleSteps[node.role].data?.ban(run, { cluster, node, from: peer });
   await handOverMail(run, cluster, node);
   await shutDown(run, cluster, node);
   const title = `Rebuild ${node.name}`;
@@ -62,16 +54,6 @@ async function rebuildSpec(context: PlanContext, cluster: Cluster, node: Node): 
   if (spec.dataDiskMb === null || peer === undefined) return spec;
   const atPeer = await services.cloud.dataDiskMb(peer.linodeId, context);
   return { ...spec, dataDiskMb: Math.max(spec.dataDiskMb, atPeer ?? 0) };
-}
-
-/** Allows or bans the services that need a node's data; configured on its active peer. */
-async function allowService(run: Run, pair: ReturningNode, allowed: boolean): Promise<void> {
-  const { cluster, node, from: peer } = pair;
-  if (node.role === "db") return allowDatabase(run, pair, allowed, "while it has no data");
-  if (node.role !== "nfs") return undefined;
-  const title = allowed ? `Allow storage on ${node.name}` : `Ban storage from ${node.name}`;
-  const item = desiredItem(ban, { resource: storageService, node: node.name, banned: !allowed });
-  await convergeStep(run, cluster, peer, { name: `${allowed ? "allow" : "keep off"} ${node.name}`, title }, item);
 }
 
 /** Shuts a machine down and waits until its pair has seen it leave, because a missing node is fenced. */
@@ -108,15 +90,12 @@ async function copyData(run: Run, pair: ReturningNode): Promise<void> {
   const { cluster, node, from: peer } = pair;
   if (!isPairRole(peer.role)) throw new TypeError(`${peer.name} is not in a pair`);
   await waitForMembership(run, cluster, peer.role);
-  if (node.role === "lb") return;
-  const { ok, said } = await (node.role === "db" ? seedDatabase(run, pair) : rejoinStorage(run, pair));
-  if (!ok) {
-    throw new OpsError({
-      code: "not_filled",
-      node: node.name,
-      message: `It is not in sync with ${peer.name}: ${said}.`,
-      hint: `To compare and synchronize both again: /node rejoin ${cluster.blueprint.name} ${node.name}.`,
-    });
-  }
-  if (node.role === "nfs") await allowService(run, pair, true);
+  const outcome = await roleSteps[node.role].data?.fill(run, pair);
+  if (outcome === undefined || outcome.ok) return;
+  throw new OpsError({
+    code: "not_filled",
+    node: node.name,
+    message: `It is not in sync with ${peer.name}: ${outcome.said}.`,
+    hint: `To compare and synchronize both again: /node rejoin ${cluster.blueprint.name} ${node.name}.`,
+  });
 }

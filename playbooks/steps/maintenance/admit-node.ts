@@ -8,14 +8,14 @@ import { isDrained, isInService, type Cluster, type Node } from "../../../src/co
 import { SuggestedCommand } from "../../../src/core/command/action.ts";
 import { degraded, isFine, summarizeFindings, type Finding } from "../../../src/cluster/observation/finding.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
-import { endSentence, joinWithAnd } from "../../../src/core/util/format.ts";
+import { endSentence } from "../../../src/core/util/format.ts";
 import { findNode, isPairRole, loadCurrentState, loadCurrentStates } from "../load-cluster.ts";
 import { Condition, waitUntilTrue } from "../wait-until-true.ts";
-import { listAvoiding, listBypassing } from "../web/balancing.ts";
-import { listBrokenSites, namePagesUnit, waitUntilHealthy, type HealthBaseline } from "./node-health.ts";
+import { waitUntilHealthy } from "./node-health.ts";
 import { enforceState, setServiceState } from "./service-state.ts";
-import { catchUp } from "../database/catch-up.ts";
 import { isAboutLag } from "../../../src/cluster/database/checks/databases.ts";
+import type { HealthBaseline } from "../health-checks.ts";
+import { roleSteps } from "../roles.ts";
 
 /** Whether a node is back, and otherwise what leads on. Earlier versions failed the step instead, and stored nothing. */
 const Admission = Condition.extend({ next: z.array(SuggestedCommand) }).default({ ok: true, sentence: "", next: [] });
@@ -31,14 +31,6 @@ interface AdmissionOptions {
 const settleMs = 180_000;
 
 /**
- * Milliseconds for the cluster to rely on a node again; for a database they begin once it has caught up. A storage disk
- * that has grown synchronizes all of the new space; 40 ms for each MB are half of the highest speed. admin1 has nothing to
- * catch up on, and its run must not hold the cluster while a pair waits for a command of its own.
- */
-const catchUpMs = ({ blueprint }: Cluster, { role }: Node): number =>
-  ({ web: 60_000, admin: 300_000, lb: 900_000, db: 900_000, nfs: 900_000 + blueprint.storageMb * 40 })[role];
-
-/**
  * The one way back into service, as a step. A web server has to work before it gets visitors; a node of a pair gets none, and its sync
  * guard decides when it may take over. Then the cluster has to use the node.
  */
@@ -48,12 +40,13 @@ export function admitNode(
   node: Node,
   { isRejoin = false, baseline }: AdmissionOptions,
 ): Promise<Admission> {
+  const { findBaseline, catchUp, describeDelay, computeAdmissionMs } = roleSteps[node.role];
   const name = isRejoin ? "prove" : `whole ${node.name}`;
   // A run that is cancelled still ends a short pause.
   const step = { name, title: `Verify that ${node.name} is back`, node: node.name, isCleanup: baseline !== undefined };
   return run.step({ ...step, value: Admission }, async (context) => {
-    if (node.role === "web") {
-      const expected = baseline ?? (await compareWithOthers(context, cluster, node));
+    if (findBaseline !== undefined) {
+      const expected = baseline ?? (await findBaseline(context, cluster, node));
       const { ok, sentence } = await waitUntilHealthy(context, cluster, node, expected, settleMs);
       const logs = { command: `/inspect logs ${cluster.blueprint.name} ${node.name}`, label: "Show the log" };
       // The cause may be on other nodes, such as a storage that does not let it in.
@@ -68,25 +61,26 @@ export function admitNode(
     else await setServiceState(context, cluster, node, undefined);
 
     const current = await loadCurrentStates(context, cluster);
-    const isCaughtUp = node.role === "db" && !stays && (await catchUp(context, current, node)).ok;
+    const isCaughtUp = !stays && catchUp !== undefined && (await catchUp(context, current, node)).ok;
     let next: readonly SuggestedCommand[] = [];
     const look = async (): Promise<Condition> => {
       const found = await findNodeProblems(context, current, findNode(current, node.name), isRejoin);
       ({ next } = found);
       const findings = found.findings.filter((one) => !(isCaughtUp && isAboutLag(one)));
       if (!isFine(findings)) return { ok: false, sentence: summarizeFindings(findings) };
-      const delay = stays || baseline?.failing.includes("page") ? null : await describeDelay(context, current, node);
+      const getsRequests = !stays && baseline?.failing.includes("page") !== true;
+      const delay = getsRequests && describeDelay !== undefined ? await describeDelay(context, current, node) : null;
       return { ok: delay === null, sentence: delay ?? "All checks passed" };
     };
-    const condition = await waitUntilTrue(run.services, context, look, isRejoin ? settleMs : catchUpMs(cluster, node));
+    const condition = await waitUntilTrue(
+      run.services,
+      context,
+      look,
+      isRejoin ? settleMs : computeAdmissionMs(cluster),
+    );
     const changed = stays || before.drain === undefined ? 0 : 1;
     return { sentence: endSentence(condition.sentence), value: { ...condition, next: [...next] }, changed };
   });
-}
-
-async function compareWithOthers(context: PlanContext, cluster: Cluster, web: Node): Promise<HealthBaseline> {
-  const running = cluster.blueprint.sites.map(({ name }) => namePagesUnit(name));
-  return { running, failing: await listBrokenSites(context, cluster, web, running) };
 }
 
 /**
@@ -99,7 +93,8 @@ export async function findNodeProblems(
   node: Node,
   isRejoin = true,
 ): Promise<{ readonly findings: readonly Finding[]; readonly next: readonly SuggestedCommand[] }> {
-  const avoiding = node.role === "web" && isInService(node) ? await listAvoiding(context, cluster, node) : [];
+  const { listAvoiding } = roleSteps[node.role];
+  const avoiding = listAvoiding !== undefined && isInService(node) ? await listAvoiding(context, cluster, node) : [];
   const unused = avoiding.map((lb) => degraded(`${lb} does not use ${node.name}`));
   // A rejoin ends marks and rules; only a build adds a web server that a load balancer does not know.
   const ways =
@@ -118,10 +113,4 @@ export async function findNodeProblems(
   ];
   const help = findHelp(observation, rows);
   return { findings: [...rows.flatMap(({ findings }) => findings), ...unused], next: help.length > 0 ? help : ways };
-}
-
-/** What ends by itself, but has to before the next node may leave; `null` when nothing is left. */
-async function describeDelay(context: PlanContext, cluster: Cluster, node: Node): Promise<string | null> {
-  const bypassing = node.role === "web" ? await listBypassing(context, cluster, node) : [];
-  return bypassing.length === 0 ? null : `${node.name} gets no requests from ${joinWithAnd(bypassing)}`;
 }

@@ -5,7 +5,7 @@ import { OpsError } from "../../../src/core/util/errors.ts";
 import type { Observed } from "../../../src/core/cluster/fact.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.ts";
-import { queryNode, type QueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+import { queryNode, aptTimeouts } from "../../../src/cluster/observation/query-node.ts";
 import { restarts } from "../../../src/cluster/machine/ops/facts/restarts.ts";
 import { heldPackages, updates, Update } from "../../../src/cluster/machine/ops/facts/updates.ts";
 import { findDueRestarts, DueRestarts } from "../../../src/cluster/machine/checks/updates.ts";
@@ -23,9 +23,6 @@ export const PendingUpdates = z.object({
   restarts: DueRestarts,
 });
 export type PendingUpdates = Readonly<z.infer<typeof PendingUpdates>>;
-
-/** apt computes for many seconds on a small machine. */
-export const aptTimeouts: QueryTimeouts = { factSeconds: 60, deadlineMs: 90_000 };
 
 /**
  * Pending updates and restarts of each node, by its package lists.

@@ -30,7 +30,7 @@ import {
 import { planLeave } from "./check-leave.ts";
 import { backInService, plannedState } from "./service-state.ts";
 import { isAboutLag } from "../../../src/cluster/database/checks/databases.ts";
-import { describeDatabaseMove } from "../database/prepare-move.ts";
+import { describeMoves } from "./switch-over.ts";
 
 /**
  * The plan of an upgrade, by the current package lists of the nodes.
@@ -54,15 +54,15 @@ export async function planUpgrade(context: PlanContext, name: string): Promise<P
     (one) => isLeftOut(one) && due.length > 0 && due.every(({ node }) => node !== one.name),
   );
   const changes = [...returning.map((node) => plannedState(node, backInService)), ...due.flatMap(toPlannedChanges)];
-  const movesDatabase = due.some(
-    ({ node }) => findNode(cluster, node).role === "db" && activeNodes(observation).has(node),
-  );
+  const moved = due
+    .filter(({ node }) => activeNodes(observation).has(node))
+    .map(({ node }) => findNode(cluster, node).role);
   const isSecurity = ({ operation }: PlannedChange) => operation === "security update";
   return {
     summary: joinSentences(formatSummary(cluster, found, due), describeSkipped(cluster)),
     impact: joinSentences(
       "One node at a time is out of service; an active one fails over first.",
-      movesDatabase && (await describeDatabaseMove(context, cluster)),
+      await describeMoves(context, cluster, moved),
     ),
     changes: approved ?? [...changes.filter(isSecurity), ...changes.filter((one) => !isSecurity(one))],
   };

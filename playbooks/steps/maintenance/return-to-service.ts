@@ -14,8 +14,6 @@ import { findWayOut } from "../../../src/cluster/observation/ways-out.ts";
 import { formatFailure, pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { findObstacles, usableNode } from "../../../src/cluster/pair/ops/pacemaker-obstacles.ts";
 import { findSilence, findWayBack, isPairRole, readPowerState } from "../load-cluster.ts";
-import { rejoinDatabase } from "../database/rejoin.ts";
-import { rejoinStorage } from "../storage/rejoin.ts";
 import { joinPair, waitForPairService } from "../pair/wait-for-pair.ts";
 import { waitForNode } from "../machines/wait-for-ssh.ts";
 import { waitUntilTrue } from "../wait-until-true.ts";
@@ -24,6 +22,7 @@ import { admitNode } from "./admit-node.ts";
 import { backInService, listPlannedAs } from "./service-state.ts";
 import { withStepSuffix } from "../steps-of-node.ts";
 import type { RejoinOutcome, ReturningNode } from "../pair/returning-node.ts";
+import { roleSteps } from "../roles.ts";
 
 export interface ReturnOptions {
   /** Whether a person's drain ends, too. */
@@ -80,10 +79,11 @@ async function rejoin(run: Run, cluster: Cluster, node: Node, repair: ReturnOpti
   const peer = peerOf(cluster, node);
   if (role === "web") return { ok: true, said: "it serves the page" };
   if (peer === undefined || !isPairRole(role)) return { ok: true, said: "it is online" };
+  const { data } = roleSteps[role];
   const silent = await findSilentPeer(run, cluster, node, peer);
   if (silent !== null) {
-    // A balancer has no data to compare, and may be the only one that can serve.
-    if (role === "lb") await removeObstacles(run, cluster, node, peer);
+    // A node without data has nothing to compare with its peer, and may be the only one that can serve.
+    if (data === undefined) await removeObstacles(run, cluster, node, peer);
     return { ok: false, said: `${node.name} runs, but ${peer.name} does not answer`, next: silent };
   }
   await joinPair(run, cluster, role, node);
@@ -94,10 +94,10 @@ async function rejoin(run: Run, cluster: Cluster, node: Node, repair: ReturnOpti
   if (active === node.name && repair !== undefined)
     return { ok: false, said: `${node.name} has become the active ${activeRoleLabels[role]}, so nothing was compared` };
   if (active === node.name) return { ok: true, said: `it is the active ${activeRoleLabels[role]}` };
-  if (role === "lb") return { ok: true, said: "it is online" };
+  if (data === undefined) return { ok: true, said: "it is online" };
   const pair = { cluster, node, from: peer };
   if (repair !== undefined) return repair(run, pair, repeated === null);
-  return (role === "db" ? rejoinDatabase : rejoinStorage)(run, pair);
+  return data.rejoin(run, pair);
 }
 
 /** @throws OpsError `not_settled` when neither node of the pair becomes active */

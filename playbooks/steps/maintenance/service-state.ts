@@ -1,24 +1,13 @@
-import { convergeNode, queryFact, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
-import { movableResources } from "../../../src/cluster/pair/checks/movable-resources.ts";
-import { drainRulesItem } from "../../../src/cluster/firewall/desired/firewall.ts";
-import { drainBan, drainMaintenance, drainMarkItem } from "../../../src/cluster/pair/ops/drain.ts";
-import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
-import {
-  isDrained,
-  isInService,
-  nodesWith,
-  peerOf,
-  type Cluster,
-  type Node,
-} from "../../../src/core/cluster/cluster.ts";
-import { desiredItem, type DesiredItem } from "../../../src/core/cluster/operation.ts";
-import type { PairRole } from "../../../src/core/cluster/roles.ts";
+import { drainMaintenance } from "../../../src/cluster/pair/ops/drain.ts";
+import { isDrained, isInService, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
+import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import { withoutDrainRule, type Drain } from "../../../src/core/cluster/temporary-rules.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
-import { findNode, findSilence, isPairRole, loadCurrentState, loadCurrentStates } from "../load-cluster.ts";
+import { findNode, isPairRole, loadCurrentState, loadCurrentStates } from "../load-cluster.ts";
 import { updateInventory } from "../machines/create.ts";
-import { updateBalancers } from "../web/balancing.ts";
+import { configurePair } from "../pair/member.ts";
+import { roleSteps } from "../roles.ts";
 
 // The inventory says whether a node is out. Load balancers and Pacemaker are made to follow it, and end a drain in time without the bot.
 
@@ -92,40 +81,9 @@ const saveState = ({ services }: PlanContext, { blueprint }: Cluster, { name }: 
     };
   });
 
-async function applyState(
+const applyState = (
   context: PlanContext,
   cluster: Cluster,
   { name, role }: Node,
   wasInRun = false,
-): Promise<string[]> {
-  const node = findNode(cluster, name);
-  if (role === "web") return updateBalancers(context, cluster, node);
-  if (!isPairRole(role)) return [];
-  const isAnswering = (await findSilence(context, cluster, node)) === null;
-  // It may have been off while web servers left or returned.
-  if (role === "lb" && isAnswering && node.drain === undefined)
-    await convergeNode(context, cluster, node, drainRulesItem(cluster), 60_000);
-  // A run uses standby, which ends with a boot: its node must take over if the peer fails meanwhile.
-  if (wasInRun || node.drain?.run !== undefined) return [];
-  await configurePair(context, cluster, node, listPairItems(cluster, role));
-  if (isAnswering) await convergeNode(context, cluster, node, drainMarkItem(node.drain), 60_000);
-  return [];
-}
-
-function listPairItems(cluster: Cluster, role: PairRole): DesiredItem[] {
-  const { resource, promoted } = movableResources[role];
-  const drained = nodesWith(cluster, role).find(isDrained);
-  const who = { node: drained?.name ?? null, until: drained?.drain?.until ?? null };
-  const ban = desiredItem(drainBan, { resource, promoted, ...who });
-  // DRBD's agent has to watch both disks, to tell which one may become active.
-  return role === "nfs" ? [ban] : [ban, desiredItem(drainMaintenance, who)];
-}
-
-/** Through the peer where that works, because the node itself may be off. */
-async function configurePair(context: PlanContext, cluster: Cluster, node: Node, items: readonly DesiredItem[]) {
-  const peer = peerOf(cluster, node) ?? node;
-  const isAnswering = (await findSilence(context, cluster, peer)) === null;
-  const member =
-    isAnswering && (await queryFact(context, cluster, peer, pairStatus, slowQueryTimeouts)).known ? peer : node;
-  await convergeNode(context, cluster, member, [{ name: "drain", items }], 120_000);
-}
+): Promise<string[]> => roleSteps[role].applyServiceState(context, cluster, findNode(cluster, name), wasInRun);

@@ -8,13 +8,11 @@ import { interfaces } from "../../../src/cluster/machine/ops/facts/address.ts";
 import type { PlannedRoleMove } from "../../../src/cluster/pair/checks/move-preconditions.ts";
 import { firstOf } from "../load-cluster.ts";
 import { checkMove, moveToNode } from "../pair/check-move.ts";
-import { roleItem, type RoleMove, type RolePostcondition } from "../pair/move-role.ts";
-import { dbMove } from "../database/move.ts";
-import { lbMove } from "../balancer/move.ts";
-import { nfsMove } from "../storage/move.ts";
+import { roleItem, type RolePostcondition } from "../pair/move-role.ts";
 import { waitForCheck, type Condition } from "../wait-until-true.ts";
-
-export const roleMoves: Readonly<Record<PairRole, RoleMove>> = { lb: lbMove, db: dbMove, nfs: nfsMove };
+import { roleSteps } from "../roles.ts";
+import { type Role, pairRoles } from "../../../src/core/cluster/roles.ts";
+import { joinSentences } from "../join-text.ts";
 
 /**
  * Makes a node the active one of its pair: checks all preconditions, moves the role, and verifies the result.
@@ -23,7 +21,7 @@ export const roleMoves: Readonly<Record<PairRole, RoleMove>> = { lb: lbMove, db:
  */
 export async function switchRole(run: Run, cluster: Cluster, role: PairRole, to: Node): Promise<void> {
   const move = moveToNode(cluster, role, to.name);
-  const { checks, move: moveTo, writeTestData, postconditions } = roleMoves[role];
+  const { checks, move: moveTo, writeTestData, postconditions } = roleSteps[role].move;
   await checkMove(run, cluster, move, checks);
   await moveTo(run, cluster, move);
   await writeTestData?.(run, cluster, move).catch((error: unknown) => {
@@ -72,4 +70,14 @@ async function verifyAddress(context: PlanContext, cluster: Cluster, move: Plann
     return { ok: true, sentence: `${address} is on ${to.name} only; no location constraint is left.` };
   const fields = left.changes.map(({ field }) => field).join(", ");
   return { ok: false, sentence: `Pacemaker differs from the planned state: ${fields}.` };
+}
+
+/** For the plan of a run that moves the services of these roles on its way. Empty if there is nothing to say. */
+export async function describeMoves(context: PlanContext, cluster: Cluster, moved: readonly Role[]): Promise<string> {
+  const sentences: (string | undefined)[] = [];
+  for (const role of pairRoles.filter((one) => moved.includes(one))) {
+    const { describeDoubts, describeWaits } = roleSteps[role].move;
+    sentences.push(await describeDoubts?.(context, cluster), await describeWaits?.(context, cluster));
+  }
+  return joinSentences(...sentences);
 }

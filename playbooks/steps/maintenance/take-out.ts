@@ -12,17 +12,14 @@ import { watchVisitors } from "../../../src/features/hosting/availability/served
 import { switchRole } from "./switch-over.ts";
 import { joinSentences } from "../join-text.ts";
 import { isPairRole, loadCurrentState } from "../load-cluster.ts";
-import { mayCloseConnections, waitForLastRequests } from "../web/drain.ts";
 import { resumeServices, setServiceState } from "./service-state.ts";
+import type { Patience } from "../role-steps.ts";
+import { roleSteps } from "../roles.ts";
 
 /** Who takes a node out, and how patiently. */
-export interface Departure {
+export interface Departure extends Patience {
   /** A person's drain, or the reason for which the run itself needs the node. */
   readonly order: Drain | string;
-  /** Milliseconds to wait for the last requests of a web server. */
-  readonly waitMs?: number;
-  /** Asks before it goes on with a web server that still has connections. */
-  readonly mustBeIdle?: boolean;
 }
 
 interface Departed {
@@ -48,7 +45,8 @@ export async function takeOut(
   if (leave.active === true && peer && isPairRole(peer.role)) await switchRole(run, cluster, peer.role, peer);
   try {
     const silent = await leaveService(run, cluster, node, leave, departure);
-    return { silent, busy: node.role === "web" ? await finishRequests(run, cluster, node, departure) : null };
+    const busy = await roleSteps[node.role].finishRequests?.(run, cluster, node, departure);
+    return { silent, busy: busy ?? null };
   } catch (error) {
     if (leave.isOut === true || !(error instanceof OpsError)) throw error;
     const failure = toFailure(error);
@@ -80,19 +78,6 @@ function leaveService(run: Run, cluster: Cluster, node: Node, leave: LeaveAssess
       value: silent,
       changed: 1,
     };
-  });
-}
-
-async function finishRequests(run: Run, cluster: Cluster, web: Node, { waitMs, mustBeIdle }: Departure) {
-  const undrained = await waitForLastRequests(run, cluster, [web], waitMs);
-  const why = undrained[0]?.why ?? null;
-  const question = { name: `cut ${web.name}`, verb: "Take down", otherwise: `${web.name} stays in use` };
-  if (mustBeIdle !== true || (await mayCloseConnections(run, undrained, question))) return why;
-  throw new OpsError({
-    code: "not_drained",
-    node: web.name,
-    message: `It still has connections. ${why}`,
-    hint: "Run the command again when these connections have ended.",
   });
 }
 

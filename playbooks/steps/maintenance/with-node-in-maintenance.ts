@@ -7,17 +7,17 @@ import { isDrained, peerOf, type Cluster, type Node } from "../../../src/core/cl
 import { nodeStep, type Run } from "../../../src/core/run/playbook.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { endSentence } from "../../../src/core/util/format.ts";
-import { replicationStage } from "../../../src/roles/db.ts";
 import { joinPair } from "../pair/wait-for-pair.ts";
 import { convergeStep } from "../converge-step.ts";
 import { isPairRole } from "../load-cluster.ts";
 import { waitForCheck, waitUntilTrue } from "../wait-until-true.ts";
 import { admitNode } from "./admit-node.ts";
 import { checkLeave, checkPause } from "./check-leave.ts";
-import type { HealthBaseline } from "./node-health.ts";
 import { takeOut, toLeftOutError } from "./take-out.ts";
 import { withNagiosDowntime } from "../admin/with-nagios-downtime.ts";
 import { isAgentWorking } from "../../../src/cluster/pair/checks/readiness.ts";
+import type { HealthBaseline } from "../health-checks.ts";
+import { roleSteps } from "../roles.ts";
 
 /**
  * Takes a node out of service during `work`, if the cluster runs without it, and returns it afterwards. One that a person has drained
@@ -143,19 +143,12 @@ async function waitUntilStopped(run: Run, cluster: Cluster, node: Node, peer: No
   });
 }
 
-/** Ends the standby of a node, and starts the replication of a database. */
+/** Ends the standby of a node, and has all of its services run again. */
 async function startServices(run: Run, cluster: Cluster, node: Node): Promise<void> {
   if (isPairRole(node.role)) await leaveStandby(run, cluster, node);
   await waitUntilRunning(run, cluster, node);
-  // Replication on a drained node is left to people.
-  if (node.role === "db" && !isDrained(node)) await startReplication(run, cluster, node);
-}
-
-/** MariaDB starts without replication; it is started only when the transactions of both databases fit together. */
-async function startReplication(run: Run, cluster: Cluster, node: Node): Promise<void> {
-  const secrets = await run.services.vault.secrets(cluster.blueprint.name);
-  const stages = [replicationStage(cluster, node, secrets)];
-  await convergeStep(run, cluster, node, nodeStep(node, "replicate again", "Start replication"), stages);
+  // A drained node is left to people.
+  if (!isDrained(node)) await roleSteps[node.role].resume?.(run, cluster, node);
 }
 
 /** Waits until all required services of a node run. @throws OpsError `does_not_run` after three minutes */

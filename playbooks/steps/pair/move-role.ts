@@ -13,9 +13,22 @@ import { firstOf } from "../load-cluster.ts";
 import type { RoleChecks } from "./check-move.ts";
 import { waitUntilTrue, type Condition } from "../wait-until-true.ts";
 import { joinSentences } from "../join-text.ts";
-import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
 
+/** A sentence for a plan about the pair as it is now; empty if there is nothing to say. */
+type MoveRemark = (context: PlanContext, cluster: Cluster) => Promise<string>;
+
+/** How the service of a pair moves from its active node to the standby. */
 export interface RoleMove {
+  /** What visitors notice of it. */
+  readonly impact: string;
+  /** What the move would wait for, or end. */
+  readonly describeWaits?: MoveRemark;
+  /** Which data of the standby differs, or may differ. */
+  readonly describeDoubts?: MoveRemark;
+  /** Which data of the standby is known to differ. */
+  readonly describeDifferences?: MoveRemark;
+  /** Which settings of the two nodes differ. That stops no failover, because settings are changed that way without an outage. */
+  readonly describeSettings?: MoveRemark;
   readonly checks: RoleChecks;
   readonly move: (run: Run, cluster: Cluster, move: PlannedRoleMove) => Promise<void>;
   /** Writes what the postconditions look for, as a site would. */
@@ -36,10 +49,16 @@ const deadlineMs = 330_000;
 /** Milliseconds to wait until Pacemaker is idle after the move. */
 const idleMs = 60_000;
 
+interface MoveOptions {
+  /** Runs right before the move, and says what it did. */
+  readonly prepare?: (context: PlanContext) => Promise<string>;
+  /** Milliseconds that the script on the node may take. */
+  readonly limitMs?: number;
+}
+
 /**
  * Moves the active role of a pair through Pacemaker. Returns once it has arrived and no location constraint is left. Safe to
  * repeat.
- * @param prepare runs right before the move, and says what it did
  * @throws OpsError `moved_meanwhile` with nothing changed, or `did_not_move` with the node that is active now
  */
 export async function moveRole(
@@ -47,7 +66,7 @@ export async function moveRole(
   cluster: Cluster,
   role: PairRole,
   to: Node,
-  prepare?: (context: PlanContext) => Promise<string>,
+  { prepare, limitMs = deadlineMs }: MoveOptions = {},
 ): Promise<void> {
   const from = peerOf(cluster, to);
   if (from === undefined || to.role !== role) throw new TypeError(`${to.name} is not in the ${role} pair`);
@@ -57,8 +76,6 @@ export async function moveRole(
     const before = await pair.holder();
     if (before !== from.name && before !== to.name) throw movedMeanwhileError(role, from, before);
     const prepared = before === from.name && (await prepare?.(context));
-    // The agent of the databases works for as long as it makes progress, and the script waits for it.
-    const limitMs = role === "db" ? watchedDeadlineMs : deadlineMs;
     try {
       const { changed } = await convergeNode(context, cluster, pair.first, roleItem(role, from, to), limitMs);
       const { sentence } = await pair.waitUntilIdle();

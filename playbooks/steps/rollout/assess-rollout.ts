@@ -2,10 +2,10 @@ import { pacemaker } from "../../../src/cluster/pair/ops/pacemaker.ts";
 import type { Role } from "../../../src/core/cluster/cluster.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
-import { failoverImpact } from "../pair/failover-impact.ts";
 import { joinSentences } from "../join-text.ts";
 import { isPairRole } from "../load-cluster.ts";
 import type { ServingNodes } from "./serving-nodes.ts";
+import { roleSteps } from "../roles.ts";
 
 /** Changes of nodes, and what they cost. */
 export interface Rollout {
@@ -89,5 +89,8 @@ function assessRole(role: Role, { names, active }: ServingNodes, costly: readonl
   if (!isPairRole(role) || active === null || standby === undefined || !out.includes(active))
     return [...impacts, { steps: [], sentence: `${sentence}, so there is less redundancy.`, isNoticed: true }];
   const steps = [plannedFailover(role, active, standby)];
-  return [...impacts, { steps, sentence: `${sentence}, with one failover. ${failoverImpact[role]}`, isNoticed: true }];
+  return [
+    ...impacts,
+    { steps, sentence: `${sentence}, with one failover. ${roleSteps[role].move.impact}`, isNoticed: true },
+  ];
 }

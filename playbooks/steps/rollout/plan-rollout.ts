@@ -17,7 +17,7 @@ import { describeMiss, plannedMisses } from "./missed-changes.ts";
 import { describePendingEdits } from "./pending-edits.ts";
 import { waitsForPeer } from "./prepare-turn.ts";
 import { findServingNodes } from "./serving-nodes.ts";
-import { describeDatabaseMove } from "../database/prepare-move.ts";
+import { describeMoves } from "../maintenance/switch-over.ts";
 
 /** The part of each node's configuration that a command looks after. */
 export type StagesOf = (cluster: Cluster, node: Node, secrets: ClusterSecrets) => readonly Stage[];
@@ -120,8 +120,10 @@ async function completeRollout(
   const disrupted = roles.filter((role) => cluster.nodes.some((node) => node.role === role && isDisrupted(node)));
   const serving = disrupted.map(async (role) => [role, await findServingNodes(context, cluster, role)] as const);
   const rollout = assessRollout(changes, new Map(await Promise.all(serving)));
-  const movesDatabase = rollout.changes.some(({ operation, key }) => operation === "placement" && key === "db");
-  const waits = movesDatabase ? await describeDatabaseMove(context, cluster) : "";
+  const moved = roles.filter((role) =>
+    rollout.changes.some(({ operation, key }) => operation === "placement" && key === role),
+  );
+  const waits = await describeMoves(context, cluster, moved);
   return waits === ""
     ? rollout
     : { ...rollout, impact: `${rollout.impact} ${waits}`, effects: [...rollout.effects, waits] };

@@ -22,6 +22,8 @@ import type { Condition } from "../wait-until-true.ts";
 
 /** Failover of the storage. Open files on web servers block for a moment, then continue on the other node. */
 export const nfsMove: RoleMove = {
+  impact:
+    "Visitors get slow pages while the storage moves, which can take about half a minute; on a busy site, some get errors. Open files are kept.",
   checks,
   move: (run, cluster, { to }) => moveRole(run, cluster, "nfs", to),
   writeTestData: writeTestFiles,

@@ -19,12 +19,13 @@ import {
 import { fileItem } from "../../../src/cluster/machine/ops/file.ts";
 import { isInService, listInService, nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { asProcedure } from "../../../src/core/cluster/converge.ts";
-import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
+import { valueIfKnown, type Fact } from "../../../src/core/cluster/fact.ts";
 import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { balancerUnit } from "../../../src/features/hosting/certificates/desired/site-certificate.ts";
 import { listAnswering } from "../load-cluster.ts";
-import { listServers } from "../status-page.ts";
+import { listServers, findMissing } from "../status-page.ts";
+import type { StandIn } from "../../../src/cluster/health/leave-preconditions.ts";
 
 /**
  * Has the load balancers avoid exactly the web servers that are out. One that does not answer is skipped, and catches up when it is
@@ -89,4 +90,17 @@ export async function listBypassing(context: PlanContext, cluster: Cluster, web:
     return servers.length === 0 || servers.includes(web.name) ? [] : [lb.name];
   });
   return names.flat();
+}
+
+/** The other web servers in service, each with what keeps it from standing in for this one. */
+export async function listStandIns(context: PlanContext, cluster: Cluster, node: Node): Promise<StandIn[]> {
+  const query = <T>(of: Node, fact: Fact<T>) => queryFact(context, cluster, of, fact, slowQueryTimeouts);
+  const balancers = await runInParallel(listInService(cluster, "lb"), (lb) => query(lb, activeUpstreams));
+  const others = listInService(cluster, "web").filter(({ name }) => name !== node.name);
+  return runInParallel(others, async (web) => {
+    const replies = await query(web, httpGet(`http://${web.privateIp}/?json`, 1, 5));
+    const [missing = null] = replies.known ? findMissing(replies.value) : [replies.why];
+    const isUsed = balancers.some((used) => !used.known || used.value.includes(web.privateIp ?? ""));
+    return { name: web.name, missing, isUsed, avoidedBy: await listAvoiding(context, cluster, web) };
+  });
 }

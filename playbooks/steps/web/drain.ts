@@ -8,6 +8,8 @@ import { observeValue, queryFact } from "../../../src/cluster/observation/query-
 import { watchVisitors } from "../../../src/features/hosting/availability/served-sites.ts";
 import { findProviderMachine, loadCurrentState } from "../load-cluster.ts";
 import { waitUntilTrue, type Condition } from "../wait-until-true.ts";
+import { OpsError } from "../../../src/core/util/errors.ts";
+import type { Patience } from "../role-steps.ts";
 
 /** A load balancer times out after a minute; longer connections are large downloads. */
 const timeoutMs = 120_000;
@@ -97,4 +99,26 @@ async function waitUntilIdle(context: PlanContext, cluster: Cluster, node: Node,
 async function isOff(context: PlanContext, cluster: Cluster, node: Node): Promise<boolean> {
   const machine = await observeValue(context, () => findProviderMachine(context, cluster, node));
   return machine.known && machine.value.status === "offline";
+}
+
+/**
+ * Waits until a drained web server has no connections. Returns why it still has some, or `null`.
+ * @throws OpsError `not_drained` if it must be idle, and nobody approves closing them
+ */
+export async function finishRequests(
+  run: Run,
+  cluster: Cluster,
+  web: Node,
+  { waitMs, mustBeIdle }: Patience,
+): Promise<string | null> {
+  const undrained = await waitForLastRequests(run, cluster, [web], waitMs);
+  const why = undrained[0]?.why ?? null;
+  const question = { name: `cut ${web.name}`, verb: "Take down", otherwise: `${web.name} stays in use` };
+  if (mustBeIdle !== true || (await mayCloseConnections(run, undrained, question))) return why;
+  throw new OpsError({
+    code: "not_drained",
+    node: web.name,
+    message: `It still has connections. ${why}`,
+    hint: "Run the command again when these connections have ended.",
+  });
 }

@@ -177,3 +177,6 @@ export function pipeNodes(
   const sent = connectNode(context, cluster, source).stream(watchProgress(send), options);
   return connectNode(context, cluster, destination).pipe(beginsLate ? receive : watchProgress(receive), sent, options);
 }
+
+/** apt computes for many seconds on a small machine. */
+export const aptTimeouts: QueryTimeouts = { factSeconds: 60, deadlineMs: 90_000 };

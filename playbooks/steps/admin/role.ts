@@ -1,0 +1,26 @@
+import type { RoleSteps } from "../role-steps.ts";
+import { pairRoles } from "../../../src/core/cluster/roles.ts";
+import { nodesWith } from "../../../src/core/cluster/cluster.ts";
+import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import { quorumState } from "../../../src/cluster/pair/ops/facts/quorum.ts";
+import { queryByName, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+import { bootId } from "../../../src/cluster/machine/ops/reboot.ts";
+import { checkAdminLeave } from "../../../src/cluster/health/leave-preconditions.ts";
+
+/** admin1: Nagios, and the third quorum vote of each pair. No node stands in for it. */
+export const adminSteps: RoleSteps = {
+  async checkLeave(context, cluster, node) {
+    const members = pairRoles.flatMap((role) => nodesWith(cluster, role));
+    const facts = { pair: pairStatus, quorum: quorumState };
+    const [own, views] = await Promise.all([
+      queryByName(context, cluster, node, { boot: bootId }),
+      Promise.all(members.map((member) => queryByName(context, cluster, member, facts, slowQueryTimeouts))),
+    ]);
+    return checkAdminLeave(cluster, node, views, own.failure !== null);
+  },
+  applyServiceState: () => Promise.resolve([]),
+  // It has nothing to catch up on, and its run must not hold the cluster while a pair waits for a command of its own.
+  computeAdmissionMs: () => 300_000,
+  listHealthChecks: () => [],
+  healthMs: 30_000,
+};

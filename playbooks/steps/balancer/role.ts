@@ -1,0 +1,39 @@
+import { livenessPath } from "../../../src/cluster/nginx/desired/nginx.ts";
+import { httpGet } from "../../../src/cluster/machine/ops/facts/http.ts";
+import type { Node } from "../../../src/core/cluster/cluster.ts";
+import type { PairSteps } from "../role-steps.ts";
+import { checkMemberLeave, toDrainBan, toDrainMaintenance, applyPairDrain, checkQuorum } from "../pair/member.ts";
+import { findSilence } from "../load-cluster.ts";
+import { convergeNode } from "../../../src/cluster/observation/query-node.ts";
+import { drainRulesItem } from "../../../src/cluster/firewall/desired/firewall.ts";
+import { lbMove } from "./move.ts";
+import { type HealthCheck, declareCheck } from "../health-checks.ts";
+import { bgpSessionCount } from "../../../src/cluster/balancer/ops/facts/bgp-sessions.ts";
+
+/** The load balancers: a pair without data, whose floating address is the public one. */
+export const balancerSteps: PairSteps = {
+  checkLeave: (context, cluster, node) => checkMemberLeave(context, cluster, node, []),
+  async applyServiceState(context, cluster, node, wasInRun) {
+    // A returning load balancer may have been off while web servers left or returned.
+    if (node.drain === undefined && (await findSilence(context, cluster, node)) === null)
+      await convergeNode(context, cluster, node, drainRulesItem(cluster), 60_000);
+    const items = [toDrainBan(cluster, "lb"), toDrainMaintenance(cluster, "lb")];
+    return applyPairDrain(context, cluster, node, wasInRun, items);
+  },
+  computeAdmissionMs: () => 900_000,
+  listHealthChecks: (_cluster, node) => [checkQuorum(node), checkForwarding(node), checkBgp(node)],
+  // Linode's route servers take up to 20 s to open a session.
+  healthMs: 40_000,
+  move: lbMove,
+};
+
+const checkBgp = (node: Node): HealthCheck =>
+  declareCheck("BGP", node, bgpSessionCount, (count) =>
+    count > 0 ? null : "No BGP session with a route server opens.",
+  );
+
+/** Asks for no page, so that a slow database or PHP is not blamed on a load balancer's change. */
+const checkForwarding = (node: Node): HealthCheck =>
+  declareCheck("page", node, httpGet(`http://${node.privateIp}${livenessPath}`, 1, 10), ([answer]) =>
+    answer?.status === 200 ? null : `It reaches no web server (status ${answer?.status ?? 0}).`,
+  );

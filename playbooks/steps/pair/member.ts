@@ -1,0 +1,91 @@
+import { quorumState } from "../../../src/cluster/pair/ops/facts/quorum.ts";
+import { type Node, isDrained, nodesWith, peerOf, type Cluster } from "../../../src/core/cluster/cluster.ts";
+import {
+  convergeNode,
+  queryFact,
+  slowQueryTimeouts,
+  queryByName,
+} from "../../../src/cluster/observation/query-node.ts";
+import { movableResources } from "../../../src/cluster/pair/checks/movable-resources.ts";
+import { drainBan, drainMaintenance, drainMarkItem } from "../../../src/cluster/pair/ops/drain.ts";
+import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
+import { desiredItem, type DesiredItem } from "../../../src/core/cluster/operation.ts";
+import type { PairRole } from "../../../src/core/cluster/roles.ts";
+import type { PlanContext } from "../../../src/core/run/playbook.ts";
+import { findSilence, findWayBack } from "../load-cluster.ts";
+import { type HealthCheck, declareCheck } from "../health-checks.ts";
+import { LeaveAssessment, checkPairLeave } from "../../../src/cluster/health/leave-preconditions.ts";
+import { requireInService } from "../../../src/cluster/health/drained-nodes.ts";
+import { drbdState } from "../../../src/cluster/storage/ops/facts/drbd.ts";
+import { syncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
+
+export const checkQuorum = (node: Node): HealthCheck =>
+  declareCheck("votes", node, quorumState, (quorum) => {
+    if (quorum === null) return "Corosync does not answer.";
+    return quorum.votes >= quorum.expected ? null : `It sees ${quorum.votes} of ${quorum.expected} votes.`;
+  });
+
+/**
+ * Checks through its peer whether a node may leave its pair.
+ * @param relevant the facts of the peer that count for this role, beside Pacemaker and quorum
+ */
+export async function checkMemberLeave(
+  context: PlanContext,
+  cluster: Cluster,
+  node: Node,
+  relevant: readonly ("disk" | "sync")[],
+): Promise<LeaveAssessment> {
+  const peer = peerOf(cluster, node);
+  if (peer === undefined) throw new TypeError(`${node.name} has no other node`);
+  requireInService(cluster, [peer], `Taking ${node.name} out of service`);
+  const facts = { status: pairStatus, quorum: quorumState, disk: drbdState, sync: syncState };
+  const { status, quorum, disk, sync, failure } = await queryByName(context, cluster, peer, facts, slowQueryTimeouts);
+  const back = failure === null ? undefined : (await findWayBack(context, cluster, peer)).command;
+  return checkPairLeave(cluster, node, peer, {
+    status,
+    quorum,
+    ...(relevant.includes("disk") && { disk }),
+    ...(relevant.includes("sync") && { sync }),
+    ...(back !== undefined && { back }),
+  });
+}
+
+/** The constraint that keeps the drained node of a pair from becoming active; without such a node, its absence. */
+export function toDrainBan(cluster: Cluster, role: PairRole): DesiredItem {
+  const { resource, promoted } = movableResources[role];
+  return desiredItem(drainBan, { resource, promoted, ...findDrained(cluster, role) });
+}
+
+/** Pacemaker's maintenance mode for the drained node of a pair; without such a node, its absence. */
+export const toDrainMaintenance = (cluster: Cluster, role: PairRole): DesiredItem =>
+  desiredItem(drainMaintenance, findDrained(cluster, role));
+
+function findDrained(cluster: Cluster, role: PairRole) {
+  const drained = nodesWith(cluster, role).find(isDrained);
+  return { node: drained?.name ?? null, until: drained?.drain?.until ?? null };
+}
+
+/** Gives Pacemaker these items of a person's drain, and marks the node. Returns no silent load balancer, because it asks none. */
+export async function applyPairDrain(
+  context: PlanContext,
+  cluster: Cluster,
+  node: Node,
+  wasInRun: boolean,
+  items: readonly DesiredItem[],
+): Promise<string[]> {
+  // A run uses standby, which ends with a boot: its node must take over if the peer fails meanwhile.
+  if (wasInRun || node.drain?.run !== undefined) return [];
+  const isAnswering = (await findSilence(context, cluster, node)) === null;
+  await configurePair(context, cluster, node, items);
+  if (isAnswering) await convergeNode(context, cluster, node, drainMarkItem(node.drain), 60_000);
+  return [];
+}
+
+/** Changes Pacemaker's configuration: through the peer where that works, because the node itself may be off. */
+export async function configurePair(context: PlanContext, cluster: Cluster, node: Node, items: readonly DesiredItem[]) {
+  const peer = peerOf(cluster, node) ?? node;
+  const isAnswering = (await findSilence(context, cluster, peer)) === null;
+  const member =
+    isAnswering && (await queryFact(context, cluster, peer, pairStatus, slowQueryTimeouts)).known ? peer : node;
+  await convergeNode(context, cluster, member, [{ name: "drain", items }], 120_000);
+}

@@ -1,0 +1,17 @@
+import type { Role } from "../../src/core/cluster/blueprint.ts";
+import type { PairRole } from "../../src/core/cluster/cluster.ts";
+import { adminSteps } from "./admin/role.ts";
+import { balancerSteps } from "./balancer/role.ts";
+import { databaseSteps } from "./database/role.ts";
+import type { PairSteps, RoleSteps } from "./role-steps.ts";
+import { storageSteps } from "./storage/role.ts";
+import { webSteps } from "./web/role.ts";
+
+/** The steps of each role, by its name. */
+export const roleSteps: Readonly<Record<Role, RoleSteps> & Record<PairRole, PairSteps>> = {
+  lb: balancerSteps,
+  web: webSteps,
+  db: databaseSteps,
+  nfs: storageSteps,
+  admin: adminSteps,
+};

@@ -1,0 +1,51 @@
+import type { PairSteps } from "../role-steps.ts";
+import { checkMemberLeave, applyPairDrain, toDrainBan, checkQuorum } from "../pair/member.ts";
+import { nfsMove } from "./move.ts";
+import { rejoinStorage } from "./rejoin.ts";
+import { assessDiskLoss } from "../../../src/cluster/health/replace-preconditions.ts";
+import { queryFact, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
+import { drbdState } from "../../../src/cluster/storage/ops/facts/drbd.ts";
+import { Node } from "../../../src/core/cluster/cluster.ts";
+import { type HealthCheck, declareCheck } from "../health-checks.ts";
+import type { Run } from "../../../src/core/run/playbook.ts";
+import type { ReturningNode } from "../pair/returning-node.ts";
+import { desiredItem } from "../../../src/core/cluster/operation.ts";
+import { ban } from "../../../src/cluster/pair/ops/ban.ts";
+import { convergeStep } from "../converge-step.ts";
+
+/** The storage: two nodes with one DRBD disk, whose primary serves it by NFS. */
+export const storageSteps: PairSteps = {
+  checkLeave: (context, cluster, node) => checkMemberLeave(context, cluster, node, ["disk", "sync"]),
+  // No maintenance mode: DRBD's resource agent has to watch both disks, to tell which one may become primary.
+  applyServiceState: (context, cluster, node, wasInRun) =>
+    applyPairDrain(context, cluster, node, wasInRun, [toDrainBan(cluster, "nfs")]),
+  // A disk that has grown synchronizes all of the new space; 40 ms for each MB are half of the highest speed.
+  computeAdmissionMs: ({ blueprint }) => 900_000 + blueprint.storageMb * 40,
+  listHealthChecks: (_cluster, node) => [checkQuorum(node), checkDrbd(node)],
+  healthMs: 60_000,
+  move: nfsMove,
+  data: {
+    rejoin: rejoinStorage,
+    assessLoss: async (context, { cluster, node, from }) =>
+      assessDiskLoss(cluster, node, from, await queryFact(context, cluster, node, drbdState, slowQueryTimeouts)),
+    ban: (run, pair) => allowStorage(run, pair, false),
+    async fill(run, pair) {
+      const outcome = await rejoinStorage(run, pair);
+      if (outcome.ok) await allowStorage(run, pair, true);
+      return outcome;
+    },
+  },
+};
+
+const checkDrbd = (node: Node): HealthCheck =>
+  declareCheck("DRBD", node, drbdState, (disk) => (disk?.peerDisk === "UpToDate" ? null : "DRBD has lost its peer."));
+
+/** Pacemaker's id of the storage service. */
+const storageService = "nfs";
+
+/** Allows or bans the storage service on a node; configured on its active peer. */
+async function allowStorage(run: Run, { cluster, node, from }: ReturningNode, allowed: boolean): Promise<void> {
+  const title = allowed ? `Allow storage on ${node.name}` : `Ban storage from ${node.name}`;
+  const item = desiredItem(ban, { resource: storageService, node: node.name, banned: !allowed });
+  await convergeStep(run, cluster, from, { name: `${allowed ? "allow" : "keep off"} ${node.name}`, title }, item);
+}
