@@ -10,6 +10,7 @@ import { commands } from "../../../src/config/registry/registry.ts";
 import { machineOwner, socketPath } from "../../../src/config/state-dir.ts";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";
 import { dayMs } from "../../../src/core/util/time-units.ts";
+import { describeScene } from "../../../packages/demo/src/browser/view.ts";
 
 test("the shop of a built cluster is not called empty, and the page shows it only once the whole sample week is stored", async () => {
   const [stateDir, environment] = [freshDir(), await openDemoEnvironment(true, () => undefined)];
@@ -35,6 +36,9 @@ test("the shop of a built cluster is not called empty, and the page shows it onl
   // As two tabs would.
   const scene = await Promise.race([stage.look(), stage.look()]);
   expect(scene.world).not.toBeNull();
+  // “All is well” waits for the all-clear in the channel, which comes after the last alert has ended.
+  const advise = (hasIncident: boolean) => describeScene({ ...scene, hasIncident }).advice.step;
+  expect([advise(scene.hasIncident), advise(true)]).toEqual(["explore", "clear"]);
   const { result } = await type("/cluster capacity prod");
   expect(Reflect.get(Object(result.data), "measuredMs")).toBeGreaterThan(6.9 * dayMs);
 });
