@@ -8,7 +8,7 @@ import type { ProbeMeasurement } from "../cluster/outage/ops/outage-probe.ts";
 import type { NagiosState } from "../cluster/admin/ops/facts/nagios.ts";
 import type { SiteRequest } from "../features/hosting/sites/ops/facts/site-answer.ts";
 import type { BatchQuery } from "../core/cluster/batch-facts.ts";
-import type { ArchiveRequest } from "../features/hosting/sites/ops/facts/archive-inspection.ts";
+import type { ArchiveRequest } from "../features/hosting/import/ops/facts/archive-inspection.ts";
 import type { TrafficQuery } from "../features/hosting/traffic/ops/facts/site-logs.ts";
 import { balancerConfPath } from "../cluster/balancer/ops/facts/nginx-upstreams.ts";
 import type { NewestBackups } from "../features/backups/ops/facts/newest-backups.ts";

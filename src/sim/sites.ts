@@ -6,7 +6,7 @@ import {
   type ArchiveAccount,
   type ArchiveRequest,
   type InspectionProgress,
-} from "../features/hosting/sites/ops/facts/archive-inspection.ts";
+} from "../features/hosting/import/ops/facts/archive-inspection.ts";
 import type { StoredContent } from "../features/hosting/sites/ops/facts/site-content.ts";
 import type { SiteReleases } from "../features/hosting/sites/ops/facts/site-releases.ts";
 import type { SiteTaskResult } from "../features/hosting/sites/ops/site-task.ts";

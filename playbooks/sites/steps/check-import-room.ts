@@ -5,7 +5,7 @@ import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { observeValue, readFact } from "../../../src/cluster/observation/query-node.ts";
 import { exportPath } from "../../../src/cluster/storage/desired/replicated-disk.ts";
 import { fileSystems } from "../../../src/cluster/machine/ops/facts/file-systems.ts";
-import type { ArchiveInspection } from "../../../src/features/hosting/sites/ops/facts/archive-inspection.ts";
+import type { ArchiveInspection } from "../../../src/features/hosting/import/ops/facts/archive-inspection.ts";
 
 /**
  * Checks that the storage and both databases have space for an archive: a full disk would affect all sites.

@@ -1,5 +1,5 @@
 import { formatSize, pluralize } from "../../../src/core/util/format.ts";
-import type { ArchiveAccount } from "../../../src/features/hosting/sites/ops/facts/archive-inspection.ts";
+import type { ArchiveAccount } from "../../../src/features/hosting/import/ops/facts/archive-inspection.ts";
 import { joinSentences } from "../../steps/join-text.ts";
 
 type Amount = ArchiveAccount["total"];

@@ -14,7 +14,7 @@ import {
   archiveInspection,
   type ArchiveRequest,
   type ArchiveInspection,
-} from "../../../src/features/hosting/sites/ops/facts/archive-inspection.ts";
+} from "../../../src/features/hosting/import/ops/facts/archive-inspection.ts";
 
 /** Name of an archive on cards: its source without the query string or the placeholder for a secret. */
 export const formatArchiveName = (source: string): string => source.replace(/(?:\?.*|\/nonet-[0-9a-f]{16})$/, "");

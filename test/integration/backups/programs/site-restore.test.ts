@@ -8,7 +8,7 @@ import { exactDumpFolder } from "../../../../src/features/hosting/sites/ops/exac
 import { dumpRestoredDatabase } from "../../../../src/features/backups/ops/restored-databases.ts";
 import { siteCopies } from "../../../../src/features/hosting/sites/ops/site-folders.ts";
 import { present } from "../../../harness/rendered-files.ts";
-import { programs } from "../../hosting/sites/programs/site-import/programs.ts";
+import { programs } from "../../hosting/import/programs/programs.ts";
 import {
   hasDatabasePrograms,
   openDatabaseBackups,

@@ -11,7 +11,7 @@ import { copyPath } from "../../../../src/features/hosting/sites/ops/site-copy.t
 import { siteCopies } from "../../../../src/features/hosting/sites/ops/site-folders.ts";
 import type { openDatabaseBackups, ReplicatingPair } from "../programs/database-backups.ts";
 import type { Index } from "../../../harness/mariadb-pair.ts";
-import { programs } from "../../hosting/sites/programs/site-import/programs.ts";
+import { programs } from "../../hosting/import/programs/programs.ts";
 import { readContents, type Contents } from "./read-contents.ts";
 import { createClient, type Client } from "./sql.ts";
 

@@ -3,7 +3,7 @@ import { checkImportRoom } from "../../../../playbooks/sites/steps/check-import-
 import { exportPath } from "../../../../src/cluster/storage/desired/replicated-disk.ts";
 import type { PlanContext } from "../../../../src/core/run/playbook.ts";
 import type { Services } from "../../../../src/core/run/services.ts";
-import { ArchiveInspection } from "../../../../src/features/hosting/sites/ops/facts/archive-inspection.ts";
+import { ArchiveInspection } from "../../../../src/features/hosting/import/ops/facts/archive-inspection.ts";
 import { aCluster } from "../../../harness/fixtures/cluster.ts";
 
 test("an import that would fill the storage or a database is refused with the size that it needs", async () => {

@@ -11,7 +11,7 @@ import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
 import { present } from "../../../../harness/rendered-files.ts";
 import { programs, startPools, startWeb } from "../../../../harness/web-server.ts";
 import { code, commit, git, repository, root, runProgram, serve, setUpReleases, storage } from "./release-host.ts";
-import { cleanUp, portOfDatabase, setUp } from "./site-import/old-host.ts";
+import { cleanUp, portOfDatabase, setUp } from "../../import/programs/old-host.ts";
 
 /** Small applications of the real parts that Debian has: Laravel 8 with all it needs, and what Drupal is made of. */
 const applications = join(import.meta.dirname, "applications");

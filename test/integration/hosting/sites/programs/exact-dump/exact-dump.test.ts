@@ -18,7 +18,7 @@ import {
   siteEnvironment,
   target,
   write,
-} from "../site-import/old-host.ts";
+} from "../../../import/programs/old-host.ts";
 import { cases } from "./cases.ts";
 import { checkOut, hasCommit } from "../../../../../harness/update/old-version.ts";
 

@@ -18,7 +18,7 @@ import {
   siteEnvironment,
   target,
   write,
-} from "../site-import/old-host.ts";
+} from "../../../import/programs/old-host.ts";
 import { openNewHost } from "./new-host.ts";
 
 const runInSite = (program: string, words: readonly string[], cwd = target, variables: object = {}) => {

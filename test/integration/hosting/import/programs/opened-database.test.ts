@@ -4,7 +4,7 @@ import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { present } from "../../../../../harness/rendered-files.ts";
+import { present } from "../../../../harness/rendered-files.ts";
 import {
   bring,
   cleanUp,
@@ -320,7 +320,7 @@ describe.runIf(present("php"))("the code of a release", { timeout: 120_000 }, ()
         "bootstrap/cache/.gitignore": "",
         "storage/framework/views/.gitignore": "",
       });
-      cpSync(join(import.meta.dirname, "../applications/laravel"), folder, { recursive: true });
+      cpSync(join(import.meta.dirname, "../../sites/programs/applications/laravel"), folder, { recursive: true });
       write(folder, { "public/index.php": "<?php echo 'Welcome';" });
       // Writes the caches that a build leaves.
       execFileSync("php", ["artisan", "--version"], { cwd: folder });

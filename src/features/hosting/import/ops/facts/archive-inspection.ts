@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { Fact } from "../../../../../core/cluster/fact.ts";
 import { sh } from "../../../../../core/cluster/shell.ts";
-import { siteDisk, locateSiteProgram } from "../site-folders.ts";
+import { siteDisk, locateSiteProgram } from "../../../sites/ops/site-folders.ts";
 
 /** Row counts by table name without its prefix, such as `posts`. */
 const RowCounts = z.record(z.string(), z.int());
