@@ -1,6 +1,6 @@
 <?php
 // Finds calls of functions that do not exist, which PHP itself notices only when the line runs.
-// Usage: check-php-calls.php FOLDER, whose programs include one another.
+// Usage: check-php-calls.php FOLDER..., whose programs, with those of their subfolders, include one another.
 declare(strict_types=1);
 
 const NOT_BEFORE_FUNCTIONS = [T_OBJECT_OPERATOR, T_NULLSAFE_OBJECT_OPERATOR, T_DOUBLE_COLON, T_NEW, T_ATTRIBUTE];
@@ -11,9 +11,14 @@ function read_tokens(string $file): array {
   return array_values(array_filter($tokens, fn(PhpToken $token): bool => !$token->isIgnorable()));
 }
 
+/** @return list<string> the PHP files of a folder and of its subfolders */
+function list_programs(string $folder): array {
+  return [...glob("$folder/*.php") ?: [], ...glob("$folder/*/*.php") ?: []];
+}
+
 $defined = [];
 $called = [];
-foreach (glob("$argv[1]/*.php") ?: [] as $file) {
+foreach (array_merge(...array_map(list_programs(...), array_slice($argv, 1))) as $file) {
   $tokens = read_tokens($file);
   foreach ($tokens as $at => $token) {
     $isNameWithArguments = $token->is(T_STRING) && ($tokens[$at + 1] ?? null)?->is('(');

@@ -1,7 +1,7 @@
 import { readNodeProgram } from "../../../../core/cluster/node-program.ts";
 import type { DesiredItem } from "../../../../core/cluster/operation.ts";
 import { exactDumpFolder } from "../ops/exact-dump.ts";
-import { locateSiteProgram, siteProgramFiles } from "../ops/site-folders.ts";
+import { locateSiteProgram, sitePrograms } from "../ops/site-folders.ts";
 import { sessionSettings } from "../../../../cluster/database/ops/session-settings.ts";
 import { fileItem } from "../../../../cluster/machine/ops/file.ts";
 import { directoryItem } from "../../../../cluster/machine/ops/paths.ts";
@@ -18,8 +18,8 @@ export const siteProgramItems: readonly DesiredItem[] = [
   ...exactDumpItems,
   fileItem(`${toolsFolder}/session_settings.sql`, sessionSettings),
   fileItem(`${toolsFolder}/watch_progress.py`, readNodeProgram("cluster/machine/programs/watch_progress.py")),
-  ...siteProgramFiles.map((file) =>
-    fileItem(locateSiteProgram(file), readNodeProgram(`features/hosting/sites/programs/${file}`), {
+  ...sitePrograms.map(({ file, source }) =>
+    fileItem(locateSiteProgram(file), readNodeProgram(source), {
       mode: file.endsWith(".sh") ? "0755" : "0644",
     }),
   ),

@@ -38,11 +38,26 @@ export const servedCode = (site: Pick<HostedSite, "name" | "source">): string =>
   site.source === undefined ? ownFiles(site) : `${siteDisk(site)}/current`;
 
 const programFolder = "/usr/lib/nonet";
-/** Programs for web servers: the files of `src/features/hosting/sites/programs`. */
-export const siteProgramFiles: readonly string[] = listNodePrograms("features/hosting/sites/programs");
 
-/** Path of such a program on a web server. Shell scripts are installed without their extension. */
+/** Folders below `src` with programs for sites. A web server has all of them in one folder, where they include each other. */
+const sourceFolders = [
+  "features/hosting/sites/programs",
+  "features/hosting/import/programs",
+  "features/hosting/import/programs/archives",
+  "features/hosting/import/programs/layout",
+  "features/hosting/import/programs/dumps",
+  "features/hosting/import/programs/database",
+  "features/hosting/import/programs/settings",
+  "features/hosting/import/programs/probe",
+];
+
+/** The programs for sites, sorted by file name, each with its path below `src`. No two may have the same name. */
+export const sitePrograms: readonly { readonly file: string; readonly source: string }[] = sourceFolders
+  .flatMap((folder) => listNodePrograms(folder).map((file) => ({ file, source: `${folder}/${file}` })))
+  .toSorted((a, b) => (a.file < b.file ? -1 : 1));
+
+/** Path of a program for sites on a web server. Shell scripts are installed without their extension. */
 export function locateSiteProgram(file: string): string {
-  if (!siteProgramFiles.includes(file)) throw new TypeError(`${file} is no program for sites`);
+  if (!sitePrograms.some((program) => program.file === file)) throw new TypeError(`${file} is no program for sites`);
   return `${programFolder}/${file.replace(/\.sh$/, "")}`;
 }

@@ -93,8 +93,9 @@ describe.runIf(present("php") && present("curl"))("an archive that people want t
   beforeAll(() => {
     for (const folder of [join(files, "import"), home, join(root, "lib"), join(root, "old")])
       mkdirSync(folder, { recursive: true });
-    for (const name of ["look_at_archive", "in_site"])
-      writeFileSync(join(root, "lib", name), own(readNodeProgram(`features/hosting/sites/programs/${name}.sh`)), {
+    const folders = { look_at_archive: "import", in_site: "sites" };
+    for (const [name, folder] of Object.entries(folders))
+      writeFileSync(join(root, "lib", name), own(readNodeProgram(`features/hosting/${folder}/programs/${name}.sh`)), {
         mode: 0o755,
       });
     writeFileSync(join(root, "lib/systemd-run"), systemd, { mode: 0o755 });
