@@ -70,6 +70,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   "src/engine": [core, "src/store"],
   "src/monitor": cluster,
   "src/cloud": [core],
+  "src/certificates": [core],
   "src/ssh": [core],
   "src/telemetry": [core],
 
@@ -80,7 +81,11 @@ const layers: Readonly<Record<string, readonly string[]>> = {
 
   // What puts it together.
   "src/config": [...features, "src/auth", "src/chat", "src/store", "src/deprecated-members.ts"],
-  "src/background": [...features, "playbooks", "src/store", "src/engine", "src/monitor", "src/telemetry"],
+  "src/background": [
+    ...features,
+    "playbooks",
+    ...["store", "engine", "monitor", "certificates", "telemetry"].map(inSource),
+  ],
   "src/bot": [core, ...bot, "src/config", "src/background"],
   "src/cli": [...features, "playbooks", ...bot, "src/config", "src/bot"],
   "packages/fake-authority": ["src/store"],

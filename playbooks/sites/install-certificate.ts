@@ -4,7 +4,7 @@ import { asProcedure } from "../../src/core/cluster/converge.ts";
 import { joinWithAnd } from "../../src/core/util/format.ts";
 import { nodeStep, playbook, type Run } from "../../src/core/run/playbook.ts";
 import { convergeNode, observeValue } from "../../src/cluster/observation/query-node.ts";
-import { balancerUnit, certificateItems } from "../../src/features/hosting/certificates/desired/site-certificate.ts";
+import { balancerUnit, certificateItems } from "../../src/features/hosting/traffic/desired/certificates.ts";
 import { clusterInput } from "../steps/inspection/inspection.ts";
 import { loadAppliedCluster } from "../steps/load-cluster.ts";
 

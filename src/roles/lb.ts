@@ -19,11 +19,7 @@ import { luaFolder, luaItems, luaModuleStage } from "../features/hosting/traffic
 import { listen, nginxHead, tlsSettings, defaultCertificateFile } from "../cluster/nginx/desired/nginx.ts";
 import { pauseStateItem } from "../features/hosting/availability/desired/availability.ts";
 import { sftpProxy } from "../features/hosting/sites/desired/sftp.ts";
-import {
-  balancerUnit,
-  certificateItems,
-  includeTrusted,
-} from "../features/hosting/certificates/desired/site-certificate.ts";
+import { balancerUnit, certificateItems, includeTrusted } from "../features/hosting/traffic/desired/certificates.ts";
 
 /** The health check of a balancer, for the node itself. */
 export const healthUrl = "http://127.0.0.1:8080/healthz";

@@ -4,8 +4,8 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createAccountKey, thumbprintOf } from "../../src/background/hosting/certificates/acme/account-key.ts";
-import { orderCertificate, type CertificateOrder } from "../../src/background/hosting/certificates/acme/order.ts";
+import { createAccountKey, thumbprintOf } from "../../src/certificates/acme/account-key.ts";
+import { orderCertificate, type CertificateOrder } from "../../src/certificates/acme/order.ts";
 import { createCertificateRequest, readSignedCertificate } from "../../src/store/pki.ts";
 import { startAuthority } from "../../packages/fake-authority/src/authority.ts";
 

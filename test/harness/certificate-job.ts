@@ -1,7 +1,7 @@
-import { createAccountKey, thumbprintOf } from "../../src/background/hosting/certificates/acme/account-key.ts";
-import { maintainCertificates } from "../../src/background/hosting/certificates/acme/job.ts";
-import type { CertificateDependencies } from "../../src/background/hosting/certificates/acme/dependencies.ts";
-import { CertificateRefused } from "../../src/background/hosting/certificates/acme/session.ts";
+import { createAccountKey, thumbprintOf } from "../../src/certificates/acme/account-key.ts";
+import { maintainCertificates } from "../../src/certificates/job.ts";
+import type { CertificateDependencies } from "../../src/certificates/dependencies.ts";
+import { CertificateRefused } from "../../src/certificates/acme/session.ts";
 import type { AuthorityAccount } from "../../src/core/cluster/site-certificates.ts";
 import { openMemory } from "./certificate-memory.ts";
 

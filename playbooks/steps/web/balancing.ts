@@ -22,7 +22,7 @@ import { asProcedure } from "../../../src/core/cluster/converge.ts";
 import { valueIfKnown, type Fact } from "../../../src/core/cluster/fact.ts";
 import { runInParallel, type PlanContext } from "../../../src/core/run/playbook.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
-import { balancerUnit } from "../../../src/features/hosting/certificates/desired/site-certificate.ts";
+import { balancerUnit } from "../../../src/features/hosting/traffic/desired/certificates.ts";
 import { listAnswering } from "../load-cluster.ts";
 import { listServers, findMissing } from "../status-page.ts";
 import type { StandIn } from "../../../src/cluster/health/leave-preconditions.ts";

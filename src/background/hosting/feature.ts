@@ -6,7 +6,7 @@ import {
 import { botStamp } from "../../features/hosting/mail/ops/mail.ts";
 import { forBuiltClusters, type Feature } from "../feature.ts";
 import { createPushRoutes } from "./pushes/push-deploys.ts";
-import { createCertificateJob } from "./certificates/site-certificates.ts";
+import { createCertificateJob } from "./certificate-job.ts";
 import { readBookedEnd } from "../../features/nights/temporary-servers.ts";
 
 /** Sites with their traffic, mail and certificates. */

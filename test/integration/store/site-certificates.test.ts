@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createAccountKey, thumbprintOf } from "../../../src/background/hosting/certificates/acme/account-key.ts";
+import { createAccountKey, thumbprintOf } from "../../../src/certificates/acme/account-key.ts";
 import { createAuthority } from "../../../src/store/pki.ts";
 import { openState } from "../../../src/store/state.ts";
 import { onBothStores } from "../../harness/stores.ts";

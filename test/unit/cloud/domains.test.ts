@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { createTxtRecords } from "../../../src/background/hosting/certificates/acme/dns-challenge.ts";
+import { createTxtRecords } from "../../../src/certificates/acme/dns-challenge.ts";
 import { startBench, type Bench } from "../../../packages/lab/test/api/harness.ts";
 import { cloudOn, testContext } from "./cloud.ts";
 

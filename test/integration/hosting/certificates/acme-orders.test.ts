@@ -1,9 +1,9 @@
 // @module-tag ci
 import { X509Certificate } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { createAccountKey } from "../../../../src/background/hosting/certificates/acme/account-key.ts";
-import { deactivateAccount } from "../../../../src/background/hosting/certificates/acme/deactivation.ts";
-import { findRenewal } from "../../../../src/background/hosting/certificates/acme/renewal.ts";
+import { createAccountKey } from "../../../../src/certificates/acme/account-key.ts";
+import { deactivateAccount } from "../../../../src/certificates/acme/deactivation.ts";
+import { findRenewal } from "../../../../src/certificates/acme/renewal.ts";
 import { startAcmeClient } from "../../../harness/acme-client.ts";
 import { createProblem } from "../../../../packages/fake-authority/src/refusals.ts";
 import { present } from "../../../harness/rendered-files.ts";

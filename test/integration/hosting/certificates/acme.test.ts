@@ -2,7 +2,7 @@
 import { X509Certificate } from "node:crypto";
 import tls from "node:tls";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { createAccountKey } from "../../../../src/background/hosting/certificates/acme/account-key.ts";
+import { createAccountKey } from "../../../../src/certificates/acme/account-key.ts";
 import { startAcmeClient } from "../../../harness/acme-client.ts";
 import { present } from "../../../harness/rendered-files.ts";
 

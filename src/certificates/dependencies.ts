@@ -1,10 +1,10 @@
-import type { Cluster } from "../../../../core/cluster/cluster.ts";
-import type { Secret } from "../../../../core/util/secret.ts";
-import type { Clock } from "../../../../core/run/services.ts";
-import type { PublicCertificate, SiteCertificates } from "../../../../core/cluster/site-certificates.ts";
-import type { deactivateAccount } from "./deactivation.ts";
-import type { orderCertificate } from "./order.ts";
-import type { findRenewal } from "./renewal.ts";
+import type { Cluster } from "../core/cluster/cluster.ts";
+import type { Secret } from "../core/util/secret.ts";
+import type { Clock } from "../core/run/services.ts";
+import type { PublicCertificate, SiteCertificates } from "../core/cluster/site-certificates.ts";
+import type { deactivateAccount } from "./acme/deactivation.ts";
+import type { orderCertificate } from "./acme/order.ts";
+import type { findRenewal } from "./acme/renewal.ts";
 
 /** A certificate as its authority signed it. */
 export interface SignedCertificate extends Omit<PublicCertificate, "domains" | "renewAt"> {

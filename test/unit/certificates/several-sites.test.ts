@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from "vitest";
-import { aCluster, aSite } from "../../../../../../harness/fixtures/cluster.ts";
-import { account, aCertificateJob, refusing } from "../../../../../../harness/certificate-job.ts";
+import { aCluster, aSite } from "../../harness/fixtures/cluster.ts";
+import { account, aCertificateJob, refusing } from "../../harness/certificate-job.ts";
 
 const [hour, day] = [3_600_000, 86_400_000];
 const settings = { directory: "https://acme.example/dir" };

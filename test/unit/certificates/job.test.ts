@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { CertificateRefused } from "../../../../../../../src/background/hosting/certificates/acme/session.ts";
-import { OpsError } from "../../../../../../../src/core/util/errors.ts";
-import { aCluster } from "../../../../../../harness/fixtures/cluster.ts";
-import { account, aCertificateJob, refusing } from "../../../../../../harness/certificate-job.ts";
+import { CertificateRefused } from "../../../src/certificates/acme/session.ts";
+import { OpsError } from "../../../src/core/util/errors.ts";
+import { aCluster } from "../../harness/fixtures/cluster.ts";
+import { account, aCertificateJob, refusing } from "../../harness/certificate-job.ts";
 
 const domains = ["shop.example.org", "www.shop.example.org"];
 const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];
