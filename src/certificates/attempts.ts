@@ -5,7 +5,7 @@ import { CertificateRefused } from "./acme/session.ts";
 
 /** Backoff of a certificate or a domain after failures. */
 interface Backoff {
-  /** `undefined` before the first attempt. */
+  /** Why the last attempt failed; `null` if it did not, `undefined` before the first attempt. */
   readonly problem: string | null | undefined;
   /** Number of failures in a row. */
   readonly failures: number;
@@ -16,7 +16,7 @@ interface Backoff {
 /** Domains of a certificate that the authority refused, each with the reason. The others are ordered without them. */
 export type Refusals = ReadonlyMap<string, Pick<Backoff, "problem">>;
 
-/** Result of the attempts at a certificate since this process began. */
+/** Backoff of a certificate and of its refused domains. It is kept in memory, so a restart resets it. */
 interface History extends Backoff {
   readonly refused: ReadonlyMap<string, Backoff>;
 }
@@ -25,13 +25,13 @@ interface History extends Backoff {
 export interface Attempts {
   /** Why the last attempt failed, wholly or in part; `null` if it did not, `undefined` until the first has ended. */
   problem(certificate: string): string | null | undefined;
-  /** Runs `work`, which returns such a problem, unless it is under way or backing off. */
+  /** Runs `work`, which returns the certificate's problem, unless an attempt is under way or the backoff lasts. */
   start(certificate: string, work: (refused: Refusals) => Promise<string | null>): Promise<void>;
 }
 
 /**
- * Delay by the number of failures. An authority lets a domain fail five times an hour. The first failure may be due to
- * a failover of the balancers.
+ * Delay before the next attempt, by the number of failures in a row. An authority lets a domain fail validation five
+ * times an hour. The first failure may be due to a failover of the load balancers.
  */
 const delaysMs = [0, 2, 15, 30, 60, 120, 240, 360].map((minutes) => minutes * minuteMs);
 
@@ -45,7 +45,7 @@ export function createAttempts({ now }: Pick<Clock, "now">, signal: AbortSignal)
 
   function addFailure({ failures, refused }: History, error: unknown): History {
     const { code, message } = toFailure(error);
-    // An authority counts what it refused, not what did not reach it.
+    // Requests that never reached the authority do not count toward its rate limits, so the delay stays short.
     if (code === "authority_unreachable") return { ...backOff(message, 1), refused };
     if (!(error instanceof CertificateRefused)) return { ...backOff(message, failures + 1), refused };
 

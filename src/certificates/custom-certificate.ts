@@ -10,21 +10,21 @@ import type { CertificateDependencies } from "./dependencies.ts";
 
 /** A certificate that users supply in a file, with its key. */
 interface CustomCertificate extends Validity {
-  /** As PEM, followed by its chain. */
+  /** The certificate as PEM, followed by its chain. */
   readonly certificate: string;
   readonly key: Secret<string>;
   /** SHA-256 of the DER, lower-case hexadecimal without separators. */
   readonly fingerprint: string;
-  /** Whether it is valid for a domain, by name or by a wildcard. */
+  /** Whether the certificate is valid for a domain, by name or by a wildcard. */
   readonly covers: (domain: string) => boolean;
 }
 
-/** Notice before expiry, long enough to get another certificate. */
+/** How long before a custom certificate expires its users are warned: long enough to get another one. */
 const noticeMs = 21 * dayMs;
 
 const pemBlock = /-----BEGIN [A-Z0-9 ]+-----[^-]+-----END [A-Z0-9 ]+-----/g;
 
-/** Serves the certificate in a user's file. Returns what they have to do about it; `null` if nothing. */
+/** Stores and installs the certificate in a user's file. Returns what the user has to fix; `null` if nothing. */
 export async function maintainCustomCertificate(
   { certificates, clock, readFile }: Pick<CertificateDependencies, "certificates" | "clock" | "readFile">,
   { blueprint }: Cluster,

@@ -19,9 +19,9 @@ export interface CertificateDependencies {
     domains: readonly string[],
   ) => Promise<{ readonly request: Uint8Array; readonly key: Secret<string> }>;
   readonly readSigned: (chain: string, key: Secret<string>) => SignedCertificate;
-  /** Whether all balancers that answer have the current certificates and settings. */
+  /** Whether all load balancers that answer have the current certificates and settings. */
   readonly isInstalled: (cluster: Cluster, signal: AbortSignal) => Promise<boolean>;
-  /** Starts a run that installs them, and waits for it. */
+  /** Starts a run that installs the certificates on the load balancers, and waits for it for about a minute. */
   readonly install: (cluster: Cluster, signal: AbortSignal) => Promise<void>;
   /** Aborted when the bot stops. */
   readonly signal: AbortSignal;

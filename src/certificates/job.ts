@@ -21,7 +21,7 @@ export function maintainCertificates(dependencies: CertificateDependencies): (cl
   const lastInstalls = new Map<string, Promise<void>>();
   const preparing = new Set<string>();
 
-  /** Installs what the balancers lack, one run at a time, so that orders that end together share a run. */
+  /** Installs certificates that the load balancers lack, one run at a time, so that orders that end together share one. */
   function install(cluster: Cluster): Promise<void> {
     const installIfNeeded = async () => {
       if (!(await dependencies.isInstalled(cluster, signal))) await dependencies.install(cluster, signal);
@@ -34,7 +34,7 @@ export function maintainCertificates(dependencies: CertificateDependencies): (cl
     return next;
   }
 
-  /** Stores the current problems. A certificate that this process has not checked yet keeps its stored one. */
+  /** Stores each certificate's problem. A certificate that this process has not checked yet keeps its stored problem. */
   async function saveProblems(cluster: string, groups: readonly Pick<CertificateGroup, "name">[]): Promise<void> {
     const stored = await certificates.problems(cluster);
 
@@ -49,11 +49,14 @@ export function maintainCertificates(dependencies: CertificateDependencies): (cl
     if (!isSame) await certificates.saveProblems(cluster, problems);
   }
 
-  /** Does what must precede any order. Returns the account and the stored certificates. */
+  /**
+   * Before any order: sets up the ACME account, and deletes obsolete certificates. Returns the account, and the
+   * certificates as they were stored before the deletion.
+   */
   async function prepare(cluster: Cluster, directory: string) {
     const { name } = cluster.blueprint;
     const account = await certificates.account(name, createAccount);
-    // Balancers need the account's thumbprint to answer challenges. This also updates one that was off.
+    // Load balancers need the account's thumbprint to answer challenges. This also updates a balancer that was off.
     await install(cluster);
     await deactivateFormerAccounts(dependencies, name, directory);
 
@@ -97,7 +100,10 @@ function createAccount(): AuthorityAccount {
   return { key, thumbprint: thumbprintOf(key) };
 }
 
-/** Whoever read the secrets before their rotation has the keys of these accounts, and could go on ordering. */
+/**
+ * Deactivates the ACME accounts that a rotation of secrets has replaced. Whoever read the secrets before has their keys,
+ * and could go on ordering certificates.
+ */
 async function deactivateFormerAccounts(
   { certificates, deactivateAccount, signal }: CertificateDependencies,
   cluster: string,

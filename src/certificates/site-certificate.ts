@@ -18,7 +18,7 @@ import type { CertificateDependencies, SignedCertificate } from "./dependencies.
 /** Suffix of the name under which a site's previous certificate is stored, for domains that the new one lacks. */
 const previousSuffix = "-before";
 
-/** Least time before another site gets its own certificate: Let's Encrypt issues 50 new ones a week for a domain. */
+/** Least time before another site gets its own certificate: Let's Encrypt issues 50 a week for a domain. */
 const splitIntervalMs = 5 * hourMs;
 
 type StoredCertificates = ReadonlyMap<string, PublicCertificate>;
@@ -29,7 +29,7 @@ interface WantedCertificate {
   readonly settings: NonNullable<Cluster["blueprint"]["certificates"]>;
   readonly account: AuthorityAccount;
   readonly group: CertificateGroup;
-  /** Whether the site still uses the shared certificate, and it is its turn to get its own. */
+  /** Whether the site still uses the shared certificate, and is the next to get its own. */
   readonly isSplitting: boolean;
   readonly refused: Refusals;
 }
@@ -69,7 +69,10 @@ export async function maintainSiteCertificate(
   return problem;
 }
 
-/** A certificate of another authority, such as a staging one, is served only until the configured one has issued. */
+/**
+ * The certificate, unless another authority than the configured one has issued it, such as a staging one. Such a
+ * certificate counts as missing, and so is served only until a new one is issued.
+ */
 function ignoreOtherAuthority(
   certificate: PublicCertificate | undefined,
   directory: string,
@@ -96,7 +99,7 @@ async function issueCertificate(
   return { ...signed, ...renewal, domains, source: settings.directory };
 }
 
-/** Stores a new certificate. Domains that it lacks keep the previous one for as long as that is valid. */
+/** Stores a new certificate. Domains that it lacks keep the previous certificate until that expires. */
 async function saveCertificate(
   { certificates }: CertificateDependencies,
   { cluster, group }: WantedCertificate,
@@ -127,7 +130,7 @@ export function findNextToSplit(
   return groups.find(usesShared)?.name;
 }
 
-/** Names of expired certificates to delete. One that visitors still get stays until another one replaces it. */
+/** Names of expired certificates to delete. One that is still served stays until a valid one replaces it. */
 export function findObsolete({ blueprint }: Cluster, stored: StoredCertificates, now: number): string[] {
   const valid = new Map([...stored].filter(([, { until }]) => now < until));
   const validDomains = new Set([...assignCertificates(blueprint, valid).values()].flat());
@@ -138,7 +141,7 @@ export function findObsolete({ blueprint }: Cluster, stored: StoredCertificates,
   return expired.filter((name) => name.endsWith(previousSuffix) || !lacksReplacement(name));
 }
 
-/** Renewal is due when the authority says, but after two thirds of the lifetime at the latest. */
+/** When to renew a certificate: when the authority suggests, but after two thirds of its lifetime at the latest. */
 async function planRenewal(
   { findRenewal, clock, signal }: CertificateDependencies,
   directory: string,
@@ -191,7 +194,7 @@ async function findUnverifiable(
   return domains.filter((_, index) => results[index] !== true);
 }
 
-/** What people have to do about domains without a certificate; `null` without any. */
+/** What users have to do about domains that get no certificate; `null` if there are none. */
 function describeLeftOut(cluster: Cluster, unverifiable: readonly string[], refused: Refusals): string | null {
   const wildcards = unverifiable.filter(isWildcard);
   const plain = unverifiable.filter((domain) => !isWildcard(domain));

@@ -1,7 +1,7 @@
 import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, sign } from "node:crypto";
 import { Secret } from "../../core/util/secret.ts";
 
-/** Public key of an account as a JWK, with its members in the order that the thumbprint needs (RFC 7638). */
+/** Public key of an ACME account as a JWK, with its members in the order that the thumbprint needs (RFC 7638). */
 export function publicKeyOf(key: Secret<string>) {
   const { crv, kty, x, y } = createPublicKey(createPrivateKey(key.reveal())).export({ format: "jwk" });
   return { crv, kty, x, y };
@@ -13,7 +13,7 @@ export function createAccountKey(): Secret<string> {
   return new Secret(privateKey.export({ format: "pem", type: "pkcs8" }).toString());
 }
 
-/** Thumbprint of an account's key, which follows the token in the answer to a challenge (RFC 8555, 8.1). */
+/** Thumbprint of an ACME account's key, which follows the token in the answer to a challenge (RFC 8555, 8.1). */
 export function thumbprintOf(key: Secret<string>): string {
   const jwk = JSON.stringify(publicKeyOf(key));
   return createHash("sha256").update(jwk).digest("base64url");
@@ -21,7 +21,7 @@ export function thumbprintOf(key: Secret<string>): string {
 
 const encode = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString("base64url");
 
-/** Body of a signed request (RFC 8555, 6.2). Without a payload it is a POST-as-GET, which only reads. */
+/** JWS body of a signed ACME request (RFC 8555, 6.2). Without a payload it is a POST-as-GET, which only reads. */
 export function signRequest(key: Secret<string>, header: object, payload: object | null): string {
   const protectedHeader = encode({ alg: "ES256", ...header });
   const body = payload === null ? "" : encode(payload);

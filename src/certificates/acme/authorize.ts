@@ -20,21 +20,21 @@ const Authorization = z.object({
 });
 type Authorization = z.infer<typeof Authorization>;
 
-/** Temporary TXT records that prove to an authority who controls a zone (the challenge `dns-01`). */
+/** Temporary TXT records that prove to a certificate authority who controls a zone (the challenge `dns-01`). */
 export interface TxtRecords {
   /** Resolves once all name servers of the zone serve the record. */
   publish(name: string, text: string, signal: AbortSignal): Promise<void>;
   remove(name: string, text: string): Promise<void>;
 }
 
-/** Means to answer challenges. */
+/** The account key and the DNS access with which ACME challenges are answered. */
 interface ChallengeSolver {
   readonly accountKey: Secret<string>;
-  /** Needed for wildcards. */
+  /** Access to TXT records, which wildcard domains need. */
   readonly txtRecords?: TxtRecords | undefined;
 }
 
-/** Has the authority validate all domains, so that one refusal names every domain that it does not accept. */
+/** Completes all authorizations of an ACME order, even if one fails, so that one error names every refused domain. */
 export async function authorizeAll(
   session: Session,
   urls: readonly string[],
@@ -56,7 +56,7 @@ export async function authorizeAll(
   throw new CertificateRefused(message, domains);
 }
 
-/** Has the authority validate a domain: over HTTP, or by DNS for a wildcard. */
+/** Completes the ACME authorization of one domain: by `http-01`, or by `dns-01` for a wildcard. */
 async function authorize(session: Session, url: string, solver: ChallengeSolver, signal: AbortSignal): Promise<void> {
   const authorization = parseAuthorization((await session.post(url)).text);
   const { status, identifier, challenges, wildcard = false } = authorization;
@@ -87,7 +87,7 @@ async function authorize(session: Session, url: string, solver: ChallengeSolver,
     });
     await validate();
   } finally {
-    // A record that stays behind is harmless, and must not undo a successful validation.
+    // A TXT record that stays behind is harmless, and must not undo a successful validation.
     await txtRecords.remove(name, digest).catch(() => undefined);
   }
 }

@@ -2,7 +2,7 @@ import type { Secret } from "../../core/util/secret.ts";
 import { CertificateRefused, openSession } from "./session.ts";
 
 /**
- * Deactivates the account with this key for good, so that the authority takes no more orders from it (RFC 8555, 7.3.6).
+ * Deactivates the ACME account with this key for good, so that it can order no more certificates (RFC 8555, 7.3.6).
  * An account that is unknown or already deactivated is no error.
  * @throws CertificateRefused or OpsError `authority_unreachable`
  */

@@ -9,7 +9,7 @@ import type { TxtRecords } from "./authorize.ts";
 const propagationTimeoutMs = 30 * minuteMs;
 const pollIntervalMs = 10_000;
 
-/** TXT records for challenges, in zones at the cloud provider. */
+/** TXT records for `dns-01` challenges, in DNS zones at the cloud provider. */
 export function createTxtRecords(
   cloud: Pick<Cloud, "addDomainRecord" | "removeDomainRecord">,
   isVisible: (name: string, text: string) => Promise<boolean> = isPropagated,
@@ -33,7 +33,7 @@ export function createTxtRecords(
   };
 }
 
-/** Whether every name server of the zone serves the record: the authority may ask any of them. */
+/** Whether every name server of the zone serves the TXT record: the certificate authority may ask any of them. */
 async function isPropagated(name: string, text: string): Promise<boolean> {
   const servers = await findNameServers(name);
   if (!servers[0]) return false;

@@ -11,7 +11,10 @@ export interface AuthorityResponse {
 
 const timeoutMs = 20_000;
 
-/** @throws OpsError `authority_unreachable`, also when the connection breaks during the response */
+/**
+ * Sends one HTTP request to a certificate authority.
+ * @throws OpsError `authority_unreachable`, also when the connection breaks during the response
+ */
 export async function askAuthority(
   url: string,
   signal: AbortSignal,
@@ -29,7 +32,7 @@ export async function askAuthority(
   }
 }
 
-/** Reads a resource that needs no account. @throws OpsError `authority_unreachable`, also for a status of 5xx */
+/** Reads an ACME resource that needs no account. @throws OpsError `authority_unreachable`, also for a status of 5xx */
 export async function readPublic(
   url: string,
   signal: AbortSignal,
@@ -49,7 +52,7 @@ export function readRetryAfter(headers: Headers, now = Date.now()): number | nul
   return Math.min(Math.max(waitMs, 0), dayMs);
 }
 
-/** `null` for text that is not JSON, such as the error page of a proxy in front of the authority. */
+/** Parses a response body; `null` if it is not JSON, such as the error page of a proxy in front of the authority. */
 export function readJson(text: string): unknown {
   try {
     return JSON.parse(text);

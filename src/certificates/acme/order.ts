@@ -16,24 +16,24 @@ const Order = z.object({
 
 /** Parameters of an order at an ACME authority. */
 export interface CertificateOrder {
-  /** `https://acme-v02.api.letsencrypt.org/directory` */
+  /** URL of the ACME directory, such as `https://acme-v02.api.letsencrypt.org/directory` */
   readonly directory: string;
-  /** Where the authority writes when something is wrong with the certificate. */
+  /** Contact address, to which the authority writes when something is wrong with the certificate. */
   readonly email?: string | undefined;
   readonly accountKey: Secret<string>;
   readonly domains: readonly string[];
   /** Certificate signing request (PKCS #10), as DER. */
   readonly request: Uint8Array;
-  /** Id of the certificate that it replaces; such renewals are exempt from the authority's rate limits. */
+  /** Id of the certificate that this order replaces; such renewals are exempt from the authority's rate limits. */
   readonly replaces?: string | undefined;
-  /** Needed for wildcards. */
+  /** Access to TXT records, which wildcard domains need. */
   readonly txtRecords?: TxtRecords | undefined;
 }
 
 /**
  * Orders a certificate for domains whose servers answer every challenge at `/.well-known/acme-challenge/` with the
- * thumbprint of this account. Returns it as PEM, with its chain. Earlier orders that were interrupted do no harm.
- * @throws CertificateRefused with the authority's reason and the domains it is about
+ * thumbprint of this account. Returns the chain as PEM. Earlier orders that were interrupted do no harm.
+ * @throws CertificateRefused with the authority's reason and the refused domains
  * @throws OpsError `authority_unreachable`
  */
 export async function orderCertificate(order: CertificateOrder, signal: AbortSignal): Promise<string> {
@@ -61,7 +61,7 @@ export async function orderCertificate(order: CertificateOrder, signal: AbortSig
   }
 }
 
-/** Reasons for which an order is not accepted as a renewal, such as an earlier renewal (RFC 9773, 5). */
+/** ACME errors that refuse an order as a renewal, as when the certificate was renewed before (RFC 9773, 5). */
 const renewalRefusals = ["alreadyReplaced", "malformed", "unauthorized"];
 
 async function placeOrder(session: Session, domains: readonly string[], replaces?: string) {
@@ -88,7 +88,7 @@ function finishOrder(session: Session, url: string, request: Uint8Array, signal:
   return poll(session, url, advance, signal);
 }
 
-/** `null` while the authority cannot deliver it yet. */
+/** The issued certificate chain as PEM; `null` while the authority cannot deliver it yet. */
 async function downloadCertificate(session: Session, url: string): Promise<string | null> {
   const answer = await session.post(url).catch(ignoreReasons("malformed", "serverInternal"));
   if (answer === null) return null;
@@ -97,7 +97,7 @@ async function downloadCertificate(session: Session, url: string): Promise<strin
 
 const parseOrder = (text: string) => Order.parse(JSON.parse(text));
 
-/** Whether a certificate has the public key of a request. Both hold it in the same encoding. */
+/** Whether a certificate has the public key of a signing request. Both hold the key in the same encoding. */
 function matchesRequest(chain: string, request: Uint8Array): boolean {
   const publicKey = new X509Certificate(chain).publicKey.export({ type: "spki", format: "der" });
   return Buffer.from(request).includes(publicKey);

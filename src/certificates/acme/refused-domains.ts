@@ -1,6 +1,6 @@
 import { CertificateRefused } from "./session.ts";
 
-/** Reasons that are about a domain, also where the authority does not say which (RFC 8555, 6.7). */
+/** ACME error types that blame a domain, even if the authority does not say which (RFC 8555, 6.7). */
 const domainReasons = ["rejectedIdentifier", "unsupportedIdentifier", "caa", "dns"];
 
 /**
@@ -35,10 +35,10 @@ function findNamedDomains({ domains, message, reason }: CertificateRefused, orde
   const names = domains.length > 0 ? domains : namesInMessage;
   const exact = ordered.filter((domain) => names.includes(domain));
 
-  // Let's Encrypt has one reason for all its rate limits; only the message tells them apart.
+  // Let's Encrypt has one error type for all its rate limits; only the message tells them apart.
   const isRegisteredDomainLimit = reason === "rateLimited" && message.includes("already issued for");
   if (exact.length > 0 && !isRegisteredDomainLimit) return exact;
 
-  // A CAA record applies to all subdomains, and so does the limit of a registered domain.
+  // A CAA record applies to all subdomains, and so does the rate limit of a registered domain.
   return ordered.filter((domain) => names.some((name) => domain === name || domain.endsWith(`.${name}`)));
 }

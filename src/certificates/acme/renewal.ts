@@ -6,13 +6,13 @@ import { readPublic, readRetryAfter } from "./http.ts";
 const Directory = z.object({ renewalInfo: z.url().optional() });
 const RenewalInfo = z.object({ suggestedWindow: z.object({ start: z.coerce.date(), end: z.coerce.date() }) });
 
-/** As RFC 9773, 4.3.2, recommends. */
+/** How often renewal information is polled without a `Retry-After`, as RFC 9773, 4.3.2, recommends. */
 const defaultPollIntervalMs = 6 * hourMs;
 
 /** When an authority wants a certificate renewed, and when to ask it again, in milliseconds since 1970. */
 interface Renewal {
   readonly renewAt: number;
-  /** Asking again matters: an authority moves the renewal to now before it revokes a certificate. */
+  /** Time of the next poll. It matters: an authority moves the renewal to now before it revokes a certificate. */
   readonly askAgainAt: number;
 }
 

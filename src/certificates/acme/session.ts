@@ -9,7 +9,7 @@ const Directory = z.object({
   newNonce: z.url(),
   newAccount: z.url(),
   newOrder: z.url(),
-  /** When to renew, by RFC 9773. */
+  /** URL of the renewal information (RFC 9773), which says when to renew a certificate. */
   renewalInfo: z.url().optional(),
   meta: z.object({ externalAccountRequired: z.boolean().optional() }).optional(),
 });
@@ -26,11 +26,11 @@ interface Answer {
   /** URL of the created resource. */
   readonly location: string;
   readonly text: string;
-  /** After how long to ask again; `null` if it does not say. */
+  /** The header `Retry-After`; `null` without a valid one. */
   readonly retryAfterMs: number | null;
 }
 
-/** A session with an authority, signed by one account. */
+/** A session with an ACME authority, whose requests one account signs. */
 export interface Session {
   readonly urls: Directory;
   /** URL of the account. */
@@ -43,12 +43,12 @@ export interface Session {
   post(url: string, payload?: object): Promise<Answer>;
 }
 
-/** An account at an authority. */
+/** What identifies an account at an ACME authority. */
 interface Login {
   readonly directory: string;
   readonly email?: string | undefined;
   readonly key: Secret<string>;
-  /** Refuses to log in where there is no account yet. */
+  /** Whether logging in fails if the key has no account yet, instead of creating one. */
   readonly onlyReturnExisting?: boolean;
 }
 
@@ -61,7 +61,7 @@ export async function openSession(login: Login, signal: AbortSignal): Promise<Se
   const { directory: _directory, email, key, ...options } = login;
   const urls = await readDirectory(login, signal);
 
-  // A pool, because each nonce is valid once and requests are sent in parallel.
+  // Unused nonces are pooled, because each is valid once and requests are sent in parallel.
   let nonces: (string | null)[] = [];
   // The public key identifies the account until its URL is known.
   let identity: object = { jwk: publicKeyOf(key) };
@@ -96,7 +96,7 @@ export async function openSession(login: Login, signal: AbortSignal): Promise<Se
     const refusal = toRefusal(url, readJson(text) ?? fallback, retryAfterMs);
     if (refusal.reason !== "badNonce" || triesLeft === 1) throw refusal;
 
-    // Nonces that have waited as long have expired as well.
+    // If this nonce has expired, so have the older ones in the pool. Only the newest is kept.
     nonces = nonces.slice(-1);
     return post(url, payload, triesLeft - 1);
   }
@@ -122,7 +122,7 @@ async function readDirectory({ directory, onlyReturnExisting }: Login, signal: A
   return urls;
 }
 
-/** An authority issued no certificate. */
+/** A certificate authority refused a request, or did not complete an order. */
 export class CertificateRefused extends OpsError {
   /** The refused domains; empty when the refusal is not about particular ones. */
   readonly domains: readonly string[];
@@ -143,7 +143,7 @@ export class CertificateRefused extends OpsError {
   }
 }
 
-/** Converts an authority's problem document (RFC 8555, 6.7). */
+/** Converts an ACME problem document (RFC 8555, 6.7) to an error. */
 export function toRefusal(url: string, problem: unknown, retryAfterMs: number | null = null): CertificateRefused {
   const { type, detail, subproblems } = Problem.safeParse(problem).data ?? Problem.parse({});
   const domains = subproblems.flatMap(({ identifier }) => identifier?.value ?? []);
@@ -159,7 +159,7 @@ export function ignoreReasons(...reasons: readonly string[]): (error: unknown) =
   };
 }
 
-/** Reads a resource until `toResult` returns something other than `null`. Validation takes some seconds. */
+/** Polls an ACME resource until `toResult` returns something other than `null`. Validation takes some seconds. */
 export async function poll<T>(
   session: Session,
   url: string,

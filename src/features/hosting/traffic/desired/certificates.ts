@@ -19,7 +19,7 @@ import {
 const httpFile = `${trustedFolder}/http.conf`;
 const serverFile = `${trustedFolder}/server.conf`;
 
-/** Directives for a balancer's `nginx.conf`. They are patterns, because the files need not exist. */
+/** `include` directives for a load balancer's `nginx.conf`. They are globs, because the files need not exist. */
 export const includeTrusted = {
   http: `  include ${trustedFolder}/http*.conf;\n`,
   server: `    include ${trustedFolder}/server*.conf;\n`,
@@ -51,8 +51,8 @@ ${listen("443 ssl http2")}${names}  ssl_certificate ${certificateFile(name)};
 };
 
 /**
- * Stateless answer to HTTP challenges, the same on both balancers and for every order. That is safe, because an order
- * of another account than Nonet's expects another thumbprint.
+ * Stateless answer to ACME's `http-01` challenges, the same on both load balancers and for every order. That is safe,
+ * because an order of another account than Nonet's expects another thumbprint.
  */
 const challengeLocation = (thumbprint: string): string => `location ~ ^/\\.well-known/acme-challenge/([-_a-zA-Z0-9]+)$ {
   default_type text/plain;
@@ -63,7 +63,7 @@ const challengeLocation = (thumbprint: string): string => `location ~ ^/\\.well-
 const certificateItem = (path: string, certificate: Certificate): DesiredItem =>
   fileItem(path, withKey(certificate), { mode: "0600" });
 
-/** The certificates of sites on a balancer, and the servers that use them. Each file precedes those that name it. */
+/** The certificates of sites on a load balancer, and nginx's server blocks for them. Each file precedes those that name it. */
 export function certificateItems({ blueprint }: Cluster, { site, acme }: ClusterSecrets): DesiredItem[] {
   if (acme === undefined) {
     const defaultCertificate = certificateItem(defaultCertificateFile, site);

@@ -41,17 +41,17 @@ export const ArchiveInspection = z.object({
       tables: z.int(),
       rows: RowCounts.or(z.tuple([])),
       prefix: z.string().nullable().default(null),
-      /** Size of the dump. */
+      /** Size of the dump in bytes. */
       bytes: z.int().default(0),
-      /** Further room on each database, for tables that the import writes twice. */
+      /** Additional bytes that each database node needs, for tables that the import writes twice. */
       copyBytes: z.int().optional(),
     })
     .nullable(),
-  /** Candidates that fit equally well, so that the user has to choose. */
+  /** Sites or dumps in the archive that fit equally well, so that the user has to choose. */
   choices: z.array(z.object({ what: z.enum(["site", "database"]), paths: z.array(z.string()) })).default([]),
   /** Dumps that are not loaded. */
   leftOut: z.array(z.object({ path: z.string(), why: z.string() })).default([]),
-  /** Missing where the node has the programs of an earlier version of Nonet. */
+  /** Breakdown of the archive's files; missing where the node has the programs of an earlier version of Nonet. */
   account: ArchiveAccount.nullish(),
   /** Former domain of the site, if its data names one. */
   domain: z.string().nullable().default(null),
@@ -63,7 +63,7 @@ export const ArchiveInspection = z.object({
   free: z.int().nullable().default(null),
   /** Bytes of the live site that are copied into the new version. */
   copied: z.int().default(0),
-  /** Database of the live site, for comparison. */
+  /** Tables and rows in the database of the live site, for comparison. */
   now: z
     .object({ tables: z.int(), rows: RowCounts.or(z.tuple([])) })
     .nullable()
