@@ -10,7 +10,7 @@ import { configure } from "../steps/setup/configure.ts";
 import { listGroupLabels } from "../steps/machines/labels.ts";
 import { createMachines } from "../steps/machines/create.ts";
 import { firstOf, loadBlueprint, loadCluster } from "../steps/load-cluster.ts";
-import { formatUtcTime } from "./steps/format-time.ts";
+import { formatUnixSeconds } from "./steps/format-time.ts";
 import { parseRestoreTime, planRestore } from "./steps/plan-restore.ts";
 import { requireBackupAccess } from "./steps/read-backups.ts";
 import { restoreData } from "./steps/restore-data.ts";
@@ -118,7 +118,9 @@ function beginRestore(run: Run, { cluster: name, region, time }: Input): Promise
     await clusters.saveInventory({ cluster: name, nodes: {}, publicAddress: null });
 
     const sentence =
-      moment === "latest" ? "Restoring the latest backups." : `Restoring the state before ${formatUtcTime(moment)}.`;
+      moment === "latest"
+        ? "Restoring the latest backups."
+        : `Restoring the state before ${formatUnixSeconds(moment)}.`;
     return { sentence, value: { ...restoring, formerAddress }, changed: 1 };
   });
 }
@@ -129,7 +131,7 @@ async function saveProgress(run: Run, name: string, until: number): Promise<void
     const { restoring, ...access } = await requireBackupAccess(run.services, name);
     if (restoring !== undefined)
       await run.services.vault.backups.save(name, { ...access, restoring: { ...restoring, until } });
-    return { sentence: `Restored all data up to ${formatUtcTime(until)}.` };
+    return { sentence: `Restored all data up to ${formatUnixSeconds(until)}.` };
   });
 }
 
@@ -172,7 +174,7 @@ function summarize(cluster: Cluster, outcome: RestoreOutcome): HelpfulResult {
   problems.push(...verification.failed);
   next.push(...verification.next);
 
-  const moment = until === null ? "an unknown moment" : formatUtcTime(until);
+  const moment = until === null ? "an unknown moment" : formatUnixSeconds(until);
   const which = paused.sites.length === 0 ? "its" : "its other";
   const running = `${name} runs in ${regions.cluster} with ${which} sites as they were at ${moment}`;
   const text = joinLines(...reports.map((report) => describeReport(cluster, report)), paused.missed, domainAdvice);

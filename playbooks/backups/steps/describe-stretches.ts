@@ -6,13 +6,13 @@ import {
   type BackupStretch,
 } from "../../../src/features/backups/stretches.ts";
 import { pluralize } from "../../../src/core/util/format.ts";
-import { formatUtcTime, toIso } from "./format-time.ts";
+import { formatUnixSeconds, toIso } from "./format-time.ts";
 
 /** Number of gaps that a card names, the newest ones; `--json` has all. */
 const maxGaps = 5;
 
 /** To the second, so that each time that is shown can be pasted into a restore. */
-const formatPoint = (at: number): string => formatUtcTime(at / 1000);
+const formatPoint = (at: number): string => formatUnixSeconds(at / 1000);
 
 /** Nodes with programs of an earlier version report only the newest stretch. */
 function listStretches({ since, until, stretches }: JobState): readonly BackupStretch[] {

@@ -1,7 +1,7 @@
 import { formatMoment, ownZone } from "../../../src/core/util/moment.ts";
 
 /** Unix time in seconds as `2026-12-22 10:32:05 UTC`. */
-export function formatUtcTime(seconds: number): string {
+export function formatUnixSeconds(seconds: number): string {
   const dateTime = new Date(seconds * 1000).toISOString().slice(0, 19);
   return `${dateTime.replace("T", " ")} UTC`;
 }

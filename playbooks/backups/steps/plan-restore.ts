@@ -14,7 +14,7 @@ import { checkAvailability, describeUnknownPrices, monthlyTotal } from "../../st
 import { checkCreation } from "../../steps/machines/check-creation.ts";
 import { loadBlueprint } from "../../steps/load-cluster.ts";
 import { missingMachines } from "../../cluster/steps/plan-changes.ts";
-import { formatUtcTime } from "./format-time.ts";
+import { formatUnixSeconds } from "./format-time.ts";
 import { requireBackupAccess } from "./read-backups.ts";
 import { docsPath } from "../../../src/core/command/command-line.ts";
 import { firstUpdatesNote } from "../../steps/machines/update-new-machine.ts";
@@ -71,7 +71,7 @@ export async function planRestore(
   const where =
     regions.cluster === stored.regions.cluster ? "" : ` in ${regions.cluster}, with admin1 in ${regions.admin}`;
   const state =
-    moment === null ? "with all sites from its backups" : `with all sites as they were at ${formatUtcTime(moment)}`;
+    moment === null ? "with all sites from its backups" : `with all sites as they were at ${formatUnixSeconds(moment)}`;
   const what = access.restoring === undefined ? "Rebuilds" : "Continues rebuilding";
   return {
     summary: joinSentences(
@@ -83,7 +83,7 @@ export async function planRestore(
     input: {
       cluster: name,
       ...(region !== undefined && { region }),
-      ...(moment !== null && { time: formatUtcTime(moment) }),
+      ...(moment !== null && { time: formatUnixSeconds(moment) }),
     },
     // Listed even if all machines already exist.
     changes: [
@@ -161,7 +161,7 @@ async function describeNewestBackups(
     let newest = 0;
     for await (const { isLatest, isMarker, modified } of versions)
       if (isLatest && !isMarker) newest = Math.max(newest, modified.getTime());
-    if (newest > 0) return `${kind} of ${formatUtcTime(Math.floor(newest / 1000))}`;
+    if (newest > 0) return `${kind} of ${formatUnixSeconds(Math.floor(newest / 1000))}`;
 
     throw new OpsError({
       code: "no_backups",

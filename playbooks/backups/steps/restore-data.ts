@@ -16,7 +16,7 @@ import { restoredStorage } from "../../../src/features/backups/ops/restored-file
 import { findActiveNode } from "../../steps/pair/active-nodes.ts";
 import { toStepOutcome } from "../../steps/converge-step.ts";
 import { findNode } from "../../steps/load-cluster.ts";
-import { formatUtcTime } from "./format-time.ts";
+import { formatUnixSeconds } from "./format-time.ts";
 import { requireBackupAccess } from "./read-backups.ts";
 import { explainRestoreFailure, lacksRestorePoint } from "./restore-failure.ts";
 import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
@@ -119,6 +119,6 @@ function loadDatabases(run: Run, cluster: Cluster, db: Node): Promise<RestoredPo
     const accounts = `${cluster.blueprint.network.vlan}.%`;
     const load = desiredItem(loadedDatabases, { id: run.id, accounts, loaded: true });
     await convergeData(context, cluster, db, load);
-    return { sentence: `Loaded the databases as of ${formatUtcTime(point.until)}.`, value: point, changed: 1 };
+    return { sentence: `Loaded the databases as of ${formatUnixSeconds(point.until)}.`, value: point, changed: 1 };
   });
 }

@@ -1,5 +1,5 @@
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
-import { formatUtcTime } from "./format-time.ts";
+import { formatUnixSeconds } from "./format-time.ts";
 
 interface RestoreAdvice {
   /** What state things are in, as a sentence. */
@@ -25,7 +25,7 @@ export function explainRestoreFailure(error: unknown, { state, formatCommand }: 
     return new OpsError({ ...cause, code, hint, ...(lines.length > 1 && { output }) });
   }
 
-  const times = nearest.map((second) => formatUtcTime(Number(second)));
+  const times = nearest.map((second) => formatUnixSeconds(Number(second)));
   const next = times.map((time) => ({ command: formatCommand(time), label: `Restore to ${time}` }));
   return new OpsError({ ...cause, code: "no_restore_point", hint: "Choose a time that can be restored.", next });
 }
