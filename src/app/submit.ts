@@ -1,31 +1,40 @@
-import { type StartTime } from "../core/run/run-events.ts";
-import { readStartTime } from "./start-time.ts";
-import { canRunLater, meansNow, startOption } from "../core/command/start-time.ts";
 import { clustersOf } from "../auth/evaluate.ts";
 import type { FormValues, SubmitResult } from "../core/command/bot-api.ts";
-import type { AuditedRequest } from "../core/command/request.ts";
-import { formatCommand, normalizeOptions, validateOptions } from "../core/command/options.ts";
-import { attempt } from "../core/util/attempt.ts";
-import { helpCommandIn } from "../core/command/help.ts";
-import { unknownCommandError } from "../core/command/mistake.ts";
-import { findAliased, findCommand, readOptions } from "../core/command/parser.ts";
+import { findNamed } from "../core/command/built-in-names.ts";
+import type { Caller } from "../core/command/caller.ts";
 import { findChangeScope, type Command, type CommandResult } from "../core/command/command.ts";
-import { commandLineOf } from "../core/cards/run-queue-position.ts";
-import { describeStanding } from "../core/cards/run-standing.ts";
-import { OpsError, toFailure } from "../core/util/errors.ts";
 import { MistakeError } from "../core/command/mistake-error.ts";
-import type { Result } from "../core/run/playbook.ts";
+import { unknownCommandError } from "../core/command/mistake.ts";
+import { formatCommand, normalizeOptions } from "../core/command/options.ts";
+import { findAliased, findCommand, readOptions } from "../core/command/parser.ts";
+import type { AuditedRequest } from "../core/command/request.ts";
+import { canRunLater, meansNow, startOption } from "../core/command/start-time.ts";
+import type { StartTime } from "../core/run/run-events.ts";
+import { attempt } from "../core/util/attempt.ts";
+import { OpsError, toFailure } from "../core/util/errors.ts";
 import { createCommandContext, startRun } from "./command-context.ts";
+import { hideSecretUrls, readInput } from "./command-input.ts";
 import type { BotApiContext } from "./context.ts";
 import { checkInput } from "./input-check.ts";
-import { chooseNames, type TypedCommand } from "./known-names.ts";
-import { askPrivately, correctOptions, getMistakeContext } from "./mistakes.ts";
+import type { TypedCommand } from "./known-names.ts";
+import { askPrivately, getMistakeContext } from "./mistakes.ts";
 import type { ApiRequest } from "./request-audit.ts";
+import { announceChange, findAudience } from "./show-change.ts";
+import { readStartTime } from "./start-time.ts";
+import { qualifySuggestions, renderAnswer, showRun, titleOf } from "./submit-result.ts";
 import { splitStartTime } from "./time-or-value.ts";
-import { resultCard } from "./results.ts";
-import { announceChange, findAudience, getOwnChannels } from "./show-change.ts";
-import { findNamed, toBuiltInLine } from "../core/command/built-in-names.ts";
-import { clusterOptions, takesSecretUrl } from "../core/command/option.ts";
+
+/** A command with the input that its caller is allowed to give it. */
+interface AllowedCall {
+  readonly command: Command;
+  readonly input: object;
+  readonly caller: Caller;
+  /** The caller's name in the audit log. */
+  readonly actor: string;
+}
+
+/** The result of a command, and whether the whole channel sees it. */
+type Outcome = CommandResult & { readonly isShared?: boolean };
 
 /** See `BotApi.submit`. */
 export async function submitText(context: BotApiContext, text: string, request: ApiRequest): Promise<SubmitResult> {
@@ -63,123 +72,97 @@ function admitCaller({ allow }: BotApiContext, command: Command, request: ApiReq
   allow(request.caller, { kind: "use", command, input: null });
 }
 
-/** @param time when it is to run, as it was typed */
+/** @param time the start time as it was typed */
 async function useCommand(
   context: BotApiContext,
   typed: TypedCommand,
   request: ApiRequest,
   time?: string,
 ): Promise<SubmitResult> {
-  const { allow, engine } = context;
-  const { command, caller } = typed;
-  const title = typed.line.replace(/^\/help(?= |$)/, helpCommandIn(caller.via));
-  const { given, question } = await readInput(context, typed).catch((error: unknown) => {
-    throw error instanceof MistakeError
-      ? new MistakeError(keepTime(command, { ...toFailure(error), next: error.next }, time))
-      : error;
-  });
-  if (question !== undefined) return askPrivately(title, keepTime(command, question, time));
-  const input = await hideSecretUrls(context, command, given);
-  request.audited = toAuditedCommand(command, input);
-  const actor = allow(caller, { kind: "use", command, input });
-  const cluster = time === undefined ? null : (command.playbook?.cluster(input) ?? null);
-  const startTime =
-    time === undefined || meansNow(time) ? undefined : await readStartTime(context, time, actor, cluster);
-  const result = await carryOut(context, command, { input, actor, startTime }, request).catch((error: unknown) => {
-    if (!(error instanceof MistakeError)) throw error;
-    throw new MistakeError(qualifySuggestions(context, command, { ...toFailure(error), next: error.next }));
-  });
-  if (result.kind === "result") {
-    const answer = qualifySuggestions(context, command, result.result);
-    const { isShared: shared = false } = result;
-    const card = { ...resultCard(title, answer), facts: shared ? [["by", actor] as const] : [] };
-    return { kind: "answer", card, result: answer, shared };
-  }
-  const { runId, joined = false } = result;
-  for (const channelRef of getOwnChannels(caller)) await engine.placements.show(runId, channelRef);
-  const run = joined ? await engine.view(runId) : undefined;
-  if (run === undefined) return { kind: "run", runId };
-  const standing = describeStanding(run, actor, context.services.clock.now());
-  return { kind: "run", runId, known: { title: commandLineOf(run), standing } };
+  const { given, question } = await readInput(context, typed, time);
+  if (question !== undefined) return askPrivately(titleOf(typed), question);
+
+  const input = await hideSecretUrls(context, typed.command, given);
+  const call = authorize(context, typed, input, request);
+  const startTime = await findStartTime(context, call, time);
+  const outcome = await carryOut(context, call, startTime, request);
+
+  if (outcome.kind === "run") return showRun(context, call.caller, outcome, call.actor);
+  return renderAnswer(context, typed, outcome, call.actor);
 }
 
-/** Records a command that is allowed, runs its code or starts its playbook, and shows what it changes. */
+/** Checks the caller's rights for this input. The audit record is prepared first, so that a refusal has the input too. */
+function authorize(
+  { allow }: BotApiContext,
+  { command, caller }: TypedCommand,
+  input: object,
+  request: ApiRequest,
+): AllowedCall {
+  request.audited = toAuditedCommand(command, input);
+  const actor = allow(caller, { kind: "use", command, input });
+  return { command, input, caller, actor };
+}
+
+/** When a scheduled command starts; `undefined` for one that starts now. */
+async function findStartTime(
+  context: BotApiContext,
+  { command, input, actor }: AllowedCall,
+  time: string | undefined,
+): Promise<StartTime | undefined> {
+  if (time === undefined) return undefined;
+  const cluster = command.playbook?.cluster(input) ?? null;
+  return meansNow(time) ? undefined : readStartTime(context, time, actor, cluster);
+}
+
+/** Records an allowed call in the audit log, and then starts its playbook or runs its code. */
 async function carryOut(
   context: BotApiContext,
-  command: Command,
-  {
-    input,
-    actor,
-    startTime,
-  }: { readonly input: object; readonly actor: string; readonly startTime: StartTime | undefined },
+  call: AllowedCall,
+  startTime: StartTime | undefined,
   request: ApiRequest,
-): Promise<CommandResult & { readonly isShared?: boolean }> {
-  const { caller } = request;
-  if (command.playbook !== undefined) await checkInput(context, command.playbook, input);
-  // With a full disk people can still read; a change that cannot be recorded is not made.
+): Promise<Outcome> {
+  const { command, input, caller, actor } = call;
+  try {
+    if (command.playbook !== undefined) await checkInput(context, command.playbook, input);
+    await recordCall(context, call, request);
+    if (command.playbook === undefined) return await runAtOnce(context, command, call);
+    return await startRun(context, command.playbook, input, { caller, actor, startTime });
+  } catch (error) {
+    if (!(error instanceof MistakeError)) throw error;
+    throw new MistakeError(qualifySuggestions(context, command, { ...toFailure(error), next: error.next }));
+  }
+}
+
+/** Writes the audit record. With a full disk people can still read, but a change that cannot be recorded is not made. */
+async function recordCall(context: BotApiContext, { command, input }: AllowedCall, request: ApiRequest): Promise<void> {
   await context.requestAudit.record(request).catch((error: unknown) => {
     if (!isExemptFromRecord(command, input)) throw error;
   });
-  if (command.playbook !== undefined) return startRun(context, command.playbook, input, { caller, actor, startTime });
+}
+
+/** Runs the code of a command that has no playbook, and announces what it has changed. */
+async function runAtOnce(
+  context: BotApiContext,
+  command: Exclude<Command, { readonly playbook: object }>,
+  { input, caller, actor }: AllowedCall,
+): Promise<Outcome> {
   const commandContext = createCommandContext(context, command, caller, actor);
   const { isShared, ...audience } = await findAudience(context, caller, { command, input, context: commandContext });
   const outcome = await command.run(commandContext, input);
   if (outcome.kind === "run") return outcome;
-  // Other options may hold what is not for everybody.
+  // The announcement names only the clusters: other options may hold what is not for everybody.
   const action = ["used", `/${command.name}`, ...(clustersOf({ kind: "use", command, input }) ?? [])].join(" ");
   await announceChange(context, { ...audience, actor, action, text: outcome.result.verdict });
   return { ...outcome, isShared };
 }
 
-/** What everybody may do, unless it changes a cluster. Runs and notices record their own changes. */
+/**
+ * Whether a command may run without an audit record: one that viewers may use and that changes no cluster. Runs and
+ * notices record their own changes.
+ */
 const isExemptFromRecord = (command: Command, input: object): boolean =>
   ["anyone", "viewer"].includes(command.access) &&
   !["cluster", "all clusters"].includes(findChangeScope(command, input));
-
-/** The input of a command, or the question which name was meant. @throws MistakeError `bad_input` */
-async function readInput(context: BotApiContext, typed: TypedCommand) {
-  const { command, caller, line } = typed;
-  try {
-    const { options, question } = await chooseNames(context, typed);
-    return question === undefined ? { given: validateOptions(command, options) } : { question };
-  } catch (error) {
-    if (toFailure(error).code !== "bad_input") throw error;
-    throw correctOptions(error, line, command, await getMistakeContext(context, caller));
-  }
-}
-
-/** A button that corrects a command must not run it at once instead. */
-function keepTime<T extends Pick<Result, "next">>({ name }: Command, result: T, time: string | undefined): T {
-  if (time === undefined || result.next === undefined) return result;
-  const timed = (line: string) => (line.startsWith(`/${name} `) ? `${line} at=${JSON.stringify(time)}` : line);
-  return { ...result, next: result.next.map((next) => ({ ...next, command: timed(next.command) })) };
-}
-
-/** What a command of Nonet suggests is a command of Nonet, also where an extension has its name. */
-function qualifySuggestions<T extends Pick<Result, "next">>(
-  { commands, extension }: BotApiContext,
-  command: Command,
-  result: T,
-): T {
-  if (result.next === undefined || extension?.commands.includes(command) === true) return result;
-  return { ...result, next: result.next.map((next) => ({ ...next, command: toBuiltInLine(commands, next.command) })) };
-}
-
-/** Moves the keys in secret options into the vault of the command's cluster. */
-async function hideSecretUrls({ services }: BotApiContext, command: Command, input: object): Promise<object> {
-  const hidden: Record<string, unknown> = { ...input };
-  const [clusterOption = ""] = clusterOptions(command);
-  const cluster = hidden[clusterOption];
-  if (typeof cluster !== "string") return input;
-
-  for (const [name, schema] of Object.entries(command.input.shape)) {
-    const value = hidden[name];
-    if (typeof value === "string" && takesSecretUrl(schema)) {
-      hidden[name] = await services.vault.archiveAddresses.hide(cluster, value);
-    }
-  }
-  return hidden;
-}
 
 function toAuditedCommand(command: Command, input: object): AuditedRequest {
   const [cluster = null, ...more] = clustersOf({ kind: "use", command, input }) ?? [];

@@ -1,0 +1,59 @@
+import type { Command } from "../core/command/command.ts";
+import { MistakeError } from "../core/command/mistake-error.ts";
+import { clusterOptions, takesSecretUrl } from "../core/command/option.ts";
+import { validateOptions } from "../core/command/options.ts";
+import type { Result } from "../core/run/playbook.ts";
+import { toFailure } from "../core/util/errors.ts";
+import type { BotApiContext } from "./context.ts";
+import { chooseNames, type TypedCommand } from "./known-names.ts";
+import { correctOptions, getMistakeContext } from "./mistakes.ts";
+
+/**
+ * The validated options of a command, or the question which name was meant.
+ * @param time the start time as it was typed, which suggested corrections keep
+ * @throws MistakeError `bad_input`
+ */
+export async function readInput(context: BotApiContext, typed: TypedCommand, time: string | undefined) {
+  const { command } = typed;
+  try {
+    const { given, question } = await parseOptions(context, typed);
+    return question === undefined ? { given } : { question: keepTime(command, question, time) };
+  } catch (error) {
+    if (!(error instanceof MistakeError)) throw error;
+    throw new MistakeError(keepTime(command, { ...toFailure(error), next: error.next }, time));
+  }
+}
+
+async function parseOptions(context: BotApiContext, typed: TypedCommand) {
+  const { command, caller, line } = typed;
+  try {
+    const { options, question } = await chooseNames(context, typed);
+    return question === undefined ? { given: validateOptions(command, options) } : { question };
+  } catch (error) {
+    if (toFailure(error).code !== "bad_input") throw error;
+    throw correctOptions(error, line, command, await getMistakeContext(context, caller));
+  }
+}
+
+/** Adds the start time to suggested corrections, so that their buttons do not run a scheduled command at once. */
+function keepTime<T extends Pick<Result, "next">>({ name }: Command, result: T, time: string | undefined): T {
+  if (time === undefined || result.next === undefined) return result;
+  const timed = (line: string) => (line.startsWith(`/${name} `) ? `${line} at=${JSON.stringify(time)}` : line);
+  return { ...result, next: result.next.map((next) => ({ ...next, command: timed(next.command) })) };
+}
+
+/** Moves the keys in secret options into the vault of the command's cluster. */
+export async function hideSecretUrls({ services }: BotApiContext, command: Command, input: object): Promise<object> {
+  const hidden: Record<string, unknown> = { ...input };
+  const [clusterOption = ""] = clusterOptions(command);
+  const cluster = hidden[clusterOption];
+  if (typeof cluster !== "string") return input;
+
+  for (const [name, schema] of Object.entries(command.input.shape)) {
+    const value = hidden[name];
+    if (typeof value === "string" && takesSecretUrl(schema)) {
+      hidden[name] = await services.vault.archiveAddresses.hide(cluster, value);
+    }
+  }
+  return hidden;
+}
