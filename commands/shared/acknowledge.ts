@@ -12,7 +12,8 @@ export async function acknowledgeEach<T>(
   items: readonly T[],
   acknowledge: (item: T) => Promise<string>,
 ): Promise<Result> {
-  const [done, left]: [string[], string[]] = [[], []];
+  const done: string[] = [];
+  const left: string[] = [];
   for (const item of items) {
     try {
       done.push(await acknowledge(item));

@@ -47,7 +47,9 @@ export async function changeSite(
   const text = formatSiteSettings(settings);
   await context.services.vault.siteSettings.save(ref.cluster, ref.site, text === null ? null : new Secret(text));
   await announceChange(context, {
-    ...{ actor, action: `changed settings of ${ref.site}`, overruled: [] },
+    actor,
+    action: `changed settings of ${ref.site}`,
+    overruled: [],
     // Their values are secrets.
     text: `The next release of ${ref.site} on ${ref.cluster} gets the changes to ${nameSome(names)}.`,
     channelRefs: names.length === 0 ? [] : context.authorizer.channelRefsOf(request.caller, [ref.cluster]),
@@ -63,7 +65,9 @@ async function allowDeploy(
   names: readonly string[],
 ): Promise<{ readonly site: HostedSite; readonly actor: string }> {
   request.audited = {
-    ...{ kind: "call", cluster, understood: true },
+    kind: "call",
+    cluster,
+    understood: true,
     data: { command: "site settings", input: { cluster, site: name, settings: names } },
   };
   const actor = allow(request.caller, {

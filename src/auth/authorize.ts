@@ -54,7 +54,8 @@ export function openAuthorizer(parts: {
   /** With a web console, people can act there without an account in chat. `channel` shows what they start. */
   readonly web?: { readonly channel: string | null } | null;
 }): Authorizer {
-  const [web, owner] = [parts.web ?? null, consoleCaller(parts.owner)];
+  const web = parts.web ?? null;
+  const owner = consoleCaller(parts.owner);
   const getPolicy = () => ({ accessConfig: parts.current(), commands: parts.commands, web: web !== null });
   const findByName = (person: string): Principal | undefined => {
     const { people } = parts.current();
@@ -88,10 +89,12 @@ export function openAuthorizer(parts: {
       return own ? [run.actor, ...named] : named;
     },
     ...createApprovalReach(getPolicy),
-    ...{ mayApprove, isPerson },
+    mayApprove,
+    isPerson,
     people: () => parts.current().people,
     mayRequest: (run) => {
-      const [policy, principal] = [getPolicy(), findByName(run.actor)];
+      const policy = getPolicy();
+      const principal = findByName(run.actor);
       if (principal === undefined) return false;
       const starters = (parts.custom ?? []).filter(({ starts }) => starts === undefined);
       const mayUse = (command: Command) => canAnywhere(policy, principal, { kind: "use", command, input: null });

@@ -96,7 +96,11 @@ export async function openBot(live: LiveConfig, access: NodeAccess = sshAccess):
   const onShared = (channelRef: ChannelRef) => tellOnce(sharedChannelNotice(current(), channelRef));
   const chats = await openChats({ current, commands, custom, log, onRateLimit: ioMetrics.rateLimit, onShared });
   const engine = await openEngine({
-    ...{ state, services, playbooks, log, observe: telemetry.observe },
+    state,
+    services,
+    playbooks,
+    log,
+    observe: telemetry.observe,
     rules: createApprovalPolicy(authorizer, accessConfig, chats.isMember),
     release: describeVersion(),
     guards: features.flatMap(({ runGuard }) => runGuard ?? []),

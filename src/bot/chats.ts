@@ -127,7 +127,10 @@ const nameOf = ({ accessConfig }: Config, channelRef: ChannelRef): string =>
 export function sharedChannelNotice(config: Config, channelRef: ChannelRef): NoticeInput {
   const name = nameOf(config, channelRef);
   return {
-    ...{ topic: "watch", key: `shared:${channelRef}`, severity: "warning", cluster: null },
+    topic: "watch",
+    key: `shared:${channelRef}`,
+    severity: "warning",
+    cluster: null,
     title: `People of another organisation can read #${name}`,
     text: `Somebody shared the channel in Slack. Nonet shows no details there any more: choose another channel in nonet.yaml, or end the sharing.`,
   };

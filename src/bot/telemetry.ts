@@ -69,7 +69,9 @@ export function openTelemetry(config: Config, state: State, { playbooks }: Decla
         read: async () => (await engine.outbox.age()) / 1000,
       });
       metrics.gauge({
-        ...{ name: "nonet_store_bytes", help: "Size of the store, and free space on its disk.", label: "kind" },
+        name: "nonet_store_bytes",
+        help: "Size of the store, and free space on its disk.",
+        label: "kind",
         read: async () => {
           const { used, free } = await state.store.size();
           return free === null ? { used } : { used, free };

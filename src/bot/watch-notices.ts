@@ -12,7 +12,10 @@ interface WatchingBot {
 const keyOf = (cluster: string): string => `unwatched:${cluster}`;
 
 const createStopNotice = (cluster: string): NoticeInput => ({
-  ...{ topic: "watch", key: keyOf(cluster), severity: "warning", cluster },
+  topic: "watch",
+  key: keyOf(cluster),
+  severity: "warning",
+  cluster,
   // Nobody would be there to send it later.
   ignoresQuietHours: true,
   title: `${cluster} is no longer watched`,

@@ -121,7 +121,8 @@ export function findUnknownTargets(notify: readonly Notify[], { channels, people
 export function routesFor({ notify, accessConfig, chat }: NotifySettings, notice: RoutingKey, at: number): Route[] {
   const matching = notify.filter((entry) => matches(entry, notice));
   const inChannels = [...Map.groupBy(matching, ({ channel }) => channel)].flatMap(([channel, entries]) => {
-    const [quiet, calls] = [quietHoursOf(entries, notice, at), listCalls(entries)];
+    const quiet = quietHoursOf(entries, notice, at);
+    const calls = listCalls(entries);
     return channelRefsOf(accessConfig, channel).map((channelRef) => ({ channelRef, quiet, calls }));
   });
   const paging = matching.filter(({ page }) => page !== "never" && isAtLeast(notice.severity, page));

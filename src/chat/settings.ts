@@ -129,8 +129,10 @@ export function validateChatConfig({ slack, discord }: z.infer<typeof ChatConfig
 /** Combines `nonet.yaml` and the environment. */
 export function chatSettings({ slack, discord }: z.infer<typeof ChatConfig>, env: Environment): ChatSettings {
   const secret = (text: string | undefined) => (text === undefined ? null : new Secret(text));
-  const [botToken, token] = [secret(env.SLACK_BOT_TOKEN), secret(env.DISCORD_TOKEN)];
-  const [appToken, signingSecret] = [secret(env.SLACK_APP_TOKEN), secret(env.SLACK_SIGNING_SECRET)];
+  const botToken = secret(env.SLACK_BOT_TOKEN);
+  const token = secret(env.DISCORD_TOKEN);
+  const appToken = secret(env.SLACK_APP_TOKEN);
+  const signingSecret = secret(env.SLACK_SIGNING_SECRET);
   const key = secret(env.PAGERDUTY_INTEGRATION_KEY);
   return {
     pagerduty: key && { key, apiUrl: env.PAGERDUTY_API_URL },

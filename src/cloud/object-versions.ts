@@ -40,8 +40,13 @@ interface VersionPage {
 export function readVersions(body: string): VersionPage {
   const { ListVersionsResult: page } = listing.parse(parser.parse(body, true));
   const convert = (isMarker: boolean) => (one: z.infer<typeof entry>) => ({
-    ...{ name: one.Key, versionId: one.VersionId, isMarker, isLatest: one.IsLatest },
-    ...{ modified: one.LastModified, size: one.Size, etag: one.ETag },
+    name: one.Key,
+    versionId: one.VersionId,
+    isMarker,
+    isLatest: one.IsLatest,
+    modified: one.LastModified,
+    size: one.Size,
+    etag: one.ETag,
   });
   const versions = [...page.Version.map(convert(false)), ...page.DeleteMarker.map(convert(true))];
   if (!page.IsTruncated) return { versions, next: null };

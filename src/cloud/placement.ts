@@ -70,7 +70,8 @@ export async function ensureGroup(client: LinodeClient, label: string, region: s
 export async function setGroup(client: LinodeClient, id: number, label: string | null): Promise<void> {
   const findOwn = async () => (await listGroups(client, "")).find(({ members }) => members.includes(id));
   const isDone = async () => ((await findOwn())?.label ?? null) === label;
-  const [own, body] = [await findOwn(), { linodes: [id] as [number] }];
+  const own = await findOwn();
+  const body = { linodes: [id] as [number] };
   if (label === null && own !== undefined) {
     const send = () => unassignLinodesFromPlacementGroup(own.id, body);
     await client.send(`take Linode ${id} out of the placement group ${own.label}`, send, isDone);

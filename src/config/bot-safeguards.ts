@@ -26,7 +26,8 @@ export function findBotSafeguards(config: Config, cluster: string, isService: bo
     listChats(each).some(({ via }) => channel?.[via] !== undefined),
   );
   return {
-    ...{ channel: channel?.name, person: person?.name },
+    channel: channel?.name,
+    person: person?.name,
     isWatched: config.watch.off.every((name) => name !== cluster),
     hasAlerts: pages || channels.length > 0,
     hasMentions: pages || mentions,

@@ -110,7 +110,12 @@ export async function readConfig(env: Variables, commands: readonly Command[]): 
   const { clusters, http, web, notify, watch, extensions, slack, discord, ...accessConfig } = file.data;
   const secret = (value: string | undefined) => (value === undefined ? null : new Secret(value));
   return {
-    ...{ clusters, http, web, watch, accessConfig, warnings },
+    clusters,
+    http,
+    web,
+    watch,
+    accessConfig,
+    warnings,
     notify: notify ?? listDefaultEntries(accessConfig),
     chat: chatSettings({ slack, discord }, environment.data),
     linodeToken: secret(LINODE_TOKEN),
@@ -146,7 +151,8 @@ const maxListedProblems = 20;
 /** One problem on the same line, several as a list. `undescribed` further ones are only counted. */
 function configError(problems: readonly string[], undescribed: number): OpsError {
   const [first = "", ...others] = problems;
-  const [code, docs] = ["bad_config", `${docsPath("configuration.md")} explains every key and variable`] as const;
+  const code = "bad_config";
+  const docs = `${docsPath("configuration.md")} explains every key and variable`;
   if (others.length > 0) {
     const count = problems.length + undescribed;
     const rest = count - maxListedProblems;

@@ -37,7 +37,8 @@ export async function liveConfig(read: () => Promise<Config>): Promise<LiveConfi
 
 /** `people: dave added and bob removed`. */
 function describeChanges(before: Config, after: Config): string[] {
-  const [old, current] = [sectionsOf(before), sectionsOf(after)];
+  const old = sectionsOf(before);
+  const current = sectionsOf(after);
   const changed = Object.entries(current).flatMap(([section, entries]) => {
     const changes = compareEntries(old[section] ?? new Map(), entries);
     return changes.length === 0 ? [] : [`${section}: ${joinWithAnd(changes)}`];

@@ -10,7 +10,8 @@ import type { ConfigFile } from "./config-schema.ts";
 export const findTakenNames = ({ clusters, people }: z.infer<typeof ConfigFile>): ConfigProblem[] => [
   ...clusters.flatMap((blueprint, at) =>
     findReservedNames(blueprint).map(({ key, message }) => ({
-      ...{ path: ["clusters", at, "site", "database", key], message },
+      path: ["clusters", at, "site", "database", key],
+      message,
     })),
   ),
   ...people.flatMap(({ name }, at) =>

@@ -10,7 +10,8 @@ export const findSiteRisks = ({ clusters }: z.infer<typeof ConfigFile>): ConfigP
   clusters.flatMap(({ sites, nginx }, at) =>
     sites.flatMap((site, index) =>
       [...findPhpRisks(site, findUploadMb(nginx)), ...findShellWords(site)].map(({ path, message }) => ({
-        ...{ path: ["clusters", at, "sites", index, ...path], message },
+        path: ["clusters", at, "sites", index, ...path],
+        message,
       })),
     ),
   );

@@ -81,9 +81,14 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
   const reviews = openReviews(store, journal, options.rules, now);
   let sweeping: Promise<void> | undefined;
   const engine: Engine = {
-    ...{ audit, outbox, codes, reviews },
-    ...{ placements: openCardPlacements(store, journal, outbox), notices: openNotices(store, journal, reviews, now) },
-    ...{ mutes: openMutes(store, journal, now), signIns: openSignIns(store, audit, now) },
+    audit,
+    outbox,
+    codes,
+    reviews,
+    placements: openCardPlacements(store, journal, outbox),
+    notices: openNotices(store, journal, reviews, now),
+    mutes: openMutes(store, journal, now),
+    signIns: openSignIns(store, audit, now),
     monitorStore: openMonitorStore(store, journal, () => membership.self().id),
     bookings: new BookingReview({ ...context, release }),
     ...createRunStarter(runs, options.playbooks, now),
@@ -95,7 +100,8 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
       await cancellations.check(runId);
       return (await responses.rejectOpen(runId, actor)) ? "at once" : timing;
     },
-    ...{ lock: queues.lock, unlock: queues.unlock },
+    lock: queues.lock,
+    unlock: queues.unlock,
     announce: (announcement) => storeAnnouncement(journal, announcement, now()),
     subscribe: (...subscriber) => journal.subscribe(...subscriber),
     check: () => worker.check(),

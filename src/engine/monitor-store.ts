@@ -83,7 +83,8 @@ async function listChanges(store: Store, cluster: string): Promise<readonly Chan
   return rows.map((row) => ({
     id: String(row["id"]),
     command: commandLineOf({
-      ...{ playbook: String(row["playbook"]), cluster: String(row["cluster"]) },
+      playbook: String(row["playbook"]),
+      cluster: String(row["cluster"]),
       input: JSON.parse(String(row["input"])) as Json,
     }),
     beganAt: Date.parse(String(row["begun_at"])),

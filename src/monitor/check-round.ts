@@ -149,7 +149,13 @@ export async function runCheckRound(
   const outage = describeOutage(observation);
   const isUnsure = isNew || isUncertain(memory, silent);
   const state: MonitorState = {
-    ...{ alerts: memory, homes: moves.homes, incidents, silent, isUnsure, snapshot, ...lost },
+    alerts: memory,
+    homes: moves.homes,
+    incidents,
+    silent,
+    isUnsure,
+    snapshot,
+    ...lost,
     schedules: hastenDiskCheck(periodic.schedules, transitions),
     explained: explainedBy !== null,
     siteHealth: visitors.health,
@@ -163,7 +169,13 @@ export async function runCheckRound(
   const kept: CheckRoundRecord = {
     state: state as unknown as Json,
     round: {
-      ...{ cluster: name, at: now, tookMs: now - began, nodes: replies.length, silent, explainedBy, snapshot },
+      cluster: name,
+      at: now,
+      tookMs: now - began,
+      nodes: replies.length,
+      silent,
+      explainedBy,
+      snapshot,
       checkedSince,
       outage,
       repairs,

@@ -82,7 +82,8 @@ export function nextDueCheck(
   const overdue = (check: PeriodicCheck) =>
     ageOf(check) / Math.min(check.everyMs, last[check.name]?.failed === undefined ? Infinity : retryMs);
   const isUrgent = (check: PeriodicCheck) => {
-    const [age, { longestGapMs = 0 }] = [ageOf(check), check];
+    const age = ageOf(check);
+    const { longestGapMs = 0 } = check;
     // Never twice in a row: with long intervals, no other would get a turn.
     return age >= longestGapMs / 2 && age < longestGapMs && checks.some((other) => ageOf(other) < age);
   };

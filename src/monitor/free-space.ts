@@ -24,7 +24,8 @@ export function recordFreeSpace(
     next[node.name] = Object.fromEntries(
       found.value.map(({ path, bytes }) => {
         const all = known[path] ?? [];
-        const [last, earlier] = [all.at(-1), all.at(-2)];
+        const last = all.at(-1);
+        const earlier = all.at(-2);
         const isYoung = last !== undefined && earlier !== undefined && last.at - earlier.at < everyMs;
         return [path, [...(isYoung ? all.slice(0, -1) : all), { at: now, left: bytes.free }].slice(-most)];
       }),

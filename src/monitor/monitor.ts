@@ -53,7 +53,8 @@ export interface MonitorHandle {
 /** Starts to check all clusters at their interval. Rounds of one cluster never overlap; clusters do not wait for one another. */
 export function startMonitorLoop(options: MonitorOptions): MonitorHandle {
   const { clock } = options.services;
-  const [stopping, ending] = [new AbortController(), new AbortController()];
+  const stopping = new AbortController();
+  const ending = new AbortController();
   const monitor = new Monitor(options, ending.signal);
   const loop = async () => {
     while (!stopping.signal.aborted) {

@@ -121,7 +121,8 @@ export const simulatedAnswers: Readonly<Record<string, SimulatedFact>> = {
   "newest backups": (): NewestBackups => ({ databases: secondsNow(), files: secondsNow() }),
   "restored point": (simulated, { name }): RestoredPoint => {
     const [{ moment } = {}] = statesOf(simulated, name, "restored databases");
-    const [at, rows] = [typeof moment === "number" ? moment : secondsNow(), { "site.nonet_status": 2 }];
+    const at = typeof moment === "number" ? moment : secondsNow();
+    const rows = { "site.nonet_status": 2 };
     return { id: "simulated", moment: "counted", until: at, copied: at, rows, differences: [] };
   },
   "database then": () => "0",

@@ -53,8 +53,18 @@ export function textOf(simulated: SimulatedCluster, node: string, path: string):
 
 /** Operations whose state survives the loss of a node, because Pacemaker, the database or DRBD replicates it. */
 const shared = [
-  ...["pacemaker configuration", "placement", "resource ban", "drain ban", "database row", "file system"],
-  ...["built release", "deleted release", "transactions", "history", "drain maintenance", "continued site"],
+  "pacemaker configuration",
+  "placement",
+  "resource ban",
+  "drain ban",
+  "database row",
+  "file system",
+  "built release",
+  "deleted release",
+  "transactions",
+  "history",
+  "drain maintenance",
+  "continued site",
 ];
 
 const isShared = (name: string): boolean =>

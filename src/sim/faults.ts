@@ -23,8 +23,10 @@ export const refusesTakeover = (simulated: SimulatedCluster, { name }: Node): bo
 
 /** Makes the other node of a pair active, as Pacemaker does when the active one is lost. If it refuses, the role waits for that one. */
 export function takeOver(simulated: SimulatedCluster, role: PairRole): void {
-  const [pair, from] = [nodesWith(simulated.cluster, role), activeNodeOf(simulated, role)];
-  const [[first], peer] = [pair, pair.find(({ name }) => name !== from)];
+  const pair = nodesWith(simulated.cluster, role);
+  const from = activeNodeOf(simulated, role);
+  const [first] = pair;
+  const peer = pair.find(({ name }) => name !== from);
   if (from === undefined || first === undefined || peer === undefined) throw new TypeError(`no ${role} is active`);
   if (refusesTakeover(simulated, peer)) return;
   const moved: Placement = { ...movableResources[role], from, node: peer.name, pinned: false };

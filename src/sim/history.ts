@@ -24,7 +24,8 @@ export function addHistory(
   history: History,
   releases: readonly { readonly release: string; readonly ref: string }[],
 ): void {
-  const [[lb], [web]] = [nodesWith(simulated.cluster, "lb"), nodesWith(simulated.cluster, "web")];
+  const [lb] = nodesWith(simulated.cluster, "lb");
+  const [web] = nodesWith(simulated.cluster, "web");
   if (lb === undefined || web === undefined) throw new TypeError("the cluster is not built");
   const { site } = history;
   setState(simulated, lb.name, "history", site, history);

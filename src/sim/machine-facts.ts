@@ -53,7 +53,9 @@ export const machineFacts = [
   })),
   answer(fileSystems, (simulated, node) => {
     const on = (path: string, device: string, total: number, free = 0.9): FileSystem => ({
-      ...{ path, device, writable: "yes" },
+      path,
+      device,
+      writable: "yes",
       bytes: { total, free: total * free },
       inodes: { total: 1e6, free: 9e5 },
     });

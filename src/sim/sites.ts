@@ -102,7 +102,8 @@ export function readArchive({ source, choice }: Pick<ArchiveRequest, "source" | 
       ...(source.includes("two") && choice.database === undefined ? [dumps] : []),
     ],
     domain: source.includes("moved") ? "old.example.org" : null,
-    ...{ free: 1_000_000, now: { tables: 12, rows: { posts: 1 } } },
+    free: 1_000_000,
+    now: { tables: 12, rows: { posts: 1 } },
   };
   return { state: "done", found: ArchiveInspection.parse(found) };
 }

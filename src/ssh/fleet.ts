@@ -60,7 +60,12 @@ export function createFleet(options: FleetOptions): Fleet {
       if (known?.identity === identity) return known.target;
       known?.close();
       const endpoint = {
-        ...{ node: node.name, host: node.host, port: node.port, user, key, hostKey: node.hostKey },
+        node: node.name,
+        host: node.host,
+        port: node.port,
+        user,
+        key,
+        hostKey: node.hostKey,
         loginKeys: loginKeys && (() => loginKeys(node.name)),
       };
       const connection = new PersistentConnection(endpoint, node.otherPorts ?? [], onRoundTrip, timing);

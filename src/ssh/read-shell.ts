@@ -70,7 +70,8 @@ class Reader {
 
   async read({ script, keep, signal }: ReadJob): Promise<Output> {
     const mark = `\n@${newNonce()} over\n`;
-    const [stdout, stderr] = [keepTail(keep), keepTail(keep)];
+    const stdout = keepTail(keep);
+    const stderr = keepTail(keep);
     const { promise, resolve } = Promise.withResolvers<ExitReason>();
     let open = 2;
     const finish = () => {
@@ -88,7 +89,8 @@ class Reader {
     this.#shell.write(`{\n${script}\n} </dev/null\n${report}; ${report} >&2\n`);
     const exit = await promise;
     release();
-    [this.#hears, this.#ends] = [undefined, undefined];
+    this.#hears = undefined;
+    this.#ends = undefined;
     return { stdout: stdout.text(), stderr: stderr.text(), exit, bytes: stdout.bytes + stderr.bytes };
   }
 }

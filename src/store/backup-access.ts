@@ -22,7 +22,8 @@ const shared = {
 };
 const forEach = <T extends z.ZodType>(one: T) => z.object({ databases: one, files: one, bot: one });
 export const StoredBackupAccess: z.ZodType<BackupAccess> = z.object({
-  ...{ ...shared, buckets: forEach(bucket) },
+  ...shared,
+  buckets: forEach(bucket),
   restoring: z
     .object({
       id: z.string(),
@@ -34,7 +35,8 @@ export const StoredBackupAccess: z.ZodType<BackupAccess> = z.object({
   formerAddress: z.string().optional(),
 });
 export const StoredIdleBackups: z.ZodType<IdleBackups> = z.object({
-  ...{ ...shared, buckets: forEach(z.string()) },
+  ...shared,
+  buckets: forEach(z.string()),
   wereUsed: z.boolean(),
 });
 

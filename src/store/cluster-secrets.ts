@@ -80,11 +80,17 @@ export async function completeSecrets(
     [{ ...current, siteKey }, ...(other === undefined ? [] : [other])].map((one) => listSiteSecrets(one, hosted)),
   );
   return {
-    ...{ ...current, web, siteKey, sftp },
+    ...current,
+    web,
+    siteKey,
+    sftp,
     ...(account && { acme: { thumbprint: account.thumbprint, certificates } }),
     ...(backup && { backup }),
     alsoValid: other && {
-      ...{ ...other, web: other.web ?? web, siteKey: other.siteKey ?? siteKey, sftp: other.sftp ?? sftp },
+      ...other,
+      web: other.web ?? web,
+      siteKey: other.siteKey ?? siteKey,
+      sftp: other.sftp ?? sftp,
     },
   };
 }

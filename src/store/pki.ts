@@ -86,7 +86,9 @@ export async function createCertificateRequest(domains: readonly string[]) {
   const keys = await generateFastKeys();
   const names = domains.map((value) => ({ type: "dns", value }) as const);
   const request = await x509.Pkcs10CertificateRequestGenerator.create({
-    ...{ name: [{ CN: [domains[0] ?? ""] }], keys, signingAlgorithm: fastAlgorithm },
+    name: [{ CN: [domains[0] ?? ""] }],
+    keys,
+    signingAlgorithm: fastAlgorithm,
     extensions: [new x509.SubjectAlternativeNameExtension(names)],
   });
   return { request: new Uint8Array(request.rawData), key: await toPem(keys.privateKey) };

@@ -72,11 +72,13 @@ export async function packRecoveryCopy(source: RecoverySource, password: Secret<
   };
   const parts = [Buffer.from(`${JSON.stringify(contents)}\n`), store, ...files.map(([, content]) => content)];
   const packed = await promisify(gzip)(Buffer.concat(parts));
-  const [salt, nonce] = [randomBytes(16), randomBytes(12)];
+  const salt = randomBytes(16);
+  const nonce = randomBytes(12);
   const cipher = createCipheriv("aes-256-gcm", await deriveKey(password, salt, cost), nonce);
   const encrypted = Buffer.concat([cipher.update(packed), cipher.final()]).toString("base64");
   const head: z.input<typeof Head> = {
-    ...{ nonet: "recovery copy", version: 1 },
+    nonet: "recovery copy",
+    version: 1,
     scrypt: { ...cost, salt: salt.toString("base64") },
     nonce: nonce.toString("base64"),
     tag: cipher.getAuthTag().toString("base64"),

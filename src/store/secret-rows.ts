@@ -76,7 +76,8 @@ export function openSecretRows(store: Store, key: MasterKey, now: () => number):
         cluster === undefined ? ["", []] : ["where cluster = ? and name like ?", [cluster, `${prefix}%`]];
       const rows = await store.all(`select cluster, name, sealed from secrets ${where}`, values);
       return rows.map((row) => {
-        const [owner, name] = [String(row["cluster"]), String(row["name"])];
+        const owner = String(row["cluster"]);
+        const name = String(row["name"]);
         return { cluster: owner, name, value: read(owner, name, row["sealed"]) };
       });
     },

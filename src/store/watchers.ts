@@ -1,7 +1,8 @@
 import type { State } from "./state.ts";
 
-/** Among the snapshots, under no cluster: their names have at least two letters. */
-const [noCluster, prefix] = ["", "watcher "];
+/** Watchers are stored among the snapshots, under the empty name: a cluster's name has at least two letters. */
+const noCluster = "";
+const prefix = "watcher ";
 
 /** Records whether the bot of this state folder monitors. One that runs a single command, or is stopping, does not. */
 export const markWatcher = ({ snapshots, home }: State, isWatching: boolean): Promise<void> =>

@@ -32,7 +32,10 @@ export function openMetrics() {
         throw new OpsError({ code: "bad_metric", message: `The metric ${name} already exists.` });
       }
       const gauge = new Gauge({
-        ...{ name, help, labelNames: label === "" ? [] : [label], registers },
+        name,
+        help,
+        labelNames: label === "" ? [] : [label],
+        registers,
         collect: async () => {
           gauge.reset();
           // A number that cannot be read is left out, instead of the 0 of `reset`, and does not hide the others.

@@ -43,7 +43,10 @@ function recordsTable(records: NonNullable<AuditView["records"]>): TemplateResul
     String(seq),
     // No line breaks in a date.
     at.slice(0, 19).replace("T", " ").replaceAll("-", "\u2011"),
-    ...[kind, actor, cluster, data],
+    kind,
+    actor,
+    cluster,
+    data,
   ]);
   return tableView({ columns, rows }, "Newest records");
 }

@@ -51,7 +51,8 @@ export async function main(args: readonly string[]): Promise<number> {
   void bot.listen();
   // A closed terminal ends the input as well.
   if (hosting !== null) process.on("SIGHUP", () => void bot.reload().then(console.log));
-  const [socket, history] = [socketPath(stateDir), join(stateDir, "history")];
+  const socket = socketPath(stateDir);
+  const history = join(stateDir, "history");
   // Opened now: what is typed during the build runs after it.
   const prompt = once ? null : await openPrompt({ socket, user: machineOwner, history });
   let ok = false;

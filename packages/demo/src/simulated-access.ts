@@ -118,7 +118,12 @@ const switchedOffError = (node: string): OpsError =>
 function silentTarget(node: string): Target {
   const refuse = () => Promise.reject(switchedOffError(node));
   return {
-    ...{ node, ping: refuse, read: refuse, check: refuse, apply: refuse, pipe: refuse },
+    node,
+    ping: refuse,
+    read: refuse,
+    check: refuse,
+    apply: refuse,
+    pipe: refuse,
     async *stream() {
       yield await refuse();
     },

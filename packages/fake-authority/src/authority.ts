@@ -39,15 +39,22 @@ interface Options {
 
 /** Starts it, at the address 127.0.0.1 for all names. */
 export async function startAuthority({ folder, httpPort, lifeSeconds = 90 * 24 * 3600 }: Options): Promise<Authority> {
-  const [inner, management, dns, control] = [await freePort(), await freePort(), await freePort(), await freePort()];
+  const inner = await freePort();
+  const management = await freePort();
+  const dns = await freePort();
+  const control = await freePort();
   const authority = await createAuthority("Test", Date.now());
   const own = await authority.sign({ commonName: "localhost", usage: "server", domains: ["localhost"] });
   tls.setDefaultCACertificates([...tls.getCACertificates(), authority.certificate.certificate]);
   writeFileSync(join(folder, "cert.pem"), own.certificate);
   writeFileSync(join(folder, "key.pem"), own.key.reveal(), { mode: 0o600 });
   const pebble = {
-    ...{ listenAddress: `127.0.0.1:${inner}`, managementListenAddress: `127.0.0.1:${management}` },
-    ...{ certificate: join(folder, "cert.pem"), privateKey: join(folder, "key.pem"), httpPort, tlsPort: 1 },
+    listenAddress: `127.0.0.1:${inner}`,
+    managementListenAddress: `127.0.0.1:${management}`,
+    certificate: join(folder, "cert.pem"),
+    privateKey: join(folder, "key.pem"),
+    httpPort,
+    tlsPort: 1,
     certificateValidityPeriod: lifeSeconds,
   };
   writeFileSync(join(folder, "pebble.json"), JSON.stringify({ pebble }));
@@ -63,7 +70,9 @@ export async function startAuthority({ folder, httpPort, lifeSeconds = 90 * 24 *
   ];
   const rules = usualRules();
   const front = await openAuthorityFront({
-    ...{ innerPort: inner, certificate: own.certificate, key: own.key.reveal() },
+    innerPort: inner,
+    certificate: own.certificate,
+    key: own.key.reveal(),
     answer: createAuthorityRules(rules, lifeSeconds * 1000),
   });
   const directory = `https://localhost:${front.port}/dir`;
@@ -88,7 +97,9 @@ export async function startAuthority({ folder, httpPort, lifeSeconds = 90 * 24 *
     if (!ok) throw new Error(`the name servers answer ${path} with status ${status}`);
   };
   return {
-    ...{ directory, rules, nameServer: `127.0.0.1:${dns}` },
+    directory,
+    rules,
+    nameServer: `127.0.0.1:${dns}`,
     directoryRoot: authority.certificate.certificate,
     root: async () => (await fetch(`https://localhost:${management}/roots/0`)).text(),
     leadTo: (ip) => tell("set-default-ipv4", { ip }),

@@ -2,7 +2,8 @@ import type { AcmeAnswer } from "./front.ts";
 
 /** A problem, of one of the kinds in RFC 8555, 6.7. */
 export const createProblem = (status: number, kind: string, detail: string, more: object = {}): AcmeAnswer => ({
-  ...{ status, headers: { "content-type": "application/problem+json" } },
+  status,
+  headers: { "content-type": "application/problem+json" },
   text: JSON.stringify({ type: `urn:ietf:params:acme:error:${kind}`, detail, status, ...more }),
 });
 

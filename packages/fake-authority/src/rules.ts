@@ -26,15 +26,13 @@ export interface AuthorityRules {
 type Spoil = (answer: AcmeAnswer) => AcmeAnswer | null;
 
 export const usualRules = (): AuthorityRules => ({
-  ...{
-    blocked: [],
-    namesDomains: true,
-    forbidden: [],
-    isRevoking: false,
-    needsOtherAccount: false,
-    pauseSeconds: 3,
-    spoil: {},
-  },
+  blocked: [],
+  namesDomains: true,
+  forbidden: [],
+  isRevoking: false,
+  needsOtherAccount: false,
+  pauseSeconds: 3,
+  spoil: {},
   limits: { certificates: 50, duplicates: 5, failures: 5 },
 });
 
@@ -143,7 +141,8 @@ export function createAuthorityRules(rules: AuthorityRules, lifeMs: number) {
     if (text.startsWith("-----BEGIN CERTIFICATE")) {
       const certificate = new X509Certificate(text);
       certificates.set(readSerial(`.${Buffer.from(certificate.serialNumber, "hex").toString("base64url")}`), {
-        ...{ account, certificate },
+        account,
+        certificate,
       });
     }
     const body = status < 300 ? readJson(text) : null;

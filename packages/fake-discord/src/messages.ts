@@ -223,7 +223,8 @@ export class Messages {
   }
 
   #finish(message: MessageRecord, components: readonly unknown[]): NonNullable<APIMessage["components"]> {
-    const [{ attachments }, { flags }] = [message, message.wire];
+    const { attachments } = message;
+    const { flags } = message.wire;
     const { visible, shown } = componentsView(components, attachments);
     const v2 = ((flags ?? 0) & MessageFlags.IsComponentsV2) !== 0;
     for (const { id, filename } of attachments)

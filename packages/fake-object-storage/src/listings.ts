@@ -50,7 +50,9 @@ function nameWriter({ query }: Call): (name: string) => string {
 
 const describeObject = ({ modified, etag, body }: ObjectVersion) => ({
   LastModified: formatTime(modified),
-  ...{ ETag: `"${etag}"`, Size: body.length, StorageClass: "STANDARD" },
+  ETag: `"${etag}"`,
+  Size: body.length,
+  StorageClass: "STANDARD",
 });
 
 const isAfterName = (start: string) => (entry: ObjectVersion) =>
@@ -76,7 +78,10 @@ export function listObjects(call: Call): Answer {
       }
     : { Marker: write(start), ...(page.isTruncated ? { NextMarker: write(next) } : {}) };
   return answerXml("ListBucketResult", {
-    ...{ Name: bucket.name, Prefix: write(query.get("prefix") ?? ""), IsTruncated: page.isTruncated, ...position },
+    Name: bucket.name,
+    Prefix: write(query.get("prefix") ?? ""),
+    IsTruncated: page.isTruncated,
+    ...position,
     Contents: page.shown.map((entry) => ({ Key: write(entry.name), ...describeObject(entry) })),
     CommonPrefixes: page.folded.map((name) => ({ Prefix: write(name) })),
   });
@@ -97,15 +102,22 @@ export function listVersions(call: Call): Answer {
   const { query } = call;
   const bucket = openBucket(call, "ListBucketVersions");
   const write = nameWriter(call);
-  const [name, id] = [query.get("key-marker") ?? "", query.get("version-id-marker") ?? ""];
+  const name = query.get("key-marker") ?? "";
+  const id = query.get("version-id-marker") ?? "";
   const page = cutPage(call, bucket.versions, isAfterVersion(bucket, name, id));
   const identify = (entry: ObjectVersion) => ({
-    ...{ Key: write(entry.name), VersionId: entry.id, IsLatest: bucket.isLatest(entry) },
+    Key: write(entry.name),
+    VersionId: entry.id,
+    IsLatest: bucket.isLatest(entry),
   });
   const next = { NextKeyMarker: write(page.last?.name ?? ""), NextVersionIdMarker: page.last?.id };
   return answerXml("ListVersionsResult", {
-    ...{ Name: bucket.name, Prefix: write(query.get("prefix") ?? ""), KeyMarker: write(name), VersionIdMarker: id },
-    ...{ IsTruncated: page.isTruncated, ...(page.isTruncated ? next : {}) },
+    Name: bucket.name,
+    Prefix: write(query.get("prefix") ?? ""),
+    KeyMarker: write(name),
+    VersionIdMarker: id,
+    IsTruncated: page.isTruncated,
+    ...(page.isTruncated ? next : {}),
     Version: page.shown
       .filter((entry) => !entry.isMarker)
       .map((entry) => ({ ...identify(entry), ...describeObject(entry) })),

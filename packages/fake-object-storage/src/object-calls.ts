@@ -43,7 +43,11 @@ function readObject(call: Call): Answer {
           "x-amz-object-lock-retain-until-date": formatTime(retention.until),
         };
   const about = {
-    ...{ ...headers, ...nameVersion(version), ...lock, etag: `"${etag}"`, "accept-ranges": "bytes" },
+    ...headers,
+    ...nameVersion(version),
+    ...lock,
+    etag: `"${etag}"`,
+    "accept-ranges": "bytes",
     "last-modified": new Date(modified).toUTCString(),
   };
   const { range } = call.headers;

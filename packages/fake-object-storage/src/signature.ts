@@ -85,8 +85,12 @@ function writeCanonical(request: SignedRequest, claim: Claim): string {
   });
   const payload = claim.isUrl ? "UNSIGNED-PAYLOAD" : String(request.headers["x-amz-content-sha256"]);
   return [
-    ...[request.method, encodePath(request.path), query.join("&"), headers.join("")],
-    ...[claim.signedHeaders, payload],
+    request.method,
+    encodePath(request.path),
+    query.join("&"),
+    headers.join(""),
+    claim.signedHeaders,
+    payload,
   ].join("\n");
 }
 

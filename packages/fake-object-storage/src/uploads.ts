@@ -42,7 +42,10 @@ export function listParts(call: Call): Answer {
   const { bucket, upload } = find(call, "ListMultipartUploadParts");
   const parts = [...upload.parts].toSorted(([a], [b]) => a - b);
   return answerXml("ListPartsResult", {
-    ...{ Bucket: bucket.name, Key: upload.name, UploadId: upload.id, IsTruncated: false },
+    Bucket: bucket.name,
+    Key: upload.name,
+    UploadId: upload.id,
+    IsTruncated: false,
     Part: parts.map(([part, { body, etag }]) => ({ PartNumber: part, ETag: `"${etag}"`, Size: body.length })),
   });
 }

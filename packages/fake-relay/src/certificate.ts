@@ -8,10 +8,19 @@ import { promisify } from "node:util";
 /** A new key with a self-signed certificate for a name or an address, both as PEM. */
 export async function selfSigned(host: string): Promise<{ key: string; cert: string }> {
   const folder = await mkdtemp(join(tmpdir(), "fake-relay-"));
-  const [key, cert] = [join(folder, "key.pem"), join(folder, "cert.pem")];
+  const key = join(folder, "key.pem");
+  const cert = join(folder, "cert.pem");
   try {
     await promisify(execFile)("openssl", [
-      ..."req -x509 -nodes -days 30 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1".split(" "),
+      "req",
+      "-x509",
+      "-nodes",
+      "-days",
+      "30",
+      "-newkey",
+      "ec",
+      "-pkeyopt",
+      "ec_paramgen_curve:prime256v1",
       "-subj",
       `/CN=${host}`,
       "-addext",

@@ -75,7 +75,10 @@ export function createSmallPopulation(person: Omit<FakeUser, "kind">): Populatio
 
 /** A workspace with users and channels of every kind. The bot is in all channels but `C0OTHER`. */
 export function samplePopulation(): Population {
-  const [bot, alice, bob, carol] = ["U0NONET", "U0ALICE", "U0BOB", "U0CAROL"];
+  const bot = "U0NONET";
+  const alice = "U0ALICE";
+  const bob = "U0BOB";
+  const carol = "U0CAROL";
   return {
     teamId: "T0ACME",
     teamName: "Acme",

@@ -161,7 +161,8 @@ export function conversationMembers(call: Call): Shape {
 
 /** Whether a message was posted between `oldest` and `latest`. */
 function isInRange({ args }: Call, { ts }: FakeMessage): boolean {
-  const [oldest, latest] = [Number(args.text("oldest") ?? 0), Number(args.text("latest") ?? Infinity)];
+  const oldest = Number(args.text("oldest") ?? 0);
+  const latest = Number(args.text("latest") ?? Infinity);
   return args.flag("inclusive")
     ? Number(ts) >= oldest && Number(ts) <= latest
     : Number(ts) > oldest && Number(ts) < latest;

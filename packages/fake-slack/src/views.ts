@@ -113,7 +113,8 @@ export function pushOnView(call: Call): Shape {
 export function updateView(call: Call): Shape {
   const { workspace, args } = call;
   const view = viewOfCall(call, "modal");
-  const [id, external] = [args.text("view_id"), args.text("external_id")];
+  const id = args.text("view_id");
+  const external = args.text("external_id");
   if (id === undefined && external === undefined)
     throw refuseFor("invalid_arguments", ["must define either `view_id` or `external_id`"]);
   const shown = workspace.views.find(

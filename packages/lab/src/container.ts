@@ -27,13 +27,23 @@ export async function startContainer(stateDir: string, lab: Lab, machine: Machin
   const { groups, mounts: views } = await limitToPlan(stateDir, lab, machine);
   const command = [
     "systemd-nspawn",
-    ...["--quiet", "--register=no", "--keep-unit", "--boot"],
+    "--quiet",
+    "--register=no",
+    "--keep-unit",
+    "--boot",
     // The clock, raw input and output, and modules are this machine's.
-    ...["--capability=all", "--drop-capability=CAP_SYS_TIME,CAP_SYS_RAWIO,CAP_SYS_MODULE"],
-    ...["--system-call-filter=@known", "--resolv-conf=off", "--timezone=off", "--link-journal=no"],
+    "--capability=all",
+    "--drop-capability=CAP_SYS_TIME,CAP_SYS_RAWIO,CAP_SYS_MODULE",
+    "--system-call-filter=@known",
+    "--resolv-conf=off",
+    "--timezone=off",
+    "--link-journal=no",
     `--network-namespace-path=/run/netns/${names.namespace(lab.id, machine.id)}`,
     ...[...mounts, ...views].map((mount) => `--bind=${mount}`),
-    ...["--directory", root, `--machine=nl${lab.id}-${String(machine.id)}`, `--hostname=${machine.label}`],
+    "--directory",
+    root,
+    `--machine=nl${lab.id}-${String(machine.id)}`,
+    `--hostname=${machine.label}`,
   ];
   return startInLab(lab, machine.id, join(dir, "console.log"), command, { groups });
 }
@@ -45,7 +55,9 @@ async function mountRoot(stateDir: string, lab: Lab, machine: Machine, image: Im
   const root = join(paths.machine(stateDir, machine.id), "root");
   await mkdir(root, { recursive: true });
   const layer = await mountLayer(stateDir, disk);
-  const [upper, work, seeded] = [join(layer, "upper"), join(layer, "work"), join(layer, "seeded")];
+  const upper = join(layer, "upper");
+  const work = join(layer, "work");
+  const seeded = join(layer, "seeded");
   await mkdir(upper, { recursive: true });
   await mkdir(work, { recursive: true });
   const options = `lowerdir=${image.tree},upperdir=${upper},workdir=${work}`;

@@ -24,7 +24,8 @@ export async function delayPorts(
   await removeCgroup(join(names.cgroup(lab.id), group));
   for (const [index, card] of machine.interfaces.entries()) {
     const port = names.port(machine.id, index);
-    const [near, far] = [`n${port}`, `f${port}`];
+    const near = `n${port}`;
+    const far = `f${port}`;
     const bridge = bridgeName(machine.region, card);
     await attempt("ip", ["-n", router, "link", "delete", near]);
     if (slow === null) {

@@ -25,8 +25,14 @@ const unneededUnits = [
 
 /** For the kernel's command line: the root, and no self-tests, consoles or counting of the kernel's memory. */
 export const bootOptions = [
-  ...[`root=${diskLink(0)}`, "rw", "net.ifnames=0", "cryptomgr.notests", "cgroup.memory=nokmem"],
-  ...["udev.children_max=1", "systemd.getty_auto=0", "systemd.ssh_auto=no"],
+  `root=${diskLink(0)}`,
+  "rw",
+  "net.ifnames=0",
+  "cryptomgr.notests",
+  "cgroup.memory=nokmem",
+  "udev.children_max=1",
+  "systemd.getty_auto=0",
+  "systemd.ssh_auto=no",
   ...unneededUnits.map((unit) => `systemd.mask=${unit}`),
 ];
 

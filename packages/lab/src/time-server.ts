@@ -5,7 +5,9 @@ import { createSocket } from "node:dgram";
  * replace the one that keeps this computer's own clock.
  */
 const secondsBefore1970 = 2_208_988_800n;
-const [serverMode, stratum, precision] = [4, 2, -10];
+const serverMode = 4;
+const stratum = 2;
+const precision = -10;
 
 const server = createSocket("udp4", (request, { port, address }) => {
   if (request.length < 48) return;

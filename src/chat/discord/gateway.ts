@@ -209,7 +209,8 @@ export class Gateway {
   #connected(how: "started" | "resumed"): void {
     const { log, now } = this.#options;
     const { heardAt } = this.#options.session;
-    const [from, to] = [new Date(heardAt ?? now()).toISOString(), new Date(now()).toISOString()];
+    const from = new Date(heardAt ?? now()).toISOString();
+    const to = new Date(now()).toISOString();
     if (how === "resumed") log.info({ from, to }, "the Discord session was resumed; no events were missed");
     else if (heardAt === null) log.info({}, "a Discord session was started");
     else

@@ -91,7 +91,9 @@ export class DiscordNotifier implements Notifier {
       const { signal } = delivery;
       // Discord returns the channel that exists already, if there is one.
       const opened = await rest.send({
-        ...{ method: RequestMethod.Post, route: Routes.userChannels(), signal },
+        method: RequestMethod.Post,
+        route: Routes.userChannels(),
+        signal,
         body: { recipient_id: user },
       });
       const { id: channel } = Snowflake.parse(opened);

@@ -50,7 +50,8 @@ export class DiscordRateBudget {
       else this.#buckets.set(bucket, { left: 0, until });
       return;
     }
-    const [left, seconds] = [header("x-ratelimit-remaining"), header("x-ratelimit-reset-after")];
+    const left = header("x-ratelimit-remaining");
+    const seconds = header("x-ratelimit-reset-after");
     if (left === null || seconds === null) return;
     this.#sweep(now);
     this.#buckets.set(bucket, { left: Number(left), until: now + 1000 * Number(seconds) });

@@ -47,8 +47,9 @@ const maxMessageBytes = 8000;
 const maxTableBytes = 8000;
 /** Slack allows 4,000 characters in an update. */
 const maxFallback = 3500;
-/** Slack's limits of a table, with its header row. */
-const [maxRows, maxColumns] = [100, 20];
+/** Slack's limits of a table: rows, with the header row, and columns. */
+const maxRows = 100;
+const maxColumns = 20;
 /** Tables with longer cells are shown as text. */
 const maxCell = 200;
 
@@ -62,7 +63,8 @@ export function slackMessage(card: Card, options: Options): SlackMessage {
   const describePicture = (isShown: boolean) =>
     truncate(sanitizeLine(pictureText(card, isShown), maxAltLength), maxAltLength, slackSize);
   // The description stays beside the picture, which Slack may fail to show.
-  const [description, alt] = [describePicture(false), pictureFileId === undefined ? "" : describePicture(true)];
+  const description = describePicture(false);
+  const alt = pictureFileId === undefined ? "" : describePicture(true);
   const parts = cardText(table === undefined ? card : { ...card, table: null }, {
     room: maxBytes - planSize - (table?.size ?? 0) - slackSize(description + alt),
     prose: slackSize,

@@ -65,7 +65,8 @@ export function homeView(content: HomeContent, now: number): HomeView {
   const waitingLines = fitList(waiting, (run) => waitingLine(run, cardLinks.get(run.id), now));
   const runLines = fitList(others, (run) => runLine(run, now));
   const lockLines = fitList(locks, (lock) => textLine(describeLock(lock)));
-  const [first, rest] = [clusters.slice(0, maxClusters), clusters.slice(maxClusters)];
+  const first = clusters.slice(0, maxClusters);
+  const rest = clusters.slice(maxClusters);
   const blocks = [
     ...section("Waiting for your approval", waitingLines, "Nothing is waiting for your approval."),
     headerBlock("Clusters"),

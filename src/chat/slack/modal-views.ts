@@ -9,8 +9,12 @@ import { sanitizeLine } from "../../render/message/text.ts";
 import { plain, proseBlocks } from "./blocks.ts";
 import { slackMessage } from "./card.ts";
 
-/** Slack's limits of a title, a menu's length and its entries. */
-const [maxTitle, maxChoices, maxChoice] = [24, 100, 75];
+/** Slack's limit of characters in a modal's title. */
+const maxTitle = 24;
+/** Slack's limit of entries in a menu. */
+const maxChoices = 100;
+/** Slack's limit of characters in a menu's entry. */
+const maxChoice = 75;
 /** Slack allows 100 blocks in a modal. */
 const maxInputs = 50;
 /** Bytes of text in a modal, which holds far more than a message. */
@@ -74,7 +78,9 @@ export function resultModal(card: Card, now: number): ModalView {
 
 /** A text for one person where there is no channel to answer in. */
 export const textModal = (line: TextLine): ModalView => ({
-  ...{ type: "modal", title: plain("Nonet"), close: plain("Close") },
+  type: "modal",
+  title: plain("Nonet"),
+  close: plain("Close"),
   blocks: proseBlocks([{ ...line, plain: sanitizeLine(line.plain, 2000) || "…" }]),
 });
 

@@ -190,7 +190,9 @@ class Sender {
     delivery: Delivery,
     send: (message: SlackMessage) => Promise<string>,
   ): Promise<string> {
-    const [{ key }, { picture }, channel] = [delivery, card, channelOf(delivery)];
+    const { key } = delivery;
+    const { picture } = card;
+    const channel = channelOf(delivery);
     const sendWith = (pictureFileId: string | null) => {
       const now = this.#options.now();
       // Slack wants new block ids at each update, also when one is sent again.

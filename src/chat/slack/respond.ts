@@ -23,13 +23,15 @@ export function plainMessage(text: string): MessageContent {
 
 /** Says where the card of a run is, and links to it unless `url` is `null`. */
 export const cardLine = (runId: string, where: string, url: string | null): TextLine => ({
-  ...{ strong: `The card of run ${shortId(runId)}`, plain: ` is ${where}.` },
+  strong: `The card of run ${shortId(runId)}`,
+  plain: ` is ${where}.`,
   ...(url === null ? {} : { url }),
 });
 
 /** Says how a run stands that existed before, and links to its card; without a link it says where that is. */
 export const knownRunLine = ({ title, standing }: KnownRun, where: string, url: string | null): TextLine => ({
-  ...{ strong: title, plain: `: ${standing}${url === null ? ` Its card is in ${where}.` : ""}` },
+  strong: title,
+  plain: `: ${standing}${url === null ? ` Its card is in ${where}.` : ""}`,
   ...(url === null ? {} : { url }),
 });
 

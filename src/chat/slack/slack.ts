@@ -55,7 +55,11 @@ export function openSlack(options: SlackOptions): SlackAdapter {
   const cardLinks = new CardLinks({ slack, log });
   const people = slackPeople(slack, allowed, now);
   const notifier = createSlackNotifier({
-    ...{ slack, app: allowed.app, idOf: options.idOf, now, log },
+    slack,
+    app: allowed.app,
+    idOf: options.idOf,
+    now,
+    log,
     onCard: (...card) => cardLinks.add(...card),
   });
   return {

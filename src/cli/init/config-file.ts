@@ -93,7 +93,9 @@ const toKey = (part: string): string | number => (/^\d+$/.test(part) ? Number(pa
 /** The document as text, in which unchanged lines look as they did: the library has a format of its own. */
 function keepFormat(source: string, document: Document): string {
   const format = (each: Document) => each.toString({ lineWidth: 0, flowCollectionPadding: false }).split("\n");
-  const [old, before, after] = [source.split("\n"), format(parseDocument(source)), format(document)];
+  const old = source.split("\n");
+  const before = format(parseDocument(source));
+  const after = format(document);
   if (old.length !== before.length) return after.join("\n");
   let at = 0;
   const lines = diffArrays(before, after).flatMap(({ value, added, removed }) => {

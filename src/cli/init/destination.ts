@@ -27,7 +27,8 @@ export interface Destination {
  */
 export function findDestination(env: NodeJS.ProcessEnv, paths = servicePathsIn("/")): Destination {
   if (!isServiceMeant(env, paths)) return toFolder(env);
-  const [own, ofService] = [findConfigFile(env), join(paths.config, "nonet.yaml")];
+  const own = findConfigFile(env);
+  const ofService = join(paths.config, "nonet.yaml");
   const command = `cd ${paths.config} && sudo nonet init`;
   if (!existsSync(own)) {
     const warning = `This sets up another bot. The service of this machine reads ${ofService}; to change that: ${command}`;

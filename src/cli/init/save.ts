@@ -23,7 +23,8 @@ export async function saveFiles(
   process.once("exit", removeWritten);
   try {
     for (const [index, { text, mode }] of files.entries()) {
-      const [target, name] = [targets[index] ?? "", written[index] ?? ""];
+      const target = targets[index] ?? "";
+      const name = written[index] ?? "";
       const old = statSync(target, { throwIfNoEntry: false });
       writeFileSync(name, text, { mode: (old?.mode ?? mode) & mode, flag: "wx" });
       if (old === undefined) continue;

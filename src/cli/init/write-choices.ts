@@ -78,7 +78,8 @@ function writeNotify(config: ConfigEditor): void {
   if (team === undefined) return;
   for (const [at, channel] of team.channels.entries()) {
     const called = listCalled(team.people, channel);
-    const [{ name, clusters }, known] = [channel, channels[at]];
+    const { name, clusters } = channel;
+    const known = channels[at];
     if (notify === undefined || known === undefined) {
       if (clusters?.length !== 0)
         config.add("notify", { channel: name, on: ["watch", "failed", "glass"], clusters, ...toCalls(called) });

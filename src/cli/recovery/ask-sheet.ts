@@ -35,7 +35,9 @@ export async function askSheet(interview: Interview, file: string | undefined): 
   for (const line of missing) await ask(line);
   if (missing.length > 0 && !isOutside && !/linodeobjects\.com/.test(lines.get("storage") ?? "")) {
     const has = await interview.ask({
-      ...{ name: "--has-key", text: "Does the sheet also have lines for key and secret?", usual: "no" },
+      name: "--has-key",
+      text: "Does the sheet also have lines for key and secret?",
+      usual: "no",
       check: (answer) => /^y/i.test(answer),
     });
     if (has) for (const line of ["key", "secret"] as const) await ask(line);

@@ -15,7 +15,8 @@ type Variables = Readonly<Record<string, string | undefined>>;
 
 /** Where the restored bot will be. @throws OpsError `bot_exists` if there is one: nothing of it is ever replaced */
 export function checkPlace(env: Variables): { readonly stateDir: string; readonly configFile: string } {
-  const [stateDir, configFile] = [stateDirOf(env), findConfigFile(env)];
+  const stateDir = stateDirOf(env);
+  const configFile = findConfigFile(env);
   const found = [join(stateDir, "nonet.db"), keyFile(stateDir)].find(existsSync);
   if (found === undefined && !isServiceMeant(env)) return { stateDir, configFile };
   throw new OpsError({

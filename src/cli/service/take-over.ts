@@ -103,7 +103,8 @@ async function findUserState({ run }: Host, file: string): Promise<string> {
 
 /** Moves the store of a bot that people started by hand. A bot with a copy would work against the service. */
 async function moveStore({ paths, run }: Host, from: string): Promise<string[]> {
-  const [source, target] = [join(from, "nonet.db"), join(paths.state, "nonet.db")];
+  const source = join(from, "nonet.db");
+  const target = join(paths.state, "nonet.db");
   if (!existsSync(source)) return [];
   const unlock = acquireProcessLock(from);
   try {

@@ -12,7 +12,8 @@ const unitIn = (release: string): string => readFileSync(unitFileIn(release), "u
 
 /** Gives a release that is there the unit of the program that runs, which may be newer. */
 export async function renewUnit(host: Host, release: string): Promise<string[]> {
-  const [old, unit] = [unitIn(release), readFileSync(join(ownPackage, "deploy/nonet.service"), "utf8")];
+  const old = unitIn(release);
+  const unit = readFileSync(join(ownPackage, "deploy/nonet.service"), "utf8");
   const notes = await installUnit(host, unit, old);
   // The next update has to know the unit as one that nobody changed.
   if (unit !== old) writeFileSync(unitFileIn(release), unit);

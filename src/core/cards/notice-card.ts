@@ -90,7 +90,8 @@ const findLevel = (notice: Notice) => severities.find((one) => one === readCardP
 /** What helps comes first, and what only silences comes last. */
 function listActions(notice: Notice): CardAction[] {
   const { id: target, topic, open, actions, next } = notice;
-  const [stage, help] = [stageOf(notice), findHelpfulCommand(notice)];
+  const stage = stageOf(notice);
+  const help = findHelpfulCommand(notice);
   if (stage === "over" && !(topic === "watch" && open && help !== undefined)) return [];
   const commands = next.map((command, index): CardAction => ({
     id: formatActionId({ action: "next", target, hash: index.toString(16) }),

@@ -108,7 +108,8 @@ function listActions(planned: PlannedChange): PlannedAction[] {
 /** What a change does to a service that runs, by the states of the operation for units. */
 function findRestart({ changes }: PlannedChange): "stop" | "restart" | "reload" | undefined {
   const byField = new Map(changes.map((change) => [change.field, change]));
-  const [state, reading] = [byField.get("state"), byField.get("configuration")?.want];
+  const state = byField.get("state");
+  const reading = byField.get("configuration")?.want;
   if (state?.have === "running" && state.want === "stopped") return "stop";
   return reading === "restart" || reading === "reload" ? reading : undefined;
 }

@@ -5,9 +5,20 @@ import { weekdayName } from "./said-moment.ts";
 
 type PlainDate = ReturnType<ReturnType<typeof toZoned>["toPlainDate"]>;
 
-export const monthNames = "January February March April May June July August September October November December".split(
-  " ",
-);
+export const monthNames = [
+  "January",
+  "February",
+  "March",
+  "April",
+  "May",
+  "June",
+  "July",
+  "August",
+  "September",
+  "October",
+  "November",
+  "December",
+];
 
 /** Times are milliseconds since 1970. */
 interface CalendarPeriod {

@@ -20,7 +20,9 @@ export const isPrivateSession = ({ via }: Identity): boolean => via === "console
 
 /** A user of the machine, at its console. `login` is who types there as the owner, with the rights of `user`. */
 export const consoleCaller = (user: string, login?: string): Caller => ({
-  ...{ via: "console", id: user, channel: null },
+  via: "console",
+  id: user,
+  channel: null,
   ...(login === undefined ? {} : { login }),
 });
 

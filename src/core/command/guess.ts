@@ -20,7 +20,16 @@ export interface Guess {
 export const maxChoices = 5;
 
 /** The last words of commands that only read, for extensions that do not declare what they change. */
-const readingVerbs: ReadonlySet<string> = new Set("details export head help list show status verify".split(" "));
+const readingVerbs: ReadonlySet<string> = new Set([
+  "details",
+  "export",
+  "head",
+  "help",
+  "list",
+  "show",
+  "status",
+  "verify",
+]);
 
 /** Whether a command neither changes nor costs anything. */
 export const isReadOnly = ({ name, playbook, starts, changes }: Command): boolean => {

@@ -139,7 +139,8 @@ function explainCommand(about: Command, commands: readonly Command[], helpComman
   const asTyped = (line: string) => line.replace(/^\/help(?= |$)/, helpCommand);
   const aliases = aliasesOf(about.name).map((alias) => `/${alias}`);
   const lines = [
-    ...["For example:", ...examplesOf(about).map(asTyped)],
+    "For example:",
+    ...examplesOf(about).map(asTyped),
     ...(canRunLater(about) ? ["Add at=02:00 or at=tonight to approve it now and run it later."] : []),
     ...(aliases.length === 0 ? [] : [`Also typed as ${joinWithOr(aliases)}.`]),
     ...variantsOf(commands, about).map((variant) => `${usage(variant)}: ${variant.summary}.`),

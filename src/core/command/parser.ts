@@ -231,7 +231,8 @@ function leadsToValue(
   next: string | undefined,
   clusters: readonly string[],
 ): boolean {
-  const [link, following] = [cleanWord(word), cleanWord(rest.trimStart().split(/\s/, 1)[0] ?? "")];
+  const link = cleanWord(word);
+  const following = cleanWord(rest.trimStart().split(/\s/, 1)[0] ?? "");
   if (rest.trim() === "") return false;
   if (isKeyword(link, next)) return true;
   if (!linkingWords.has(link) || clusters.includes(link)) return false;

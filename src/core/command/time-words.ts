@@ -57,7 +57,8 @@ export function takeNamedTime(command: Command, text: string): TimeWords | undef
 const opensTime = (text: string): boolean => announced.test(text) || unannounced.test(text);
 
 function readNamedTime(text: string, index: number): TimeWords | undefined {
-  const [before, from] = [text.slice(0, index).trimEnd(), text.slice(index)];
+  const before = text.slice(0, index).trimEnd();
+  const from = text.slice(index);
   const [whole, name = "", double, single, bare] =
     /^((?:--)?at=|--at\s+)(?:"([^"]*)"|'([^']*)'|(\S+))/.exec(from) ?? [];
   if (whole === undefined) return undefined;

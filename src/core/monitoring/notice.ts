@@ -154,7 +154,13 @@ export function stageOf(notice: Notice): "open" | "taken" | "over" {
 
 /** A notice as `--json` output. */
 export const noticeToJson = ({ id, key, topic, severity, cluster, title, count, next }: Notice): Json => ({
-  ...{ id, key, topic, severity, cluster, title, count },
+  id,
+  key,
+  topic,
+  severity,
+  cluster,
+  title,
+  count,
   next: next.map(({ command }) => command),
 });
 

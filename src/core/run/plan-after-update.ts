@@ -18,7 +18,8 @@ export function listRealDifferences(approved: Plan, current: Plan): string[] {
       return { name, text: canonicalJson([name, planned.disruption ?? null, lines]) };
     });
   const changes = current.changes.filter((change) => !isExtraDerivedFile(approved, change));
-  const [before, after] = [describeItems(approved), describeItems({ ...current, changes })];
+  const before = describeItems(approved);
+  const after = describeItems({ ...current, changes });
   const common = new Set(before.map(({ text }) => text)).intersection(new Set(after.map(({ text }) => text)));
   const items = new Set([...after, ...before].flatMap(({ name, text }) => (common.has(text) ? [] : name)));
   if (items.size > 0) return [...items];

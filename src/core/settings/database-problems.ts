@@ -31,10 +31,8 @@ const refusedVariables: ProtectedNames = {
   "new nodes and restores would lack the key": listNames("innodb_encrypt* aria_encrypt* encrypt_tmp* *key_management*"),
 };
 
-const [on, off] = [
-  ["on", "true", "1"],
-  ["off", "false", "0"],
-];
+const on = ["on", "true", "1"];
+const off = ["off", "false", "0"];
 
 /** The refused variables that Nonet leaves at MariaDB's default, and how that is written. People may spell it out. */
 const defaultValues = new Map<string, readonly string[]>([
@@ -166,7 +164,8 @@ function explainName(key: string, value: string): string | undefined {
 export function findDatabaseProblems(settings: DatabaseSettings = {}): SettingProblem[] {
   const keys = Object.keys(settings).toSorted();
   return Object.entries(settings).flatMap(([key, value]) => {
-    const [path, variable] = [["mariadb", key], resolveVariable(key)];
+    const path = ["mariadb", key];
+    const variable = resolveVariable(key);
     if (isAmong(ignoredVariables, variable)) {
       const message = `MariaDB ignores ${key}, which belongs to MySQL or to an earlier version; remove it`;
       return [{ path, message, isHarmless: true }];

@@ -14,7 +14,8 @@ const maxEditLength = 2000;
 export function lineDiff(before: readonly string[], after: readonly string[]): LineChange[] {
   const parts = diffArrays([...before], [...after], { maxEditLength });
   if (parts === undefined) {
-    const [old, current] = [new Set(before), new Set(after)];
+    const old = new Set(before);
+    const current = new Set(after);
     return [...toChanges("-", old.difference(current)), ...toChanges("+", current.difference(old))];
   }
   const changes = parts.flatMap(({ added, removed, value }) =>

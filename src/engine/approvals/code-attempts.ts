@@ -3,8 +3,10 @@ import { formatUtcTime } from "../../core/util/format.ts";
 import type { JournalTransaction } from "../journal/journal.ts";
 import type { CheckedCode } from "./one-time-codes.ts";
 
-/** Wrong codes in a row after which a person has to wait, and after which the team is told. */
-const [freeAttempts, reportedAttempts] = [5, 10];
+/** Wrong codes in a row after which a person has to wait. */
+const freeAttempts = 5;
+/** Wrong codes in a row after which the team is told. */
+const reportedAttempts = 10;
 const minute = 60_000;
 
 /**
@@ -46,7 +48,10 @@ export async function consumeCode(
   );
   if (failures >= reportedAttempts) {
     await transaction.raiseNotice({
-      ...{ topic: "watch", key: `codes:${actor}`, severity: "critical", cluster: null },
+      topic: "watch",
+      key: `codes:${actor}`,
+      severity: "critical",
+      cluster: null,
       title: `${failures} wrong one-time codes from ${actor}`,
       text: `Someone is guessing one-time codes with the account of ${actor}. Ask ${actor}; if it is someone else, remove the account from nonet.yaml.`,
     });

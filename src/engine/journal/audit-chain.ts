@@ -60,7 +60,8 @@ export function openAuditChain(store: Store): Omit<Audit, "record"> {
 
 /** The first record since a time. Times rise with `seq`, so no index on them is needed. */
 async function firstSince(store: Store, time: string): Promise<number> {
-  let [low, high] = [1, Number((await store.get("select seq from audit_head"))?.["seq"]) + 1];
+  let low = 1;
+  let high = Number((await store.get("select seq from audit_head"))?.["seq"]) + 1;
   while (low < high) {
     const middle = Math.floor((low + high) / 2);
     const row = await store.get("select at from audit where seq >= ? order by seq limit 1", [middle]);

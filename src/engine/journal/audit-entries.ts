@@ -53,7 +53,9 @@ function auditedFields(event: RunEventBody): Readonly<Record<string, Json>> | un
       return { approval: event.id, why: event.why, reason: event.reason };
     case "glass.broken":
       return {
-        ...{ approval: event.id, review: event.review, reason: event.reason },
+        approval: event.id,
+        review: event.review,
+        reason: event.reason,
         ...(event.login === undefined ? {} : { login: event.login }),
       };
     case "glass.acknowledged":

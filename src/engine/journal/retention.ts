@@ -31,7 +31,8 @@ export async function runDailyTasks(store: Store, journal: Journal, now: number)
     if (head === undefined) return;
     const text = `The audit log has ${String(head["seq"])} records; its head is ${String(head["hash"])}. ${size}`;
     // A key for each day, so that the heads of earlier days can still be read.
-    const [key, title] = [`audit:${today}`, `Audit head of ${today}`];
+    const key = `audit:${today}`;
+    const title = `Audit head of ${today}`;
     await transaction.raiseNotice({ topic: "audit", key, severity: "info", cluster: null, title, text });
   });
 }

@@ -35,7 +35,10 @@ async function warnAboutRoom(journal: Journal, text: string, isShort: boolean): 
   await journal.transaction((transaction) =>
     isShort
       ? transaction.raiseNotice({
-          ...{ topic: "watch", key, severity: "warning", cluster: null },
+          topic: "watch",
+          key,
+          severity: "warning",
+          cluster: null,
           title: "The disk of Nonet's store is nearly full",
           text: `${text} Backups and upgrades need space for a copy. Once the disk is full, commands that make changes cannot run.`,
         })

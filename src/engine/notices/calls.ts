@@ -65,7 +65,7 @@ export async function releaseCalls(store: Store, now: number): Promise<void> {
 
 /** `row` is the notice, with the id and the channel of the call. */
 async function releaseCall(sql: Sql, row: Row, now: number): Promise<void> {
-  const [id = null, place = null, callId = null] = [row["id"], row["place"], row["call_id"]];
+  const { id = null, place = null, call_id: callId = null } = row;
   // A new version of the card, so that a delivery under way does not count as that of the call. Whoever changes a notice
   // locks it first.
   const notice = await sql.get("update notices set seq = seq + 1 where id = ? returning seq", [id]);

@@ -45,7 +45,10 @@ export async function reportClosed(
     if (name === null && isKnown) await transaction.resolveNotice(key);
     if (name !== null && !isKnown) {
       await transaction.raiseNotice({
-        ...{ topic: "watch", key, severity: "critical", cluster: null },
+        topic: "watch",
+        key,
+        severity: "critical",
+        cluster: null,
         title: `${name} is not accepting messages from Nonet`,
         text: describeFailure(toFailure(error)),
       });

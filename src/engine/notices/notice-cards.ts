@@ -68,8 +68,15 @@ export async function storeReply(
     `insert into outbox (id, place, notice_id, seq, kind, text, tone, mentions, at, next_at)
        values (?, ?, ?, ?, 'line', ?, ?, ?, ?, ?) on conflict (id) do nothing`,
     [
-      ...[`line:${id}:${name}:${channelRef}`, channelRef, id, seq, text, tone, JSON.stringify([...new Set(mentions)])],
-      ...[notBefore ?? at, notBefore ?? 0],
+      `line:${id}:${name}:${channelRef}`,
+      channelRef,
+      id,
+      seq,
+      text,
+      tone,
+      JSON.stringify([...new Set(mentions)]),
+      notBefore ?? at,
+      notBefore ?? 0,
     ],
   );
 }

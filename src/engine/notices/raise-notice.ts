@@ -92,8 +92,21 @@ async function storeNotice(sql: Sql, notice: NoticeInput, at: number): Promise<R
        actor = excluded.actor, run_id = excluded.run_id, last_at = excluded.last_at
      returning *`,
     [
-      ...[randomUUID(), key, topic, severity, cluster, title, text, JSON.stringify(facts), JSON.stringify(actions)],
-      ...[JSON.stringify(next), actor, runId, at, at, at],
+      randomUUID(),
+      key,
+      topic,
+      severity,
+      cluster,
+      title,
+      text,
+      JSON.stringify(facts),
+      JSON.stringify(actions),
+      JSON.stringify(next),
+      actor,
+      runId,
+      at,
+      at,
+      at,
     ],
   );
   if (row === undefined) throw new TypeError(`the notice ${key} was not stored`);
@@ -110,7 +123,9 @@ async function withoutRunChannels(sql: Sql, notice: Notice, routes: readonly Rou
 
 /** Reports below the cards how often it has happened since the last such reply, at most every `repeatIntervalMs`. */
 async function reportRepetitions(sql: Sql, row: Row, routes: readonly Route[], at: number): Promise<void> {
-  const [count, reportedAt, reported] = [Number(row["count"]), Number(row["said_at"]), Number(row["said_count"])];
+  const count = Number(row["count"]);
+  const reportedAt = Number(row["said_at"]);
+  const reported = Number(row["said_count"]);
   if (count === reported || at - reportedAt < repeatIntervalMs) return;
   const notice = noticeFromRow(row);
   await sql.run("update notices set said_at = ?, said_count = ? where id = ?", [at, count, notice.id]);

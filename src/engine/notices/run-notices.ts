@@ -46,7 +46,12 @@ function breakGlassNotice(entry: JournalEntry, event: Extract<RunEventBody, { ki
   const { actor, reason, review } = event;
   const { commandLine, cluster } = describeRun(entry);
   return {
-    ...{ topic: "glass", key: reviewKey(review), severity: "critical", cluster, runId: entry.runId, actor },
+    topic: "glass",
+    key: reviewKey(review),
+    severity: "critical",
+    cluster,
+    runId: entry.runId,
+    actor,
     title: `Break-glass approval by ${describeAlone(event)}`,
     text: `${actor} approved ${commandLine} alone: ${reason}`,
     facts: [
@@ -74,7 +79,12 @@ function finishedNotice(entry: JournalEntry, event: FinishedEvent, wasRefused: b
   const verb = commandLine.split(" ", 2).join(" ");
   const headline = fitsPhone(title) ? undefined : chooseTitle(`${commandLine} ${end}`, `${verb} ${end}`);
   return {
-    ...{ topic, key: `${group}:${command}`, severity, cluster, runId: entry.runId, actor: starter },
+    topic,
+    key: `${group}:${command}`,
+    severity,
+    cluster,
+    runId: entry.runId,
+    actor: starter,
     title,
     text: event.failure === null ? describeOutcome(event) : summarizeFailure(event.failure),
     facts: [

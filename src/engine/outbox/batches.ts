@@ -36,7 +36,8 @@ export function batchMessages(rows: readonly Row[]): Batch[] {
   for (const row of rows) {
     const message = messageFromRow(row);
     const batch = batches.at(-1);
-    const [id, seq] = [String(row["id"]), Number(row["seq"])];
+    const id = String(row["id"]);
+    const seq = Number(row["seq"]);
     if (batch !== undefined && belongsTo(batch, message, seq)) {
       const text = `${batch.message.text}\n${message.text}`;
       batches[batches.length - 1] = { ...batch, last: seq, ids: [...batch.ids, id], message: { ...message, text } };

@@ -237,7 +237,9 @@ export class Outbox {
   }
 
   #report(row: Row, gone: boolean, error: unknown): Promise<void> {
-    const [id, channelRef, noticeId] = [String(row["id"]), String(row["place"]), textOrNull(row["notice_id"])];
+    const id = String(row["id"]);
+    const channelRef = String(row["place"]);
+    const noticeId = textOrNull(row["notice_id"]);
     return this.#options.onFailure({ id, channelRef, noticeId, gone, error });
   }
 
@@ -249,7 +251,8 @@ export class Outbox {
 
   #deliveryFor(row: Row, key: string, mayBeDuplicate: boolean): Delivery {
     const signal = AbortSignal.any([AbortSignal.timeout(callTimeoutMs), this.#closing.signal]);
-    const [runId, actor] = [textOrNull(row["run_id"]), textOrNull(row["actor"])];
+    const runId = textOrNull(row["run_id"]);
+    const actor = textOrNull(row["actor"]);
     return { channelRef: String(row["place"]), key, mayBeDuplicate, runId, actor, signal };
   }
 }

@@ -74,7 +74,8 @@ export class BookingReview {
 
   async #reviewIfDue(cluster: string, booking: Booking, signal: AbortSignal): Promise<void> {
     const { services, journal, runs } = this.#options;
-    const [last, at] = [this.#reviews.get(booking.id), services.clock.now()];
+    const last = this.#reviews.get(booking.id);
+    const at = services.clock.now();
     const changes = await this.#countChanges(cluster);
     if (changes === null || (last?.changes === changes && (last.obstacle === null || at - last.at < retryMs))) return;
 

@@ -139,7 +139,8 @@ async function approvePlan(
       hint: "Without a time, it runs now.",
     });
   }
-  let [reason, drift]: [string | null, readonly string[]] = [null, []];
+  let reason: string | null = null;
+  let drift: readonly string[] = [];
   for (let round = 1; ; round += 1) {
     const { risk, cluster } = plan;
     if (risk === "read" || isEmptyPlan(plan)) return { outcome: "approved", input, plan };

@@ -33,7 +33,8 @@ export class Replay {
     this.#missing = new Set(steps);
     this.#readStore = readStore;
     const { promise, resolve } = Promise.withResolvers<string>();
-    [this.changed, this.#end] = [promise, resolve];
+    this.changed = promise;
+    this.#end = resolve;
     if (this.isComplete) this.#complete.resolve();
   }
 

@@ -79,8 +79,17 @@ export async function executeWithLease(
     const connect = coverage === undefined ? fenced : withPlanCoverage(fenced, coverage);
     const approvalContext = { record, lease, approvals, rules, cancelled };
     const run: DurableRun = new DurableRun({
-      ...{ id, actor, services: { ...services, connect }, coverage, view, durable, record: append },
-      ...{ halted, cancelled, inFlight, wake },
+      id,
+      actor,
+      services: { ...services, connect },
+      coverage,
+      view,
+      durable,
+      record: append,
+      halted,
+      cancelled,
+      inFlight,
+      wake,
       readStore: () => journal.view(id),
       scrub: (text) => state.vault.scrub(text),
       ask: (question) => askDuringRun(run, approvalContext, question),

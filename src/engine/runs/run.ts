@@ -52,7 +52,9 @@ export class DurableRun implements Run {
 
   constructor(dependencies: RunDependencies) {
     const { id, actor, services, view } = dependencies;
-    [this.id, this.actor, this.services] = [id, actor, services];
+    this.id = id;
+    this.actor = actor;
+    this.services = services;
     this.coverage = dependencies.coverage;
     this.isScheduled = view.startTime !== undefined;
     this.startTime = view.startTime;

@@ -106,7 +106,8 @@ function fitVerdict({ impact = "", verdict, nextStep }: Card, limits: MessageLim
     return text === "" || line === "" ? [] : [{ strong: "", plain: "", [style]: line, isCut }];
   };
   return (room) => {
-    const [head, step] = [fit(impact, room / 6, "strong"), fit(nextStep ?? "", room / 3, "plain")];
+    const head = fit(impact, room / 6, "strong");
+    const step = fit(nextStep ?? "", room / 3, "plain");
     const used = [...head, ...step].reduce((sum, line) => sum + size(line), 0);
     return [...head, ...fit(verdict, room - used, impact === "" ? "strong" : "plain"), ...step];
   };

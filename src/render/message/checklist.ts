@@ -31,7 +31,8 @@ function chooseSymbol({ state, sign, question }: Card): string {
 
 /** `▸ /cluster build prod`, truncated. */
 export function cardHeadline(card: Card, most: number): string {
-  const [symbol, { title }] = [chooseSymbol(card), card];
+  const symbol = chooseSymbol(card);
+  const { title } = card;
   return `${symbol} ${sanitizeLine(title, most - symbol.length - 1)}`.trimEnd();
 }
 

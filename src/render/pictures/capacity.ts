@@ -6,9 +6,12 @@ import type { Theme } from "./theme.ts";
 
 type Values = CapacityDrawing["requests"];
 
-/** Phones show it at less than half its width, so its texts are large. */
-const [width, edge, textSize] = [760, 20, 23];
-const [left, right] = [edge, width - edge];
+/** Phones show the picture at less than half its width, so its texts are large. */
+const width = 760;
+const edge = 20;
+const textSize = 23;
+const left = edge;
+const right = width - edge;
 const sharePlot = { top: 396, height: 150 };
 const axisY = sharePlot.top + sharePlot.height;
 
@@ -117,7 +120,8 @@ function drawTimeAxis(svg: SvgBuilder, drawing: CapacityDrawing, theme: Theme): 
   const label = { size: textSize, fill: theme.faint };
   const seconds = timeStep((drawing.to - drawing.from) / 1000, 7);
   for (const at of ticksBetween(drawing.from, drawing.to, seconds * 1000)) {
-    const [x, text] = [placeTime(drawing, at), formatClockTick(at, seconds)];
+    const x = placeTime(drawing, at);
+    const text = formatClockTick(at, seconds);
     svg.path(`M${x} ${axisY}v46`, { stroke: theme.rule });
     if (x + 5 + widthOfText(text, textSize) < width) svg.text(x + 5, axisY + 44, text, label);
   }

@@ -65,11 +65,15 @@ function* glyphsOf(font: Buffer, cmap: number): Generator<readonly [code: number
   const start = subtables.find((at) => font.readUInt16BE(at) === 4);
   if (start === undefined) throw new TypeError("the font has no cmap of format 4");
   const double = font.readUInt16BE(start + 6);
-  const [ends, starts] = [start + 14, start + 16 + double];
-  const [deltas, offsets] = [starts + double, starts + 2 * double];
+  const ends = start + 14;
+  const starts = start + 16 + double;
+  const deltas = starts + double;
+  const offsets = starts + 2 * double;
   for (let at = 0; at < double; at += 2) {
-    const [first, last] = [font.readUInt16BE(starts + at), font.readUInt16BE(ends + at)];
-    const [delta, offset] = [font.readUInt16BE(deltas + at), font.readUInt16BE(offsets + at)];
+    const first = font.readUInt16BE(starts + at);
+    const last = font.readUInt16BE(ends + at);
+    const delta = font.readUInt16BE(deltas + at);
+    const offset = font.readUInt16BE(offsets + at);
     for (let code = first; code <= last && code < 0xffff; code += 1) {
       const listed = offset === 0 ? code : font.readUInt16BE(offsets + at + offset + 2 * (code - first));
       const glyph = offset === 0 || listed !== 0 ? (listed + delta) & 0xffff : 0;

@@ -59,6 +59,7 @@ export function formatElapsedShort(milliseconds: number): string {
   const whole = Math.floor(Math.max(0, milliseconds) / 1000);
   if (whole < 60) return milliseconds % 1000 === 0 ? `${whole} s` : formatElapsed(milliseconds);
   const two = (value: number) => String(value).padStart(2, "0");
-  const [hours, minutes] = [Math.floor(whole / 3600), Math.floor(whole / 60) % 60];
+  const hours = Math.floor(whole / 3600);
+  const minutes = Math.floor(whole / 60) % 60;
   return hours === 0 ? `${minutes}:${two(whole % 60)}` : `${hours}:${two(minutes)}:${two(whole % 60)}`;
 }

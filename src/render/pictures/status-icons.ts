@@ -50,7 +50,9 @@ export function drawArrow(svg: SvgBuilder, points: readonly number[], color: str
   svg.path(`M${points.join(" ")}`, { stroke: color, "stroke-width": 2.5, "stroke-linejoin": "round", ...dash });
   const [fromX = 0, fromY = 0, x = 0, y = 0] = points.slice(-4);
   const length = Math.hypot(x - fromX, y - fromY) || 1;
-  const [dx, dy] = [(x - fromX) / length, (y - fromY) / length];
-  const [bx, by] = [x - dx * 11, y - dy * 11];
+  const dx = (x - fromX) / length;
+  const dy = (y - fromY) / length;
+  const bx = x - dx * 11;
+  const by = y - dy * 11;
   svg.path(`M${x} ${y}L${bx - dy * 6} ${by + dx * 6}L${bx + dy * 6} ${by - dx * 6}Z`, { fill: color });
 }

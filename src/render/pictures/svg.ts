@@ -70,7 +70,8 @@ export class SvgBuilder {
 
   /** Returns the SVG document. */
   svg(width: number, height: number, ground: string): string {
-    const [w, h] = [Math.ceil(width), Math.ceil(height)];
+    const w = Math.ceil(width);
+    const h = Math.ceil(height);
     const size = { width: w, height: h, viewBox: `0 0 ${w} ${h}`, "font-family": drawingFont.family };
     const page = { x: 0, y: 0, width: w, height: h, fill: ground };
     return [
@@ -103,7 +104,8 @@ export const widthOfText = (text: string, size: number, weight: Weight = "plain"
 function truncateToPixels(text: string, maxWidth: number, size: number, weight: Weight = "plain"): string {
   if (text.length < 2000 && widthOf(text, size, weight) <= maxWidth) return text;
   const room = maxWidth - widthOf("…", size, weight);
-  let [kept, used] = ["", 0];
+  let kept = "";
+  let used = 0;
   for (const character of text) {
     used += widthOf(character, size, weight);
     if (used > room) break;

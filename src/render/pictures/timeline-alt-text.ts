@@ -17,7 +17,9 @@ export const formatProbe = (probe: Probe): string =>
 /** Describes a run as text. */
 export function timelineAltText({ title, from, to, steps, probes = [] }: TimelineDrawing): string[] {
   const inState = (state: TimelineStep["state"]) => steps.filter((step) => step.state === state);
-  const [failed, asked, open] = [inState("failed"), inState("asked"), inState("open")];
+  const failed = inState("failed");
+  const asked = inState("asked");
+  const open = inState("open");
   const nodes = new Set(steps.flatMap(({ node }) => node ?? []));
   const where = nodes.size === 0 ? "" : ` on ${pluralize(nodes.size, "node")}`;
   const list = (label: string, listed: readonly TimelineStep[]) =>

@@ -55,7 +55,8 @@ function drawAxis(
     svg.text(x, bottom + 18, formatElapsedShort(tick), { size: 14, fill: theme.faint, anchor: "middle" });
   }
   for (const fold of axis.folds) {
-    const [x, end] = [axis.x(fold.from), axis.x(fold.to)];
+    const x = axis.x(fold.from);
+    const end = axis.x(fold.to);
     for (const at of [x + 4, end - 4]) {
       const zigzag = Array.from(
         { length: Math.ceil((lanesBottom - top) / 8) },

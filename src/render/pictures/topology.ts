@@ -136,11 +136,13 @@ function drawGroup(
 /** Draws the traffic from each tier to the one below. */
 function drawTiers(svg: SvgBuilder, drawing: TopologyDrawing, { groups }: TopologyLayout, theme: Theme): void {
   for (const { from, to, network } of drawing.flows) {
-    const [upper, lower] = [groups.find(({ role }) => role === from), groups.find(({ role }) => role === to)];
+    const upper = groups.find(({ role }) => role === from);
+    const lower = groups.find(({ role }) => role === to);
     if (upper === undefined || lower === undefined || !isTier({ from, to })) continue;
     const x = lower.box.x + lower.box.width / 2;
     const start = Math.min(Math.max(x, upper.box.x + 40), upper.box.x + upper.box.width - 40);
-    const [top, bottom] = [upper.box.y + upper.box.height, lower.box.y];
+    const top = upper.box.y + upper.box.height;
+    const bottom = lower.box.y;
     const bend = top + 16;
     const points = start === x ? [x, top, x, bottom - 1] : [start, top, start, bend, x, bend, x, bottom - 1];
     drawArrow(svg, points, theme[network], network === "vlan");

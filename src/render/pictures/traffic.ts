@@ -4,7 +4,9 @@ import type { Theme } from "./theme.ts";
 import { formatLatency, formatUtcTime } from "../../core/util/format.ts";
 import type { TrafficPoint, TrafficDrawing } from "../../core/cards/drawing.ts";
 
-const [width, edge, gap] = [760, 20, 28];
+const width = 760;
+const edge = 20;
+const gap = 28;
 const plot = { top: 136, height: 110, width: (width - 2 * edge - 2 * gap) / 3 };
 
 const panels = [
@@ -25,7 +27,8 @@ const strokesOf = (theme: Theme) => ({
 /** Renders requests, errors and speed of a site as SVG, side by side, each beside yesterday's. */
 export function trafficSvg(drawing: TrafficDrawing, theme: Theme): string {
   const svg = new SvgBuilder();
-  const [small, bottom] = [{ size: 13, fill: theme.faint }, plot.top + plot.height];
+  const small = { size: 13, fill: theme.faint };
+  const bottom = plot.top + plot.height;
   svg.text(edge, 46, `Traffic of ${drawing.site}`, { size: 26, weight: "bold", fill: theme.ink }, width - 2 * edge);
   svg.text(edge, 74, utcSpan(drawing.from, drawing.to), { size: 15, fill: theme.faint });
   const strokes = strokesOf(theme);

@@ -24,7 +24,8 @@ export function connect(url: Secret<string>, options: Options): postgres.Sql {
   const asked = new URL(url.reveal()).searchParams.get("max") ?? "";
   const max = /^[1-9]\d?$/.test(asked) ? Number(asked) : poolSize;
   const open = () => postgres(url.reveal(), { ...defaults, ...options, max });
-  const [statements, transactions] = [open(), open()];
+  const statements = open();
+  const transactions = open();
   const ends = [statements, transactions].map((pool) => pool.end.bind(pool));
   return Object.assign(statements, {
     reserve: () => transactions.reserve(),

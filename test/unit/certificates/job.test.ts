@@ -5,7 +5,9 @@ import { aCluster } from "../../harness/fixtures/cluster.ts";
 import { account, aCertificateJob, refusing } from "../../harness/certificate-job.ts";
 
 const domains = ["shop.example.org", "www.shop.example.org"];
-const [minute, hour, day] = [60_000, 3_600_000, 86_400_000];
+const minute = 60_000;
+const hour = 3_600_000;
+const day = 86_400_000;
 const own = "single-site";
 
 const settings = { directory: "https://acme.example/dir" };

@@ -2,11 +2,13 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { aCluster, aSite } from "../../harness/fixtures/cluster.ts";
 import { account, aCertificateJob, refusing } from "../../harness/certificate-job.ts";
 
-const [hour, day] = [3_600_000, 86_400_000];
+const hour = 3_600_000;
+const day = 86_400_000;
 const settings = { directory: "https://acme.example/dir" };
 
 describe("several sites", () => {
-  const [blog, shop] = [aSite("blog"), aSite("shop")];
+  const blog = aSite("blog");
+  const shop = aSite("shop");
   const both = aCluster({ sites: [blog, shop], certificates: settings });
 
   test("have a certificate each, and a refused one, a wildcard or one that takes long keeps no other from its own", async () => {

@@ -55,7 +55,10 @@ const rejoin = (node: string) => `/node rejoin ${clusterName} ${node}`;
 
 export const faults: readonly Fault[] = [
   {
-    ...{ id: "power", label: "Cut the power of the active database", short: "Cut power", mark: "off" },
+    id: "power",
+    label: "Cut the power of the active database",
+    short: "Cut power",
+    mark: "off",
     async inflict(world) {
       const context = { signal: AbortSignal.timeout(60_000), report: () => undefined };
       await world.cloud.shutdown(findDatabase(world, "active").linodeId, context);
@@ -63,10 +66,15 @@ export const faults: readonly Fault[] = [
       takeOver(world.simulated, "db");
     },
     isOn: ({ isOff }, node) => isOff(node),
-    ...{ alert: (node) => `node ${node} gone`, inspect: inspectReplication, repair: rejoin },
+    alert: (node) => `node ${node} gone`,
+    inspect: inspectReplication,
+    repair: rejoin,
   },
   {
-    ...{ id: "firewall", label: "Add a stray firewall rule", short: "Stray rule", mark: "stray rule" },
+    id: "firewall",
+    label: "Add a stray firewall rule",
+    short: "Stray rule",
+    mark: "stray rule",
     inflict(world) {
       const rule = "-A INPUT -p tcp -m tcp --dport 3306 -j ACCEPT";
       insertFirewallRule(world.simulated, findDatabase(world, "active").name, rule);
@@ -77,7 +85,10 @@ export const faults: readonly Fault[] = [
     repair: () => `/repair firewall ${clusterName}`,
   },
   {
-    ...{ id: "replication", label: "Stop replication", short: "Stop replication", mark: "stopped" },
+    id: "replication",
+    label: "Stop replication",
+    short: "Stop replication",
+    mark: "stopped",
     inflict(world) {
       const error = { code: 1205, text: "Lock wait timeout exceeded; try restarting transaction" };
       stopReplication(world.simulated, findDatabase(world, "standby").name, error);
@@ -85,14 +96,15 @@ export const faults: readonly Fault[] = [
       writeTransactions(world.simulated, 37);
     },
     isOn: ({ simulated }, { name }) => replicationStopOf(simulated, name) !== undefined,
-    ...{
-      alert: (node) => `database replication ${node}`,
-      inspect: inspectReplication,
-      repair: () => `/repair standby ${clusterName}`,
-    },
+    alert: (node) => `database replication ${node}`,
+    inspect: inspectReplication,
+    repair: () => `/repair standby ${clusterName}`,
   },
   {
-    ...{ id: "disk", label: "Fill a disk", short: "Fill a disk", mark: "disk full" },
+    id: "disk",
+    label: "Fill a disk",
+    short: "Fill a disk",
+    mark: "disk full",
     inflict: ({ simulated }) => fillDisk(simulated, "web2", 0.02),
     isOn: ({ simulated }, { name }) => fullDiskOf(simulated, name) !== undefined,
     alert: (node) => `disk ${node}`,

@@ -49,14 +49,20 @@ export async function configureDemo(
   await writeFile(file, content.toString());
   const variables = {
     NONET_CONFIG: file,
-    ...{ SLACK_API_URL: slack.apiUrl, SLACK_BOT_TOKEN: slack.tokens.bot, SLACK_APP_TOKEN: slack.tokens.app },
-    ...{ DISCORD_API_URL: discord.apiUrl, DISCORD_TOKEN: discord.token, MAIL_PASSWORD: randomUUID() },
+    SLACK_API_URL: slack.apiUrl,
+    SLACK_BOT_TOKEN: slack.tokens.bot,
+    SLACK_APP_TOKEN: slack.tokens.app,
+    DISCORD_API_URL: discord.apiUrl,
+    DISCORD_TOKEN: discord.token,
+    MAIL_PASSWORD: randomUUID(),
   };
   const config = await loadConfig({ ...variables, NONET_STATE_DIR: stateDir });
   // The backup of the bot takes file and tokens from there, and must not take those of this machine.
   Object.assign(process.env, variables);
   return {
-    ...{ ...config, ...demoConfigFor(environment), clusters: config.clusters },
+    ...config,
+    ...demoConfigFor(environment),
+    clusters: config.clusters,
     // Less than the file allows, which protects real nodes. A round includes only one of the rarer checks.
     watch: { ...config.watch, interval: 0.5, every: checkSeconds },
     web: { url: null, host: "127.0.0.1", port: await choosePort("console"), channel: null },

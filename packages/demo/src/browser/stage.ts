@@ -72,7 +72,8 @@ export async function openStage(config: Config): Promise<Stage> {
   async function look(): Promise<Scene> {
     const { runs: unfinished, ended, notices } = await bot.api.getOverview(caller);
     const runs = unfinished.filter((run) => !isScheduled(run));
-    const [blueprint, inventory] = [await clusters.blueprint(clusterName), await clusters.inventory(clusterName)];
+    const blueprint = await clusters.blueprint(clusterName);
+    const inventory = await clusters.inventory(clusterName);
     const round = await monitor.round(clusterName);
     const created = Object.keys(inventory?.nodes ?? {});
     const isComplete = blueprint && inventory && joinInventory(blueprint, inventory);
@@ -84,7 +85,10 @@ export async function openStage(config: Config): Promise<Stage> {
     await state.metricHistory.flush();
     const lastChange = Date.parse(ended.find(({ approval }) => approval !== null)?.finishedAt ?? "") || 0;
     return {
-      ...{ planned: blueprint === undefined ? [] : plannedNodes(blueprint), created, runs, ended },
+      planned: blueprint === undefined ? [] : plannedNodes(blueprint),
+      created,
+      runs,
+      ended,
       world: simulated === undefined ? null : { simulated, cloud, isOff: ({ linodeId }) => machines.off.has(linodeId) },
       alerts: round?.open.filter(({ told, severity }) => told && severity !== "info") ?? [],
       hasIncident: notices.some(({ topic }) => topic === "watch"),

@@ -56,7 +56,8 @@ export function describeScene(scene: Scene): DemoView {
   return {
     isBuilt: world !== null,
     tiers: roles.map((role) => ({
-      ...{ role, title: tierTitles[role] },
+      role,
+      title: tierTitles[role],
       nodes: nodes.flatMap(([name, node]) => (node.role === role ? [describeNode(scene, name, role)] : [])),
     })),
     alerts: alerts.map(({ title }) => title),

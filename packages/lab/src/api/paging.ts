@@ -40,7 +40,8 @@ function valuesAt(item: unknown, path: string): unknown[] {
 
 function compare(left: unknown, right: unknown): number {
   if (typeof left === "number" && typeof right === "number") return left - right;
-  const [a, b] = [String(left).toLowerCase(), String(right).toLowerCase()];
+  const a = String(left).toLowerCase();
+  const b = String(right).toLowerCase();
   return a < b ? -1 : a > b ? 1 : 0;
 }
 

@@ -27,7 +27,8 @@ export class SignatureVerifier {
     const now = this.#now();
     if (Math.abs(now / 1000 - Number(stamp)) > windowSeconds) return "a timestamp too far from this machine's clock";
     const mac = createHmac("sha256", this.#secret.reveal()).update(`v0:${stamp}:${body}`).digest("hex");
-    const [own, theirs] = [Buffer.from(`v0=${mac}`), Buffer.from(given)];
+    const own = Buffer.from(`v0=${mac}`);
+    const theirs = Buffer.from(given);
     if (own.length !== theirs.length || !timingSafeEqual(own, theirs)) return "a wrong signature";
     for (const [signature, until] of this.#used) {
       if (until > now) break;

@@ -96,7 +96,8 @@ export class Sockets {
 /** Keeps one connection open. When Slack announces its close, the next one is opened first, so that no event is lost. */
 async function keepOpen(options: SocketOptions, sockets: Sockets): Promise<void> {
   const { signal } = sockets.closing;
-  let [failures, previous]: [number, SocketConnection | undefined] = [0, undefined];
+  let failures = 0;
+  let previous: SocketConnection | undefined;
   while (!signal.aborted) {
     const startedAt = options.now();
     try {

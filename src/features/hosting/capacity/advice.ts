@@ -181,7 +181,8 @@ function computeExtraCost({ blueprint, plans }: AdviceInput, { role, blueprint: 
     type: nodes[role].type,
     count: role === "web" ? nodes.web.count : 2,
   });
-  const [before, after] = [describeNodes(blueprint), describeNodes(changed)];
+  const before = describeNodes(blueprint);
+  const after = describeNodes(changed);
   if (before.type === after.type && before.count === after.count) return 0;
   const [oldPrice, newPrice] = [before, after].map(({ type }) => plans.get(type)?.monthlyUsd);
   if (oldPrice == null || newPrice == null) return null;

@@ -113,6 +113,7 @@ function measureLink(limitOf: LimitOf, { at, nodes }: NodeReadings, last: LoadCo
   });
   if (last === undefined || at <= last.at || added.length === 0) return [];
   const resource: Resource = { role: "lb", kind: "link", site: null };
-  const [megabits, seconds] = [sumOf(added, (bytes) => (bytes * 8) / 1e6), (at - last.at) / 1000];
+  const megabits = sumOf(added, (bytes) => (bytes * 8) / 1e6);
+  const seconds = (at - last.at) / 1000;
   return [{ ...resource, used: megabits / seconds, limit: limitOf(resource) }];
 }

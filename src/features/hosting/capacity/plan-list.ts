@@ -38,7 +38,8 @@ export async function renewPlanList(
   signal: AbortSignal,
   maxAgeMs = dayMs,
 ): Promise<PlanList> {
-  const [stored, now] = [await readStoredList(services, name), services.clock.now()];
+  const stored = await readStoredList(services, name);
+  const now = services.clock.now();
   if (now - stored.at < maxAgeMs) return stored.plans;
 
   const context = { signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]), report: () => undefined };

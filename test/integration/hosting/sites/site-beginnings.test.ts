@@ -54,7 +54,8 @@ test("a new site had nothing before, and is empty where WordPress cannot be fetc
   harness.script().facts = { "site look": { state: "failed", why: "Could not resolve host: wordpress.org." } };
   const empty = await ended("/site add demo trial trial.example.org wordpress");
   expect(empty).toMatchObject({
-    ...{ ok: true, verdict: "trial is empty: demo serves trial.example.org as soon as it has files" },
+    ok: true,
+    verdict: "trial is empty: demo serves trial.example.org as soon as it has files",
     text: expect.stringMatching(/^Import them with \/site import demo trial ADDRESS\..*\n.*wordpress\.org\./),
     next: [{ label: "Retry installing WordPress" }],
   });

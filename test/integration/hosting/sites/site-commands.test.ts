@@ -7,15 +7,16 @@ import { builtStage, titles } from "../../main/cluster-harness.ts";
 
 const keeper = { name: "alice", key: `ssh-ed25519 ${"A".repeat(68)}`, from: ["198.51.100.0/24"] };
 const shop = {
-  ...{ name: "shop", domains: ["shop.example.org"], source: { git: "git@git.example.org:shop.git" }, files: [keeper] },
-  ...{
-    commands: {
-      "clear-cache": { run: ["php", "clear.php"], risk: "reversible" },
-      restart: { run: ["php", "restart.php"], risk: "outage" },
-      fails: ["php", "broken.php"],
-    },
-    migrate: [["php", "migrate.php"]],
+  name: "shop",
+  domains: ["shop.example.org"],
+  source: { git: "git@git.example.org:shop.git" },
+  files: [keeper],
+  commands: {
+    "clear-cache": { run: ["php", "clear.php"], risk: "reversible" },
+    restart: { run: ["php", "restart.php"], risk: "outage" },
+    fails: ["php", "broken.php"],
   },
+  migrate: [["php", "migrate.php"]],
 };
 const harness = await builtStage(null, (blueprint) => Blueprint.parse({ ...blueprint, sites: [shop] }));
 const ended = async (text: string) => (await harness.type(text)).result;

@@ -28,16 +28,40 @@ const recordBody = z.strictObject({
 
 function zoneView({ id, domain, type, status, soaEmail, created }: ZoneRecord) {
   return {
-    ...{ id, domain, type, status, soa_email: soaEmail, description: "", group: "", tags: [] },
-    ...{ master_ips: [], axfr_ips: [], ttl_sec: 0, refresh_sec: 0, retry_sec: 0, expire_sec: 0 },
-    ...{ created, updated: created },
+    id,
+    domain,
+    type,
+    status,
+    soa_email: soaEmail,
+    description: "",
+    group: "",
+    tags: [],
+    master_ips: [],
+    axfr_ips: [],
+    ttl_sec: 0,
+    refresh_sec: 0,
+    retry_sec: 0,
+    expire_sec: 0,
+    created,
+    updated: created,
   };
 }
 
 function recordView({ id, type, name, target, ttl, created }: NameRecord) {
   return {
-    ...{ id, type, name, target, ttl_sec: ttl, priority: 0, weight: 0, port: 0 },
-    ...{ service: null, protocol: null, tag: null, created, updated: created },
+    id,
+    type,
+    name,
+    target,
+    ttl_sec: ttl,
+    priority: 0,
+    weight: 0,
+    port: 0,
+    service: null,
+    protocol: null,
+    tag: null,
+    created,
+    updated: created,
   };
 }
 

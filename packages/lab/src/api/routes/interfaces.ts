@@ -33,8 +33,10 @@ function settingsOf({ networkHelper, interfaces }: LinodeRecord) {
   return {
     network_helper: networkHelper,
     default_route: {
-      ...{ ipv4_interface_id: id, ipv4_eligible_interface_ids: eligible },
-      ...{ ipv6_interface_id: id, ipv6_eligible_interface_ids: eligible },
+      ipv4_interface_id: id,
+      ipv4_eligible_interface_ids: eligible,
+      ipv6_interface_id: id,
+      ipv6_eligible_interface_ids: eligible,
     },
   };
 }

@@ -47,11 +47,13 @@ export const objectStorageRoutes: Routes = (app, { storage, store }) => {
     const { accessKey, secretKey } = storage.createKey(rights === undefined ? null : Object.fromEntries(rights));
     const id = store.nextId("storageKey");
     const view = {
-      ...{ id, label, access_key: accessKey, secret_key: "[REDACTED]", limited: access !== undefined },
-      ...{
-        bucket_access: access ?? null,
-        regions: endpoints.assign(asked),
-      },
+      id,
+      label,
+      access_key: accessKey,
+      secret_key: "[REDACTED]",
+      limited: access !== undefined,
+      bucket_access: access ?? null,
+      regions: endpoints.assign(asked),
     };
     keys.push({ id, accessKey, view });
     // Only this answer has the secret.

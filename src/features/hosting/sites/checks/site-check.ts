@@ -99,7 +99,8 @@ export const createSitesCheck = (readBookedEnd: ReadBookedEnd) =>
       const uses = measureUses(blueprint, measured, last?.counters, plans);
       const webs = measured.nodes.filter(({ role }) => role === "web");
       const { demand, recent } = estimateDemand(uses, siteHealth, last?.recent ?? []);
-      const [saturated, memoryMb] = [demand.filter(isSaturated), measureMemory(measured)];
+      const saturated = demand.filter(isSaturated);
+      const memoryMb = measureMemory(measured);
       const advice = adviceInput && findScalingAdvice(focusOnPresent(adviceInput, saturated, memoryMb));
       const load = checkLoad({ cluster, now, webs, uses, traffic, advice, ...circumstances }, last?.load ?? null);
 
@@ -126,7 +127,8 @@ async function readExternalInputs(
   cluster: Cluster,
   readBookedEnd: ReadBookedEnd,
 ): Promise<ExternalInputs> {
-  const [{ services }, { blueprint }] = [context, cluster];
+  const { services } = context;
+  const { blueprint } = cluster;
   const { vault, monitor, clock } = services;
   const [certificates, round] = await Promise.all([vault.sites.list(blueprint.name), monitor.round(blueprint.name)]);
 

@@ -115,8 +115,11 @@ describe.runIf(["php", "mariadbd", "python3"].every(present))("an existing site"
       const file = join(target, folder, "sites/default/settings.php");
       const settings = execFileSync("php", ["-r", show, file], { env: siteEnvironment(), encoding: "utf8" });
       expect(JSON.parse(settings)).toEqual({
-        ...{ host: "127.0.1.1", database: siteEnvironment().DB_DATABASE, username: "site_shop" },
-        ...{ password: "secret-s", driver: "mysql" },
+        host: "127.0.1.1",
+        database: siteEnvironment().DB_DATABASE,
+        username: "site_shop",
+        password: "secret-s",
+        driver: "mysql",
       });
       expect(readFileSync(file, "utf8")).toContain("getenv(");
     }
@@ -206,7 +209,8 @@ describe.runIf(["php", "mariadbd", "python3"].every(present))("an existing site"
     querySite("DROP TABLE IF EXISTS kept; CREATE TABLE kept (id int PRIMARY KEY)");
     const schema = whole("CREATE TABLE orders (id int PRIMARY KEY);");
     pack("laravel.zip", {
-      ...{ "shop/artisan": "", "shop/public/index.php": "<?php" },
+      "shop/artisan": "",
+      "shop/public/index.php": "<?php",
       "shop/database/schema/mysql-schema.sql": schema,
     });
     expect(bring("laravel.zip")).toMatchObject({ code: 0 });

@@ -232,15 +232,23 @@ describe.runIf(present("php"))("a backup", () => {
       put(
         "old",
         zip({
-          ...{ "wp-load.php": "<?php", "index.php": "<?php", "prices.txt": "1" },
-          ...{ [`${aside}wpconfig`]: settings, [`${aside}htaccess`]: rules },
+          "wp-load.php": "<?php",
+          "index.php": "<?php",
+          "prices.txt": "1",
+          [`${aside}wpconfig`]: settings,
+          [`${aside}htaccess`]: rules,
           "dup-installer/dup-database__1a.sql": table("own_posts"),
         }),
       ),
     );
     expect(found.database).toMatchObject({ prefix: "own_" });
     expect(readdirSync(found.from).toSorted()).toEqual([
-      ...[".htaccess", ".nonet-originals", "index.php", "prices.txt", "wp-config.php", "wp-load.php"],
+      ".htaccess",
+      ".nonet-originals",
+      "index.php",
+      "prices.txt",
+      "wp-config.php",
+      "wp-load.php",
     ]);
   });
 

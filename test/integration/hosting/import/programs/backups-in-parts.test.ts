@@ -40,7 +40,8 @@ describe.runIf(present("php"))("a backup in parts", () => {
   });
 
   test("of UpdraftPlus is the newest of those in its folder", () => {
-    const [old, recent] = ["backup_2025-06-01-0310_Shop_0a1b2c3d4e5f", "backup_2026-01-01-0310_Shop_000000000000"];
+    const old = "backup_2025-06-01-0310_Shop_0a1b2c3d4e5f";
+    const recent = "backup_2026-01-01-0310_Shop_000000000000";
     const found = bring({
       [`${old}-db.gz`]: gzipSync(table("wp_posts")),
       [`${old}-themes.zip`]: zip({ "themes/old/style.css": "x" }),
@@ -65,7 +66,8 @@ ${table(`1700000000_${name}`)}`;
     const dumps = names.map((name) => [`db_tables/${name}.sql`, file(name)]);
     const found = bring({
       ...Object.fromEntries(Object.entries(wordpress).map(([path, text]) => [`wordpress/${path}`, text])),
-      ...{ ...Object.fromEntries(dumps), "bmi_backup_manifest.json": "{}" },
+      ...Object.fromEntries(dumps),
+      "bmi_backup_manifest.json": "{}",
     });
     expect(found).toMatchObject({ choices: [], site: { path: "wordpress" } });
     expect(found.database.rows).toEqual(Object.fromEntries(names.map((name) => [name, 1])));
@@ -73,7 +75,9 @@ ${table(`1700000000_${name}`)}`;
 
   test("of mydumper is one dump for each database", () => {
     const found = bring({
-      ...{ "site/artisan": "", "site/public/index.php": "<?php", "site/.env": "DB_DATABASE=shop" },
+      "site/artisan": "",
+      "site/public/index.php": "<?php",
+      "site/.env": "DB_DATABASE=shop",
       "dump/metadata": "# Started dump at: 2026-01-01 00:00:00\n",
       "dump/shop-schema-create.sql": "CREATE DATABASE `shop`;\n",
       "dump/shop.orders-schema.sql": "CREATE TABLE `orders` (id int);\n",
@@ -125,12 +129,11 @@ ${table(`1700000000_${name}`)}`;
   test("of a whole XAMPP is the site below its first page", () => {
     const first = "<?php\n\t$uri = 'http://';\n\theader('Location: '.$uri.'/dashboard/');\n";
     const found = bring({
-      ...{
-        "htdocs/index.php": first,
-        "htdocs/dashboard/index.html": "Welcome",
-        "htdocs/dashboard/phpinfo.php": "<?php",
-      },
-      ...{ "htdocs/shop/configuration.php": "<?php", "htdocs/shop/administrator/index.php": "<?php" },
+      "htdocs/index.php": first,
+      "htdocs/dashboard/index.html": "Welcome",
+      "htdocs/dashboard/phpinfo.php": "<?php",
+      "htdocs/shop/configuration.php": "<?php",
+      "htdocs/shop/administrator/index.php": "<?php",
     });
     expect(found.site).toMatchObject({ path: "htdocs/shop", app: "joomla" });
   });

@@ -33,7 +33,8 @@ describe.runIf(present("php"))("what lies beside a site", () => {
       "public/index.php": "<?php",
       "composer.json": '{"require":{"laravel/framework":"^12"}}',
     };
-    const [missing, complete] = [bring(site).notes, bring({ ...site, "vendor/autoload.php": "<?php" }).notes];
+    const missing = bring(site).notes;
+    const complete = bring({ ...site, "vendor/autoload.php": "<?php" }).notes;
     expect(missing).toEqual([expect.stringContaining("Its folder vendor is missing")]);
     expect(complete).toEqual([]);
   });
@@ -54,14 +55,15 @@ describe.runIf(present("php"))("what lies beside a site", () => {
   test("is no page where it tells of a backup, or the old password", () => {
     const { from } = bring({
       ...wordpress(""),
-      ...{ "softver.txt": "6.7", "wp.26_1": 's:10:"softdbpass";s:11:"old-"secret";', "notes.txt": "open" },
-      ...{ "manifest.json": '{"name": "App"}', "wp-content/wpvivid_package_info.json": "{}" },
-      ...{
-        "Thumbs.db": "x",
-        "20260101_shop_installer-backup.php": "<?php // Duplicator",
-        "wp-content/.DS_Store": "x",
-        "wp-content/a.txt": "x",
-      },
+      "softver.txt": "6.7",
+      "wp.26_1": 's:10:"softdbpass";s:11:"old-"secret";',
+      "notes.txt": "open",
+      "manifest.json": '{"name": "App"}',
+      "wp-content/wpvivid_package_info.json": "{}",
+      "Thumbs.db": "x",
+      "20260101_shop_installer-backup.php": "<?php // Duplicator",
+      "wp-content/.DS_Store": "x",
+      "wp-content/a.txt": "x",
     });
     const names = readdirSync(from).filter((name) => !/^(?:wp-|\.nonet-)/.test(name) || name === "wp-content");
     expect(names.toSorted()).toEqual(["manifest.json", "notes.txt", "softver.txt.old", "wp-content", "wp.26_1.old"]);

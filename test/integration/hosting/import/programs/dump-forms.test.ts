@@ -275,12 +275,17 @@ describe.runIf(["php", "mariadbd"].every(present))("a dump of another host", () 
       `CREATE TABLE \`${prefix}options\` (option_id int, option_name text, option_value text);\nINSERT INTO \`${prefix}options\` VALUES (1,'siteurl','https:\\/\\/old.example\\/'),(2,'home','https://old.example'),(3,'note','(''home'',''http://wrong.example'')');\n`;
     const dump = `-- MariaDB dump 10.19\n-- Host: localhost    Database: web12\nCREATE TABLE abc_users (id int);\n${options("abc_")}${options("abc_2_")}`;
     expect(describeDump(dump)).toMatchObject({
-      ...{ kind: "mariadb", complete: true, prefix: "abc_", addresses: ["https://old.example"], notes: [] },
+      kind: "mariadb",
+      complete: true,
+      prefix: "abc_",
+      addresses: ["https://old.example"],
+      notes: [],
       databases: { web12: { abc_users: 0, abc_options: 3, abc_2_options: 3 } },
     });
     expect(describeDump(two)).toMatchObject({ kind: "mysql", databases: { a: { t: 1 }, b: { t: 1 } }, prefix: null });
     expect(describeDump(`${table}INSERT INTO a VALUES (1,'x`)).toMatchObject({
-      ...{ complete: false, databases: { "": { a: 0 } } },
+      complete: false,
+      databases: { "": { a: 0 } },
       notes: [expect.stringContaining("which begins in line 2: INSERT INTO a VALUES (1,'x")],
     });
     const ended = `/*!40101 SET @OLD_SQL_MODE=@@SQL_MODE */;\n${table}/* DUPLICATOR_MYSQLDUMP_EOF */\n`;

@@ -110,7 +110,8 @@ describe.runIf(present("php") && present("curl"))("an archive that people want t
   test("is looked at in the background, and says why it cannot be used", async () => {
     expect(await look({})).toMatchObject({ state: "done", found: { site: { path: "old", files: 1 }, database: null } });
     expect(await look({ look: "2", source: "gone.zip" })).toMatchObject({
-      ...{ state: "failed", why: expect.stringContaining("There is no gone.zip") },
+      state: "failed",
+      why: expect.stringContaining("There is no gone.zip"),
     });
   });
 

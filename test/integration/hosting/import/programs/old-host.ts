@@ -8,8 +8,10 @@ import { programs, whole } from "./programs.ts";
 
 export { programs, whole };
 const root = mkdtempSync(join(tmpdir(), "nonet-import-"));
-/** Where the files of the site lie, and where people put what they bring. */
-export const [target, inbox] = [join(root, "site"), join(root, "import")];
+/** Where the files of the site lie. */
+export const target = join(root, "site");
+/** Where people put what they bring. */
+export const inbox = join(root, "import");
 let pair: Pair;
 let port = "";
 
@@ -40,12 +42,17 @@ export const homeOfClient = (): string => join(pair.root, "home1");
 export const portOfDatabase = (): string => port;
 /** Two servers, of which the first one is that of the cluster. */
 export const databases = (): Pair => pair;
-/** The database of the version that visitors get, and how many there were. */
-let [served, versions] = ["site_shop", 0];
+/** The database of the version that visitors get. */
+let served = "site_shop";
+/** How many versions there were. */
+let versions = 0;
 /** What the programs of a site know. */
 export const siteEnvironment = () => ({
   ...process.env,
-  ...{ DB_HOST: "127.0.1.1", DB_DATABASE: served, DB_USERNAME: "site_shop", DB_PASSWORD: "secret-s" },
+  DB_HOST: "127.0.1.1",
+  DB_DATABASE: served,
+  DB_USERNAME: "site_shop",
+  DB_PASSWORD: "secret-s",
   SITE_SECRET: "secret-k",
 });
 

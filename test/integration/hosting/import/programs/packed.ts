@@ -11,7 +11,8 @@ const readEntries = (entries: Entries) =>
 
 /** A zip archive, entry by entry, as no program here would write it. */
 export function zip(entries: Entries): Buffer {
-  const [files, directory]: [Buffer[], Buffer[]] = [[], []];
+  const files: Buffer[] = [];
+  const directory: Buffer[] = [];
   let offset = 0;
   for (const { path, mode, content } of readEntries(entries)) {
     const title = Buffer.from(path);

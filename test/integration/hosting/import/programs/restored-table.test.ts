@@ -50,7 +50,8 @@ describe.runIf(["php", "mariadbd"].every(present))("a table from the backups", (
     expect(then.stderr.toString()).toBe("");
     querySite("DELETE FROM posts WHERE id > 7; INSERT INTO users VALUES (2)");
     const packed = spawnSync("sh", [join(programs, "pack_site"), "database"], {
-      ...{ cwd: target, env: { ...siteEnvironment(), HOME: homeOfClient() } },
+      cwd: target,
+      env: { ...siteEnvironment(), HOME: homeOfClient() },
     });
     writeFileSync(currentDataDump("shop", name).replace(siteCopies({ name: "shop" }), copies), packed.stdout);
     expect(run(receiveDump("shop", name), then.stdout).stderr.toString()).toBe("");

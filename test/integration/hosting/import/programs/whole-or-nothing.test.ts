@@ -73,8 +73,11 @@ type Case = typeof cases extends fc.Arbitrary<infer T> ? T : never;
 
 /** There is room for a part of the archive only. */
 const tooLarge: Case = {
-  ...{ form: "tar", files: { large: { bytes: new Uint8Array(1_500_000), isProgram: false } }, tables: { a: [] } },
-  ...{ hasOther: false, trouble: { of: "home", kilobytes: 1000 } },
+  form: "tar",
+  files: { large: { bytes: new Uint8Array(1_500_000), isProgram: false } },
+  tables: { a: [] },
+  hasOther: false,
+  trouble: { of: "home", kilobytes: 1000 },
 };
 
 const hex = (value: string): string => Buffer.from(value).toString("hex").toUpperCase();

@@ -34,12 +34,10 @@ const about = { Database: { Prefix: "own_" } };
 const dump = `CREATE TABLE \`SERVMASK_PREFIX_options\` (option_name varchar(191), option_value text);
 INSERT INTO \`SERVMASK_PREFIX_options\` VALUES ('SERVMASK_PREFIX_user_roles','a');\n`;
 const files = {
-  ...{
-    "package.json": JSON.stringify(about),
-    "themes/a/style.css": "Küche",
-    "uploads/2026/a.txt": "a",
-    "index.php": "",
-  },
+  "package.json": JSON.stringify(about),
+  "themes/a/style.css": "Küche",
+  "uploads/2026/a.txt": "a",
+  "index.php": "",
   "database.sql": dump,
 };
 

@@ -22,7 +22,9 @@ interface DiskUse {
 function limitSites(kind: "MB" | "inodes", shares: string, { free, users }: DiskUse, others: object = {}) {
   const folder = mkdtempSync(join(tmpdir(), "nonet-limits-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const [state, given, limits] = [join(folder, "state"), join(folder, "shares"), join(folder, "limits")];
+  const state = join(folder, "state");
+  const given = join(folder, "shares");
+  const limits = join(folder, "limits");
   writeFileSync(given, shares);
   const isSpace = kind === "MB";
   const report = Object.entries(users).map(([user, [used, limit]]) =>

@@ -8,7 +8,8 @@ import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts
 /** Stands for the root of a web server. */
 export const root = mkdtempSync(join(tmpdir(), "nonet-release-"));
 export const repository = join(root, "shop.git");
-export const [storage, code] = [join(root, "srv/www/sites"), join(root, "srv/sites")];
+export const storage = join(root, "srv/www/sites");
+export const code = join(root, "srv/sites");
 afterAll(() => rmSync(root, { recursive: true }));
 
 /** Programs that stand in for systemd and for another user: they run what they are given. */

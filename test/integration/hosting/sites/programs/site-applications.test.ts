@@ -18,7 +18,10 @@ const applications = join(import.meta.dirname, "applications");
 const canRun = process.getuid?.() === 0 && ["git", "composer", "nginx", "php-fpm8.2", "mariadbd"].every(present);
 const host = "shop.example.org";
 const variables = [
-  ...["DB_HOST=127.0.1.1", "DB_DATABASE=site_shop", "DB_USERNAME=site_shop", "DB_PASSWORD=secret-s"],
+  "DB_HOST=127.0.1.1",
+  "DB_DATABASE=site_shop",
+  "DB_USERNAME=site_shop",
+  "DB_PASSWORD=secret-s",
   "SITE_SECRET=secret-k",
 ];
 const well = { code: 0, said: "" };
@@ -35,14 +38,13 @@ function release(name: string, app: (typeof siteApps)[number], more: readonly (r
   const { build, shared } = completeSite(HostedSite.parse({ ...aSite("shop"), app }));
   const [action] = builtRelease.apply(
     {
-      ...{
-        site: "shop",
-        release: name,
-        git: repository,
-        ref: app,
-        build: [...build, ...more.map((words) => [...words])],
-      },
-      ...{ shared, key: new Secret("-----BEGIN KEY-----\n-----END KEY-----") },
+      site: "shop",
+      release: name,
+      git: repository,
+      ref: app,
+      build: [...build, ...more.map((words) => [...words])],
+      shared,
+      key: new Secret("-----BEGIN KEY-----\n-----END KEY-----"),
       settings: new Secret(`DB_PORT=${portOfDatabase()}\n`),
       spare: new Secret(`APP_KEY=base64:${Buffer.alloc(32, "k").toString("base64")}\nDB_CONNECTION=mysql\n`),
     },
@@ -86,7 +88,8 @@ describe.runIf(canRun)("an application as it comes", { timeout: 240_000 }, () =>
       execFileSync("chown", ["-hR", `${number}:${number}`, join(storage, "shop"), join(code, "shop")]);
     };
 
-    const [first, second] = ["2026-12-21-100000", "2026-12-21-110000"];
+    const first = "2026-12-21-100000";
+    const second = "2026-12-21-110000";
     release(first, "laravel");
     for (const words of site.migrate) expect(runInSite(`releases/${first}`, ...words)).toEqual(well);
     follow(first);

@@ -84,7 +84,8 @@ describe.runIf(process.getuid?.() === 0)("files of a site", () => {
     writeFileSync(join(files(), "shared/notes.txt"), "new");
     copyAt("2026-12-21-093112");
     const inode = (copy: string, name: string) => statSync(join(copies(), copy, name)).ino;
-    const [first, second] = ["before-2026-12-21-083112", "before-2026-12-21-093112"] as const;
+    const first = "before-2026-12-21-083112";
+    const second = "before-2026-12-21-093112";
     expect(inode(second, "uploads/cat.jpg")).toBe(inode(first, "uploads/cat.jpg"));
     expect(inode(second, "uploads/cat.jpg")).not.toBe(statSync(join(files(), "shared/uploads/cat.jpg")).ino);
     const notes = [first, second].map((copy) => readFileSync(join(copies(), copy, "notes.txt"), "utf8"));

@@ -141,8 +141,10 @@ test("a worker is begun when it does not run, and only then", async () => {
 });
 
 test("what runs for a site has the database that goes with its files", () => {
-  const [storage, disk] = [join(root, "storage"), join(root, "disk")];
-  const [version, release] = [".site-20261222110000-20261222100000", "2026-12-21-100000"];
+  const storage = join(root, "storage");
+  const disk = join(root, "disk");
+  const version = ".site-20261222110000-20261222100000";
+  const release = "2026-12-21-100000";
   const place = { "/srv/www/sites": storage, "/srv/sites": disk };
   const program = Object.entries(place).reduce(
     (whole, [from, to]) => whole.replaceAll(from, to),

@@ -57,8 +57,12 @@ test.runIf(canServe)("what follows a program in an address is for that program",
 
 test.runIf(canServe)("a page belongs to the nearest site in the folders above it", async () => {
   const { read, visit } = await openSite({
-    ...{ "index.php": say("main"), "news/index.php": say("news"), "a/b/index.php": say("deep") },
-    ...{ "wp-login.php": say("login"), "wp-admin/index.php": say("admin"), "wp-content/index.php": "<?php" },
+    "index.php": say("main"),
+    "news/index.php": say("news"),
+    "a/b/index.php": say("deep"),
+    "wp-login.php": say("login"),
+    "wp-admin/index.php": say("admin"),
+    "wp-content/index.php": "<?php",
     "wp-content/a.css": "style",
   });
   expect(await read("/news/hello/?a=1")).toBe("news /news/index.php a=1");
@@ -76,17 +80,20 @@ test.runIf(canServe)(
   "visitors get the pages of a program that keeps them in a folder below, and nothing beside them",
   async () => {
     const { read, write, follow } = await openSite({
-      ...{
-        "public/index.php": say("shop"),
-        "public/a.css": "style",
-        "composer.json": "{}",
-        "src/tool.php": say("tool"),
-      },
-      ...{ "public/ready.txt": "ready", "public/intern/.htaccess": "Deny from all", "public/intern/a.txt": "secret" },
+      "public/index.php": say("shop"),
+      "public/a.css": "style",
+      "composer.json": "{}",
+      "src/tool.php": say("tool"),
+      "public/ready.txt": "ready",
+      "public/intern/.htaccess": "Deny from all",
+      "public/intern/a.txt": "secret",
     });
     follow();
     expect(await Promise.all(["/", "/a.css", "/orders/1", "/intern/a.txt"].map(read))).toEqual([
-      ...["shop /index.php", "style", "shop /index.php", 403],
+      "shop /index.php",
+      "style",
+      "shop /index.php",
+      403,
     ]);
     expect(await Promise.all(["/composer.json", "/src/tool.php"].map(read))).toEqual(Array(2).fill("shop /index.php"));
     write("index.html", "first");
@@ -128,8 +135,11 @@ test.runIf(canServe)("a static site is served as GitHub Pages does", async () =>
 test.runIf(canServe)("what .htaccess closed is closed, also for PHP, and opens with its rule", async () => {
   const { root, write, read, follow } = await openSite({
     ".htaccess": '<Files xmlrpc.php>\nDeny from all\n</Files>\n<Files "*.log">\nRequire all denied\n</Files>',
-    ...{ "index.php": say("main"), "xmlrpc.php": say("open"), "a/b/error.log": "secret" },
-    ...{ "intern/.htaccess": "AuthType Basic\nRequire valid-user", "intern/prices.txt": "secret" },
+    "index.php": say("main"),
+    "xmlrpc.php": say("open"),
+    "a/b/error.log": "secret",
+    "intern/.htaccess": "AuthType Basic\nRequire valid-user",
+    "intern/prices.txt": "secret",
   });
   expect(follow()).toBe("closed/a/b/error.log\nclosed/intern\nclosed/xmlrpc.php\n");
   const closed = ["/xmlrpc.php", "/xmlrpc.php/a", "/a/b/error.log", "/intern/prices.txt", "/intern/"];
@@ -190,7 +200,8 @@ const akismet = `<IfModule !mod_authz_core.c>
 `;
 
 test.runIf(canServe)("a bakery's WordPress is as closed as at its old host, and no more", async () => {
-  const [content, plugin] = ["wp-content", "wp-content/plugins/akismet"];
+  const content = "wp-content";
+  const plugin = "wp-content/plugins/akismet";
   const { root, visit, read, follow } = await openSite(
     {
       ".htaccess": `<Files "holm.log">
@@ -210,13 +221,16 @@ RewriteCond %{REQUEST_FILENAME} !-d
 RewriteRule . /index.php [L]
 </IfModule>
 Redirect 302 /angebot /wochenangebot/`,
-      ...{ "index.php": say("main"), [`${content}/holm.log`]: "secret", [`${content}/themes/a/mail.ini`]: "secret" },
-      ...{
-        "intern/.htaccess": 'AuthType Basic\nAuthName "Team"\nAuthUserFile /home/holm/.htpasswd\nRequire valid-user',
-      },
-      ...{ "intern/index.html": "prices", [`${content}/invoices/.htaccess`]: "deny from all" },
-      ...{ [`${content}/invoices/1001.txt`]: "invoice", [`${plugin}/.htaccess`]: akismet },
-      ...{ [`${plugin}/_inc/akismet.css`]: "style", [`${plugin}/class.akismet.php`]: say("code") },
+      "index.php": say("main"),
+      [`${content}/holm.log`]: "secret",
+      [`${content}/themes/a/mail.ini`]: "secret",
+      "intern/.htaccess": 'AuthType Basic\nAuthName "Team"\nAuthUserFile /home/holm/.htpasswd\nRequire valid-user',
+      "intern/index.html": "prices",
+      [`${content}/invoices/.htaccess`]: "deny from all",
+      [`${content}/invoices/1001.txt`]: "invoice",
+      [`${plugin}/.htaccess`]: akismet,
+      [`${plugin}/_inc/akismet.css`]: "style",
+      [`${plugin}/class.akismet.php`]: say("code"),
     },
     "wordpress",
   );

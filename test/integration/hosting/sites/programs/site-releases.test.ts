@@ -33,7 +33,8 @@ describe.runIf(present("git"))("a release of a site", () => {
   test("is built once and served by every web server", () => {
     // The key is gone before the site's own code runs.
     expect(build("2026-12-21-100000", "main", 'test ! -e "$HOME/key"; echo built >public/built.txt')).toEqual({
-      ...{ code: 0, said: "" },
+      code: 0,
+      said: "",
     });
     expect(readFileSync(join(storage, "shop/releases/2026-12-21-100000.txt"), "utf8")).toMatch(/^\w{7,} First page$/m);
     expect(existsSync(join(code, "shop/current"))).toBe(false);
@@ -46,7 +47,8 @@ describe.runIf(present("git"))("a release of a site", () => {
   test("is built without a password, which its cached settings have all the same, also once it was exchanged", () => {
     const release = "2026-12-21-103000";
     expect(build(release, "main", 'echo "$PWD $DB_PASSWORD" >public/config.txt; ln -s "$PWD/public" linked')).toEqual({
-      ...{ code: 0, said: "" },
+      code: 0,
+      said: "",
     });
     serve(release);
     const settings = () => readFileSync(join(code, "shop/current/public/config.txt"), "utf8");

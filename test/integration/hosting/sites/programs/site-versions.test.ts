@@ -40,7 +40,9 @@ const shop = { ...aSite("shop"), shared: ["storage"] };
 const host = "blog.example.org";
 const page =
   "<?php echo json_encode([trim(file_get_contents('name.txt')), getenv('DB_DATABASE'), $_SERVER['DB_DATABASE']]);";
-const [first, second, third] = ["20261222100000", "20261222110000", "20261222120000"];
+const first = "20261222100000";
+const second = "20261222110000";
+const third = "20261222120000";
 const key = "0123456789abcdef0123456789abcdef";
 
 /** Brings this machine to a wanted state, as a node with its content in a folder; returns whether something differed. */
@@ -85,7 +87,15 @@ describe.runIf(process.getuid?.() === 0 && present("nginx") && present("php-fpm8
     spawnSync("tar", ["-cf", join(staged, "files.tar"), "-C", join(folder, "new"), "."]);
     for (const path of ["import", "import/.staged"]) chownSync(join(files, path), number, number);
     const prepared = desiredItem(preparedVersion, {
-      ...{ site: "blog", link: "site", files, version, isCopy: false, isStaged: true, whole: [], key, prepared: true },
+      site: "blog",
+      link: "site",
+      files,
+      version,
+      isCopy: false,
+      isStaged: true,
+      whole: [],
+      key,
+      prepared: true,
     });
     expect([converge(prepared), converge(prepared)]).toEqual([true, false]);
 
@@ -109,7 +119,12 @@ describe.runIf(process.getuid?.() === 0 && present("nginx") && present("php-fpm8
 
     const serve = (name: string, database: string) =>
       desiredItem(servedVersion, {
-        ...{ site: "blog", link: "site", files, version: { name, database }, before: first, served: true },
+        site: "blog",
+        link: "site",
+        files,
+        version: { name, database },
+        before: first,
+        served: true,
       });
     expect([converge(serve(second, second)), converge(serve(second, second))]).toEqual([true, false]);
     expect(await ask()).toEqual(["new", `site_blog_${second}`, `site_blog_${second}`]);
@@ -146,7 +161,8 @@ describe.runIf(process.getuid?.() === 0 && present("nginx") && present("php-fpm8
       startPools(folder, shop);
       const { number } = siteUser(shop);
       const storage = join(folder, "content/sites/shop");
-      const [disk, code] = [join(folder, "sites/shop"), join(folder, "code")];
+      const disk = join(folder, "sites/shop");
+      const code = join(folder, "code");
       const files = join(storage, "files");
       const put = (path: string, text: string) => {
         mkdirSync(dirname(path), { recursive: true });
@@ -183,14 +199,13 @@ describe.runIf(process.getuid?.() === 0 && present("nginx") && present("php-fpm8
       };
       const ask = async (cookie = "") => {
         const headers = { host: "shop.example.org", cookie };
-        const [site, upload] = [await visit("/", headers), await visit("/storage/name.txt", headers)];
+        const site = await visit("/", headers);
+        const upload = await visit("/storage/name.txt", headers);
         return site.status === 200 ? [...(JSON.parse(site.text) as unknown[]).slice(0, 2), upload.text] : site.status;
       };
       follow();
-      const [old, fresh] = [
-        ["old", "site_shop", "old"],
-        ["new", `site_shop_${second}`, "new"],
-      ];
+      const old = ["old", "site_shop", "old"];
+      const fresh = ["new", `site_shop_${second}`, "new"];
       await expect.poll(() => ask().catch(String)).toEqual(old);
 
       const version = { name: second, database: second };
@@ -201,7 +216,13 @@ describe.runIf(process.getuid?.() === 0 && present("nginx") && present("php-fpm8
       const shared = { site: "shop", link: "shared", files } as const;
       converge(
         desiredItem(preparedVersion, {
-          ...{ ...shared, version, isCopy: true, isStaged: true, whole: ["storage"], key, prepared: true },
+          ...shared,
+          version,
+          isCopy: true,
+          isStaged: true,
+          whole: ["storage"],
+          key,
+          prepared: true,
         }),
       );
       follow();

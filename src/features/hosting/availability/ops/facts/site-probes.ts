@@ -40,16 +40,24 @@ export const ownAddress = "127.0.0.1";
 export const parallelProbes = 10;
 
 const curlOptions = [
-  ["--silent", "--no-progress-meter", "--globoff", "--compressed", "--user-agent", "nonet-availability"],
+  "--silent",
+  "--no-progress-meter",
+  "--globoff",
+  "--compressed",
+  "--user-agent",
+  "nonet-availability",
   // The certificate has its own alert, and may not have been issued yet.
-  ["--insecure", "--header", "X-Forwarded-Proto: https"],
-  ["--parallel", "--parallel-immediate", "--parallel-max", String(parallelProbes)],
+  "--insecure",
+  "--header",
+  "X-Forwarded-Proto: https",
+  "--parallel",
+  "--parallel-immediate",
+  "--parallel-max",
+  String(parallelProbes),
   // Standard error is not buffered, so its lines survive the end of the time.
-  [
-    "--write-out",
-    "%{stderr}%{urlnum} %{exitcode} %{http_code} %{time_total} %header{x-nonet-status-page},%header{x-nonet-busy}\\n",
-  ],
-].flat();
+  "--write-out",
+  "%{stderr}%{urlnum} %{exitcode} %{http_code} %{time_total} %header{x-nonet-status-page},%header{x-nonet-busy}\\n",
+];
 
 /** Requests the health checks of sites now. It ends a second after the limit; sites that had no turn by then are missing. */
 export function siteProbes(query: ProbeQuery): Fact<readonly SiteProbe[]> {

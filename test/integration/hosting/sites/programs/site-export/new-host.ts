@@ -27,7 +27,9 @@ const type = (text: string) =>
 export async function openNewHost(databases: Pair) {
   const folder = mkdtempSync(join(tmpdir(), "nonet-host-"));
   const port = await freePort();
-  const [conf, www, socket] = [join(folder, "apache2"), join(folder, "www"), join(databases.root, "2.sock")];
+  const conf = join(folder, "apache2");
+  const www = join(folder, "www");
+  const socket = join(databases.root, "2.sock");
   // Its PHP is no longer root.
   for (const path of [folder, databases.root]) chmodSync(path, 0o711);
   mkdirSync(join(www, "html"), { recursive: true });
@@ -42,10 +44,16 @@ export async function openNewHost(databases: Pair) {
   const sockets = ["mysqli", "pdo_mysql"].map((name) => `php_admin_value ${name}.default_socket ${socket}\n`);
   writeFileSync(join(conf, "conf-enabled/php.conf"), `ServerName localhost\n${sockets.join("")}`);
   const env = {
-    ...{ ...process.env, HOME: join(databases.root, "home2") },
-    ...{ APACHE_CONFDIR: conf, APACHE_STATE_DIRECTORY: join(folder, "state"), APACHE_PID_FILE: join(folder, "pid") },
-    ...{ APACHE_RUN_USER: "www-data", APACHE_RUN_GROUP: "www-data" },
-    ...{ APACHE_RUN_DIR: folder, APACHE_LOCK_DIR: folder, APACHE_LOG_DIR: folder },
+    ...process.env,
+    HOME: join(databases.root, "home2"),
+    APACHE_CONFDIR: conf,
+    APACHE_STATE_DIRECTORY: join(folder, "state"),
+    APACHE_PID_FILE: join(folder, "pid"),
+    APACHE_RUN_USER: "www-data",
+    APACHE_RUN_GROUP: "www-data",
+    APACHE_RUN_DIR: folder,
+    APACHE_LOCK_DIR: folder,
+    APACHE_LOG_DIR: folder,
   };
   databases.sql(
     2,
