@@ -13,7 +13,7 @@ import { correctOptions, getMistakeContext } from "./mistakes.ts";
  * @param time the start time as it was typed, which suggested corrections keep
  * @throws MistakeError `bad_input`
  */
-export async function readInput(context: BotApiContext, typed: TypedCommand, time: string | undefined) {
+export async function readCommandInput(context: BotApiContext, typed: TypedCommand, time: string | undefined) {
   const { command } = typed;
   try {
     const { given, question } = await parseOptions(context, typed);

@@ -12,7 +12,7 @@ import { resultCard } from "./results.ts";
 import { getOwnChannels } from "./show-change.ts";
 
 /** The title of an answer: the command line, with `/help` spelled as in the caller's chat. */
-export const titleOf = ({ line, caller }: TypedCommand): string =>
+export const formatAnswerTitle = ({ line, caller }: TypedCommand): string =>
   line.replace(/^\/help(?= |$)/, helpCommandIn(caller.via));
 
 /** The answer of a command that has ended at once. A card that the whole channel sees names who asked. */
@@ -23,7 +23,7 @@ export function renderAnswer(
   actor: string,
 ): SubmitResult {
   const answer = qualifySuggestions(context, typed.command, result);
-  const card = { ...resultCard(titleOf(typed), answer), facts: isShared ? [["by", actor] as const] : [] };
+  const card = { ...resultCard(formatAnswerTitle(typed), answer), facts: isShared ? [["by", actor] as const] : [] };
   return { kind: "answer", card, result: answer, shared: isShared };
 }
 

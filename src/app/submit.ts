@@ -13,7 +13,7 @@ import type { StartTime } from "../core/run/run-events.ts";
 import { attempt } from "../core/util/attempt.ts";
 import { OpsError, toFailure } from "../core/util/errors.ts";
 import { createCommandContext, startRun } from "./command-context.ts";
-import { hideSecretUrls, readInput } from "./command-input.ts";
+import { hideSecretUrls, readCommandInput } from "./command-input.ts";
 import type { BotApiContext } from "./context.ts";
 import { checkInput } from "./input-check.ts";
 import type { TypedCommand } from "./known-names.ts";
@@ -21,7 +21,7 @@ import { askPrivately, getMistakeContext } from "./mistakes.ts";
 import type { ApiRequest } from "./request-audit.ts";
 import { announceChange, findAudience } from "./show-change.ts";
 import { readStartTime } from "./start-time.ts";
-import { qualifySuggestions, renderAnswer, showRun, titleOf } from "./submit-result.ts";
+import { qualifySuggestions, renderAnswer, showRun, formatAnswerTitle } from "./submit-result.ts";
 import { splitStartTime } from "./time-or-value.ts";
 
 /** A command with the input that its caller is allowed to give it. */
@@ -79,8 +79,8 @@ async function useCommand(
   request: ApiRequest,
   time?: string,
 ): Promise<SubmitResult> {
-  const { given, question } = await readInput(context, typed, time);
-  if (question !== undefined) return askPrivately(titleOf(typed), question);
+  const { given, question } = await readCommandInput(context, typed, time);
+  if (question !== undefined) return askPrivately(formatAnswerTitle(typed), question);
 
   const input = await hideSecretUrls(context, typed.command, given);
   const call = authorize(context, typed, input, request);

@@ -38,7 +38,8 @@ export function createCertificateJob(
   async function install(cluster: Cluster, abort: AbortSignal): Promise<void> {
     await engine.start(installCertificate, { cluster: cluster.blueprint.name }, "nonet");
 
-    // Until the run ends, nginx serves the old certificates and challenge answers. A run that is queued for long is not awaited.
+    // Until the run ends, nginx serves the old certificates and challenge answers.
+    // A run that is queued for long is not awaited.
     for (let tries = 0; tries < 60; tries += 1) {
       if (await isInstalled(cluster)) return;
       await clock.sleep(1000, abort);

@@ -39,7 +39,7 @@ export const servedCode = (site: Pick<HostedSite, "name" | "source">): string =>
 
 const programFolder = "/usr/lib/nonet";
 
-/** Folders below `src` with programs for sites. A web server has all of them in one folder, where they include each other. */
+/** Source folders of the programs for sites. A web server has them all in one folder, where they include each other. */
 const sourceFolders = [
   "features/hosting/sites/programs",
   "features/hosting/import/programs",

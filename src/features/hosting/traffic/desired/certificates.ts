@@ -63,7 +63,7 @@ const challengeLocation = (thumbprint: string): string => `location ~ ^/\\.well-
 const certificateItem = (path: string, certificate: Certificate): DesiredItem =>
   fileItem(path, withKey(certificate), { mode: "0600" });
 
-/** The certificates of sites on a load balancer, and nginx's server blocks for them. Each file precedes those that name it. */
+/** Certificates of sites on a load balancer, with their nginx server blocks. Each file precedes those that name it. */
 export function certificateItems({ blueprint }: Cluster, { site, acme }: ClusterSecrets): DesiredItem[] {
   if (acme === undefined) {
     const defaultCertificate = certificateItem(defaultCertificateFile, site);
