@@ -12,11 +12,14 @@ import { checksOf, nagiosPlugins } from "./nrpe.ts";
 
 const objects = "/etc/nagios4/nonet.cfg";
 
-/** Nagios moves its log here every night and deletes none; systemd does once a day. */
+/**
+ * Nagios rotates its log into this folder every night and deletes nothing; systemd-tmpfiles deletes old logs once a
+ * day.
+ */
 const oldLogs = "/var/log/nagios4/archives";
 const logCleaning = `e ${oldLogs} - - - m:30d\n`;
 
-/** `nagios.cfg`: only our objects; no notifications, which are the bot's business. */
+/** `nagios.cfg`. It loads only Nonet's objects, and turns notifications off, because the bot sends the alerts. */
 const nagiosConf = `cfg_file=${objects}
 log_file=/var/log/nagios4/nagios.log
 log_rotation_method=d
@@ -66,7 +69,10 @@ const timing = {
   register: 0,
 };
 
-/** Every node and everything watched on it. A node that is not admin is asked from outside, over its public address. */
+/**
+ * The Nagios object definitions for every node and its checks. All nodes but the admin node are checked over their
+ * public address.
+ */
 function nagiosObjects(cluster: Cluster): string {
   const days = ["sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday"];
   const allWeek = Object.fromEntries(days.map((day) => [day, "00:00-24:00"]));
@@ -108,7 +114,7 @@ function nagiosObjects(cluster: Cluster): string {
   ].join("");
 }
 
-/** Nagios, and what it watches. */
+/** Configures and starts Nagios on the admin node. */
 export function monitoringStages(cluster: Cluster): Stage[] {
   const conf = "/etc/nagios4/nagios.cfg";
   return [
@@ -130,7 +136,10 @@ export function monitoringStages(cluster: Cluster): Stage[] {
   ];
 }
 
-/** The admin node: quorum server of all pairs, their way to fence, Nagios, and the availability checks. */
+/**
+ * The stages of the admin node: the quorum server of all pairs, the fencing service, Nagios, the availability checks
+ * and alarm mail.
+ */
 export function adminStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
   const database = qnetdDatabase(secrets);
   return [

@@ -40,16 +40,16 @@ import { redoLogFileItem, redoLogStage } from "../cluster/database/desired/redo-
 import { toolsFolder } from "../cluster/machine/desired/tools-folder.ts";
 
 /**
- * The resource agent that makes one node of a database pair the active database. Both servers
- * always run, read-only, and replicate from one another.
+ * The resource agent that makes one node of a database pair the active database. Both servers always run, start
+ * read-only, and replicate from one another.
  *
- * - start: refuses while the peer can still be written to; applies all that the peer wrote, then `read_only=0`, and from the
- *   first write on the peer has to confirm. When the peer does not answer, it needs the consent of the sync guard, applies all
- *   that was received and stops replication until both were compared: what the dead one did not get across must not flow in
- *   later, behind newer writes.
- * - stop: holds new connections, and gives those that are open a second to end. It then sets
- *   `read_only=1`, each try bounded by `lock_wait_timeout`; what holds the lock too long is killed. Then the
- *   connections of clients are closed, while the address is still here. A server whose commits keep waiting is killed.
+ * - start: refuses while the peer is still writable; applies all that the peer wrote, then sets `read_only=0`. From the
+ *   first write on, the peer must confirm each commit. If the peer does not answer, the agent needs the consent of the
+ *   sync guard, applies the relay log, and stops replication until both servers were compared: transactions that the
+ *   dead peer did not send must not arrive later, after newer writes.
+ * - stop: holds back new connections, and gives open ones a second to end. It then sets `read_only=1`, each attempt
+ *   bounded by `lock_wait_timeout`; sessions that hold a lock too long are killed. Then client connections are closed,
+ *   while the node still has the floating address. A server whose commits keep waiting is killed.
  */
 const dbWriterAgent = readNodeProgram("cluster/database/programs/db_writer.sh");
 
@@ -66,12 +66,15 @@ const crashRecovery = fileItem(
   { mode: "0755" },
 );
 
-/** Pacemaker's limit for what grows with the data. The agent, or systemd with MariaDB, ends it sooner if it makes no progress. */
+/**
+ * Pacemaker's timeout for starts and stops whose duration grows with the data. The resource agent, or systemd for
+ * MariaDB, aborts them sooner if they make no progress.
+ */
 const longSeconds = 4 * 3600;
 
 /**
- * MariaDB acknowledges waiting commits when it shuts down, so it is closed first, whoever stops it. A start that follows no orderly
- * stop leaves a file for `resume_replication`.
+ * A systemd drop-in for MariaDB. A shutdown acknowledges commits that still wait for the standby, so `db_writer stop`
+ * runs first, whoever stops the service. A start after an unclean stop leaves a marker file for `resume_replication`.
  */
 const serviceHooks = `[Service]
 ExecStartPre=+${requireDiskSpace.key} /var/lib/mysql
@@ -83,9 +86,11 @@ ExecStopPost=-+/bin/sh -c '[ "$$SERVICE_RESULT" != success ] || rm -f /var/lib/m
 `;
 
 /**
- * Settings of one server: read-only until it becomes the active database, replicating by GTID with a domain of its own. After
- * a restart it does not replicate before what it wrote was compared. It always confirms what it receives; only the active
- * database waits for that. A promotion overrides `wait_no_slave` and the timeout: a change here would restart both servers.
+ * The main option file of a database server. The server is read-only until it becomes the active database, and
+ * replicates by GTID with a domain of its own. After a restart, replication stays stopped until the GTIDs of both
+ * servers were compared. Each server acknowledges semi-sync writes, but only the active database waits for
+ * acknowledgements. A promotion overrides `wait_no_slave` and the timeout at run time, because changing them in this
+ * file would restart both servers.
  */
 export function mariadbConf(node: Pick<Node, "index" | "os">): string {
   return `[mariadbd]
@@ -117,11 +122,14 @@ collation-server = utf8mb4_general_ci
 ${systems[node.os].keepsTmpInMemory ? "tmpdir = /var/tmp\n" : ""}`;
 }
 
-/** Whether both databases of a pair offer TLS, by which they prove themselves to one another. */
+/**
+ * Whether the operating systems of both database nodes have a MariaDB that offers TLS, with which the servers verify
+ * each other.
+ */
 const havePairTls = (cluster: Cluster): boolean =>
   nodesWith(cluster, "db").every(({ os }) => systems[os].hasDatabaseTls);
 
-/** A database server replicates from the other one. */
+/** Makes a database server replicate from its peer. */
 export function replicationStage(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage {
   const peer = peerOf(cluster, node);
   if (peer === undefined || peer.privateIp === null) return { name: "replication", items: [] };
@@ -136,9 +144,12 @@ export function replicationStage(cluster: Cluster, node: Node, secrets: ClusterS
   return { name: "replication", items: [item] };
 }
 
-/** How a database server reaches the other one; it depends on the systems of both. */
+/**
+ * Writes the option file with which a database node logs in to its peer. Its TLS setting depends on the operating
+ * systems of both.
+ */
 export function peerAccessStage(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage {
-  // While the other one runs an older system, it has no TLS, which this client would demand.
+  // A peer on an older operating system offers no TLS, which this node's newer client would demand by default.
   const trust = systems[node.os].hasDatabaseTls && !havePairTls(cluster) ? "ssl-verify-server-cert = 0\n" : "";
   const client = new Secret(
     `[client]\nuser = ${replicationUser}\npassword = ${secrets.replicationPassword.reveal()}\n${trust}`,
@@ -146,7 +157,10 @@ export function peerAccessStage(cluster: Cluster, node: Node, secrets: ClusterSe
   return { name: "peer access", items: [fileItem(peerFile, client, { mode: "0600" })] };
 }
 
-/** A database server: both replicate from one another and are read-only; Pacemaker makes one the active database. */
+/**
+ * The stages of a database node. Both nodes replicate from one another and start read-only; Pacemaker makes one the
+ * active database.
+ */
 export function dbStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
   const conf = "/etc/mysql/mariadb.conf.d/90-nonet.cnf";
   const memoryConf = "/etc/mysql/mariadb.conf.d/91-nonet-memory.cnf";
@@ -178,7 +192,7 @@ export function dbStages(cluster: Cluster, node: Node, secrets: ClusterSecrets):
     siteSettingsStage(cluster),
     peerAccessStage(cluster, node, secrets),
     ...defaultZoneStages(mariadb),
-    // Pacemaker starts it at boot.
+    // The unit is not enabled, because Pacemaker starts MariaDB at boot.
     {
       name: "database",
       items: [unitItem("mariadb.service", { restartCost: "outage", enabled: false, watch: [conf] })],
@@ -197,14 +211,18 @@ export function dbStages(cluster: Cluster, node: Node, secrets: ClusterSecrets):
   ];
 }
 
-/** The resources of the databases: servers on both nodes; the active role, and with it the address, on one. */
+/**
+ * The Pacemaker configuration of the database pair: MariaDB runs on both nodes; `db_writer`, which makes a server
+ * writable, and the floating address run on one.
+ */
 export function dbCib(cluster: Cluster, access: FencingAccess | null): Cib {
   const servers = nodesWith(cluster, "db").map(({ privateIp }) => privateIp ?? "");
   const writer: Primitive = {
     id: dbWriter,
     agent: "ocf:nonet:db_writer",
     parameters: { servers: servers.join(" "), defaults: peerFile },
-    // A start fails where MariaDB has just crashed, and bans that node for so long. It may have the only good copy.
+    // A start fails if MariaDB has just crashed, which bans the node until this timeout. It is short, because that node
+    // may have the only good copy.
     meta: { "failure-timeout": "20s" },
     operations: operationsOf({ start: longSeconds, stop: longSeconds, monitor: 300, interval: 5 }),
   };
@@ -215,12 +233,13 @@ export function dbCib(cluster: Cluster, access: FencingAccess | null): Cib {
       { kind: "primitive", primitive: floatingAddress(cluster.floating.db) },
     ],
     follows: [{ resource: dbWriter, after: "mariadb-clone" }],
-    // Clients hear how their last writes ended, and reach the other node only once it accepts writes.
+    // The address stops and starts after db_writer, so clients learn how their last writes ended, and reach the new
+    // node only once it accepts writes.
     besides: [{ resource: vip, beside: dbWriter }],
   });
 }
 
-/** What the pair runs together; for one of its nodes, once both are online. */
+/** Configures the Pacemaker resources of the database pair. This runs on one of its nodes, once both are online. */
 export function dbService(cluster: Cluster, { fencing }: ClusterSecrets): Stage[] {
   return [{ name: "database resources", items: [desiredItem(pacemaker, pacemakerConfig(dbCib(cluster, fencing)))] }];
 }

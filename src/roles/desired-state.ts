@@ -11,19 +11,19 @@ import { nfsService, nfsStages } from "./nfs.ts";
 import { nrpeStages } from "./nrpe.ts";
 import { contentStages, webStages } from "./web.ts";
 
-/** All phases, in order; `title` is completed by “on db1”. */
+/** The phases of a build, in order. In messages, the node follows the `title`, as in “Basics on db1”. */
 const phases = [
-  /** What every node needs. */
+  /** The setup that every node needs, whatever its role. */
   { name: "base", title: "Basics" },
-  /** What each node does alone. */
+  /** The services of a node's role that the node can set up alone. */
   { name: "role", title: "Role" },
-  /** What a pair does together; configured on one of its nodes. */
+  /** The Pacemaker resources that a pair shares; they are configured on one of its nodes. */
   { name: "pair", title: "Shared service" },
-  /** What needs the addresses of other roles. */
+  /** The setup of web servers that needs the floating addresses of database and storage. */
   { name: "content", title: "Content" },
 ] as const;
 
-/** Everything on one node up to a point at which all nodes wait for one another. */
+/** One node's stages in one phase of a build. All nodes finish a phase before any begins the next. */
 export interface Phase {
   readonly name: (typeof phases)[number]["name"];
   readonly title: string;

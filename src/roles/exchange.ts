@@ -9,7 +9,9 @@ import { isAtOrIn } from "../cluster/machine/ops/readers/units.ts";
 import { rootKeys } from "../cluster/machine/ops/user.ts";
 import { desiredState, type Phase } from "./desired-state.ts";
 
-/** Who may log in as root, and by what the node proves itself; nothing that was valid before is. */
+/**
+ * Installs the SSH keys that may log in as root, and the node's host key. All keys that were valid before are removed.
+ */
 export function loginStages({ blueprint }: Cluster, node: Node, host: KeyPair, botKey: string): Stage[] {
   return [
     {
@@ -25,7 +27,10 @@ export function loginStages({ blueprint }: Cluster, node: Node, host: KeyPair, b
   ];
 }
 
-/** What differs on a node between two sets of secrets, by phase, with the units that read it. */
+/**
+ * Returns the part of a node's desired state that differs between two sets of secrets, by phase, together with the
+ * systemd units that watch the changed files.
+ */
 export function phasesThatDiffer(cluster: Cluster, node: Node, now: ClusterSecrets, then: ClusterSecrets): Phase[] {
   const former = desiredState(cluster, node, then).flatMap(({ stages }) => stages.flatMap(({ items }) => items));
   const before = Map.groupBy(former, ({ key }) => key);
@@ -45,9 +50,9 @@ export function phasesThatDiffer(cluster: Cluster, node: Node, now: ClusterSecre
 }
 
 /**
- * All of a node that depends on a secret which a rotation renews. That is every secret but those named here: two are the operator's,
- * and certificates that browsers trust are ordered again afterwards.
- * @param sample any other secrets than those of now
+ * Returns the stages of a node that depend on a secret which a rotation renews. That is every secret but three: the
+ * fencing token and the mail password belong to the operator, and the ACME certificates are ordered again afterwards.
+ * @param sample any set of secrets that differs from `now`; comparing the two reveals which items depend on a secret
  */
 export function listRotatedStages(
   cluster: Cluster,

@@ -21,11 +21,11 @@ import { pauseStateItem } from "../features/hosting/availability/desired/availab
 import { sftpProxy } from "../features/hosting/sites/desired/sftp.ts";
 import { balancerUnit, certificateItems, includeTrusted } from "../features/hosting/traffic/desired/certificates.ts";
 
-/** The health check of a balancer, for the node itself. */
+/** The URL of a balancer's health check, which is reachable only from the balancer itself. */
 export const healthUrl = "http://127.0.0.1:8080/healthz";
 /**
- * `nginx.conf` of a balancer: 80 and 443 to all web servers, always by TLS, because they share the VLAN with other nodes; health
- * and numbers for the node itself on 8080.
+ * `nginx.conf` of a balancer. Ports 80 and 443 are proxied to all web servers, always by TLS, because they share the
+ * VLAN with other nodes. Port 8080 serves the health check and statistics on localhost.
  */
 function balancerConf(cluster: Cluster): string {
   return `${nginxHead}  # Room for the longest domains.
@@ -62,7 +62,10 @@ ${ejectionsLocation}  }
 ${sftpProxy(cluster)}`;
 }
 
-/** What a balancer passes requests on to; nginx takes it up without ending a connection. */
+/**
+ * Configures nginx on a balancer: upstreams, certificates and traffic rules. nginx reloads changes without ending a
+ * connection.
+ */
 export function balancerStages(cluster: Cluster, secrets: ClusterSecrets): Stage[] {
   const conf = "/etc/nginx/nginx.conf";
   const certificates = certificateItems(cluster, secrets);
@@ -88,8 +91,8 @@ export function balancerStages(cluster: Cluster, secrets: ClusterSecrets): Stage
 }
 
 /**
- * A balancer: nginx and FRR run on both at all times, Pacemaker watches nginx and puts the address where it runs and
- * where it has BGP sessions.
+ * The stages of a balancer node. nginx and FRR always run on both balancers; Pacemaker monitors nginx, and puts the
+ * public address on a node where nginx runs, preferring one with BGP sessions.
  */
 export function lbStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
   return [
@@ -100,7 +103,7 @@ export function lbStages(cluster: Cluster, node: Node, secrets: ClusterSecrets):
   ];
 }
 
-/** The resources of the balancers. */
+/** The Pacemaker configuration of the balancer pair. */
 export function lbCib(cluster: Cluster, access: FencingAccess | null): Cib {
   return pairCib(cluster, "lb", access, {
     resources: [
@@ -113,7 +116,7 @@ export function lbCib(cluster: Cluster, access: FencingAccess | null): Cib {
   });
 }
 
-/** What the pair runs together; for one of its nodes, once both are online. */
+/** Configures the Pacemaker resources of the balancer pair. This runs on one of its nodes, once both are online. */
 export function lbService(cluster: Cluster, { fencing }: ClusterSecrets): Stage[] {
   return [{ name: "balancer resources", items: [desiredItem(pacemaker, pacemakerConfig(lbCib(cluster, fencing)))] }];
 }

@@ -29,27 +29,35 @@ import { toolsFolder } from "../cluster/machine/desired/tools-folder.ts";
 
 const { resource, device, disk } = storage;
 
-/** Which clients have something open. */
+/** The folder on the replicated disk in which nfsdcld records the NFS clients that have open files or locks. */
 const clientsFolder = `${mountPoint}/nfsinfo`;
-/** Which connections they have. */
+/**
+ * The file that lists the TCP connections of NFS clients, so that the new server can prompt them to reconnect after a
+ * failover.
+ */
 const connections = `${clientsFolder}/connections`;
 
 /**
- * The OCF agent that serves a file system over NFS: mounted, exported and served are one state, and half of it is broken.
- * A move of the storage waits for it, and small machines are slow at starting programs: this one starts few, and its
- * monitor none, where that of `Filesystem` alone starts 30.
+ * The OCF agent that mounts a file system, exports it and runs the NFS server, as one resource; if only some of these
+ * hold, the resource has failed. A storage failover waits for the agent, and small machines start processes slowly, so
+ * it starts few, and its monitor none, whereas the monitor of the stock agent `Filesystem` alone starts 30.
  */
 const nfsContentAgent = readNodeProgram("cluster/storage/programs/nfs_content.sh");
 
 /**
- * Clients open no files during the grace period, in which they claim again what they had open or locked. It ends as soon
- * as all have that are on record (nfsdcld keeps the record on the replicated disk, so it moves along). It begins when the
- * server starts, before the address is up: on a slow machine 10 s were over too early, and locks were lost. The time below
- * is what a client that stays away costs the others; one that is not prompted to reconnect may take 25 s.
- * The lease is as short as the kernel allows (10 s, fs/nfsd/nfsctl.c):
- * an idle client notices the move within two thirds of it, and one that was cut off tries again every half of it.
- * A thread is taken until its write is on both disks, so the few of Debian would let one writing site delay all reads.
- * Debian has the server look up the groups of a user. It knows none of the web servers' users, and would shut nginx out of sites' folders.
+ * Settings of the NFS server.
+ *
+ * - grace-time: during the grace period, clients reclaim their open files and locks, and can open no others. It ends as
+ *   soon as all recorded clients have done so (nfsdcld keeps the record on the replicated disk, so it survives a
+ *   failover). It begins when the server starts, before the address is up: on a slow machine 10 s ended too early, and
+ *   locks were lost. The value is how long a missing client delays the others; a client that is not prompted to
+ *   reconnect may take 25 s.
+ * - lease-time: the shortest that the kernel allows (10 s, fs/nfsd/nfsctl.c). An idle client notices a failover within
+ *   two thirds of the lease, and a client that was cut off retries every half lease.
+ * - threads: a thread is busy until its write is on both disks, so with Debian's few threads one writing site would
+ *   delay all reads.
+ * - manage-gids: by Debian's default the server looks up a user's groups itself. It knows none of the web servers'
+ *   users, and would shut nginx out of sites' folders.
  */
 const nfsdConf = `[nfsd]
 threads = 64
@@ -64,9 +72,12 @@ storagedir = ${clientsFolder}
 `;
 
 const nfsServer = "nfs-server.service";
-/** Modules that are loaded at boot. */
+/** The file that lists the kernel modules to load at boot. */
 const modulesConf = "/etc/modules-load.d/nonet-drbd.conf";
-/** Daemons of older versions, and names of users, which version 4 sends as numbers. */
+/**
+ * Units that the NFSv4 server does not need: the daemons of older NFS versions, and the mapping of user names, because
+ * ids are sent as numbers.
+ */
 const maskedUnits = [
   "rpc-statd.service",
   "rpc-statd-notify.service",
@@ -77,8 +88,10 @@ const maskedUnits = [
 ];
 
 /**
- * One scope for both nodes lets clients claim their locks again after a failover (RFC 8881, section 2.10.4); nfsd takes
- * its host name for it. Told to stop when it has stopped, it would start once more, and wait a second for nfsdcld.
+ * A systemd drop-in for the NFS server. It starts nfsd under the same host name on both nodes, because nfsd uses that
+ * as its server scope, and clients reclaim their locks after a failover only within one scope (RFC 8881, section
+ * 2.10.4). It skips `rpc.nfsd 0` if nfsd has already stopped, because that would start nfsd once more, and wait a
+ * second for nfsdcld.
  */
 const serverDropIn = (cluster: Cluster): string => `[Service]
 ExecStart=
@@ -89,13 +102,16 @@ ExecStop=/bin/sh -c 'grep -qx 0 /proc/fs/nfsd/threads || exec /usr/sbin/rpc.nfsd
 
 const powerOff = `${toolsFolder}/power_off_at_once`;
 const powerOffUnit = "nonet-power-off.service";
-/** It is stopped before Pacemaker, which would wait for what cannot end. */
+/**
+ * A unit whose stop action powers off a storage node at once if it shuts down without quorum. systemd stops it before
+ * Pacemaker, which would wait for an unmount that cannot finish.
+ */
 const powerOffService = serviceFile(powerOffUnit, {
   Unit: ["Description=Power off at once if the pair is lost", "After=pacemaker.service corosync.service"],
   Service: ["Type=oneshot", "RemainAfterExit=yes", "ExecStart=/bin/true", `ExecStop=${powerOff}`],
 });
 
-/** A storage node: its replicated disk is up at the end; who is primary is for Pacemaker to say. */
+/** The stages of a storage node. Afterwards its DRBD device is up; Pacemaker decides which node is primary. */
 export function nfsStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
   const boot = "/etc/systemd/system/multi-user.target.wants";
   const guard = describeSyncGuard(cluster, node, { disk: resource, data: clientsFolder }, [
@@ -122,11 +138,11 @@ export function nfsStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
         directoryItem("/etc/nfs.conf.d"),
         fileItem("/etc/nfs.conf.d/nonet.conf", nfsdConf),
         directoryItem(mountPoint),
-        // Pacemaker starts both.
+        // Neither unit is enabled at boot, because Pacemaker starts the NFS server and DRBD.
         absentItem(`${boot}/nfs-server.service`),
         absentItem(`${boot}/drbd.service`),
         ...dropInItems(nfsServer, serverDropIn(cluster)),
-        // Version 4 needs none of these, which would only take time when the storage moves. An empty unit is masked.
+        // NFSv4 needs none of these units, which would only slow down a failover. An empty unit file masks a unit.
         ...maskedUnits.map((unit) => fileItem(unitPath(unit), "")),
       ],
       validate: [["nfsconf", "--isset", "nfsd", "grace-time"]],
@@ -136,7 +152,8 @@ export function nfsStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
     {
       name: "storage units",
       items: [
-        // systemd starts it at every boot anyway. A node that takes over must not spend seconds on it.
+        // Loads the kernel modules now, so that a takeover does not spend seconds on that. systemd runs this unit at
+        // every boot without its being enabled.
         unitItem("systemd-modules-load.service", { restartCost: null, enabled: false, watch: [modulesConf] }),
         loadedUnitItem(nfsServer),
       ],
@@ -149,7 +166,10 @@ export function nfsStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
   ];
 }
 
-/** A small machine under load takes its time; one that is taken for broken too early is switched off by its peer. */
+/**
+ * Timeout of Pacemaker's storage monitors, in seconds. It is long, because a small machine under load answers slowly,
+ * and a node that is declared failed too early is fenced by its peer.
+ */
 const monitorSeconds = 60;
 
 const nfsContent = (cluster: Cluster): Primitive => ({
@@ -165,7 +185,10 @@ const nfsContent = (cluster: Cluster): Primitive => ({
   operations: operationsOf({ start: 60, stop: 60, monitor: monitorSeconds, interval: 10 }),
 });
 
-/** The resources of the storage pair: the disk is primary on one node; file system, server and address are there too. */
+/**
+ * The Pacemaker configuration of the storage pair: DRBD is primary on one node, which also has the file system, the NFS
+ * server and the floating address.
+ */
 export function nfsCib(cluster: Cluster, access: FencingAccess | null): Cib {
   return pairCib(cluster, "nfs", access, {
     resources: [
@@ -201,9 +224,12 @@ export function nfsCib(cluster: Cluster, access: FencingAccess | null): Cib {
   });
 }
 
-/** Makes the file system, then hands the disk to Pacemaker; for one node, once both disks are connected and both nodes online. */
+/**
+ * Creates the file system, then configures the Pacemaker resources of the storage pair. This runs on one node, once
+ * DRBD is connected and both nodes are online.
+ */
 export function nfsService(cluster: Cluster, { fencing }: ClusterSecrets): Stage[] {
-  // Folders are born with the file system, so that the export exists before anything is mounted.
+  // These folders are created with the file system, so that the exported folder exists at the first mount.
   const folders = ["nfsinfo", "www"];
   return [
     { name: "file system", items: [desiredItem(filesystem, { resource, device, disk, type: "ext4", folders })] },

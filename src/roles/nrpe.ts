@@ -24,12 +24,12 @@ export const nagiosPlugins = "/usr/lib/nagios/plugins";
 
 /** A monitoring check of a node; Nagios on the admin node asks for it by name. */
 export interface NrpeCheck {
-  /** `check_pair`. */
+  /** The name of the NRPE command, such as `check_pair`. */
   readonly name: string;
-  /** What Nagios calls it. */
+  /** The service description that Nagios shows for the check. */
   readonly title: string;
   readonly command: string;
-  /** Our own script, when it is one. */
+  /** The text of the check's script, if the check is Nonet's own and not a stock plugin. */
   readonly script?: string;
   readonly asRoot?: true;
 }
@@ -48,7 +48,7 @@ const plugin = (name: string, title: string, line: string): NrpeCheck => ({
   command: `${nagiosPlugins}/${line}`,
 });
 
-/** What is watched on every node: among others the disks that these folders are on. */
+/** The checks that every node has: SSH, and free disk space. `folders` holds the `-p` arguments of `check_disk`. */
 const common = (folders: string): readonly NrpeCheck[] => [
   plugin("check_disk", "Disk", `check_disk -w 10% -c 5% ${folders}`),
   plugin("check_ssh", "SSH", "check_ssh -p 322 127.0.0.1"),
@@ -59,11 +59,14 @@ const pair: readonly NrpeCheck[] = [
   script("check_quorum_device", "Quorum device", true),
 ];
 
-/** Nagios tells of a full disk, too; this is what it means for visitors. */
+/**
+ * Checks whether the load balancers leave this web server out. The disk check reports a full disk too; this check shows
+ * the effect on visitors.
+ */
 const roomCheck = script("check_room", "Use by load balancers");
 const room = { ...roomCheck, command: `${roomCheck.command} ${leftOutReport}` };
 
-/** What is watched on a node of each role, whatever the site. */
+/** The checks of each role that do not depend on the hosted sites. */
 const nrpeChecks: Readonly<Record<Role, readonly NrpeCheck[]>> = {
   lb: [
     ...everywhere,
@@ -83,7 +86,7 @@ const nrpeChecks: Readonly<Record<Role, readonly NrpeCheck[]>> = {
     room,
   ],
   db: [...everywhere, ...pair, script("check_database", "Database and replication")],
-  // On the node that does not serve, that folder is on the first disk as well.
+  // On the standby, the mount point is just a folder of the root disk, so the disk check works there too.
   nfs: [...common(`-p / -p ${mountPoint}`), ...pair, script("check_drbd", "Replicated disk", true)],
   admin: [
     ...everywhere,
@@ -92,12 +95,12 @@ const nrpeChecks: Readonly<Record<Role, readonly NrpeCheck[]>> = {
   ],
 };
 
-/** Only root may look into the folders of all sites. */
+/** The check of each site's domains. It runs as root, because only root may read the folders of all sites. */
 const domainsCheck = script("check_domains", siteCheck, true);
 /** The domains are in a file, because NRPE cuts a command at 2 kB. */
 const domainsFile = "/etc/nagios/nonet-domains";
 
-/** A line for each domain that can be asked, with the folder of its pages. */
+/** The content of the domains file: one line for each domain that is not a wildcard, with its document root. */
 function renderDomains({ blueprint: { site, sites } }: Cluster): string {
   const listLines = (root: string, domains: readonly string[]) =>
     domains.filter((domain) => !isWildcard(domain)).map((domain) => `${domain} ${root}\n`);
@@ -107,7 +110,7 @@ function renderDomains({ blueprint: { site, sites } }: Cluster): string {
   ].join("");
 }
 
-/** What is watched on a node: on web servers also the sites themselves, by their domains. */
+/** Lists the monitoring checks of a node. Web servers also check the sites themselves, by their domains. */
 export function checksOf({ blueprint }: Cluster, { role }: Node): readonly NrpeCheck[] {
   const hasSites = role === "web" && listServedSites(blueprint).length > 0;
   return hasSites ? [...nrpeChecks[role], domainsCheck] : nrpeChecks[role];
@@ -121,7 +124,7 @@ function nrpeConf(cluster: Cluster, node: Node): string {
   return `allowed_hosts=${hosts.join(",")}\ncommand_timeout=30\n${commands.join("")}`;
 }
 
-/** The monitoring agent of a node. */
+/** Installs NRPE, the monitoring agent, and its checks on a node. */
 export function nrpeStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
   const conf = "/etc/nagios/nrpe.d/nonet.cfg";
   const checks = checksOf(cluster, node);

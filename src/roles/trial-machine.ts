@@ -41,11 +41,12 @@ export const trialNode = (blueprint: Blueprint, machine: InventoryNode & Pick<No
 });
 
 /**
- * Cluster of this machine alone. Database and storage have the same addresses as in the live cluster, because sites may
- * have stored them; here they point to the machine itself.
+ * Describes a cluster that consists only of the restore test's machine. Database and storage have the same addresses as
+ * in the live cluster, because sites may have stored them; here they point to the machine itself.
  */
 export const trialCluster = (blueprint: Blueprint, node: Node): Cluster =>
-  // It sends no mail, so it gets no account at the relay, and none of the ports that people have opened.
+  // The test machine sends no mail, so it gets no account at the mail relay. Nor does it get the ports that operators
+  // have opened.
   createCluster({ ...blueprint, mail: undefined, firewall: undefined }, [node], {
     address: node.privateIp ?? "",
     prefix: 24,
@@ -123,8 +124,8 @@ collation-server = utf8mb4_general_ci
 `;
 
 /**
- * Desired state of the machine before anything is restored. It opens the backups with the password of the recovery
- * sheet, which no node uses.
+ * Desired state of the restore test's machine before anything is restored. It opens the backups with the password from
+ * the operator's recovery sheet, which no cluster node uses.
  */
 export function trialStages(
   cluster: Cluster,

@@ -44,7 +44,10 @@ import { luaPath } from "../features/hosting/traffic/desired/nginx-lua.ts";
 import { renderHeaderBuffers } from "../cluster/nginx/desired/own-directives.ts";
 import { statusPage } from "../cluster/web/desired/status-page.ts";
 
-/** Balancers always come by TLS; these say how the visitor came to them, for PHP. */
+/**
+ * nginx maps that give PHP the scheme and port which the visitor used. They come from X-Forwarded-Proto, because
+ * balancers always connect by TLS.
+ */
 const visitorMaps = `  map $http_x_forwarded_proto $visitor_https {
     https on;
     default "";
@@ -59,7 +62,10 @@ const visitorMaps = `  map $http_x_forwarded_proto $visitor_https {
   }
 `;
 
-/** Where the server for files on the storage answers, to this one only. */
+/**
+ * The folder with the socket of the second nginx, which serves files from the shared storage. Only the main nginx
+ * connects to it.
+ */
 const storageFolder = "/run/nginx-storage";
 const toStorage = `proxy_pass http://unix:${storageFolder}/http.sock;
       proxy_http_version 1.1;
@@ -72,26 +78,31 @@ const toStorage = `proxy_pass http://unix:${storageFolder}/http.sock;
 
 interface Server {
   readonly domains: readonly string[];
-  /** `listen` and what else comes first. */
+  /** The first directives of the `server` block, such as `listen`. */
   readonly head: string;
   readonly root: string;
-  /** Of the PHP that computes its pages; `null` where there is none. */
+  /** The socket of the PHP-FPM pool that runs the site's pages; `null` for a static site. */
   readonly socket: string | null;
-  /** Of the PHP that sends visitors to pages which moved, as the site's own files .htaccess say. */
+  /** The socket of the PHP-FPM pool that evaluates the redirects in the site's .htaccess files. */
   readonly rules?: string;
-  /** Where people bring its pages: the file that is there meanwhile. */
+  /**
+   * For a site whose code is uploaded and not deployed from a repository: the marker file that exists during an upload.
+   */
   readonly mark?: string | null;
-  /** Paths whose files lie on the storage, and are left to the server for those. */
+  /** URL paths whose files lie on the shared storage, and are proxied to the second nginx. */
   readonly stored?: readonly string[];
-  /** Folders that visitors fill. */
+  /** Folders that hold files uploaded by visitors. */
   readonly uploads?: readonly string[];
-  /** What else it answers where it has versions, of which `root` names the one that a visitor gets. */
+  /**
+   * Additional nginx locations, such as previews, for a site that has versions. `root` is then the version that the
+   * visitor gets.
+   */
   readonly versioned?: string;
 }
 
 const forBalancers = `    listen 80;\n    listen 443 ssl;\n    listen ${lastResortPort} ssl;\n`;
 
-/** A site on a web server: files, and PHP where there is no such file. */
+/** The nginx `server` block of a site: it serves static files, and passes other requests to PHP. */
 function siteServer({ domains, head, root, socket, rules, ...more }: Server): string {
   const { stored = [], uploads = [], mark = null, versioned } = more;
   const isHosted = versioned !== undefined;
@@ -116,7 +127,10 @@ ${versioned ?? ""}${rules === undefined ? "" : followRules(rules, mark)}${stored
 /** Whether a site has its files on the storage, and not on the own disk of each web server. */
 const isStored = ({ source }: HostedSite): boolean => source === undefined;
 
-/** Shared folders, as addresses name them: frameworks lead to those outside of the document root by a link of the same name. */
+/**
+ * The URL paths of a site's shared folders. For a folder outside the document root, the first part of its path is used,
+ * because frameworks link to it under that name.
+ */
 function addressShared(site: HostedSite): string[] {
   const { documentRoot, shared } = completeSite(site);
   const addresses = shared.map((folder) => {
@@ -127,7 +141,7 @@ function addressShared(site: HostedSite): string[] {
   return [...new Set(addresses)];
 }
 
-/** What visitors get of a hosted site. */
+/** Describes the nginx `server` block of a hosted site, apart from its `listen` directives. */
 function describeHosted(site: HostedSite): Omit<Server, "head"> {
   const { domains, documentRoot, app } = completeSite(site);
   const rules = siteSocket(site, "${php_folder}");
@@ -138,7 +152,10 @@ function describeHosted(site: HostedSite): Omit<Server, "head"> {
   };
 }
 
-/** A site with releases, and those that visitors do not get yet. */
+/**
+ * Two `server` blocks for a site that is deployed in releases: one for visitors, and one for checking a release before
+ * it goes live.
+ */
 function releasedServers(site: HostedSite): string {
   const { documentRoot } = completeSite(site);
   const served = describeHosted(site);
@@ -150,26 +167,32 @@ function releasedServers(site: HostedSite): string {
   );
 }
 
-/** Only a name of a release leads somewhere, with that of the version behind it to which it goes. */
+/**
+ * An nginx map from the release check's header to a folder name. It accepts only the name of a release, optionally
+ * followed by the site version that the release belongs to.
+ */
 const releaseMap = `  map $http_${releaseCheckEndpoint.header.toLowerCase().replaceAll("-", "_")} $checked_release {
     default none;
     "~^[0-9-]+(?:\\.site-[0-9-]+)?$" $http_${releaseCheckEndpoint.header.toLowerCase().replaceAll("-", "_")};
   }
 `;
 
-/** The single site, where it has a domain. */
+/** Describes the `server` block of the single site (`site` in the blueprint); empty if that site has no domain. */
 function describeOwn({ blueprint: { site } }: Cluster): Omit<Server, "head">[] {
   const { domains, documentRoot } = site;
   return domains.length === 0 ? [] : [{ domains, root: `${contentPath}/${documentRoot}`, socket: singleSiteSocket }];
 }
 
-/** Directives for the `http` block of both nginx. */
+/**
+ * Directives for the `http` block of both nginx instances: the main one, and the one that serves the shared storage.
+ */
 const renderCommon = ({ blueprint }: Cluster): string =>
   `${renderHeaderBuffers(blueprint.nginx)}${luaPath}  init_by_lua_block { require("php_pool") require("site_rules") }\n${handBackHttp}${fileTypes}${compression}${cacheHints}  ${longNames}`;
 
 /**
- * `storage.conf`: while the storage moves, a worker of nginx stops at the first file there, and all its visitors wait. So a second
- * nginx has everything that lies there, where other sites have their code on the web server's own disk; `null` where none has.
+ * `storage.conf`, the configuration of a second nginx that serves all files on the shared storage. During a storage
+ * failover, an nginx worker blocks at the first such file, and all its visitors wait; the second nginx keeps that from
+ * affecting sites whose code is on the local disk. `null` if there is no such site.
  */
 export function storageConf(cluster: Cluster): string | null {
   const { sites } = cluster.blueprint;
@@ -184,7 +207,7 @@ ${visitorMaps}${folderMaps}${versionMaps}${servers.map((server, index) => siteSe
 `;
 }
 
-/** Only balancers say where a visitor comes from: code of a site may ask a web server, too. */
+/** Trusts the X-Real-IP header only from the balancers, because a site's code can send requests to a web server too. */
 const trustBalancers = (cluster: Cluster): string =>
   nodesWith(cluster, "lb")
     .map(({ privateIp }) => `  set_real_ip_from ${privateIp};\n`)

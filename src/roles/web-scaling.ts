@@ -8,15 +8,21 @@ import { accountStage, siteSettingsStage } from "../cluster/database/desired/db-
 import { balancerStages } from "./lb.ts";
 import { webStages } from "./web.ts";
 
-/** The names of the web servers, among those of all nodes. */
+/** Updates a node's /etc/hosts, which lists the web servers among all other nodes. */
 const namesStage = (cluster: Cluster, node: Node): Stage => ({ name: "names", items: [hostsItem(cluster, node)] });
 
-/** Names of the web servers, and their access through the firewall: opened before they are used, closed after. */
+/**
+ * Updates a node's host names and firewall rules for the current web servers. This runs before new web servers are
+ * used, and after old ones are removed.
+ */
 export function webAccessStages(cluster: Cluster, node: Node): Stage[] {
   return [namesStage(cluster, node), firewallStage(cluster, node)];
 }
 
-/** The services of a node that depend on the number of web servers, or that load balancers of this version need. */
+/**
+ * The stages of a node that must be applied again when the number of web servers changes. On web servers, they install
+ * what the current version of the balancers expects.
+ */
 export function webScalingStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
   switch (node.role) {
     case "lb":

@@ -36,11 +36,14 @@ import { databaseDriver } from "../cluster/machine/desired/debian.ts";
 import { apt } from "../cluster/machine/ops/apt.ts";
 import { toolsFolder } from "../cluster/machine/desired/tools-folder.ts";
 
-/** Numbers of sites begin behind it. */
+/** The user and group id of the web user; the ids of sites' users begin above it. */
 const webUserNumber = { uid: 19_999, gid: 19_999 };
 
 const sysctlConf = "/etc/sysctl.d/60-nonet.conf";
-/** The word of the storage's new holder belongs to a connection, but not to where that was; the firewall lets it in all the same. */
+/**
+ * After a failover, the new NFS server sends a tickle ACK outside the TCP window; conntrack must not treat it as
+ * invalid, or the firewall would drop it.
+ */
 const sysctl = "net.netfilter.nf_conntrack_tcp_be_liberal = 1\n";
 
 const storageUnit = "nginx-storage.service";
@@ -59,13 +62,16 @@ const storageService = serviceFile(storageUnit, {
   ],
 });
 
-/** Its socket needs the folder, which systemd creates only when the service starts. */
+/**
+ * Commands that validate the configuration of the second nginx. The folder of its socket is created first, because
+ * systemd creates it only when the service starts.
+ */
 const checkStorageConf = [
   ["mkdir", "-p", "/run/nginx-storage"],
   ["nginx", "-t", "-q", "-c", storageFile],
 ];
 
-/** What a web server has before database and storage are up. */
+/** The stages of a web server that do not need the database or the storage to be up. */
 export function webStages(cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] {
   const conf = "/etc/nginx/nginx.conf";
   const stored = storageConf(cluster);
@@ -109,7 +115,7 @@ export function webStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
     {
       name: "web services",
       items: [
-        // systemd starts it at every boot anyway.
+        // The unit need not be enabled, because systemd runs it at every boot.
         unitItem("systemd-sysctl.service", { restartCost: null, enabled: false, watch: ["/etc/sysctl.d"] }),
         ...(stored === null
           ? []
@@ -127,17 +133,20 @@ export function webStages(cluster: Cluster, node: Node, secrets: ClusterSecrets)
   ];
 }
 
-/** The content of a web server; once storage and database serve their addresses. */
+/** The stages of a web server that need storage and database to be up: the sites' content, their jobs, and SFTP. */
 export const contentStages = (cluster: Cluster, node: Node, secrets: ClusterSecrets): Stage[] => [
   ...servedContentStages(cluster, node),
   ...siteJobStages(cluster),
   ...sftpStages(cluster, node, secrets),
 ];
 
-/** What visitors get of it, without jobs and other ways in. The first web server writes what all share. */
+/**
+ * The stages that a web server needs to serve the sites' content, without jobs and SFTP. The first web server creates
+ * the folders and files that all share.
+ */
 export function servedContentStages(cluster: Cluster, node: Node): Stage[] {
   const { blueprint } = cluster;
-  // Sites are added while web1 is out of service, too.
+  // Sites can be added while web1 is out of service, so the first web server in service then creates their folders.
   const standsIn = node.index !== 1 && listInService(cluster, "web")[0]?.name === node.name;
   const shared = [sessionFolder, pagesFolder(blueprint), ...siteFolders(blueprint), ...statusContent(cluster)];
   return [

@@ -7,7 +7,9 @@ import type { DatabaseVariables } from "../ops/facts/database-variables.ts";
 import { findWayOut } from "../../observation/ways-out.ts";
 import { checkResult, type Alert, type DetailedCheckResult } from "../../observation/alert.ts";
 
-/** What the guarantee against lost writes rests on. */
+/**
+ * The MariaDB variables, with their required values, on which the guarantee that no acknowledged write is lost depends.
+ */
 export const durableSettings: Readonly<Record<string, string>> = {
   binlog_format: "ROW",
   gtid_strict_mode: "ON",
@@ -19,22 +21,24 @@ export const durableSettings: Readonly<Record<string, string>> = {
   sync_binlog: "1",
 };
 
-/** All that may differ between the two databases. */
+/**
+ * Patterns for the names of the MariaDB variables that may differ between the two database servers without an alert.
+ */
 const mayDiffer: readonly RegExp[] = [
-  // Which server it is.
+  // Variables that identify the server.
   /^(hostname|server_id|server_uid|auto_increment_offset|gtid_domain_id|report_host|wsrep_node_name)$/,
-  // Files that are named after it.
+  // Names of files that MariaDB derives from the host name.
   /^(general_log_file|pid_file|relay_log_basename|relay_log_index|relay_log)$/,
-  // Its role and position.
+  // Variables that depend on whether the server is active or standby, and its GTID positions.
   /^(read_only|event_scheduler|rpl_semi_sync_master_(enabled|timeout|wait_no_slave))$/,
   /^gtid_(binlog_pos|binlog_state|current_pos|slave_pos)$/,
-  // The libraries of its machine, which are newer on a rebuilt one.
+  // Versions of the machine's libraries, which are newer on a rebuilt machine.
   /^version_/,
-  // The memory of its machine.
+  // Sizes that depend on the machine's memory.
   /^innodb_buffer_pool_(chunk_)?size|^innodb_log_file_size|^table_(open|definition)_cache/,
-  // How it applies transactions and limits temporary tables, which changes with its next start.
+  // Settings of parallel replication and of the temporary tablespace, which a server takes over only at its next start.
   /^slave_parallel_(threads|workers|mode)$|^innodb_temp_data_file_path$/,
-  // Filters have an alert of their own, and no card may show a password.
+  // Replication filters have an alert of their own, and no chat message may show a password.
   /^replicate_(do|ignore|wild|rewrite)_|password$|_auth$|filekey$/,
 ];
 
@@ -48,7 +52,10 @@ interface Server {
   readonly variables: DatabaseVariables;
 }
 
-/** Whether the two databases would behave alike, and keep what they acknowledge. The keys begin with `variables`. */
+/**
+ * Raises alerts for MariaDB variables that endanger acknowledged writes, or that differ between the two database
+ * servers. The keys of the alerts begin with `variables`.
+ */
 export function checkDatabaseVariables(cluster: string, readings: readonly VariablesReading[]): DetailedCheckResult {
   const servers = readings.flatMap(({ node: { name }, variables }) =>
     variables.known ? [{ name, variables: variables.value }] : [],
@@ -78,7 +85,7 @@ function checkDurability(cluster: string, server: Server): Alert | null {
 }
 
 function compareServers(cluster: string, one: Server, other: Server): Alert | null {
-  // During an upgrade, hundreds of defaults differ.
+  // While the servers run different versions of MariaDB, as during an upgrade, hundreds of defaults differ.
   if (one.variables["version"]?.value !== other.variables["version"]?.value) return null;
   const names = Object.keys({ ...one.variables, ...other.variables }).filter((name) => {
     const both = [one.variables[name], other.variables[name]];
@@ -98,7 +105,10 @@ function compareServers(cluster: string, one: Server, other: Server): Alert | nu
   };
 }
 
-/** The value that somebody set at run time is the wrong one. */
+/**
+ * Formats one diff line per server for a variable. A value that somebody set with SET GLOBAL is marked as the wrong
+ * one.
+ */
 function formatDifference(servers: readonly Server[], name: string): string[] {
   const nodes = servers.map((server) => server.name);
   const suspects = nodes.filter((_, at) => servers[at]?.variables[name]?.origin === "SQL");
@@ -110,7 +120,10 @@ function formatDifference(servers: readonly Server[], name: string): string[] {
 const formatSetting = ({ variables }: Server, name: string): string =>
   `${name} = ${variables[name] === undefined ? "(missing)" : variables[name].value.replaceAll("\n", " ") || "''"}`;
 
-/** A restart ends what was set at run time. Files of people's own are theirs to edit. */
+/**
+ * Tells the operator how to correct these variables. A restart undoes a SET GLOBAL; a value from an option file that
+ * the operator has added must be edited by hand.
+ */
 function suggestRepair(
   cluster: string,
   servers: readonly Server[],

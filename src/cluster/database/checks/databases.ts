@@ -12,18 +12,18 @@ import {
 import { createFinding, degraded, type Finding } from "../../observation/finding.ts";
 import { matchesKeyPrefix } from "../../../core/monitoring/monitoring.ts";
 
-/** What a node tells of its database; the state is `null` when MariaDB does not answer. */
+/** The observed MariaDB state of one database node; the state is `null` when MariaDB does not answer. */
 export type DatabaseObservation = Pick<NodeObservation, "node" | "failure" | "database">;
 
-/** Maximum replication lag in seconds; the same as in Nagios. */
+/** Replication lag, in seconds, above which a database counts as degraded. The Nagios check has the same limit. */
 const maxLagSeconds = 60;
-/** MariaDB reports lag to the second, plus one for a slow write. */
+/** Replication lag, in seconds, that is still normal: MariaDB reports whole seconds, and a slow write adds one more. */
 export const usualLagSeconds = 2;
 
 /**
- * What is wrong with the two databases. Status, alerts, inspections and failovers all have it from here.
- * @param active by Pacemaker; `undefined` when that is unknown
- * @param earlier by node, its written transactions when `active` was first seen as the active one
+ * Lists the problems of the database pair. Status, alerts, inspections and failovers all use this one list.
+ * @param active name of the node that Pacemaker runs as the active database; `undefined` when that is unknown
+ * @param earlier by node name, the node's `gtid_binlog_state` when `active` was first seen as the active database
  */
 export function findDatabaseProblems(
   cluster: Cluster,
@@ -63,7 +63,7 @@ function checkWriters(observations: readonly DatabaseObservation[], active: stri
   }
   if (only !== undefined) return [];
   const isComplete = observations.every(({ failure, database }) => failure === null && database?.known === true);
-  // A peer that could not be read may well accept writes, as long as its standby receives from it.
+  // A database that could not be queried may well accept writes, as long as its standby still receives its binary log.
   const waiting = databaseStates(observations).filter(({ state }) => isComplete || state.source?.receives !== "Yes");
   const backlogs = waiting.flatMap(describeBacklog);
   if (backlogs.length > 0) return [degraded(`no database accepts writes: ${backlogs.join("; ")}`, "none")];
@@ -73,7 +73,7 @@ function checkWriters(observations: readonly DatabaseObservation[], active: stri
   return [{ ...degraded(`${active} is the active database, but read-only`, "none"), nodes: [active] }];
 }
 
-/** What a database has received and still has to apply; it takes over only after that. */
+/** Says how many received transactions a database must still apply before it can take over; empty if there are none. */
 export function describeBacklog({ node, state }: { node: Node; state: DatabaseState }): string[] {
   const left = countBacklog(state);
   return left === 0 ? [] : [`${node.name} has ${pluralize(left, "transaction")} left to apply before it can take over`];
@@ -82,11 +82,11 @@ export function describeBacklog({ node, state }: { node: Node; state: DatabaseSt
 const countBacklog = ({ source, applied }: DatabaseState): number =>
   source?.applies === "Yes" ? Number(countTransactions(difference(positions(source.received), positions(applied)))) : 0;
 
-/** Whether it is a standby that could not take over at once. */
+/** Whether the server is a standby with more than the usual replication lag, so that it could not take over at once. */
 export const isLagging = ({ readOnly, source }: DatabaseState): boolean =>
   readOnly && (source?.lag ?? 0) > usualLagSeconds;
 
-/** Lag delays a move, but makes none unsafe. */
+/** Whether a finding reports replication lag, which delays a failover but does not make it unsafe. */
 export const isAboutLag = ({ about = "" }: Finding): boolean => matchesKeyPrefix("lag", about);
 
 const slowWorkTexts: Readonly<Record<SlowWork, string>> = {
@@ -95,7 +95,10 @@ const slowWorkTexts: Readonly<Record<SlowWork, string>> = {
   alter: "it repeats an ALTER TABLE",
 };
 
-/** `db2 is 7 s behind, with 90 transactions to apply`, and the cause where one is known. */
+/**
+ * Describes a standby's replication lag, with the cause if one is known: `db2 is 7 s behind, with 90 transactions to
+ * apply`.
+ */
 export function describeLag({ name }: Node, state: DatabaseState, knownCause?: string): string {
   const { lag, slowWork } = state.source ?? {};
   const [left, cause] = [countBacklog(state), knownCause ?? (slowWork && slowWorkTexts[slowWork])];
@@ -114,7 +117,10 @@ function checkLag(node: Node, state: DatabaseState): Finding[] {
 const describeError = (error: SqlError | null): string =>
   error === null ? "" : `: ${error.text} (error ${error.code})`;
 
-/** Filtered writes count as applied, so no position shows that they are missing. */
+/**
+ * Reports present and past replication filters. Filtered writes count as applied, so no GTID position shows that they
+ * are missing.
+ */
 function checkFilters({ name }: Node, { readOnly, source, wasFiltered }: DatabaseState): Finding[] {
   const reason = source?.filters?.join(", ");
   if (!readOnly) return reason ? [{ ...degraded(`${name} has a replication filter`, `filter ${name}`), reason }] : [];
@@ -130,7 +136,7 @@ function checkFilters({ name }: Node, { readOnly, source, wasFiltered }: Databas
   ];
 }
 
-/** Why a database does not replicate, or not as it should. */
+/** Reports replication that is stopped, lags, is delayed, has the wrong source or does not use GTIDs. */
 function checkReplication(cluster: Cluster, node: Node, state: DatabaseState): Finding[] {
   const { source } = state;
   const { name } = node;
@@ -155,8 +161,9 @@ function checkReplication(cluster: Cluster, node: Node, state: DatabaseState): F
 }
 
 /**
- * Transactions that a standby database wrote itself: missing on the active one, or new since the last inspection. Replication
- * copies such writes to the active database within a second; then only the earlier position reveals them.
+ * Finds errant transactions, which a standby database wrote itself: those that the active database lacks, or that are
+ * new since the GTID state `earlier`. Replication copies such writes to the active database within a second; after
+ * that, only the comparison with `earlier` reveals them.
  */
 function findOwnWrites(
   { name }: Node,
@@ -188,7 +195,7 @@ function checkSettings({ name, index }: Node, { autoIncrement, serverId, domain,
   ];
   return [
     ...(wrong.length === 0 ? [] : [degraded(`${name} has ${joinWithAnd(wrong)}`, `settings ${name}`)]),
-    // After an outage of the other one this lasts until the next write, which may be hours away.
+    // After an outage of the standby, semi-sync stays in this state until the next write, which may be hours away.
     ...(semiSync.source.includes("no replica")
       ? [createFinding("note", `no other database acknowledges the writes of ${name} yet`, `acknowledged ${name}`)]
       : []),

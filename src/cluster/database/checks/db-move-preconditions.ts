@@ -25,7 +25,7 @@ interface Pair {
   readonly snapshot: WriterObservation;
 }
 
-/** In the order in which they are shown. */
+/** The preconditions of a database failover, in the order in which they are shown to the operator. */
 const checks: readonly {
   readonly name: string;
   readonly title: string;
@@ -101,7 +101,9 @@ function checkLag({ cluster, to: { node, state } }: Pair) {
   );
 }
 
-/** What a move does about the lag of the standby; `undefined` without any. */
+/**
+ * Tells the operator how a planned failover deals with the standby's replication lag; `undefined` if it does not lag.
+ */
 export const describeCatchUp = (node: Node, state: DatabaseState): string | undefined =>
   isLagging(state)
     ? `${describeLag(node, state)}. The move waits while ${node.name} catches up; if it cannot, writes also pause for the lag that is left.`
@@ -134,7 +136,7 @@ function checkWork({ cluster, from, snapshot: { work } }: Pair) {
   };
 }
 
-/** The last transaction that a database wrote itself, `1-1-120`; empty when there is none. */
+/** The GTID of the last transaction that originated on this server, such as `1-1-120`; empty when there is none. */
 export function lastWritten({ written, domain, serverId }: DatabaseState): string {
   const place = `${domain}-${serverId}`;
   const last = positions(written).get(place);

@@ -9,16 +9,18 @@ import {
   type GtidRange,
 } from "../ops/gtid.ts";
 
-/** Transactions of a database server, and where its binary logs begin. */
+/** The GTID positions of a database server, plus `start`, the GTID position at which its oldest binary log begins. */
 export const ReplicaHistory = Holdings.extend({ start: z.string() });
 export type ReplicaHistory = Readonly<z.infer<typeof ReplicaHistory>>;
 
-/** Difference between a returning database and the active one. */
+/** The GTID ranges in which a database that rejoins its pair differs from the active database. */
 export interface Divergence {
-  /** Transactions that only the returning one has: committed there and never replicated. */
+  /** Transactions that only the rejoining database has: they were committed there and never replicated. */
   readonly orphans: readonly GtidRange[];
   readonly missing: readonly GtidRange[];
-  /** Those of `missing` that are no longer in the binary logs of the active one. */
+  /**
+   * Transactions that the rejoining database lacks, and that are no longer in the binary logs of the active database.
+   */
   readonly forgotten: readonly GtidRange[];
 }
 
@@ -38,16 +40,20 @@ function unloggedTransactions({ start, written, applied }: ReplicaHistory): Retu
   return unionPositions(positions(start), new Map(unlogged));
 }
 
-/** Whether replication alone is enough to synchronize both. */
+/**
+ * Whether replication alone can synchronize a rejoining database with the active one, without a new copy of the data.
+ */
 export const canCatchUp = ({ orphans, forgotten }: Divergence): boolean =>
   orphans.length === 0 && forgotten.length === 0;
 
-/** Where the transactions that only one server has are in its binary logs. */
+/** Where a server's binary logs hold its orphaned transactions, those that its peer lacks. */
 export interface OrphanLocation {
-  /** For `mariadb-binlog`: the position right before them, and their domains. */
+  /**
+   * Arguments for `mariadb-binlog`: the GTID position right before the orphaned transactions, and their GTID domains.
+   */
   readonly start: string;
   readonly domains: string;
-  /** Those that the logs no longer have, so that they cannot be saved. */
+  /** Orphaned transactions that are no longer in the binary logs, and so cannot be saved. */
   readonly purged: readonly GtidRange[];
 }
 
@@ -56,7 +62,7 @@ export function locateOrphans(node: ReplicaHistory, peer: ReplicaHistory): Orpha
   const before = new Map(orphans.filter(({ from }) => from > 1n).map(({ place, from }) => [place, from - 1n]));
   const domains = new Set(orphans.map(({ place }) => place.split("-")[0]));
   return {
-    // The tool refuses a start before that of the oldest log, in any domain: also in those that it is told to skip.
+    // mariadb-binlog refuses a start position before that of the oldest log, even in a domain that it is told to skip.
     start: slavePosition(unionPositions(before, positions(node.start))),
     domains: [...domains].join(","),
     purged: difference(unloggedTransactions(node), holdings(peer)),

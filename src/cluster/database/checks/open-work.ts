@@ -2,10 +2,13 @@ import { formatDuration, nameSome, pluralize } from "../../../core/util/format.t
 import type { OpenTransaction } from "../ops/facts/open-transactions.ts";
 import { isClusterUser } from "./sessions.ts";
 
-/** Younger transactions are ordinary requests, which the agent `db_writer` lets finish or ends. */
+/**
+ * A transaction older than this many seconds counts as long. Younger ones are ordinary requests, which the resource
+ * agent `db_writer` lets finish, or kills, during a failover.
+ */
 export const longSeconds = 5;
 
-/** For so long a transaction may rest before a move ends it. */
+/** Seconds for which a writing transaction may make no progress before a planned failover kills it. */
 export const restSeconds = 10;
 
 const listLong = (work: readonly OpenTransaction[]): OpenTransaction[] =>
@@ -18,19 +21,27 @@ const isWriting = ({ changedRows, table }: OpenTransaction): boolean => changedR
 /** The long transactions that write, the oldest first. */
 export const listLongWrites = (work: readonly OpenTransaction[]): OpenTransaction[] => listLong(work).filter(isWriting);
 
-/** The clients of a standby that have long held locks, if replication waits for one. MariaDB does not say for which. */
+/**
+ * Lists the long client transactions on a standby if replication is stuck on a lock; otherwise empty. All of them are
+ * suspects, because MariaDB does not say whose lock replication waits for.
+ */
 export function listBlockers(work: readonly OpenTransaction[]): OpenTransaction[] {
   const appliers = work.filter(({ isApplier }) => isApplier);
-  // While one of them works, the others may be waiting for that one.
+  // While one replication worker uses the CPU, the blocked workers may be waiting for it and not for a client.
   const isStuck = appliers.some(({ isBlocked }) => isBlocked) && appliers.every(({ ticks }) => ticks === 0);
   return isStuck ? listLong(work) : [];
 }
 
-/** A text that changes for as long as any of these advances or rolls back. */
+/**
+ * A fingerprint of the progress of these transactions: the text changes as long as any of them advances or rolls back.
+ */
 export const markProgress = (work: readonly OpenTransaction[]): string =>
   work.map(({ session, changedRows, ticks }) => `${session} ${changedRows} ${ticks}`).join();
 
-/** `session 12 of site_shop (8 s, site_shop.orders, 300 changed rows)`. */
+/**
+ * Names the sessions of these transactions for a message: `session 12 of site_shop (8 s, site_shop.orders, 300 changed
+ * rows)`.
+ */
 export const nameSessions = (work: readonly OpenTransaction[]): string =>
   nameSome(
     work.map(({ session, user, seconds, table, changedRows }) => {
@@ -39,11 +50,14 @@ export const nameSessions = (work: readonly OpenTransaction[]): string =>
     }),
   );
 
-/** What a move does about the long transactions of the active database, a sentence for each kind. */
+/**
+ * Tells the operator how a planned failover treats the long transactions of the active database: one sentence each for
+ * Nonet's own writes, other writes, and reads.
+ */
 export function describeLongWork(work: readonly OpenTransaction[]): string[] {
   const { own, writes, reads } = Object.groupBy(listLong(work), (one) => {
     if (isWriting(one)) return isClusterUser(one.user) ? "own" : "writes";
-    // A local session, such as a backup, stays connected.
+    // A failover does not disconnect a local session that only reads, such as a backup.
     return one.host === "localhost" ? "stays" : "reads";
   });
   return [
@@ -53,7 +67,10 @@ export function describeLongWork(work: readonly OpenTransaction[]): string[] {
   ].filter((sentence) => sentence !== undefined);
 }
 
-/** What keeps the replication of a standby busy, without a full stop; `undefined` if nothing stands out. */
+/**
+ * Says which lock or table holds up a standby's replication, as a clause without a full stop; `undefined` if nothing
+ * stands out.
+ */
 export function describeApplier(work: readonly OpenTransaction[]): string | undefined {
   const blockers = listBlockers(work);
   if (blockers.length > 0) return `it waits for a lock of ${nameSessions(blockers)}`;

@@ -18,7 +18,10 @@ interface Database {
 
 type ComparedValue = readonly [name: string, expected: string | number, actual: string | number];
 
-/** How the databases differ from a pair that replicates. Empty unless both answer: one alone cannot replicate. */
+/**
+ * Formats a diff between the expected and the actual replication state of both databases. Empty unless both answer,
+ * because one server alone cannot replicate.
+ */
 export function diffReplication(observation: ClusterObservation): string[] {
   const pair = observationsOfRole(observation, "db");
   const [one, other] = databaseStates(pair);
@@ -36,7 +39,10 @@ export function diffReplication(observation: ClusterObservation): string[] {
 
 const formatFlag = (isSet: boolean): string => (isSet ? "yes" : "no");
 
-/** @param active by Pacemaker */
+/**
+ * Compares whether a server is writable with whether it should be.
+ * @param active the nodes on which Pacemaker runs the active database; nothing is compared unless there is exactly one
+ */
 const compareRole = ({ node, state }: Database, active: readonly string[]): ComparedValue[] =>
   active.length === 1 ? [["writable", formatFlag(active.includes(node.name)), formatFlag(!state.readOnly)]] : [];
 

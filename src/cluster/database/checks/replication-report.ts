@@ -17,19 +17,20 @@ import {
 import { troubleOf } from "../../observation/ways-out.ts";
 import { formatHeading, markLine } from "../../../core/cards/diff-hunks.ts";
 
-/** What an inspection stores for the next one. */
+/** The replication state that `/inspect replication` stores, so that its next run can show what has changed. */
 export interface ReplicationSnapshot {
-  /** The active database; `null` when unknown. */
+  /** Name of the active database node; `null` when unknown. */
   readonly writer: string | null;
-  /** By node, its written transactions when `writer` was first seen as active. */
+  /** By node name, the GTID position of the node's binary log when `writer` was first seen as the active database. */
   readonly since: Readonly<Record<string, string>>;
-  /** By node, its state; `null` when unknown. */
+  /** By node name, the state of its MariaDB server; `null` when unknown. */
   readonly states: Readonly<Record<string, DatabaseState | null>>;
 }
 
 /**
- * `db2 is off; db1 is active and alone`; `undefined` unless exactly one database is away.
- * @param machineOf the state of a machine at Linode
+ * Describes a pair in which one database is down, such as `db2 is off; db1 is active and alone`; `undefined` unless
+ * exactly one of the two answers.
+ * @param machineOf returns the status of a node's machine at Linode
  */
 export function describeAbsence(
   observations: readonly DatabaseObservation[],
@@ -41,13 +42,16 @@ export function describeAbsence(
   const { name } = absent.node;
   const trouble = troubleOf(machineOf(absent.node));
   const loss = trouble === "silent" ? `${name} does not answer` : `${name} is ${trouble === "host" ? "off" : trouble}`;
-  // It may be only Nonet that does not reach the other one.
+  // The silent node may be unreachable only for the bot, while its peer still replicates from it.
   const isAlone = absent.failure === null || trouble !== "silent" || left.state.source?.receives !== "Yes";
   const rest = `${left.state.readOnly ? "read-only" : "active"} and ${isAlone ? "alone" : "still connected to it"}`;
   return `${absent.failure === null ? `MariaDB does not answer on ${name}` : loss}; ${left.node.name} is ${rest}`;
 }
 
-/** What a card says first: a database that is away, or else the worst problem and the missing transactions. The rest follows as lines. */
+/**
+ * Turns findings about replication into a chat message. The `verdict` names a database that is down, or else the worst
+ * problem and the missing transactions; the other findings become `lines`.
+ */
 export function explainReplication(findings: readonly Finding[], absence?: string) {
   const worst = findWorstLevel(findings);
   const problems = findings.filter(({ level }) => level === worst);
@@ -60,7 +64,10 @@ export function explainReplication(findings: readonly Finding[], absence?: strin
   return { verdict: first.map(endSentence).join(" "), lines: rest };
 }
 
-/** Transactions that each database lacks of the other one. A working replica is always slightly behind. */
+/**
+ * Lists, for each database, the GTID ranges of its peer that it lacks. These are only notes, because a working replica
+ * is always slightly behind.
+ */
 export function describeMissing(observations: readonly DatabaseObservation[]): Finding[] {
   const states = databaseStates(observations);
   return states.flatMap(({ node, state }) => {
@@ -95,13 +102,13 @@ export function replicationTable(observations: readonly DatabaseObservation[], w
     cells("auto-increment", ({ autoIncrement: { step, offset } }) => `${offset}, ${offset + step}, …`),
     cells("semi-sync", ({ semiSync }) => `source ${semiSync.source}, replica ${semiSync.replica}`),
   ]);
-  // The card has no column for a database that does not answer: a finding says so.
+  // The chat message has no column for a database that does not answer, because a finding already reports that.
   const answering = databaseStates(observations).map(({ node }) => node.name);
   const card = selectColumns(table.card ?? table, ["what", ...answering]);
   return { ...table, card: answering.length === 0 ? { ...card, rows: [] } : card };
 }
 
-/** What to store for the next inspection. */
+/** Builds the replication state that an inspection stores for the next inspection to compare with. */
 export function toReplicationSnapshot(
   observations: readonly DatabaseObservation[],
   writer: string | undefined,
@@ -111,7 +118,8 @@ export function toReplicationSnapshot(
     observations.map(({ node, database }) => [node.name, valueIfKnown(database) ?? null]),
   );
   const kept = writer !== undefined && before?.writer === writer ? before.since : {};
-  // Own commits that a crash has taken from a node come back from the active one, and are not new.
+  // A node gets its own commits that it lost in a crash back from the active database. Adding the active database's
+  // GTIDs keeps those commits from looking like new errant transactions.
   const ofWriter = positions(states[writer ?? ""]?.written ?? "");
   const now = Object.entries(states).flatMap(([name, state]) =>
     state === null ? [] : [[name, slavePosition(unionPositions(positions(state.written), ofWriter))] as const],
@@ -119,7 +127,10 @@ export function toReplicationSnapshot(
   return { writer: writer ?? null, since: { ...Object.fromEntries(now), ...kept }, states };
 }
 
-/** What is compared between two inspections. Positions are left out, because every write changes them. */
+/**
+ * The rows of the table that compares replication between two inspections, each with a function that formats its cell.
+ * GTID positions are left out, because every write changes them.
+ */
 const comparedRows: Readonly<Record<string, (state: DatabaseState) => string>> = {
   writable: ({ readOnly }) => (readOnly ? "no" : "yes"),
   receives: ({ source }) => source?.receives.toLowerCase() ?? "no",
@@ -129,7 +140,10 @@ const comparedRows: Readonly<Record<string, (state: DatabaseState) => string>> =
   "semi-sync": ({ semiSync: { source } }) => ({ ON: "on", OFF: "off" })[source] ?? "stalled",
 };
 
-/** Whether a cell of `listRows` is wrong, for a database with this role. */
+/**
+ * By row label, a test of whether a cell of the replication table shows a fault. `role` is `active`, `standby` or
+ * `unknown`.
+ */
 const wrongCells: Readonly<Record<string, (cell: string, role: string) => boolean>> = {
   writable: (cell, role) => role === (cell === "yes" ? "standby" : "active"),
   receives: (cell) => cell !== "yes",
@@ -139,15 +153,15 @@ const wrongCells: Readonly<Record<string, (cell: string, role: string) => boolea
   "semi-sync": (cell) => cell === "stalled",
 };
 
-/** For each row, whether one of its cells is wrong. */
+/** For each row of the replication table, whether one of its cells shows a fault. The first row holds the roles. */
 function findWrongRows(rows: readonly (readonly string[])[]): boolean[] {
   const [, ...roles] = rows[0] ?? [];
   return rows.map(([label = "", ...cells]) => cells.some((cell, at) => wrongCells[label]?.(cell, roles[at] ?? "")));
 }
 
 /**
- * Both databases side by side. A row that has changed since the last inspection has its earlier values below it. Rows that are wrong
- * now and rows that are right again are marked so. Empty where nothing has changed.
+ * Formats the replication state of both databases side by side. A row that has changed since the last inspection has
+ * its earlier values below it. Rows that are wrong now, or right again, are marked. Empty if nothing has changed.
  * @param age milliseconds since the last inspection
  */
 export function replicationChanges(
@@ -157,7 +171,8 @@ export function replicationChanges(
 ): string[] {
   if (before === undefined) return [];
   const nodes = Object.keys(now.states);
-  // That a database has gone or come back is said elsewhere.
+  // Only nodes that answered both inspections are compared; a database that went down or came back is reported
+  // elsewhere.
   const known = nodes.filter((name) => now.states[name] !== null && before.states[name] !== null);
   if (listRows(before, known).join() === listRows(now, known).join()) return [];
   const [old, fresh] = [listRows(before, nodes), listRows(now, nodes)];

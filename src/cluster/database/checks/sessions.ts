@@ -2,13 +2,16 @@ import type { SuggestedCommand } from "../../../core/command/action.ts";
 import { monitorUser, replicationUser } from "../desired/db-accounts.ts";
 import type { DatabaseSession } from "../ops/facts/database-sessions.ts";
 
-/** The server's own threads, replication, monitoring, and the account of the sync guard and the backups. */
+/**
+ * MariaDB accounts that belong to the cluster and not to a site: the server's own threads, replication, monitoring, and
+ * `mysql`, with which the sync guard and the backups log in.
+ */
 const clusterUsers = ["system user", "event_scheduler", replicationUser, monitorUser, "mysql"];
 
-/** Whether the sessions of this account must never be ended. */
+/** Whether a MariaDB account belongs to the cluster itself, so that its sessions must never be killed. */
 export const isClusterUser = (user: string): boolean => clusterUsers.includes(user);
 
-/** Seconds for which it has been in its transaction or query. */
+/** Seconds for which a session has been in its current transaction or query, whichever is longer. */
 export const ageOf = ({ transaction, query }: DatabaseSession): number =>
   Math.max(transaction?.seconds ?? 0, query?.seconds ?? 0);
 

@@ -5,13 +5,17 @@ import { nameSome, pluralize } from "../../../core/util/format.ts";
 import { formatTableName, type TableRisk } from "../ops/facts/table-risks.ts";
 import { checkResult, notChecked, type Alert, type DetailedCheckResult } from "../../observation/alert.ts";
 
-/** The time grows with the square of the rows: deleting 30,000 took a standby 8 minutes, so these take it 2 s. */
+/**
+ * Up to this many rows, a table without a key cannot delay replication much. The time to apply a change grows with the
+ * square of the rows: deleting 30,000 took a standby 8 minutes, so deleting this many takes it 2 s.
+ */
 const harmlessRows = 2000;
 const maxListed = 10;
 
 /**
- * Tables without a key, which are only information while all are small, and ids that run out. The keys begin with `tables`.
- * @param readings of both databases
+ * Raises alerts for tables without a primary key (only as information while all are small), and for AUTO_INCREMENT
+ * columns that run out of values. The keys of the alerts begin with `tables`.
+ * @param readings one for each database server; the standby's is `null`
  */
 export function checkTables(
   cluster: string,

@@ -11,9 +11,10 @@ import { toolsFolder } from "../../machine/desired/tools-folder.ts";
 const program = `${toolsFolder}/trim_binary_logs.py`;
 
 /**
- * Keeps the binary logs of a database within a quarter of its disk. MariaDB's own limit would also delete what a database that is away
- * still needs.
- * @param backupReader the program that prints how far the backups have the log, and its settings, which exist while backups are on
+ * Installs a timer that keeps a database's binary logs within a quarter of its disk. MariaDB's own size limit would
+ * also delete logs that a peer which is down still needs.
+ * @param backupReader paths of the program that prints up to where the binary log is backed up, and of its settings
+ *   file, which exists only while backups are on
  */
 export function binaryLogStages(cluster: Cluster, node: Node, backupReader: readonly [string, string]): Stage[] {
   const command = `#!/bin/sh

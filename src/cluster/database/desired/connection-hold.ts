@@ -7,7 +7,11 @@ import { toolsFolder } from "../../machine/desired/tools-folder.ts";
 const command = `${toolsFolder}/hold_connections`;
 const program = fileItem(`${command}.py`, readNodeProgram("cluster/database/programs/hold_connections.py"));
 
-/** What lets clients wait while the active database moves. The address is no parameter of `db_writer`: a new one would restart it. */
+/**
+ * Installs the program that holds back new client connections during a database failover. The floating address is
+ * written into the script, because a new parameter of the resource `db_writer` would make Pacemaker restart that
+ * resource.
+ */
 export function connectionHoldItems({ floating: { db } }: Cluster): DesiredItem[] {
   const script = `#!/bin/sh
 # Written by Nonet. The agent db_writer runs this before it closes the database.

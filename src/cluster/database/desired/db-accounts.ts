@@ -23,12 +23,15 @@ import type { Cluster } from "../../../core/cluster/cluster.ts";
 import { toolsFolder } from "../../machine/desired/tools-folder.ts";
 
 export const replicationUser = "replication";
-/** The account of the monitoring checks, over the socket only. */
+/** The MariaDB account of the monitoring checks, which can log in only over the local socket. */
 export const monitorUser = "monitor";
 
 const asMysql = readNodeProgram("cluster/database/programs/as_mysql.sh");
 
-/** The clients with which Nonet's programs log in, whatever people do with root's account. */
+/**
+ * Installs wrappers of the MariaDB clients, with which Nonet's programs can log in whatever operators do to MariaDB's
+ * root account.
+ */
 export const clientStage: Stage = {
   name: "database clients",
   items: [
@@ -41,22 +44,26 @@ export const clientStage: Stage = {
 };
 
 /**
- * The active database syncs many commits at once, and a standby keeps up only if it does so, too. In any mode above `minimal`, MariaDB
- * also applies GTID domains side by side, so that a write from before a takeover can overwrite one from after it. Only a server that has
- * crashed or was cloned receives both domains, and that one has read this at its start.
+ * MariaDB settings for applying replicated transactions.
  *
- * The standby applies a statement with its own `innodb_strict_mode`, not with that of the session. It would stop at a table that a
- * site has created with the mode off, and `init_slave` does not reach its parallel workers.
+ * The active database syncs many commits at once, and a standby keeps up only if it does so too, with parallel workers.
+ * In any mode above `minimal`, MariaDB also applies GTID domains side by side, so that a write from before a takeover
+ * can overwrite one from after it. Only a server that has crashed or was cloned receives both domains, and such a
+ * server has read these settings at its start.
+ *
+ * The standby applies a statement with its own `innodb_strict_mode`, not with that of the original session. It would
+ * stop at a table that a site has created with the mode off, and `init_slave` does not reach its parallel workers.
  */
 export const applierSettings = `slave_parallel_threads = 16
 slave_parallel_mode = minimal
 innodb_strict_mode = OFF`;
 
 /**
- * What sites need: triggers and functions, which MariaDB forbids to their accounts while it writes a binary log, and large
- * rows. Newer versions refuse to change a row that another visitor has changed meanwhile, and give new tables another order
- * than old ones, with which they cannot be joined: neither is what applications know. It counts from the next start; nothing
- * restarts the databases of a cluster that exists for it.
+ * The MariaDB option file with the settings that sites need. It allows large rows, and triggers and functions, which
+ * MariaDB otherwise forbids to their accounts while it writes a binary log. It also turns off two defaults of newer
+ * versions that applications do not expect: snapshot isolation, which refuses to change a row that another session has
+ * changed meanwhile, and a new collation, which keeps new tables from being joined with old ones.
+ * The file takes effect at MariaDB's next start; Nonet does not restart running databases for it.
  */
 const siteConf = (cluster: Cluster): string => `[mariadbd]
 max_connections = ${computeConnectionLimits(cluster).server}
@@ -71,18 +78,27 @@ loose_innodb_snapshot_isolation = OFF
 loose_character_set_collations = utf8mb4=utf8mb4_general_ci
 `;
 
-/** MariaDB reads this file after the one with the settings of `nonet.yaml`. */
+/**
+ * Removes from an option file the settings that the operator has set in `nonet.yaml`. MariaDB reads this file later
+ * than the operator's settings, so it would override them.
+ */
 const leaveToPeople = ({ blueprint }: Cluster, conf: string): string =>
   conf.replaceAll(/^(\w+) = .*\n/gm, (line, name: string) => (isSetByPeople(blueprint.mariadb, name) ? "" : line));
 
-/** Fails on a setting that MariaDB refuses. It gets an empty folder, because even its help opens the files in there. */
+/**
+ * A command that fails if MariaDB refuses a setting in its option files. It uses an empty data directory, because even
+ * `mariadbd --help` opens the files there.
+ */
 export const checkServerSettings = [
   "sh",
   "-c",
   'data=$(mktemp -d) && trap "rm -rf $data" EXIT && mariadbd --help --verbose --datadir="$data" --skip-log-bin >/dev/null',
 ];
 
-/** What changes with the number of sites, and counts from the next start of a server; a running one is told beside it. */
+/**
+ * Writes the MariaDB option file that changes with the number of sites. It takes effect at the next start; other stages
+ * apply the connection limit, strict mode and slow query log to a running server.
+ */
 export const siteSettingsStage = (cluster: Cluster): Stage => ({
   name: "settings for sites",
   items: [fileItem("/etc/mysql/mariadb.conf.d/92-nonet-site.cnf", leaveToPeople(cluster, siteConf(cluster)))],
@@ -112,7 +128,7 @@ export function accountStage(cluster: Cluster, secrets: ClusterSecrets): Stage {
         desiredItem(database, { name }),
         desiredItem(databaseUser, {
           ...{ user: name, host: vlan },
-          // Each version of the site has a database.
+          // The second pattern covers the databases of the site's versions, which imports and restores create.
           grants: ["", String.raw`\_%`].map((more) => `${toGrantPattern(name)}${more}.*: ALL PRIVILEGES`),
           password: sitePassword(secrets, hosted.name),
           alsoValid: secrets.alsoValid && sitePassword(secrets.alsoValid, hosted.name),
@@ -125,7 +141,7 @@ export function accountStage(cluster: Cluster, secrets: ClusterSecrets): Stage {
       host: vlan,
       password: secrets.replicationPassword,
       alsoValid: secrets.alsoValid?.replicationPassword,
-      // Replication does not tell whether an event is enabled, or has run.
+      // The peer reads mysql.event, because replication does not carry whether a scheduled event is enabled or has run.
       grants: ["*.*: REPLICATION SLAVE", "mysql.event: SELECT"],
     }),
     desiredItem(databaseUser, {
@@ -139,7 +155,10 @@ export function accountStage(cluster: Cluster, secrets: ClusterSecrets): Stage {
   return { name: "database accounts", items };
 }
 
-/** Queries hold what people have typed, so the log is kept for a week or two. */
+/**
+ * The logrotate rule for the slow query log. Queries contain what visitors have typed, so it is kept for only a week or
+ * two.
+ */
 const slowQueryRotation = `/var/lib/mysql/${slowQueryFile} {
   su mysql mysql
   weekly
@@ -151,7 +170,10 @@ const slowQueryRotation = `/var/lib/mysql/${slowQueryFile} {
 }
 `;
 
-/** Has a running server write slow queries down, as its settings say from the next start. */
+/**
+ * Turns the slow query log on in a running server, which reads its option file only at the next start, and rotates the
+ * log.
+ */
 export const slowQueryStage: Stage = {
   name: "slow queries",
   items: [

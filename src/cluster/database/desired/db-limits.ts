@@ -7,24 +7,33 @@ import { fileItem } from "../../machine/ops/file.ts";
 import { countSingleSiteWorkers } from "../../machine/ops/memory-settings.ts";
 import { isSetByPeople } from "../../machine/desired/own-settings.ts";
 
-/** For replication, checks and backups. */
+/** Database connections that are reserved for replication, monitoring and backups. */
 const clusterConnections = 30;
-/** Of each site: for previews, deploys, `/site run`, and the jobs that its application brings. */
+/** Extra database connections for each site: for previews, deploys, `/site run`, and its application's own jobs. */
 const spareConnections = 20;
-/** The outage probe uses the account of the single site, for 40 writes and 40 reads at most. */
+/**
+ * Database connections for the probe that measures outages: at most 40 writes and 40 reads at a time. It uses the
+ * account of the single site (`site` in the blueprint).
+ */
 const probeConnections = 80;
-/** The status page uses that account, too, so it has this many without a domain. */
+/**
+ * The lowest connection limit for the database account of the single site (`site` in the blueprint). The status page
+ * uses that account too, so the limit applies even if the site has no domain.
+ */
 const leastOfSingleSite = 120;
 
-/** A connection takes up to 1 MB beside the buffer pool. */
+/** Connections allowed per GB of a database's memory; each takes up to 1 MB outside the buffer pool. */
 const connectionsPerGb = 500;
-/** MariaDB's unit may open 32,768 files, of which it sets aside one for each connection and two for each open table. */
+/**
+ * Upper limits of `max_connections` and `table_open_cache`. MariaDB's systemd unit may open 32,768 files, and MariaDB
+ * reserves one for each connection and two for each open table.
+ */
 const [mostConnections, mostOpenTables] = [10_000, 8000];
 
 const sumOverWebs = (cluster: Cluster, count: (plan: string) => number): number =>
   nodesWith(cluster, "web").reduce((sum, { type }) => sum + count(type), 0);
 
-/** One connection for each process that a site can run at once. */
+/** The database connections that a site needs: one for each process that it can run at once, and some to spare. */
 function countNeed(cluster: Cluster, site: HostedSite): number {
   const { workers, cron = [] } = site;
   const queueWorkers = workers.reduce((sum, { count }) => sum + count, 0);
@@ -44,8 +53,10 @@ interface ConnectionLimits {
 }
 
 /**
- * All sites can have what they need at the same time, if the database's plan has room for that. If not, they share the room, and each
- * must leave the others what they need, or half. Fixed parts would refuse a busy site beside many idle ones.
+ * Computes the connection limits of the database server and of each site's account. If the server's memory allows it,
+ * all sites can have the connections that they need at the same time. If not, they share the server's limit, and each
+ * must leave the others what they need, or half of the limit. Fixed shares would refuse a busy site beside many idle
+ * ones.
  */
 export function computeConnectionLimits(cluster: Cluster): ConnectionLimits {
   const { sites, nodes } = cluster.blueprint;
@@ -64,8 +75,8 @@ export function computeConnectionLimits(cluster: Cluster): ConnectionLimits {
 export const tableCacheConf = "/etc/mysql/mariadb.conf.d/91-nonet-tables.cnf";
 
 /**
- * The caches take memory only for tables in use. Like the size of the buffer pool, theirs counts from the next start.
- * MariaDB's default of 400 table definitions is too few for many sites.
+ * The option file that sizes MariaDB's table caches by the machine's memory; the default of 400 table definitions is
+ * too few for many sites. The caches take memory only for tables in use. New sizes take effect at the next start.
  */
 export function tableCacheItem(
   { mariadb }: Blueprint,

@@ -27,7 +27,7 @@ const limitService = serviceFile(limitUnit, {
 const warmingProgram = install("warm_buffer_pool.sql");
 const warming = timerItems("nonet-warm-database", {
   description: "Fill the buffer pool of a standby database",
-  // MariaDB may be stopped.
+  // The `-` ignores a failure of the client, because MariaDB may be stopped.
   Service: [
     `ExecStart=-${ownProgramsFolder}/mariadb --skip-ssl`,
     `StandardInput=file:${warmingProgram.key}`,
@@ -36,7 +36,10 @@ const warming = timerItems("nonet-warm-database", {
   Timer: ["OnActiveSec=5min", "OnUnitInactiveSec=1h"],
 });
 
-/** What keeps a database ready for heavy load. */
+/**
+ * Installs two services for heavy load: one kills a query before it exhausts memory or disk, and one warms the
+ * standby's buffer pool.
+ */
 export const databaseLoadStages: readonly Stage[] = [
   { name: "database load configuration", items: [limitProgram, limitService, warmingProgram, ...warming.files] },
   {

@@ -12,8 +12,9 @@ const folder = `${toolsFolder}/events`;
 const program = fileItem(`${folder}/keep_events.py`, readNodeProgram("cluster/database/programs/keep_events.py"));
 
 /**
- * Notes the true status of events on both databases. The interval only limits how much of the binary log is read after
- * a promotion, and how old the time of an event's last run may be after a takeover.
+ * Installs a timer that records on both databases whether each scheduled event is enabled, so that the status survives
+ * a failover. The interval only limits how much of the binary log is read after a promotion, and how old the time of an
+ * event's last run may be after a takeover.
  */
 export function eventKeeperStages(cluster: Cluster, node: Node): Stage[] {
   const { files, loaded, running } = timerItems("nonet-events", {

@@ -8,20 +8,24 @@ import { toolsFolder } from "../../machine/desired/tools-folder.ts";
 
 const path = `${toolsFolder}/resume_replication`;
 
-/** What the timer runs. It leaves to the sync guard whether a standby that replicates may take over. */
+/**
+ * The script that a timer runs to restart stopped replication. Whether the standby may then take over is decided by the
+ * sync guard, not by this script.
+ */
 export const resumeProgram = fileItem(path, readNodeProgram("cluster/database/programs/resume_replication.sh"), {
   mode: "0755",
 });
 
 /**
- * Compares both databases every few seconds while replication is stopped, and starts it where nothing old could flow in.
- * What it leaves stopped is for `/node rejoin`.
+ * Installs a timer that compares the GTIDs of both databases every few seconds while replication is stopped, and
+ * restarts replication if no old transaction could overwrite newer writes. Otherwise an operator must run
+ * `/node rejoin`.
  */
 export function resumeReplicationStages(cluster: Cluster, node: Node): Stage[] {
   const { files, loaded, running } = timerItems("nonet-replication", {
     description: "Start the replication of the database again",
     timerDescription: "Start the replication of the database again, when it may",
-    // Only what the program says is logged, not that it ran.
+    // LogLevelMax keeps the script's own messages in the journal, but not systemd's line about each run.
     Service: [
       `ExecStart=${path} ${peerOf(cluster, node)?.privateIp} ${peerFile}`,
       "TimeoutStartSec=60",

@@ -10,24 +10,32 @@ import { lineOperation } from "../../../core/cluster/operation-helpers.ts";
 import { sqlText } from "./sql.ts";
 
 const data = "/var/lib/mysql";
-/** Where a copy is received and made ready, beside the data that are in use. */
+/**
+ * The folder in which a physical copy of the peer's database is received and prepared, beside the live data directory.
+ */
 const newData = "/var/lib/mysql.nonet";
-/** Where the data from before it are kept until the pair is proven whole. */
+/** The folder that keeps the old data directory after a re-clone, until both databases are verified to be in sync. */
 const previousData = "/var/lib/mysql.before";
-/** Where a server makes a copy of itself that is sent complete. */
+/** The folder in which a server makes and prepares a copy of itself before sending it. */
 const sentData = "/var/lib/mysql.sent";
-/** In a copy: whose it is. */
+/** A file in a received copy that holds the id of the run (the execution of a command) which received it. */
 const seedFile = "nonet-seed";
-/** In a copy that needs no more work, and may come from an older version. */
+/**
+ * A marker file in a copy that mariadb-backup has already prepared. Such a copy may come from an older MariaDB version.
+ */
 const completeFile = "nonet-complete";
-/** Among the data: tables have changed past the binary log, so `store_logs.py` starts a backup of them. */
+/**
+ * A marker file in the data directory: tables have changed without entries in the binary log, so `store_logs.py` starts
+ * a new backup of them.
+ */
 const backupRequestFile = "nonet-backup-wanted";
 
 const copyServer = sendPython("cluster/database/programs/copy_server.py");
 
 /**
- * A server that starts from a copy reads the whole binary log file in which that copy ends. The file must not hold what has stopped
- * replication before: a damaged event, or an incident, which belongs to no transaction and is never skipped.
+ * Rotates the binary log before a copy is made. A server that starts from the copy reads the whole binary log file in
+ * which the copy ends, so that file must not hold whatever stopped replication before: a damaged event, or an incident
+ * event, which belongs to no transaction and is never skipped.
  */
 const beginNewLog = sh`mariadb --skip-ssl -e 'FLUSH LOCAL BINARY LOGS' || exit`;
 
@@ -38,8 +46,8 @@ trap 'rm -rf "$dir"' EXIT
 ${copyServer} stream "$dir" ${options}`;
 
 /**
- * Prints a running server as a stream: a copy of one moment, for which writes stop for a moment at its end.
- * The bot passes it on, so that nodes need not trust each other, and no further port is open.
+ * Streams a consistent physical copy of the running server to standard output; commits pause briefly at its end. The
+ * bot relays the stream to the peer, so that nodes need not trust each other, and no further port is open.
  */
 export const sendCopy: Script = joinScripts([beginNewLog, streamServer([])]);
 
@@ -47,10 +55,16 @@ export const sendCopy: Script = joinScripts([beginNewLog, streamServer([])]);
 const pipe = (first: Script, second: Script): Script =>
   sh`bash -o pipefail -c ${sh`(${includeScript(first)}) | ${includeScript(second)}`}`;
 
-/** The same, packed: the way through the bot is the slowest part of a copy. */
+/**
+ * Streams a physical copy of the server, compressed with zstd, because relaying it through the bot is the slowest part
+ * of a copy.
+ */
 const sendPackedCopy: Script = pipe(sendCopy, sh`zstd -1`);
 
-/** Whether a node can pack and unpack a copy. One that an earlier release has built gets the program with its next build. */
+/**
+ * Whether a node has zstd, to compress and decompress a database copy. A node that an earlier release of Nonet has
+ * built gets it with its next build.
+ */
 export const hasZstd: Fact<boolean> = {
   name: "zstd",
   script: sh`command -v zstd || true`,
@@ -69,8 +83,9 @@ mbstream -x -C "$dir"
 [ -d "$dir/mysql" ] || { echo 'The copy has no system tables.' >&2; exit 1; }`;
 
 /**
- * Prints a running server as a compressed archive that newer versions of MariaDB can start, too: only its own version can
- * complete a copy (https://mariadb.com/kb/en/mariadb-backup-overview/). It takes the space of another copy meanwhile.
+ * Streams a prepared copy of the running server as a compressed archive, from which newer versions of MariaDB can start
+ * too. It is prepared on the sending node, because only the same version can prepare a copy
+ * (https://mariadb.com/kb/en/mariadb-backup-overview/). Meanwhile it takes disk space for a second copy of the data.
  */
 export const sendCompleteCopy: Script = sh`set -e
 umask 077
@@ -84,14 +99,20 @@ for action in copy prepare; do ${copyServer} "$action" ${sentData}; done
 : >${`${sentData}/${completeFile}`}
 tar -c -C ${sentData} -I 'gzip -1' .`;
 
-/** The forms in which a copy travels: the script that prints it, and the command that unpacks it. */
+/**
+ * The formats in which a database copy is transferred, each with the script that sends it and the command that unpacks
+ * it.
+ */
 export const copyFormats = {
   plain: { send: sendCopy, unpack: sh`mbstream -x -C ${newData}` },
   packed: { send: sendPackedCopy, unpack: pipe(sh`zstd -d`, sh`mbstream -x -C ${newData}`) },
   complete: { send: sendCompleteCopy, unpack: sh`tar -xz -C ${newData}` },
 } as const;
 
-/** Receives a stream beside the data that are in use. @param id of the run */
+/**
+ * Unpacks a database copy from standard input into a folder beside the live data directory.
+ * @param id id of the run, which is written into the copy once it has arrived in full
+ */
 export const receiveCopy = (id: string, format: keyof typeof copyFormats = "plain"): Script => sh`set -e
 umask 077
 rm -rf ${newData} ${previousData}
@@ -101,15 +122,21 @@ ${includeScript(copyFormats[format].unpack)}
 sync --file-system ${newData}
 echo ${id} >${`${newData}/${seedFile}`}`;
 
-/** A stopped server's data come from a copy of the other one; the old ones lie beside them. */
+/** The state of a stopped server whose data directory was replaced with a received copy; the old directory is kept. */
 const SeededData = z.strictObject({
   /** Id of the run that received the copy. */
   seed: z.string(),
-  /** Where the old data stay until people delete them. By default they stay until the pair is complete again. */
+  /**
+   * A folder in which the old data directory stays until an operator deletes it. Without this, it stays only until both
+   * databases are in sync again.
+   */
   keptIn: z.string().exactOptional(),
 });
 
-/** Makes a received copy ready and puts it in the place of the data, all at once; nothing is deleted. */
+/**
+ * Prepares a received copy and renames it into the place of the data directory. The old data directory is moved aside,
+ * not deleted.
+ */
 export const seededData = operation({
   name: "database copy",
   state: SeededData,
@@ -140,7 +167,10 @@ sync --file-system ${data}`),
   ],
 });
 
-/** Creates the folder of the data where a person, or a power cut between the two renames above, has taken it away. */
+/**
+ * Creates MariaDB's data directory if it is missing: somebody deleted it, or the power failed between the two renames
+ * of `seededData`.
+ */
 export const dataFolder = lineOperation({
   name: "database folder",
   state: z.strictObject({ exists: z.boolean() }),
@@ -150,10 +180,10 @@ export const dataFolder = lineOperation({
   apply: () => [runScript(sh`install -d -o mysql -g mysql ${data}`)],
 });
 
-/** The data from before a copy. */
+/** Whether a re-clone has left data on the node: the previous data directory, or a received copy that was not used. */
 const OldData = z.strictObject({ kept: z.boolean() });
 
-/** Deletes them, once the pair is complete again. */
+/** Deletes the previous data directory and any unused copy after a re-clone, once both databases are in sync again. */
 export const oldData = operation({
   name: "old database files",
   state: OldData,
@@ -163,26 +193,30 @@ export const oldData = operation({
   apply: () => [runScript(sh`rm -rf ${previousData} ${newData}`)],
 });
 
-/** Whether the tables are of the server's version. */
+/** Whether `mariadb-upgrade` has brought the tables to the version of the running server. */
 const UpgradedTables = z.strictObject({ upgraded: z.boolean() });
 
-/** Brings tables of an older version to that of the server; whoever does it at the same time is waited for. */
+/** Runs `mariadb-upgrade` on tables from an older version. If another upgrade is running, this one waits for it. */
 export const upgradedTables = operation({
   name: "table upgrade",
   state: UpgradedTables,
   key: () => "tables",
-  // Its exit status is the same when there is nothing to do and when the server does not answer.
+  // The output is searched, because the exit status is the same when no upgrade is needed and when the server does not
+  // answer.
   read: () => sh`! mariadb-upgrade --check-if-upgrade-is-needed 2>&1 | grep -q 'already upgraded to' || echo upgraded`,
   parse: (output, wants) => wants.map(() => ({ upgraded: output.trim() === "upgraded" })),
   apply: () => [runScript(sh`mariadb-upgrade`)],
 });
 
-/** From where on a server that was started from a copy receives: `1-1-7103,2-2-11745`, domains ascending. */
+/**
+ * The GTID position from which a server that was started from a copy replicates: `1-1-7103,2-2-11745`, domains
+ * ascending.
+ */
 const SlavePosition = z.strictObject({ position: z.string().regex(/^(\d+-\d+-\d+(,\d+-\d+-\d+)*)?$/) });
 
 /**
- * Tells a server that was started from a copy from where on to replicate, before it does. Its log, which is empty, begins
- * there as well: whoever replicates from it may go on there.
+ * Sets `gtid_slave_pos` on a server that was started from a copy, before it replicates. Its empty binary log is set to
+ * begin at the same position, so that its peer can replicate from it from there on.
  */
 export const gtidPosition = operation({
   name: "replication position",
@@ -192,7 +226,8 @@ export const gtidPosition = operation({
     sh`mariadb --batch --raw --skip-column-names -e ${"SELECT CONCAT(@@global.gtid_slave_pos, '|', @@global.gtid_binlog_state)"} 2>/dev/null || true`,
   parse(output, wants) {
     const [received = "", logged = ""] = output.trim().split("|");
-    // A copy may know the position from the server it was made of, and have a log that begins nowhere.
+    // A copy may bring the right gtid_slave_pos from its source while its binary log state is still empty; that does
+    // not count as set.
     const isLogged = difference(positions(received), positions(logged)).length === 0;
     return wants.map(() => ({ position: isLogged ? slavePosition(positions(received)) : "" }));
   },
@@ -204,13 +239,14 @@ export const gtidPosition = operation({
 });
 
 const OwnWrites = z.strictObject({ since: SlavePosition.shape.position });
-/** Up to where at least a server counts what it wrote itself as received. */
+/** A GTID position that a server's `gtid_slave_pos` must have reached, so that its own writes count as received. */
 export type OwnWrites = z.infer<typeof OwnWrites>;
 
 /**
- * A server that is to receive from its own copy. The log of the copy begins where the copy was taken. What the server
- * wrote before that and had not got back yet is not in there, and MariaDB starts nowhere in a gap (error 1236). So all that
- * it wrote counts as received; the command is repeated when a write came between.
+ * Advances `gtid_slave_pos` over a server's own writes, before it replicates from a peer that was cloned from it. The
+ * peer's binary log begins where the copy was taken. It lacks the server's earlier writes that had not yet been
+ * replicated back, and MariaDB refuses to start in such a gap (error 1236). The statement is repeated if a write comes
+ * in between.
  */
 export const ownWrites = operation<OwnWrites>({
   name: "own writes",
@@ -223,7 +259,7 @@ export const ownWrites = operation<OwnWrites>({
     return wants.map((want) => (has(want) ? want : { since: slavePosition(have) }));
   },
   apply: () => [
-    // The node's timer may start replication in between.
+    // Up to 20 attempts, because the node's timer may restart replication between the two statements.
     runScript(sh`count_as_received() { mariadb -e 'STOP SLAVE; SET GLOBAL gtid_slave_pos=@@global.gtid_current_pos'; }
 for _ in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19; do
   ! count_as_received 2>/dev/null || exit 0

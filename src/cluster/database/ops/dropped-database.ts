@@ -8,7 +8,7 @@ const DroppedDatabase = z
   .strictObject({
     name: identifier,
     host: hostPattern,
-    /** Exact names of the other databases of the account that go with it. */
+    /** Exact names of the account's further databases, which are dropped along with the database `name`. */
     others: z.array(z.string()).readonly(),
     dropped: z.boolean(),
   })
@@ -17,7 +17,10 @@ const DroppedDatabase = z
   });
 type DroppedDatabase = z.infer<typeof DroppedDatabase>;
 
-/** Sites choose the names of their databases, which may hold any character. In hexadecimal, neither shell nor client reads them. */
+/**
+ * Encodes text as hexadecimal, so that neither the shell nor the MariaDB client interprets it. Sites choose the names
+ * of their databases, which may hold any character.
+ */
 const toHex = (text: string): string => Buffer.from(text).toString("hex").toUpperCase();
 
 function buildDrop(database: string): string {
@@ -25,7 +28,7 @@ function buildDrop(database: string): string {
   return `EXECUTE IMMEDIATE _utf8mb4 x'${toHex(statement)}';\n`;
 }
 
-/** Shell test that passes if the server answers and has no such rows. */
+/** A shell test that passes if MariaDB answers and `SELECT COUNT(*) FROM rows` is 0. */
 const testNoRows = (rows: string): Script =>
   sh`[ "$(mariadb --batch --skip-column-names -e ${`SELECT COUNT(*) FROM ${rows}`})" = 0 ]`;
 
@@ -35,16 +38,16 @@ function testDatabasesGone({ name, others }: DroppedDatabase): Script {
 }
 
 /**
- * A database and its account of the same name that are gone, with the listed other databases of that account. Those that are not listed
- * stay. The active server writes the drops to the binary log, behind all that was written there, and the other one must have applied them
- * before its turn.
+ * Drops a database, the account of the same name, and the listed further databases of that account; unlisted ones stay.
+ * Only the active server drops the databases, through the binary log, so that the drops follow all earlier writes. On
+ * the standby the operation drops the account, and fails unless replication has already applied the drops.
  */
 export const droppedDatabase = lineOperation({
   name: "dropped database",
   state: DroppedDatabase,
   key: ({ name }) => name,
   read(want) {
-    // Where the other server has dropped the databases, the account is still there.
+    // Replication drops only the databases, so the account must be checked on each server.
     const isAccountGone = testNoRows(`mysql.user WHERE user = ${sqlText(want.name)}`);
     return sh`${includeScript(testDatabasesGone(want))} && ${includeScript(isAccountGone)} && echo yes || echo no`;
   },

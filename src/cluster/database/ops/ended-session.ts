@@ -6,14 +6,20 @@ import { sqlText } from "./sql.ts";
 const EndedSession = z.strictObject({
   id: z.int().positive(),
   host: z.string(),
-  /** What it must still be doing: the transaction that began in this second, or this query. */
+  /**
+   * What the session must still be running to be killed: the transaction that began at this time (seconds since 1970),
+   * or the query with this id.
+   */
   transactionSince: z.number().nullable(),
   queryId: z.number().nullable(),
   ended: z.boolean(),
 });
 type EndedSession = z.infer<typeof EndedSession>;
 
-/** Selects the session while it does the same. One that was killed may take long to roll back. */
+/**
+ * The FROM and WHERE clauses that select a session while it still runs the same transaction or query. A killed session
+ * is left out, because its rollback may take long.
+ */
 const fromSession = ({ id, host, transactionSince, queryId }: EndedSession): string =>
   [
     `FROM information_schema.processlist WHERE id = ${id} AND host = ${sqlText(host)} AND command <> 'Killed'`,
@@ -26,8 +32,9 @@ const fromSession = ({ id, host, transactionSince, queryId }: EndedSession): str
   ].join(" AND ");
 
 /**
- * One session waits for the standby's confirmation on behalf of a whole group of commits. If it is killed, MariaDB acknowledges all the
- * others unconfirmed. So the server itself waits, five seconds at most, for a moment in which no commit waits, and kills it then.
+ * SQL that kills a session at a moment when no commit waits for the semi-sync acknowledgement, and fails if there is no
+ * such moment within five seconds. One session waits for the standby on behalf of a whole group of commits; if it were
+ * killed, MariaDB would report all the others as committed without the standby's confirmation.
  */
 const killWhenSafe = (want: EndedSession): string => `DELIMITER //
 BEGIN NOT ATOMIC
@@ -45,7 +52,7 @@ BEGIN NOT ATOMIC
 END//
 `;
 
-/** A session that no longer does what people saw it do. */
+/** Kills a MariaDB session, but only if it still runs the transaction or query that the operator was shown. */
 export const endedSession = lineOperation({
   name: "database session",
   state: EndedSession,

@@ -1,8 +1,11 @@
 import { z } from "zod";
-/** Last sequence number of each domain and server: `1-1` -> 120. */
+/** A set of GTIDs, as a map from domain and server id to the last sequence number: `1-1` -> 120. */
 export type Positions = ReadonlyMap<string, bigint>;
 
-/** Reads `1-1-120,2-2-7`, which was checked when it was read from the server. */
+/**
+ * Parses a GTID list such as `1-1-120,2-2-7`. Malformed entries are skipped; the text was validated when it was read
+ * from the server.
+ */
 export function positions(text: string): Positions {
   return new Map(
     text.split(",").flatMap((gtid) => {
@@ -12,15 +15,15 @@ export function positions(text: string): Positions {
   );
 }
 
-/** Transactions in a row of one domain and server. */
+/** Consecutive GTIDs of one domain and server; `from` and `to` are inclusive sequence numbers. */
 export interface GtidRange {
-  /** `1-1`: domain and server. */
+  /** The GTID domain and the server id, such as `1-1`. */
   readonly place: string;
   readonly from: bigint;
   readonly to: bigint;
 }
 
-/** What `a` has and `b` lacks, domain by domain. */
+/** The GTID ranges that `a` contains and `b` lacks, one for each domain and server. */
 export function difference(a: Positions, b: Positions): GtidRange[] {
   return [...a].flatMap(([place, to]) => {
     const had = b.get(place) ?? 0n;
@@ -28,30 +31,33 @@ export function difference(a: Positions, b: Positions): GtidRange[] {
   });
 }
 
-/** What was first written by one server into its own domain. */
+/** Keeps the GTID ranges that originated on the given server, in the given domain. */
 export const locallyWritten = (all: readonly GtidRange[], domain: number, server: number): GtidRange[] =>
   all.filter(({ place }) => place === `${domain}-${server}`);
 
-/** How many transactions. */
+/** Counts the transactions in these GTID ranges. */
 export const countTransactions = (segments: readonly GtidRange[]): bigint =>
   segments.reduce((sum, { from, to }) => sum + to - from + 1n, 0n);
 
-/** `1-1-118 to 1-1-120`. */
+/** Formats GTID ranges for a message, such as `1-1-118 to 1-1-120`. */
 export const formatGtidRange = (segments: readonly GtidRange[]): string =>
   segments
     .map(({ place, from, to }) => (from === to ? `${place}-${to}` : `${place}-${from} to ${place}-${to}`))
     .join(", ");
 
-/** All that is in either, up to the higher number of each domain and server. */
+/** The union of two GTID sets: the higher sequence number for each domain and server. */
 export function unionPositions(a: Positions, b: Positions): Positions {
   return new Map([...a, ...[...b].filter(([place, to]) => (a.get(place) ?? 0n) < to)]);
 }
 
-/** What a server has: what it wrote into its binary log, and what it applied before that log began (after a re-seed). */
+/**
+ * The GTIDs of all transactions that a server has: those in its binary log, and those that it applied before that log
+ * began (after a re-clone).
+ */
 export const Holdings = z.object({
-  /** `gtid_binlog_state`. */
+  /** The server's `gtid_binlog_state`. */
   written: z.string(),
-  /** `gtid_slave_pos`. */
+  /** The server's `gtid_slave_pos`. */
   applied: z.string(),
 });
 export type Holdings = Readonly<z.infer<typeof Holdings>>;
@@ -59,7 +65,7 @@ export type Holdings = Readonly<z.infer<typeof Holdings>>;
 export const holdings = ({ written, applied }: Holdings): Positions =>
   unionPositions(positions(written), positions(applied));
 
-/** As the last transaction of each domain: what `gtid_slave_pos` takes. Domains ascend. */
+/** Formats a GTID set as a value for `gtid_slave_pos`: the last GTID of each domain, in ascending order of domains. */
 export function slavePosition(all: Positions): string {
   const last = new Map<string, { readonly gtid: string; readonly sequence: bigint }>();
   for (const [place, sequence] of all) {
@@ -72,24 +78,31 @@ export function slavePosition(all: Positions): string {
     .join(",");
 }
 
-/** A server, as the decision needs it whether replication may begin. */
+/** A server's GTIDs, and whether it accepts writes. */
 export interface ReplicationPeer extends Holdings {
   readonly writes: boolean;
 }
 
-/** Why replication must not begin: what would flow in late, or be lost, and whose it is. */
+/**
+ * Why replication must not be started: one server has old transactions that would be applied after newer writes, or be
+ * lost.
+ */
 export interface ReplicationRisk {
-  /** Who has something that the other, whose word counts, lacks; `null` when the peer did not answer. */
+  /**
+   * Which server has the transactions in `segments`, which its counterpart lacks: this one or its peer. `null` when the
+   * peer did not answer.
+   */
   readonly whose: "own" | "peer" | null;
   readonly segments: readonly GtidRange[];
 }
 
 /**
- * Whether a server may begin to replicate from its peer. What the writer has, the other one may always catch up with;
- * what anybody else has and the writer lacks is an old transaction, and would be applied after newer writes.
- * Without a writer, one of them may be behind, but not each of them.
- * @param own read before the peer
- * @param later read after it, so that what is written meanwhile is not taken for a difference
+ * Checks whether a server may start to replicate from its peer; `null` if it may. A read-only server may always catch
+ * up with the writable one. But a transaction that only the read-only server has is old, and would be applied after
+ * newer writes. If both or neither are writable, one may be behind, but they must not each lack transactions.
+ * @param own this server's GTIDs, read before the peer's
+ * @param later this server's GTIDs, read again after the peer's, so that writes in between are not taken for a
+ *   difference
  */
 export function findReplicationRisk(
   own: ReplicationPeer,

@@ -4,18 +4,18 @@ import { joinScripts, runScript, sh, type Script } from "../../../core/cluster/s
 import { writePrivateFile } from "./facts/orphaned-transactions.ts";
 import { nonEmptyLines } from "../../../core/cluster/unreadable-fact.ts";
 
-/** Where copies of databases are kept, on a node that has none. */
+/** The folder that holds full copies of the databases, on a node that runs no database itself. */
 export const keptFolder = "/var/lib/nonet/databases";
-/** A copy that was not tried yet. */
+/** Path of a received database copy that has not yet passed a test start. */
 const untriedCopy = `${keptFolder}/untried`;
 
-/** Receives a copy of `sendCompleteCopy` on the node that keeps it. */
+/** Stores the archive that `sendCompleteCopy` prints, on the node that keeps database copies. */
 export const receiveUntried: Script = writePrivateFile(untriedCopy);
 export const sendUntried: Script = sh`cat ${untriedCopy}`;
 
 /**
- * Tries a copy on the node it was made of, beside the data that are in use: unpacks it, starts a second server with it that
- * nobody can reach, and lets that read every table.
+ * Tests a database copy from standard input on the node that it was made of: unpacks it beside the live data directory,
+ * starts a second MariaDB on it without networking, and checks every table.
  */
 export const tryCopy: Script = sh`set -e
 umask 077
@@ -40,13 +40,16 @@ done
 faults=$(mariadb-check --no-defaults --socket="$dir/own.sock" --all-databases --silent 2>&1) || true
 [ -z "$faults" ] || { echo "The copy is damaged: $faults" >&2; exit 1; }`;
 
-/** Whole copies of databases that a node keeps. */
+/** The full database copies that a node keeps. */
 const KeptCopies = z.strictObject({
-  /** Names of files: `2026-12-20T21-40-07Z.tar.gz`, ascending. */
+  /** File names of the archives in ascending order, such as `2026-12-20T21-40-07Z.tar.gz`. */
   names: z.array(z.string().regex(/^[\w-]+\.tar\.gz$/)),
 });
 
-/** Gives the copy that was tried its name, and deletes those that are not wanted any more. */
+/**
+ * Renames the newly received and tested database copy to its final name, and deletes the copies that `names` does not
+ * list.
+ */
 export const keptCopies = operation({
   name: "kept copies",
   state: KeptCopies,

@@ -1,18 +1,24 @@
 import type { StateReader } from "../../../core/cluster/operation.ts";
 import { joinScripts, sh, type Script } from "../../../core/cluster/shell.ts";
 
-/** What the database server of a node is asked as root over its socket. */
+/** A query that is run on a node's MariaDB server over the local socket, with all privileges. */
 interface Question {
   readonly sql: string;
-  /** Reads more than SQL can, with the server's whole answer in `$told`. */
+  /** A shell script that reads state which SQL does not show. It finds the output of all the queries in `$told`. */
   readonly more?: Script;
 }
 
-/** Each stands behind its number. One more number follows the last, and shows that the server has stayed to the end. */
+/**
+ * Joins queries into one SQL script, each after a marker with its number. A last marker at the end shows that the
+ * server answered throughout.
+ */
 const joinQuestions = (questions: readonly Question[]): string =>
   [...questions, { sql: "" }].map(({ sql }, at) => `SELECT 1 AS '#${at}'; ${sql}`).join("\n");
 
-/** One client for all questions, which runs to its end whatever fails. Silent and empty while there is no server. */
+/**
+ * Runs the queries of several operations in one MariaDB client, which continues after errors. While the server is down,
+ * the answers are empty and nothing fails.
+ */
 export const mariadbReader: StateReader<Question, string> = {
   name: "the database server",
   read: (questions) =>

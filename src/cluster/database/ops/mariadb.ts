@@ -9,7 +9,7 @@ import { nativePasswordHash, sqlText } from "./sql.ts";
 export const identifier = z.string().regex(/^[a-z][a-z0-9_]{0,31}$/);
 export const hostPattern = z.string().regex(/^(localhost|[0-9.]+(\.%)?)$/);
 
-/** A database; only ever created. */
+/** A database that must exist. This operation only creates databases, and never drops one. */
 const Database = z.strictObject({ name: identifier });
 
 const DatabaseUser = z.strictObject({
@@ -17,17 +17,22 @@ const DatabaseUser = z.strictObject({
   /** `localhost`, an address, or a network such as `10.10.0.%`. */
   host: hostPattern,
   password: z.instanceof(Secret<string>),
-  /** A second password that opens it while both are exchanged. */
+  /** A second password that the account accepts while passwords are being rotated. */
   alsoValid: z.instanceof(Secret<string>).optional(),
-  /** `site.*: ALL PRIVILEGES`; in the words and the order of `SHOW GRANTS`, sorted by object, which may be a pattern. */
+  /**
+   * The grants, such as `site.*: ALL PRIVILEGES`, sorted by their object, which may be a pattern. Privileges are
+   * spelled and ordered as in `SHOW GRANTS`.
+   */
   grants: z.array(z.string().regex(/^(\*|[a-z][a-z0-9_\\%]*)\.(\*|[a-z_]+): [A-Z ,]+$/)),
-  /** How many connections it may have at the same time, where others need some, too. */
+  /** The account's `MAX_USER_CONNECTIONS`, which keeps it from using up the connections that other accounts need. */
   connections: z.int().positive().optional(),
 });
-/** An account and everything it may do. Made without the binary log: each node has its own accounts. */
+/** A MariaDB account with all its grants. It is created without the binary log, so each node has its own accounts. */
 type DatabaseUser = z.infer<typeof DatabaseUser>;
 
-/** A name as a grant takes it, where `_` alone stands for any letter: the database of another site could be meant. */
+/**
+ * Escapes a database name for GRANT, where a bare `_` matches any character and so could match another site's database.
+ */
 export const toGrantPattern = (name: string): string => name.replaceAll("_", String.raw`\_`);
 
 /** Runs the SQL that comes on standard input. */
@@ -44,7 +49,7 @@ export const database = operation({
   isConfiguration: true,
   state: Database,
   key: (want) => want.name,
-  // To MariaDB each folder of its data is a database.
+  // MariaDB treats each folder in its data directory as a database, so looking for the folder is enough.
   read: (wants) =>
     sh`for name in ${wants.map(({ name }) => name)}; do [ ! -d /var/lib/mysql/"$name" ] || echo "$name"; done`,
   parse: (output, wants) => wants.map(({ name }) => (output.split("\n").includes(name) ? { name } : undefined)),
@@ -76,7 +81,8 @@ export const databaseUser = operationWithReader(mariadbReader, {
       "SET sql_log_bin=0;",
       `CREATE USER IF NOT EXISTS ${name};`,
       `ALTER USER ${name} IDENTIFIED VIA ${hashesOf(want).map(nativePassword).join(" OR ")}${want.connections === undefined ? "" : ` WITH MAX_USER_CONNECTIONS ${want.connections}`};`,
-      // For a moment the account has no rights, which pages would notice while only its password changes.
+      // Grants are replaced only if they differ: between REVOKE and GRANT the account has no rights, which requests
+      // would notice.
       ...(changes.some(({ field }) => field === "grants")
         ? [`REVOKE ALL PRIVILEGES, GRANT OPTION FROM ${name};`, ...grants]
         : []),
@@ -99,7 +105,7 @@ function parseUser(part: string, want: DatabaseUser): DatabaseUser | undefined {
   const grants = lines.flatMap(([, privileges, on, table]) =>
     privileges === "USAGE" ? [] : [`${on}.${table}: ${privileges}`],
   );
-  // The account's first grant names all that open it.
+  // The first line of SHOW GRANTS contains the hashes of all passwords that the account accepts.
   const hashes = new Set(part.toUpperCase().match(/\*[0-9A-F]{40}\b/g));
   const isUnchanged = hashes.symmetricDifference(new Set(hashesOf(want))).size === 0;
   return {
@@ -114,7 +120,7 @@ function parseUser(part: string, want: DatabaseUser): DatabaseUser | undefined {
 
 const ConnectionLimit = z.strictObject({ connections: z.int().positive() });
 
-/** How many connections a server takes; from now on, and a file of settings says it again when the server starts. */
+/** Sets `max_connections` in the running server. An option file sets the same value for the next start. */
 export const connectionLimit = operationWithReader(mariadbReader, {
   name: "connection limit",
   isConfiguration: true,
@@ -136,7 +142,10 @@ IF EXISTS (SELECT 1 FROM information_schema.processlist WHERE command = 'Slave_S
 END IF//
 `;
 
-/** Switches `innodb_strict_mode` off in a running server. The threads that apply transactions read it only when they start. */
+/**
+ * Switches `innodb_strict_mode` off in a running server, and restarts the replication SQL thread, which reads it only
+ * at its start.
+ */
 export const innodbStrictMode = operationWithReader(mariadbReader, {
   name: "InnoDB strict mode",
   isConfiguration: true,
@@ -147,11 +156,11 @@ export const innodbStrictMode = operationWithReader(mariadbReader, {
   apply: () => [runScript(runSql, endStrictMode)],
 });
 
-/** In the folder of the data. */
+/** File name of the slow query log, relative to MariaDB's data directory. */
 export const slowQueryFile = "slow-queries.log";
 export const slowQuerySeconds = 1;
 
-/** Whether a running server writes slow queries down. */
+/** Turns on the slow query log in a running server. */
 export const slowQueryLog = operationWithReader(mariadbReader, {
   name: "slow query log",
   isConfiguration: true,

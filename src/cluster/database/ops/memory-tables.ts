@@ -18,7 +18,10 @@ export const memoryTables: Fact<readonly string[]> = {
   simulate: () => "complete\n",
 };
 
-/** A standby logs nothing, because MariaDB would send its TRUNCATE to the active database at any later time. */
+/**
+ * SQL that truncates all MEMORY tables. A standby does so without the binary log, because its TRUNCATE could otherwise
+ * reach the active database at any later time.
+ */
 const truncateAll = `SET sql_log_bin = NOT @@read_only, lock_wait_timeout = 1//
 FOR one IN (SELECT table_schema, table_name ${fromMemoryTables}) DO
   EXECUTE IMMEDIATE CONCAT('TRUNCATE \`', REPLACE(one.table_schema, '\`', '\`\`'), '\`.\`', REPLACE(one.table_name, '\`', '\`\`'), '\`');
@@ -27,7 +30,10 @@ END FOR//`;
 
 const mark = "/var/lib/mysql/nonet-emptied";
 
-/** Empties the MEMORY tables of a server, once for each id. A standby that has any then skips missing rows, until `strictApplier`. */
+/**
+ * Empties the MEMORY tables of a server, once for each `id`. A standby that has such tables then skips missing rows in
+ * replication (`slave_exec_mode = IDEMPOTENT`), until `strictApplier` is applied.
+ */
 export const emptiedMemoryTables = lineOperation({
   name: "emptied memory tables",
   state: z.strictObject({ id: z.string() }),
@@ -47,7 +53,7 @@ echo ${id} >${mark}`),
   ],
 });
 
-/** Whether replication stops at a row that does not fit. */
+/** Sets `slave_exec_mode` to STRICT, so that replication stops at a missing or duplicate row instead of skipping it. */
 export const strictApplier = lineOperation({
   name: "strict applier",
   state: z.strictObject({ isStrict: z.boolean() }),

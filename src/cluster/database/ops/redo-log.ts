@@ -5,10 +5,16 @@ import { mariadbReader } from "./mariadb-reader.ts";
 
 const RedoLog = z.strictObject({ megabytes: z.int().positive(), fits: z.boolean() });
 
-/** Older servers can crash, or fail to recover, if it is resized while they run (MDEV-34750, MDEV-36082). */
+/**
+ * Whether this MariaDB version can resize its redo log while running. Older ones can crash, or fail to recover
+ * (MDEV-34750, MDEV-36082).
+ */
 const resizesSafely = (version: string): boolean => version.localeCompare("10.11.12", "en", { numeric: true }) >= 0;
 
-/** The size of a running server's redo log. Writes go on while it changes. An older server gets it at its next start. */
+/**
+ * Resizes the redo log of a running server, while writes continue. A version that cannot do so safely is left alone,
+ * and gets the size at its next start.
+ */
 export const redoLog = operationWithReader(mariadbReader, {
   name: "redo log",
   isConfiguration: true,

@@ -11,28 +11,37 @@ import { runSql } from "./mariadb.ts";
 import { mariadbReader } from "./mariadb-reader.ts";
 import { sqlText } from "./sql.ts";
 
-/** The account with which a node of the pair asks the other one. */
+/** The MariaDB option file with the account by which a database node queries its peer. */
 export const peerFile = "/etc/mysql/nonet-peer.cnf";
 
 const Replication = z.strictObject({
   masterHost: z.ipv4(),
   user: z.string(),
   password: z.instanceof(Secret<string>),
-  /** Whether the master has to prove itself: by TLS with a certificate that the password vouches for. */
+  /**
+   * Whether the replica verifies the master's TLS certificate. MariaDB does that through the account's password,
+   * without a CA.
+   */
   verified: z.boolean().default(false),
-  /** Whether both threads are started; a master that cannot be reached yet is no difference, see the fact `databaseState`. */
+  /**
+   * Whether both replication threads are started. An I/O thread that is still connecting counts as started; the fact
+   * `databaseState` shows that case.
+   */
   running: z.boolean(),
   /** Names of cluster and nodes, for messages. */
   names: z.strictObject({ cluster: z.string(), node: z.string(), peer: z.string() }),
 });
-/** From where a node replicates, by GTID. */
+/** The desired GTID replication of a node: its master, the account, and whether it runs. */
 type Replication = z.infer<typeof Replication>;
 
-/** What was found, and why replication must not be started from there; `null` when it may. */
+/**
+ * The replication state that was read from a server. `hazard` says why starting replication would be unsafe; `null` if
+ * it is safe.
+ */
 type Found = Replication & {
   readonly hazard: ReplicationRisk | null;
   readonly delay?: string;
-  /** What has stopped a standby from applying the writes of the active database. */
+  /** The error that stopped a standby's SQL thread while it applied the writes of the active database. */
   readonly applyError?: SqlError;
 };
 
@@ -44,7 +53,10 @@ function parsePeer(text: string | undefined): ReplicationPeer | null {
 const positionQuery =
   "SELECT CONCAT(@@global.read_only + 0, '|', @@global.gtid_binlog_state, '|', @@global.gtid_slave_pos)";
 
-/** What SQL does not show. Positions are only compared where replication stands still and would be started. */
+/**
+ * Prints what the server's own SQL status lacks: a hash of the replication password and, only if replication is stopped
+ * and would be started, the GTID positions of both servers.
+ */
 const readMore = (masterHost: string): Script => sh`if [ -e /var/lib/mysql/master.info ]; then
   { for line in 1 2 3 4 5 6; do IFS= read -r password; done; } </var/lib/mysql/master.info
   sum=$(printf %s "$password" | sha256sum)
@@ -59,9 +71,9 @@ both() {
 case $told in *'Slave_IO_Running: No'*) both ;; *'Slave_SQL_Running: Yes'*) ;; *) both ;; esac`;
 
 /**
- * Points a node at its master. The password is compared with the hash of what the server keeps in `master.info`
- * (sixth line), because nothing else shows it. Stopped replication is only started where no old
- * transaction would arrive late; both servers are asked for their positions.
+ * Configures a node to replicate from its master. The password is compared by its hash with the sixth line of
+ * `master.info`, because nothing else shows it. Stopped replication is started only if the GTID positions of both
+ * servers show that no old transaction would be applied after newer writes.
  */
 export const replication = operationWithReader(mariadbReader, {
   name: "replication",
@@ -96,7 +108,7 @@ export const replication = operationWithReader(mariadbReader, {
   },
   diff(have, want) {
     const risk = riskOf(have, want);
-    // What people call them is no state of a server.
+    // `names` only serves messages, and is not part of the server's state.
     const found = diffFields(have, want).filter(({ field }) => field !== "names");
     const delay = (have as Found | undefined)?.delay;
     if (delay !== undefined) found.push({ field: "delay", have: `${delay} s`, want: "none" });
@@ -125,11 +137,11 @@ export const replication = operationWithReader(mariadbReader, {
 interface Risk {
   /** Completes “replication was not started: …”. */
   readonly words: string;
-  /** Which of the two has to be brought back. */
+  /** Name of the database node that an operator must bring back with `/node rejoin`. */
   readonly node: string;
 }
 
-/** Why the wanted state must not be reached from here; what runs already is not held up by it. */
+/** Says why replication must not be started; `undefined` if it is safe, is already running, or is not meant to run. */
 function riskOf(have: Replication | undefined, { running, names }: Replication): Risk | undefined {
   const risk = (have as Found | undefined)?.hazard;
   if (risk === undefined || risk === null || !running || have?.running === true) return undefined;
@@ -149,10 +161,10 @@ function divergedError({ names: { cluster, node: name } }: Replication, { words,
   });
 }
 
-/** MariaDB's error where the source no longer has, or cannot read, the part of its binary log that is asked for. */
+/** MariaDB's error number for a source that no longer has, or cannot read, the requested part of its binary log. */
 export const missingLogError = 1236;
 
-/** For a standby that stops at a transaction although its replication was just started. */
+/** Creates the error for a standby whose replication stops at a transaction again, right after it was started. */
 export function createApplyError({ cluster, node, peer }: Replication["names"], { code, text }: SqlError): OpsError {
   const repair = { command: `/repair standby ${cluster}`, label: "Repair the standby" };
   return new OpsError({

@@ -12,25 +12,29 @@ const fromColumns = (name: TableName): string => `FROM information_schema.column
 const quoteName = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
 
 /**
- * A table can have one AUTO_INCREMENT, which is left to the application. A new row gets the second of its statement, a bit for the server,
- * and the server's counter. UUID_SHORT() alone begins with the server, so rows would lose their order at a failover. `add_keys.php` has
- * the same column.
+ * The definition of the invisible key column that Nonet adds to tables without a key; `add_keys.php` has the same
+ * column. It avoids AUTO_INCREMENT, because a table can have only one, which is left to the application. The value of a
+ * new row consists of the time of its statement in seconds, a bit for the server, and the server's counter.
+ * UUID_SHORT() alone begins with the server id, so rows would lose their order at a failover.
  */
 const keyColumn = `nonet_row BIGINT UNSIGNED NOT NULL INVISIBLE
   DEFAULT (UNIX_TIMESTAMP() << 32 | (UUID_SHORT() >> 56 & 1) << 31 | UUID_SHORT() & 2147483647)`;
 
 /**
- * Each server runs an ALTER TABLE itself, and numbers the rows in the order in which it has stored them. That differs after concurrent
- * inserts, and later writes would then change the wrong rows of the standby. So the rows are numbered in the order of a hash of their
- * content. MariaDB ignores ORDER BY beside a unique key, which therefore comes last. Each statement is atomic and leaves both copies
- * equal, and a repetition continues after the last one that succeeded.
+ * SQL that adds the invisible key `nonet_row` to a table, with the same values on both servers.
+ *
+ * Each server runs an ALTER TABLE itself, and numbers the rows in the order in which it has stored them. That order
+ * differs after concurrent inserts, and later writes would then change the wrong rows of the standby. So the rows are
+ * numbered in the order of a hash of their content. MariaDB ignores ORDER BY if the table has a unique key, so that key
+ * is added last. Each statement is atomic and leaves both servers equal, and a second run continues after the last
+ * statement that succeeded.
  */
 function addKey(name: TableName): string {
   const hasColumn = (condition: string) => `EXISTS (SELECT 1 ${fromColumns(name)} AND ${condition})`;
   const isKey = (index: string) => `(SELECT GROUP_CONCAT(column_name) FROM information_schema.statistics
     WHERE ${isOfTable(name)} AND index_name = '${index}') = 'nonet_row'`;
   const statement = sqlText(`ALTER TABLE ${quoteName(name.database)}.${quoteName(name.table)} `);
-  // read_only does not stop Nonet's account.
+  // Each ALTER TABLE first checks read_only itself, because that setting does not stop Nonet's privileged account.
   const alter = (change: string) => `IF @@read_only THEN
       SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'This is no longer the active database';
     END IF;
@@ -38,8 +42,9 @@ function addKey(name: TableName): string {
   const dropOrder = `IF ${hasColumn("column_name = 'nonet_order' AND is_generated = 'ALWAYS' AND extra LIKE '%INVISIBLE%'")} THEN
     ${alter("'DROP COLUMN nonet_order'")}
   END IF;`;
-  // The standby gets step and offset with the statement. Queries of the site queue behind an ALTER TABLE that waits for its lock.
-  // As text, a FLOAT is rounded, and a TIMESTAMP depends on the time zone.
+  // The auto-increment step and offset are replicated with the statement. The lock timeout is short, because the site's
+  // queries queue behind an ALTER TABLE that waits for its lock. FLOAT and TIMESTAMP are converted before hashing: as
+  // text, the first is rounded and the second depends on the time zone.
   return `SET auto_increment_increment = 1, auto_increment_offset = 1, lock_wait_timeout = 5, foreign_key_checks = 0;
 SELECT GROUP_CONCAT(REPLACE(CONCAT('ISNULL(?), SHA2(',
     CASE data_type WHEN 'float' THEN 'CAST(? AS DOUBLE)' WHEN 'timestamp' THEN 'UNIX_TIMESTAMP(?)' ELSE '?' END, ', 256)'),
@@ -62,8 +67,9 @@ END//
 const client = ["mariadb", "--default-character-set=utf8mb4", "--binary-mode", "--batch", "--skip-column-names"];
 
 /**
- * A table of the active database with a key. It gets the same invisible one as in an import, and the standby follows. That is a unique
- * key, which InnoDB uses as the primary one until the application adds its own. An outdated one keeps its values.
+ * Adds an invisible key to a table on the active database, the same key that a site import adds; replication brings it
+ * to the standby. It is a unique key, which InnoDB uses as the primary key until the application adds its own. An
+ * outdated AUTO_INCREMENT version of the key is converted, and keeps its values.
  */
 export const tableKey = lineOperation({
   name: "primary key",

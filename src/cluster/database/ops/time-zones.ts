@@ -4,30 +4,37 @@ import { includeScript, runScript, sh } from "../../../core/cluster/shell.ts";
 
 const TimeZones = z.strictObject({ loaded: z.literal("as the system knows them") });
 
-/** It warns of files that are no zones. The size of a table does not show what the server keeps in memory. */
+/**
+ * Prints the SQL that loads the system's time zones; warnings about files that are not zones are discarded. The FLUSH
+ * writes the table to disk, because its file size is later used to tell whether the zones are loaded.
+ */
 const printZones = sh`mariadb-tzinfo-to-sql --skip-write-binlog /usr/share/zoneinfo 2>/dev/null; echo 'FLUSH LOCAL TABLES time_zone_name;'`;
 const loadIntoServer = sh`{ ${includeScript(printZones)}; } | mariadb mysql`;
 
 /**
- * The names of time zones in MariaDB, which has none by itself: `SET time_zone = 'Europe/Berlin'` fails, and CONVERT_TZ is
- * NULL. Loaded without the binary log: each node has its own, and rows are replicated with times in UTC.
+ * Loads the named time zones into MariaDB. Without them `SET time_zone = 'Europe/Berlin'` fails, and CONVERT_TZ returns
+ * NULL. They are loaded without the binary log: each node has its own, and rows are replicated with times in UTC.
  */
 export const timeZones = operation({
   name: "time zones",
   isConfiguration: true,
   state: TimeZones,
   key: () => "database",
-  // An empty table has one page of 8 KB. Rules change with the package.
+  // The zones are current if the table's file is larger than an empty one (one page of 8 KB), and newer than the tzdata
+  // package.
   read: () =>
     sh`find /var/lib/mysql/mysql/time_zone_name.MAD -size +16 -newer /var/lib/dpkg/info/tzdata.list 2>/dev/null`,
   parse: (output, wants) => wants.map((want) => (output.trim() === "" ? undefined : want)),
   apply: () => [runScript(loadIntoServer)],
 });
 
-/** What sites ask a server by name. */
+/** The desired state in which MariaDB has the system's current time zones, so that sites can use them by name. */
 export const knownTimeZones = desiredItem(timeZones, { loaded: "as the system knows them" });
 
-/** Opens only the system tables: InnoDB, the binary log and the recovery of DDL are left to the next real start. */
+/**
+ * Loads the time zones while MariaDB is stopped, in bootstrap mode. That opens only the system tables: InnoDB, the
+ * binary log and DDL recovery are left to the next real start.
+ */
 const loadWithoutServer = sh`owner=$(stat -c %U /var/lib/mysql)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
@@ -36,7 +43,7 @@ chown "$owner" "$scratch"
   mariadbd --no-defaults --bootstrap --user="$owner" --datadir=/var/lib/mysql --tmpdir="$scratch" \
     --skip-innodb --default-storage-engine=Aria --log-ddl-recovery="$scratch/ddl.log"`;
 
-/** Fills the tables of zones if they are empty, also before the first start of the server. */
+/** Fills MariaDB's time zone tables if they are empty. This also works before the first start of the server. */
 const anyTimeZones = operation({
   name: "first time zones",
   isConfiguration: true,
@@ -54,5 +61,8 @@ fi`),
   ],
 });
 
-/** What a server needs to start with a named `default_time_zone`. */
+/**
+ * The desired state in which the time zone tables are not empty, which MariaDB needs to start with a named
+ * `default_time_zone`.
+ */
 export const firstTimeZones = desiredItem(anyTimeZones, { loaded: "as the system knows them" });

@@ -3,7 +3,10 @@ import { observationsOfRole, type ClusterObservation } from "../../observation/o
 import { dataRoles, findReport, type DataRole } from "./sync/record.ts";
 import { checkResult, mergeResults, type CheckResult } from "../../observation/alert.ts";
 
-/** Finds nodes that gave up the active role of their own accord. They tell admin1 so, which tells both nodes. */
+/**
+ * Raises an alert for a database or storage node that gave up the active role by itself, because its disk took no
+ * writes. Such a node reports that to admin1, from which both nodes of the pair learn it.
+ */
 export const checkHandOvers = (observation: ClusterObservation): CheckResult =>
   mergeResults(...dataRoles.map((role) => checkPair(observation, role)));
 

@@ -5,13 +5,13 @@ import { dbWriter, vip } from "../desired/floating.ts";
 interface Movable {
   /** Id of the resource to move; resources that are colocated with it follow. */
   readonly resource: string;
-  /** It runs on both nodes, and its promoted instance moves. */
+  /** Whether the resource is a promotable clone: it runs on both nodes, and only the promoted role moves. */
   readonly promoted: boolean;
   /** Id of the resource that starts last; the failover is complete when it runs. */
   readonly last: string;
 }
 
-/** Completes “the active …” for each pair. */
+/** For each pair, the noun that follows “the active” in messages. */
 export const activeRoleLabels: Readonly<Record<PairRole, string>> = {
   lb: "load balancer",
   db: "database",

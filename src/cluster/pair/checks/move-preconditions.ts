@@ -30,10 +30,10 @@ export interface PairObservation {
     readonly idle: Observed<boolean>;
     readonly clock: Observed<Pick<ClockState, "at">>;
     readonly sync?: ObservedSync;
-    /** Why it cannot fence its peer; `null` when it can, absent without fencing. */
+    /** Why this node cannot fence its peer; `null` when it can, `undefined` if the pair does not use fencing. */
     readonly fencing: Observed<string | null> | undefined;
   }[];
-  /** Machine id -> its state at Linode. */
+  /** By Linode id, the status of each machine in Linode's API. */
   readonly machines: Observed<Readonly<Record<number, string>>>;
 }
 
@@ -44,13 +44,15 @@ export interface PlannedRoleMove {
   readonly to: Node;
 }
 
-/** What the checks look at. */
+/**
+ * The input of the failover preconditions: the planned move, the observed state of the pair, and its known problems.
+ */
 interface Move extends PlannedRoleMove, PairObservation {
   readonly cluster: Cluster;
   readonly findings: readonly Finding[];
 }
 
-/** In the order in which they are shown. */
+/** The preconditions of a failover of any pair, in the order in which they are shown to the operator. */
 const checks: readonly {
   readonly name: string;
   readonly title: string;
@@ -78,13 +80,16 @@ export function checkMovePreconditions(
   }));
 }
 
-/** The command that brings back a node which does not answer or take part, by the state of its machine. */
+/**
+ * Returns the chat command that brings back a node which does not answer or has left its pair. Which command that is
+ * depends on the status of its machine at Linode.
+ */
 function findWayBack({ cluster, views, machines }: Move, name: string): string {
   const id = views.find(({ node }) => node.name === name)?.node.linodeId ?? 0;
   return wayOutCommand(cluster, troubleOf(machines.known ? (machines.value[id] ?? "gone") : "unknown"), name);
 }
 
-/** A failed check when a node does not report this fact. */
+/** Refuses the failover if the given fact could not be read from one of the nodes; otherwise `undefined`. */
 function refuseUnknown(move: Move, fact: "status" | "quorum" | "idle" | "sync"): CheckOutcome | undefined {
   for (const { node, [fact]: observed } of move.views) {
     if (observed === undefined || observed.known) continue;
@@ -126,7 +131,10 @@ function checkMembers(move: Move): CheckOutcome {
   return stop ?? { finding: `${joinWithAnd(names)} are online.` };
 }
 
-/** Moves are constraints that expire after five minutes, by the clock of whichever node decides. */
+/**
+ * The clock skew between the nodes at which a failover is refused. A failover uses a location constraint that expires
+ * after five minutes, by the clock of whichever node is Pacemaker's coordinator (DC).
+ */
 const maxSkewMs = 120_000;
 
 function refuseClockSkew(views: PairObservation["views"]): CheckOutcome | undefined {
@@ -152,7 +160,8 @@ function checkActions(move: Move): CheckOutcome {
   const failed = views.flatMap(({ status }) => (status.known ? findFailedActions(role, status.value) : []));
   const stops: Stops = [
     ["broken", "failed_actions", () => again],
-    // Also those that it has recovered from: Pacemaker moves nothing to a node on which it has just failed.
+    // Any failure on the target blocks, even a recovered one: Pacemaker moves no resource to a node on which it has
+    // just failed.
     ["", "failed_actions", (node) => (node === to.name ? again : null)],
   ];
   const stop = refuseUnknown(move, "status") ?? findStop(failed, stops) ?? refuseUnknown(move, "idle");

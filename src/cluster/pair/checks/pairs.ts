@@ -13,10 +13,10 @@ import { findObstacles } from "../ops/pacemaker-obstacles.ts";
 import { missingObservations, type NodeObservation } from "../../observation/observation.ts";
 import { createFinding, degraded, type Finding } from "../../observation/finding.ts";
 
-/** What a node tells of its pair. */
+/** The status of Pacemaker and of Corosync's quorum, as one node of a pair reports them. */
 export type PairObservation = Pick<NodeObservation, "node" | "failure" | "pair" | "quorum">;
 
-/** What is wrong with the membership of a pair: who is online, may be used, and has quorum. */
+/** Lists the membership problems of a pair: nodes that are offline, lack quorum, or that Pacemaker may not use. */
 export function findMemberProblems(
   cluster: Cluster,
   role: PairRole,
@@ -39,7 +39,10 @@ export function findMemberProblems(
   ];
 }
 
-/** All that is wrong with a pair, by the word of these nodes. Failovers and maintenance are refused by it. */
+/**
+ * Lists all problems of a pair that these nodes report: membership, fencing and failed actions. Failovers and
+ * maintenance are refused on the basis of this list.
+ */
 export function findPairProblems(
   cluster: Cluster,
   role: PairRole,
@@ -52,7 +55,10 @@ export function findPairProblems(
   ];
 }
 
-/** Why a pair is not complete, by the word of one of its nodes; `undefined` when both are online and have quorum. */
+/**
+ * Says why a pair is not ready, from the Pacemaker status of one of its nodes; `undefined` when both are online and
+ * have quorum.
+ */
 export function pairNotReady(cluster: Cluster, node: Node, role: PairRole, status: PairStatus): string | undefined {
   const observation = { node, failure: null, pair: { known: true, value: status } } as const;
   const unseen = findMemberProblems(cluster, role, [observation]).find(({ about }) => about?.startsWith("unseen "));
@@ -84,7 +90,10 @@ const checkPromotion = (status: PairStatus, names: readonly string[]): Finding[]
     .filter((name) => findObstacles(status, name).includes("no promotion score"))
     .map((name) => degraded(`Pacemaker would not promote ${name}: it has no promotion score`, `unscored ${name}`));
 
-/** Nodes that a constraint, or their own failures, keep from taking over. A node takes over without its peer's fence device. */
+/**
+ * Reports nodes that cannot take over because of a location constraint or their fail count. Failures of a fence device
+ * are ignored, because a node can take over without running its peer's device.
+ */
 function checkBans({ bans = [], exhausted = [], online }: PairStatus): Finding[] {
   const devices = Object.keys(online).map((name) => fenceDevice({ name }));
   const reasons = [
@@ -99,7 +108,10 @@ function checkBans({ bans = [], exhausted = [], online }: PairStatus): Finding[]
   }));
 }
 
-/** Whether the nodes of a pair can be fenced as declared, and Pacemaker acts at all. */
+/**
+ * Lists what is wrong with a pair's fencing: a setting unlike the blueprint's, stopped fence devices, and pending or
+ * failed fencing. Also reports Pacemaker's maintenance mode.
+ */
 export function findFencingProblems(cluster: Cluster, role: PairRole, status: PairStatus): Finding[] {
   const findings: Finding[] = [];
   if (status.fencing !== isFencingEnabled(cluster.blueprint, role)) {
@@ -117,13 +129,16 @@ export function findFencingProblems(cluster: Cluster, role: PairRole, status: Pa
   return findings;
 }
 
-/** Pacemaker keeps listing a failed attempt after another node has made one that succeeded. */
+/**
+ * Whether a fencing event needs no more attention: it succeeded, or a later attempt on the same node did. Pacemaker
+ * keeps listing the failed attempt in that case.
+ */
 function isFencingOver({ status, target, at }: FencingEvent, { fenced }: PairStatus): boolean {
   if (status !== "failed") return status === "success";
   return fenced.some((later) => later.status === "success" && later.target === target && later.at > at);
 }
 
-/** Nodes that cannot be fenced, although their peer is online. */
+/** Reports nodes that cannot be fenced because their fence device does not run, although their peer is online. */
 const findMissingDevices = (nodes: readonly Node[], { running, online }: PairStatus): Finding[] =>
   nodes
     .filter((node) => (running[fenceDevice(node)] ?? []).length === 0)
@@ -132,7 +147,7 @@ const findMissingDevices = (nodes: readonly Node[], { running, online }: PairSta
       degraded(`${node.name} cannot be fenced: ${fenceDevice(node)} does not run`, `no device ${node.name}`),
     );
 
-/** Actions of Pacemaker that failed. Those that it has recovered from are notes. */
+/** Lists Pacemaker's failed resources and actions. A failure from which the resource has recovered is only a note. */
 export function findFailedActions(role: PairRole, status: PairStatus): Finding[] {
   return [
     ...status.broken.map((id) => degraded(`${id} of the ${role} pair is failed or blocked`, `broken ${role} ${id}`)),

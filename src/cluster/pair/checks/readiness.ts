@@ -5,20 +5,24 @@ import { dbWriter, vip } from "../desired/floating.ts";
 type NotReadyReason = string | undefined;
 
 /**
- * The active node of a pair: it has the floating address and, for databases, accepts writes. `undefined` unless there is
- * exactly one.
+ * Returns the name of the pair's active node, which has the floating address and, in the database pair, accepts writes.
+ * `undefined` unless there is exactly one.
  */
 export function currentHolder({ running, broken }: PairStatus): string | undefined {
   const [location, ...others] = running[vip] ?? [];
   if (location === undefined || others.length > 0) return undefined;
   const writers = running[dbWriter];
   if (writers === undefined) return location.node;
-  // Pacemaker also lists a promotion that is under way or has failed, and the sync guard may refuse it.
+  // Pacemaker also lists db_writer on a node while its start is under way or has failed, and the sync guard may still
+  // refuse that start.
   const isWriter = writers.some(({ node, role }) => node === location.node && role !== "Starting");
   return isWriter && !broken.includes(dbWriter) ? location.node : undefined;
 }
 
-/** Whether a resource starts or stops. Its agent and Pacemaker end that when it is stuck, so others can wait for it. */
+/**
+ * Whether any Pacemaker resource is starting or stopping. Callers can safely wait for that, because the resource agent
+ * or Pacemaker aborts an action that is stuck.
+ */
 export const isAgentWorking = ({ running }: PairStatus): boolean =>
   Object.values(running).some((places) => places.some(({ role }) => role === "Starting" || role === "Stopping"));
 

@@ -78,28 +78,33 @@ logging {
 }
 
 const corosync = "corosync.service";
-/** Debian's unit can only be restarted, and everything that Pacemaker runs on both nodes would stop for it. */
+/**
+ * A systemd drop-in that lets Corosync reload its configuration. Debian's unit can only be restarted, which would stop
+ * all of Pacemaker's resources on both nodes.
+ */
 const reloadable = "[Service]\nExecReload=/usr/sbin/corosync-cfgtool -R\n";
 
 const pacemaker = "pacemaker.service";
 
 /**
- * Ten times the share of others. People wait for what Pacemaker does, and on a small node a move of the storage took
- * seconds longer because Nagios' checks came between.
+ * A systemd drop-in that gives Pacemaker ten times the default CPU weight. Failovers wait for Pacemaker, and on a small
+ * node a storage failover took seconds longer because Nagios' checks competed with it.
  */
 const pacemakerFirst = "[Service]\nCPUWeight=1000\n";
 
 /**
- * Pacemaker ends with 100 and stays down when it hears that its own node was fenced. That also happens to a node which boots
- * before its peer has announced the fencing, and the pair would wait for it for ever.
+ * Unit settings that restart Pacemaker after exit status 100, with which it stays down when it learns that its own node
+ * was fenced. That also happens to a node which boots before its peer has announced the fencing, and the pair would
+ * then wait for that node for ever.
  */
 const restartAfterFencing = "RestartForceExitStatus=100\nRestartSec=5\n";
 
 const quorumDevice = "corosync-qdevice.service";
 
 /**
- * Corosync has real-time priority, and can take a whole processor while it waits for the device's vote. With less priority on a
- * node with one processor, the heuristics then run out of time, and the survivor of a fault loses quorum.
+ * A systemd drop-in that gives corosync-qdevice the same real-time priority as Corosync, which can take a whole CPU
+ * while it waits for the device's vote. At a lower priority, on a node with one CPU, the device's heuristics time out,
+ * and the survivor of a fault loses quorum.
  */
 const asUrgentAsCorosync = `[Service]
 ExecStartPost=-+/bin/sh -c 'pidof corosync-qdevice | xargs -n 1 chrt --rr --pid 99'
@@ -122,15 +127,18 @@ const corosyncKey = "/etc/corosync/authkey";
 const onlyRoot = { mode: "0400", owner: "root", group: "root" };
 
 /**
- * Corosync's key, in a phase before the one in which Corosync reads it: a reload makes all nodes of a pair read their keys, and
- * one that still has another key is cut off.
+ * Installs Corosync's authkey. This happens in an earlier phase than the reload of Corosync, because a reload makes
+ * both nodes of a pair read their keys, and a node that still has the old key is cut off.
  */
 export const corosyncKeyStage = (role: PairRole, secrets: ClusterSecrets): Stage => ({
   name: "cluster key",
   items: [desiredItem(keyFile, { path: corosyncKey, base64: secrets.corosyncKey[role], ...onlyRoot })],
 });
 
-/** Corosync, its quorum device and Pacemaker on one node of a pair; Pacemaker runs at the end and knows no resources yet. */
+/**
+ * Sets up Corosync, the quorum device and Pacemaker on one node of a pair. Afterwards Pacemaker runs; its resources are
+ * configured in a later phase.
+ */
 export function corosyncStages(cluster: Cluster, role: PairRole, secrets: ClusterSecrets, guard?: SyncGuard): Stage[] {
   const conf = "/etc/corosync/corosync.conf";
   const qdevice = qdeviceDatabase(secrets, secrets.qdevice[role]);
@@ -145,7 +153,7 @@ export function corosyncStages(cluster: Cluster, role: PairRole, secrets: Cluste
           mode: "0755",
         }),
         fileItem(conf, corosyncConf(cluster, role)),
-        // Only Pacemaker Remote reads it, which does not run here.
+        // Only Pacemaker Remote reads this key, and Nonet does not run it.
         desiredItem(keyFile, {
           path: "/etc/pacemaker/authkey",
           base64: secrets.pacemakerKey[role],
@@ -174,7 +182,8 @@ export function corosyncStages(cluster: Cluster, role: PairRole, secrets: Cluste
     },
     ...fencingStages(role, secrets, guard),
     { name: "pacemaker", items: [unitItem(pacemaker)] },
-    // Last: without `wait_for_all`, only the sync guard keeps a node with older data from going on alone.
+    // This stage comes last, because once `wait_for_all` is off, only the sync guard keeps a node with older data from
+    // running alone.
     { name: "quorum", items: [majorityQuorum(managedServices[role])] },
   ];
 }

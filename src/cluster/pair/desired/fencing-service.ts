@@ -17,7 +17,10 @@ const [authorities, certificate] = [`${folder}/authority.pem`, `${folder}/certif
 const program = `${toolsFolder}/fencing_service.py`;
 const unit = "nonet-fencing.service";
 
-/** It has no user and no capability of its own: only what systemd hands over, a folder for the sync records, and the network. */
+/**
+ * The systemd unit of the fencing service. It runs as a dynamic user without capabilities, and has only the credentials
+ * that systemd passes in, a folder for the sync records, and the network.
+ */
 const service = serviceFile(unit, {
   Unit: [
     "Description=Switches nodes off and on for their peers",
@@ -36,7 +39,10 @@ const service = serviceFile(unit, {
   ],
 });
 
-/** Which Linode each node may switch: its peer, if its pair fences at all. Nodes reach admin1 from their public address. */
+/**
+ * The fencing service's JSON file that says which Linode each node may power off and on: its peer, if its pair uses
+ * fencing. Nodes are keyed by their public addresses, from which they reach admin1.
+ */
 function describePeers(cluster: Cluster, url: string): string {
   const nodes: Record<string, object> = {};
   for (const role of pairRoles.filter((one) => isFencingEnabled(cluster.blueprint, one))) {
@@ -57,7 +63,9 @@ function describePeers(cluster: Cluster, url: string): string {
   return `${JSON.stringify({ api_url: url, nodes }, null, 2)}\n`;
 }
 
-/** The service on admin1 through which pairs fence, so that the token is on this node alone. */
+/**
+ * Installs the fencing service on admin1. Pairs fence through it, so that only admin1 holds the token for Linode's API.
+ */
 export function fencingServiceStages(cluster: Cluster, secrets: ClusterSecrets): Stage[] {
   const access = fencingAccess(secrets.fencing);
 

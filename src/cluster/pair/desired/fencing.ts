@@ -20,49 +20,60 @@ import { absentItem } from "../../machine/ops/paths.ts";
  * It uses only Python's standard library, because the package `fence-agents` would pull in boto3, SOAP and curl.
  */
 export const fenceAgentPath = "/usr/sbin/fence_linode";
-/** By which a pair proves itself to the fencing service on admin1, and admin1 to the pair; the agent looks there. */
+/**
+ * The TLS certificate with which a pair authenticates to the fencing service on admin1 and, below, the CA with which it
+ * verifies admin1. The fence agent expects both at these paths.
+ */
 const certificatePath = "/etc/pacemaker/fencing.pem";
 const authorityPath = "/etc/pacemaker/fencing-authority.pem";
-/** How a node reaches that service. */
+/** The address and TLS files with which a node connects to the fencing service on admin1. */
 export const fencingClient = { host: "admin1", port: 8443, certificate: certificatePath, authority: authorityPath };
 
 /**
- * The fence agent: on, off, reboot, status, monitor, validate-all and metadata, with the options and exit codes of fence
- * agents (FenceAgentAPI.md of ClusterLabs). It asks the fencing service on admin1, which has the API token. A pair that cannot
- * reach admin1 has lost the third vote, too, so it could not take over after a fault anyway.
+ * The fence agent: on, off, reboot, status, monitor, validate-all and metadata, with the options and exit codes of
+ * fence agents (FenceAgentAPI.md of ClusterLabs). It calls the fencing service on admin1, which has the API token. A
+ * pair that cannot reach admin1 has lost the quorum device's vote too, so it could not take over after a fault anyway.
  *
- * - off: orders a shutdown, and is done when the API says `offline`; that the order was taken proves nothing. `stopped`, the
- *   status while Linode repairs the host, counts when the node is also silent on the VLAN.
- * - reboot: off, and done; then it boots the machine in the background. If Linode does not confirm within seconds, it is
- *   also done once the sync guard has shut the peer out; admin1 then sees to the power.
- * - A Linode whose label is another than the one given is never touched.
+ * - off: requests a shutdown, and succeeds when the API says `offline`; an accepted request proves nothing. `stopped`,
+ *   the status while Linode repairs the host, counts as off if the node is also silent on the VLAN.
+ * - reboot: succeeds as off does, and then boots the machine in the background. If Linode does not confirm within
+ *   seconds, it also succeeds once the sync guard has blocked the peer on the network; admin1 then completes the power
+ *   cycle.
+ * - A Linode whose label differs from the given one is never touched.
  */
 const fenceAgent = readNodeProgram("cluster/pair/programs/fence_linode.py");
 
-/** Earlier versions put the API token on each node. Their agent needs it, and no service on admin1. */
+/**
+ * Removes the Linode API token that earlier versions of Nonet put on each node. Their fence agent used it to call the
+ * API directly, without the service on admin1.
+ */
 export const ownToken = absentItem("/etc/pacemaker/linode-token");
 
 /**
- * Addresses on the VLAN of the other pairs' nodes. While one of them answers, a pair can tell a silent node from a VLAN that
- * it cannot hear itself.
+ * The VLAN addresses of the nodes of the other pairs. If one of them answers, a node knows that its own VLAN link
+ * works, and that a silent peer is really silent.
  */
 export const otherPairAddresses = (cluster: Cluster, role: Node["role"]): string[] =>
   pairRoles
     .filter((other) => other !== role)
     .flatMap((other) => nodesWith(cluster, other).flatMap(({ privateIp }) => privateIp ?? []));
 
-/** Id of the resource that can switch a node off. */
+/** Id of the Pacemaker fence device (stonith resource) that powers off the given node. */
 export const fenceDevice = ({ name }: Pick<Node, "name">): string => `fence_${name}`;
 
-/** Whether the nodes of a pair fence one another: always where data are written, for balancers as the blueprint says. */
+/**
+ * Whether the nodes of a pair fence one another: always for databases and storage, and for balancers if the blueprint
+ * says so.
+ */
 export const isFencingEnabled = ({ fencing }: Blueprint, role: PairRole): boolean => role !== "lb" || fencing.lb;
 
 /** Names and addresses of the local machine. */
 const localHost = /^(?:localhost|127\.[\d.]+|\[::1\]|0\.0\.0\.0|\[::\])$/;
 
 /**
- * What the pairs fence with.
- * @throws OpsError `no_fencing` without a token, or when admin1 cannot reach the API under its address.
+ * Validates and returns the URL and token of Linode's API with which the pairs fence.
+ * @throws OpsError `no_fencing` without a token, or if the URL is a loopback address, at which admin1 cannot reach the
+ *   API.
  */
 export function fencingAccess(access: FencingAccess | null): FencingAccess {
   if (access === null) {
@@ -84,13 +95,16 @@ export function fencingAccess(access: FencingAccess | null): FencingAccess {
   return access;
 }
 
-/** The sync guard of a node, and the programs that rely on it. Like the fence agent, these need the service on admin1. */
+/**
+ * The stages that install a node's sync guard, and the programs that rely on the guard. Like the fence agent, they need
+ * the fencing service on admin1.
+ */
 export interface SyncGuard {
   readonly stages: readonly Stage[];
   readonly agents: readonly DesiredItem[];
 }
 
-/** The agent on a node of a pair, and what it proves itself with. */
+/** Installs the fence agent and its TLS certificate on a node of a pair, and the sync guard if one is given. */
 export function fencingStages(role: PairRole, secrets: ClusterSecrets, guard?: SyncGuard): Stage[] {
   return [
     {
@@ -109,25 +123,26 @@ export function fencingStages(role: PairRole, secrets: ClusterSecrets, guard?: S
 }
 
 /**
- * How long Pacemaker waits for the agent, which gives up a minute earlier.
- * There is no fencing delay: it would prolong every failover, and admin1 lets only one side fence anyway.
+ * How long Pacemaker waits for the fence agent, which gives up a minute earlier. There is no fencing delay: it would
+ * prolong every failover, and admin1 lets only one node of a pair fence anyway.
  */
 const fencingTimeout = "300s";
 
 /** Properties of every pair's Pacemaker. */
 const common = {
   "no-quorum-policy": "stop",
-  // Pacemaker does one thing after the other where there is much to do, which is just when a service must move.
+  // Under high CPU load Pacemaker throttles itself to one action at a time, which is just when a service must move.
   "load-threshold": "1000%",
 };
 const defaults = { "resource-stickiness": "100", "migration-threshold": "3", "failure-timeout": "120s" };
 
 /**
- * The configuration of a pair: its services, and how its nodes fence one another.
+ * Builds the Pacemaker configuration of a pair: the given services, plus cluster properties and fence devices.
  *
- * A fenced node is booted again, so that the next fault finds a partner: whatever it still has of its own, replication and
- * DRBD keep apart until a person decides. A Linode took 28 s to shut down in recordings of the API, and two minutes is the
- * longest that is documented; the agent waits for 240 s, and Pacemaker a minute more for it.
+ * A fenced node is booted again, so that the pair is redundant before the next fault. If it has writes that its peer
+ * lacks, replication or DRBD stays disconnected until an operator decides. A Linode took 28 s to shut down in
+ * recordings of the API, and the longest documented time is two minutes; the fence agent waits 240 s, and Pacemaker a
+ * minute more.
  */
 export function pairCib(
   cluster: Cluster,
@@ -152,7 +167,8 @@ export function pairCib(
       "stonith-timeout": fencingTimeout,
       // After ten failures Pacemaker fences again only when it rechecks the cluster: every 15 minutes by default.
       "cluster-recheck-interval": "60s",
-      // A peer that goes away while it joins would keep Pacemaker from acting, for up to half an hour. After these it starts over.
+      // A peer that fails while it joins would keep Pacemaker from acting for up to half an hour. After these timeouts,
+      // the join starts over.
       "join-integration-timeout": joinTimeout,
       "join-finalization-timeout": joinTimeout,
     },
@@ -172,11 +188,13 @@ function device(node: Node, others: readonly string[]): Primitive {
       label: node.label,
       vlan_addresses: [node.privateIp, ...others].join(),
       power_timeout: "240",
-      // No service moves while Pacemaker waits for a start or monitor of this device. So they ask briefly, and fail only the second time.
+      // No service moves while Pacemaker waits for a start or monitor of this fence device. So both actions wait only
+      // 3 s for an answer, and fail only once the fencing service or Linode's API has been silent for 240 s.
       status_timeout: "3",
       silence_timeout: "240",
       pcmk_host_list: node.name,
-      // pacemaker-fenced(7) has these in place of the general timeout above, which it calls unused.
+      // pacemaker-fenced(7) uses these timeouts in place of the cluster property stonith-timeout, which it calls
+      // unused.
       pcmk_off_timeout: fencingTimeout,
       pcmk_reboot_timeout: fencingTimeout,
     },

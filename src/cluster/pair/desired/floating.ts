@@ -3,13 +3,13 @@ import { readNodeProgram } from "../../../core/cluster/node-program.ts";
 import { operationsOf, type Primitive } from "../ops/cib.ts";
 import type { ArpTarget } from "../ops/facts/arp.ts";
 
-/** Id of the resource that holds the address, in every pair. */
+/** Id of the Pacemaker resource that holds the floating IP address, in every pair. */
 export const vip = "vip";
 
 /**
- * The resource agent that puts an address on a network card and announces it by ARP. A failover waits for it: on a storage node of the
- * lab, `IPaddr2` took 3.2 s to take the address away and 6.4 s to bring it up, most of it for starting programs. This one
- * starts one to three.
+ * The resource agent that puts a floating address on a network interface and announces it by ARP. It replaces
+ * `IPaddr2`, because a failover waits for it: on a storage node of the test lab, `IPaddr2` took 3.2 s to remove the
+ * address and 6.4 s to add it, mostly for starting processes. This agent starts one to three processes.
  */
 export const floatingAddressAgent = readNodeProgram("cluster/pair/programs/floating_address.sh");
 
@@ -17,10 +17,11 @@ export const floatingAddressAgent = readNodeProgram("cluster/pair/programs/float
 export const isBgpRouted = ({ nic }: Floating): boolean => nic === "eth0";
 
 /**
- * How an address floats: the one place to replace when it should float in another way. Pacemaker puts it on a card. On
- * the VLAN, a layer 2 network of both nodes, it is announced there by gratuitous ARP. The public one is on `lo`, where
- * FRR finds it and announces it to Linode's route servers.
- * @param connections file that moves along and remembers open connections, for clients that must continue immediately
+ * The Pacemaker resource for a floating address; change this function to make addresses float in another way. An
+ * address on the VLAN, a layer 2 network, is put on the interface and announced by gratuitous ARP. The public address
+ * is put on `lo`, where FRR finds it and announces it to Linode's route servers.
+ * @param connections a file on the replicated disk that lists the open TCP connections, so that the new holder of the
+ *   address can prompt their clients to reconnect at once
  */
 export function floatingAddress(floating: Floating, connections?: string): Primitive {
   const { address, prefix, nic } = floating;
@@ -29,15 +30,15 @@ export function floatingAddress(floating: Floating, connections?: string): Primi
     id: vip,
     agent: "ocf:nonet:floating_address",
     parameters: connections === undefined ? place : { ...place, connections },
-    // A storage node in the lab took over 20 s to start once, and Pacemaker moved everything back. What happens to whole nodes is
-    // noticed by Corosync, so the monitor is not urgent.
+    // The timeouts are long, because a start once took over 20 s on a storage node in the test lab, and Pacemaker moved
+    // everything back. Corosync notices the failure of a whole node, so the monitor need not run often.
     operations: operationsOf({ start: 60, stop: 60, monitor: 60, interval: 15 }),
   };
 }
 
 /**
- * The ARP probes of a node: for all floating addresses but that of its own pair, because the node that holds an address
- * gets no reply for it.
+ * The floating addresses that a node of this role probes by ARP: all but that of its own pair, because the node that
+ * holds an address gets no reply for it.
  */
 export const arpProbesFor = ({ floating }: Pick<Cluster, "floating">, role: Role): ArpTarget[] =>
   pairRoles

@@ -19,7 +19,10 @@ const askGuard = fileItem(`${toolsFolder}/ask_sync_guard`, readNodeProgram("clus
   mode: "0755",
 });
 
-/** It starts before Corosync, so that a fenced node reports its restart before it rejoins. */
+/**
+ * The systemd unit of the sync guard. It starts before Corosync, so that a fenced node reports its restart to admin1
+ * before it rejoins its pair.
+ */
 const service = serviceFile(unit, {
   Unit: [
     "Description=Decides when this node may go on without its peer",
@@ -46,12 +49,16 @@ const service = serviceFile(unit, {
   ],
 });
 
-/** What is guarded: a DRBD resource, or a database with the option file by which it asks its peer. `data` is a folder on its disk. */
+/**
+ * The data that a sync guard protects: a DRBD resource (`disk`), or a database, with the option file for logging in to
+ * its peer (`peer_account`). `data` is a folder on the disk that holds the data.
+ */
 type Replica = { readonly data: string } & ({ readonly disk: string } | { readonly peer_account: string });
 
 /**
- * The guard of a database or storage node.
- * @param agents programs that rely on it
+ * Describes how to install the sync guard on a database or storage node. The guard is the daemon that decides when the
+ * node may acknowledge writes without its peer.
+ * @param agents resource agents and scripts that rely on the guard, and are installed after it
  */
 export function describeSyncGuard(
   cluster: Cluster,
@@ -66,7 +73,7 @@ export function describeSyncGuard(
     peer_address: peer?.privateIp,
     folder: guardFolder,
     admin: fencingClient,
-    // A frozen disk cannot be synced. admin1 or Linode's watchdog boots the machine again.
+    // --no-sync, because syncing a frozen disk would hang. admin1 or Linode's watchdog boots the machine again.
     reset_command: ["/usr/sbin/poweroff", "--force", "--no-sync", "--no-wtmp"],
     ...replica,
   };

@@ -3,13 +3,16 @@ import { operation } from "../../../core/cluster/operation.ts";
 import { runScript, sh } from "../../../core/cluster/shell.ts";
 
 const AcceptedLoss = z.strictObject({
-  /** The dead peer. */
+  /** Name of the dead peer, whose writes are given up. */
   node: z.string().regex(/^[a-z]+\d+$/),
-  /** Id of the run in which people accepted it. */
+  /** Id of the run (the execution of a command) in which operators accepted the loss of writes. */
   run: z.string().min(1),
 });
 
-/** Names the last run that got to the end. The sync record cannot tell: it changes before the data is made promotable. */
+/**
+ * A file with the id of the last run that completed `accept_loss`. The sync record cannot show completion, because it
+ * changes before the data is made promotable.
+ */
 const receipt = "/run/nonet-accepted-loss";
 
 /** Lets a database or storage node take over with the data that it has. Writes that only its peer has are lost. */

@@ -1,15 +1,15 @@
 import { canonicalXml, element, type Element } from "./xml.ts";
 
-/** One thing Pacemaker starts and stops. */
+/** A Pacemaker primitive: one resource that an agent starts, stops and monitors. */
 export interface Primitive {
   readonly id: string;
-  /** `ocf:heartbeat:IPaddr2`, `systemd:nginx` or `stonith:fence_linode`. */
+  /** The resource agent, such as `ocf:heartbeat:IPaddr2`, `systemd:nginx` or `stonith:fence_linode`. */
   readonly agent: string;
   readonly parameters?: Readonly<Record<string, string>>;
   readonly meta?: Readonly<Record<string, string>>;
   readonly operations: readonly {
     readonly name: "start" | "stop" | "monitor" | "promote" | "demote";
-    /** For `monitor` only. */
+    /** How often the operation recurs; only `monitor` has an interval. */
     readonly interval?: string;
     readonly timeout: string;
     readonly role?: "Promoted" | "Unpromoted";
@@ -25,7 +25,10 @@ export const operationsOf = (
   { name: "monitor", interval: `${seconds.interval}s`, timeout: `${seconds.monitor}s` },
 ];
 
-/** A resource: single, on all nodes, or several that stay together and start in order. */
+/**
+ * A Pacemaker resource: a primitive, a clone that runs on all nodes, or a group whose members stay together and start
+ * in order.
+ */
 type Resource =
   | { readonly kind: "primitive"; readonly primitive: Primitive }
   | { readonly kind: "clone"; readonly primitive: Primitive; readonly meta: Readonly<Record<string, string>> }
@@ -42,22 +45,25 @@ export const clonedService = (name: string, startSeconds: number): Resource => (
   meta: { interleave: "true" },
 });
 
-/** A resource that is only where another one is, and starts after it. */
+/** A colocation and a mandatory order constraint: `resource` runs only where `after` runs, and starts after it. */
 interface Follows {
   readonly resource: string;
-  /** A clone's id is that of its primitive with `-clone`. */
+  /** Id of the resource that must run first. A clone's id is that of its primitive with `-clone`. */
   readonly after: string;
-  /** Only on the node where the other one is promoted. */
+  /** If set, `resource` runs only on the node where the clone `after` is promoted. */
   readonly promoted?: true;
 }
 
-/** A resource that is only where another one is; it starts once the other one has started, and stops once that has stopped. */
+/**
+ * A colocation with optional ordering: `resource` runs only where `beside` runs. It starts after `beside` has started,
+ * and also stops after `beside` has stopped.
+ */
 interface Beside {
   readonly resource: string;
   readonly beside: string;
 }
 
-/** A resource that is better off on nodes whose attribute is a number above 0; by how much better is the score. */
+/** A location constraint that adds `score` for `resource` on nodes whose node attribute `attribute` is above 0. */
 interface Prefers {
   readonly resource: string;
   readonly attribute: string;
@@ -69,7 +75,9 @@ export interface Cib {
   readonly resources: readonly Resource[];
   readonly follows: readonly Follows[];
   readonly besides?: readonly Beside[];
-  /** Resources that never run on a node: what switches it off runs elsewhere. */
+  /**
+   * Location constraints that ban a resource from a node. They keep each fence device off the node that it powers off.
+   */
   readonly avoids: readonly { readonly resource: string; readonly node: string }[];
   readonly prefers?: readonly Prefers[];
   readonly properties: Readonly<Record<string, string>>;
@@ -108,8 +116,8 @@ export function resourcesXml(cib: Cib): string {
 }
 
 /**
- * The `constraints` section in canonical form: a colocation and an order for each that follows another or is beside it,
- * a location for each that avoids or prefers nodes.
+ * The `constraints` section of the CIB as canonical XML: colocation and order constraints for `follows` and `besides`,
+ * and location constraints for `avoids` and `prefers`.
  */
 export function constraintsXml(cib: Cib): string {
   const constraints = cib.follows.flatMap(({ resource: rsc, after, promoted }) => [
@@ -141,7 +149,7 @@ export function constraintsXml(cib: Cib): string {
         then: rsc,
         "first-action": action,
         "then-action": action,
-        // Where only one of them starts or stops, the other is left alone.
+        // An optional order applies only if both resources start, or both stop, in the same transition.
         kind: "Optional",
         symmetrical: "false",
       }),

@@ -4,10 +4,13 @@ import { includeScript, joinScripts, sh } from "../../../core/cluster/shell.ts";
 import { findElements, parseElements } from "./facts/pacemaker-status.ts";
 import { changePacemaker } from "./pacemaker.ts";
 
-/** What its pair knows of a node that is missing. */
+/** Whether a pair is still waiting for a node that is missing. */
 const ConfirmedDead = z.strictObject({
   node: z.string().regex(/^[a-z]+\d+$/),
-  /** Whether its pair waits for the node: Pacemaker until it is off, or Corosync, after a start, until it is there. */
+  /**
+   * Whether the pair waits for the node: Pacemaker for it to be fenced, or a newly started Corosync for it to join
+   * (`wait_for_all`).
+   */
   awaited: z.boolean(),
 });
 

@@ -3,12 +3,15 @@ import { desiredItem, type DesiredItem } from "../../../core/cluster/operation.t
 import { runScript, sh } from "../../../core/cluster/shell.ts";
 import { lineOperation } from "../../../core/cluster/operation-helpers.ts";
 
-/** Asking takes 30 ms, so each run of Corosync is asked once. */
+/**
+ * A stamp file that is newer than Corosync's pid file once that process is known to run without `wait_for_all`. It
+ * saves repeating a query that takes 30 ms.
+ */
 const checkedStamp = "/run/nonet/majority-quorum";
 
 /**
- * Whether the Corosync that runs has `wait_for_all`, as earlier versions set it up. It reads that option only when it starts, and
- * takes Pacemaker and the quorum device through its restart.
+ * Restarts a Corosync that still runs with `wait_for_all`, which earlier versions of Nonet configured. Corosync reads
+ * that option only when it starts, and its restart also restarts Pacemaker and the quorum device.
  */
 export const corosyncQuorum = lineOperation({
   name: "corosync",
@@ -39,6 +42,9 @@ exit 1`),
   ],
 });
 
-/** A running Corosync that has quorum with any two of the three votes. @param services what Pacemaker runs on the node */
+/**
+ * The desired state in which the running Corosync has quorum with any two of the three votes.
+ * @param services the systemd units that Pacemaker runs on the node, which a restart of Corosync interrupts
+ */
 export const majorityQuorum = (services: readonly string[]): DesiredItem =>
   desiredItem(corosyncQuorum, { services: [...services], waitsForAll: false });

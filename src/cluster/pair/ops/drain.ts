@@ -9,17 +9,23 @@ import { absentItem } from "../../machine/ops/paths.ts";
 const Id = z.string().regex(/^[A-Za-z][A-Za-z0-9_-]*$/);
 
 const DrainBan = z.strictObject({
-  /** What Pacemaker moves in a failover; of a promotable clone, its promoted side. */
+  /**
+   * Id of the resource that Pacemaker moves in a failover. With `promoted`, only the promoted role of that clone is
+   * banned.
+   */
   resource: Id,
   promoted: z.boolean(),
   /** The drained node of the pair; `null` when both are in service. */
   node: Id.nullable(),
-  /** Milliseconds since 1970, in whole seconds. */
+  /** When the drain ends, in milliseconds since 1970, rounded to whole seconds; `null` if it has no end. */
   until: z.number().nullable(),
 });
 type DrainBan = z.infer<typeof DrainBan>;
 
-/** Keeps the active role off a node. Its services go on running, so its data stays current. Pacemaker itself ends it in time. */
+/**
+ * Keeps the active role off a drained node with a location constraint, which expires by itself at `until`. The node's
+ * services keep running, so its data stays current.
+ */
 export const drainBan = operation<DrainBan>({
   name: "drain ban",
   state: DrainBan,
@@ -53,7 +59,10 @@ function formatBan({ resource, promoted, node, until }: DrainBan): string {
   ].join("");
 }
 
-/** Pacemaker neither watches nor starts the services of this node, so people may stop them. Pacemaker itself ends it in time. */
+/**
+ * Puts a drained node into Pacemaker's maintenance mode, which expires by itself at `until`. Pacemaker then neither
+ * monitors nor starts the node's services, so operators may stop them.
+ */
 export const drainMaintenance = operation({
   name: "drain maintenance",
   state: DrainBan.pick({ node: true, until: true }),
@@ -71,7 +80,8 @@ export const drainMaintenance = operation({
     const rule = until === null ? "" : `<rule id="${id}-rule" score="INFINITY">${formatEnd(id, until)}</rule>`;
     const xml = `<instance_attributes id="${id}">${rule}<nvpair id="${id}-on" name="maintenance" value="true"/></instance_attributes>`;
     const path = `//nodes/node[@uname='${node}']`;
-    // Replaced in place, or Pacemaker would start what people have stopped.
+    // An existing attribute set is replaced in one step; if it were deleted first, Pacemaker would start services that
+    // operators have stopped.
     return [
       changePacemaker(sh`if cibadmin -Q --xpath ${`${path}/*[@id='${id}']`} >/dev/null 2>&1; then
   cibadmin --replace -o nodes --xml-text ${xml}
@@ -83,10 +93,13 @@ fi`),
   },
 });
 
-/** Read by `is_in_service.sh`. */
+/** A file that exists while the node is drained. The quorum device's heuristic `is_in_service.sh` reads it. */
 const markPath = "/var/lib/nonet-drained";
 
-/** Tells the programs of a node of a pair whether it is drained. */
+/**
+ * Writes or removes the file that tells scripts on a node that the node is drained, and until when (seconds since 1970,
+ * or `never`).
+ */
 export function drainMarkItem(drain: Drain | undefined): DesiredItem {
   if (drain === undefined) return procedureItem(absentItem(markPath));
   return procedureItem(fileItem(markPath, `${drain.until === null ? "never" : drain.until / 1000}\n`));

@@ -6,17 +6,20 @@ import { changePacemaker } from "./pacemaker.ts";
 
 const FencedPeer = z.strictObject({
   node: z.string().regex(/^[a-z]+\d+$/),
-  /** When the node was fenced before, as `findLastFencing` reports it. */
+  /** The time of the node's last fencing before this request, as `findLastFencing` returns it. */
   previous: z.string(),
-  /** Whether it has been fenced since. */
+  /** Whether the node has been fenced after the time `previous`. */
   done: z.boolean(),
 });
 export type FencedPeer = z.infer<typeof FencedPeer>;
 
-/** As long as Pacemaker waits for the fence agent. */
+/** Timeout of a fencing request, in seconds; the same as Pacemaker's timeout for the fence agent. */
 export const fencingSeconds = 300;
 
-/** When a node was last fenced with success, in Pacemaker's words, which sort by time; empty if it never was. */
+/**
+ * The time at which a node was last fenced successfully, in Pacemaker's format, which sorts chronologically; empty if
+ * it never was.
+ */
 export function findLastFencing({ fenced }: PairStatus, node: string): string {
   const times = fenced.filter(({ target, status }) => target === node && status === "success").map(({ at }) => at);
   return times.toSorted().at(-1) ?? "";

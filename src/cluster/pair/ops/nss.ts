@@ -11,16 +11,22 @@ const fingerprint = z.string().regex(/^[0-9a-f]{64}$/);
 
 const NssDatabase = z.strictObject({
   directory: Path,
-  /** Nickname of the certificate that has a key. */
+  /** NSS nickname of the daemon's own certificate, the one with a private key. */
   nickname: z.string().regex(/^[A-Za-z ]+$/),
-  /** Whom else the daemon trusts to sign, as `certutil -t` has it. */
+  /** The trust flags of the CA certificate, in the syntax of `certutil -t`. */
   trust: z.string(),
   owner: z.string(),
   group: z.string(),
-  /** SHA-256 of the DER of the authority, with `+` and that of the other one where there are two, and of the certificate. */
+  /**
+   * SHA-256 fingerprints of the DER certificates: of the CA (two joined by `+` during a rotation) and, below, of the
+   * daemon's own.
+   */
   authority: z.string().regex(/^[0-9a-f]{64}(\+[0-9a-f]{64})?$/),
   certificate: fingerprint,
-  /** PEM: the authority, another one that is trusted as well, and the certificate followed by its key. */
+  /**
+   * The CA certificate as PEM. The next two fields are a second trusted CA, and the daemon's certificate followed by
+   * its key.
+   */
   authorityPem: z.string(),
   otherAuthorityPem: z.string().optional(),
   bundle: z.instanceof(Secret<string>),
@@ -28,7 +34,9 @@ const NssDatabase = z.strictObject({
 /** An NSS certificate database as corosync's quorum device and its server use them. */
 export type NssDatabase = z.infer<typeof NssDatabase>;
 
-/** The authority of a cluster, and the other one while certificates are exchanged. */
+/**
+ * The cluster's certificate authority and, while certificates are being rotated, the second one that is also trusted.
+ */
 type Authorities = Pick<ClusterSecrets, "authority" | "alsoValid">;
 
 // Nicknames, trust and folders are those of corosync-qnetd-certutil and corosync-qdevice-net-certutil 3.0.3.
@@ -41,14 +49,14 @@ function certificateFields({ authority, alsoValid }: Authorities, own: Certifica
   return { ...fields, authority: both, otherAuthorityPem: other.certificate };
 }
 
-/** Under which name both databases hold the authority. */
+/** The nickname of the CA certificate in the NSS databases of both corosync-qnetd and corosync-qdevice. */
 export const authorityNickname = "QNet CA";
-/** Where corosync-qnetd has its certificates, and what it calls its own. */
+/** The folder of corosync-qnetd's NSS database, and the nickname of its own certificate. */
 export const qnetdStore = { directory: "/etc/corosync/qnetd/nssdb", nickname: "QNetd Cert" } as const;
-/** The same of corosync-qdevice. */
+/** The folder of corosync-qdevice's NSS database, and the nickname of its own certificate. */
 export const qdeviceStore = { directory: "/etc/corosync/qdevice/net/nssdb", nickname: "Cluster Cert" } as const;
 
-/** The database of corosync-qnetd. */
+/** The desired NSS certificate database of corosync-qnetd, the quorum server. */
 export const qnetdDatabase = (secrets: Authorities & Pick<ClusterSecrets, "qnetd">): NssDatabase => ({
   ...qnetdStore,
   trust: "CT,,",
@@ -57,7 +65,7 @@ export const qnetdDatabase = (secrets: Authorities & Pick<ClusterSecrets, "qnetd
   ...certificateFields(secrets, secrets.qnetd),
 });
 
-/** The database of corosync-qdevice on each node of a pair; both have the same certificate. */
+/** The desired NSS certificate database of corosync-qdevice. Both nodes of a pair have the same certificate. */
 export const qdeviceDatabase = (authorities: Authorities, own: Certificate): NssDatabase => ({
   ...qdeviceStore,
   trust: "CT,c,c",
@@ -70,8 +78,8 @@ const readDatabase = readShellFunctions("cluster/pair/programs/read_nss_database
 const writeDatabase = readShellFunctions("cluster/pair/programs/write_nss_database.sh");
 
 /**
- * Keeps an NSS database with one authority (`QNet CA`), or two, and one certificate with its key, told apart by fingerprint.
- * A database that differs is replaced by a new one; it holds nothing else.
+ * Maintains an NSS database with one CA certificate (`QNet CA`), or two, and one certificate with its key, all compared
+ * by fingerprint. A database that differs is replaced as a whole, since it holds nothing else.
  */
 export const nssDatabase = operation<NssDatabase>({
   name: "certificate database",

@@ -8,14 +8,17 @@ import { drainConstraint } from "./pacemaker.ts";
 const obstacles = ["standby", "maintenance mode", "constraints", "failed actions", "no promotion score"] as const;
 type Obstacle = (typeof obstacles)[number];
 
-/** The ban of a drain is no obstacle: it ends with the drain, after the data was compared. */
+/**
+ * Ids of the location constraints that ban a resource from the node. The ban of a drain is left out: it is removed when
+ * the drain ends, after the data was compared.
+ */
 const listBans = ({ bans = [] }: PairStatus, node: string): string[] =>
   bans.flatMap((ban) => (ban.node === node && !ban.id.startsWith(drainConstraint) ? [ban.id] : []));
 
 const listRunning = ({ running }: PairStatus, node: string): string[] =>
   Object.entries(running).flatMap(([resource, hosts]) => (hosts.some((host) => host.node === node) ? [resource] : []));
 
-/** As a node of the pair reports them. */
+/** Lists what keeps Pacemaker from using a node, from the status that either node of the pair reports. */
 export function findObstacles(status: PairStatus, node: string): Obstacle[] {
   const { promotable, online, exhausted = [] } = status;
   const found: Readonly<Record<Obstacle, boolean>> = {
@@ -32,7 +35,7 @@ export function findObstacles(status: PairStatus, node: string): Obstacle[] {
 const Obstacles = z.strictObject({
   node: z.string().regex(/^[a-z]{1,10}\d{1,3}$/),
   obstacles: z.array(z.enum(obstacles)),
-  /** Ids of the constraints. */
+  /** Ids of the location constraints that ban a resource from the node. */
   bans: z.array(z.string()),
   /** Ids of the resources that Pacemaker believes to run on the node. */
   running: z.array(z.string()).optional(),
@@ -43,32 +46,37 @@ const removeConstraint = (id: string): Script =>
   sh`found=$(cibadmin -Q -A ${`//rsc_location[@id='${id}' or rule/@id='${id}']`}) && cibadmin --delete -o constraints --xml-text "$found"`;
 
 /**
- * Has Pacemaker forget the failures and try again. A service may have died since its last health check, as MariaDB does
- * when its hang is ended, and would count as a new failure a moment later. So what runs on the node is probed first.
- * Nothing else is: a probe of the writer that fails on the standby would restart the writer on the active node.
+ * Clears Pacemaker's failure history, so that it tries again. A service may have died since its last monitor, as
+ * MariaDB does when it is killed for hanging, and would count as a new failure a moment later. So the resources that
+ * run on the node are probed first. No others are: a probe of `db_writer` that fails on the standby would restart
+ * `db_writer` on the active node.
  */
 const forgetFailures = ({ node, running = [] }: Obstacles): Script =>
   joinScripts([
-    // Pacemaker would count a start that is under way as failed, for ever.
+    // Wait for running actions first: Pacemaker would otherwise count a start that is under way as failed, for ever.
     sh`crm_resource --wait --timeout 60 || true`,
     ...running.map((resource) => sh`crm_resource --refresh --resource ${resource} --node ${node}`),
     sh`crm_resource --cleanup`,
   ]);
 
 const removals: Readonly<Record<Obstacle, (have: Obstacles) => Script>> = {
-  // An administrator sets one of the three, `/node reboot` the second.
+  // Deletes three node attributes. An administrator may have set any of them; `/node reboot` sets the second.
   standby: ({ node }) => sh`crm_attribute --node ${node} --name standby --lifetime forever --delete || true
 crm_attribute --node ${node} --name standby --lifetime reboot --delete || true
 crm_attribute --node ${node} --name maintenance --lifetime forever --delete || true`,
   "maintenance mode": () => sh`crm_attribute --name maintenance-mode --update false`,
-  // `crm resource ban` and `crm resource move` leave them behind.
+  // `crm resource ban` and `crm resource move` leave such location constraints behind.
   constraints: ({ bans }) => joinScripts(bans.map(removeConstraint)),
   "failed actions": forgetFailures,
-  // A crash of one of Pacemaker's daemons can lose it; the node tells all it has anew.
+  // A crash of a Pacemaker daemon can lose the promotion score; the refresh writes all node attributes to the CIB
+  // again.
   "no promotion score": () => sh`attrd_updater --refresh`,
 };
 
-/** Removes what keeps Pacemaker from using a node. What fails again at once is found right afterwards. */
+/**
+ * Removes what keeps Pacemaker from using a node: standby and maintenance mode, bans, failed actions, a lost promotion
+ * score. It waits for Pacemaker to settle, so that a resource which fails again at once shows in the next reading.
+ */
 const pacemakerObstacles = operation({
   name: "pacemaker obstacles",
   state: Obstacles,
@@ -88,13 +96,13 @@ const pacemakerObstacles = operation({
     runScript(
       joinScripts([
         ...(have?.obstacles ?? obstacles).map((one) => removals[one](have ?? want)),
-        // Whether it can use the node now is seen once it has tried.
+        // Wait until Pacemaker has acted; only then does its status show whether it can use the node.
         sh`crm_resource --wait --timeout 60 || true`,
       ]),
     ),
   ],
 });
 
-/** A node that Pacemaker may use. */
+/** The desired state in which no standby mode, ban or failure keeps Pacemaker from using the node. */
 export const usableNode = (node: string): DesiredItem =>
   desiredItem(pacemakerObstacles, { node, obstacles: [], bans: [] });

@@ -12,19 +12,22 @@ import type { Element } from "./xml.ts";
 
 const Values = z.record(z.string().regex(/^[a-z-]+$/), z.string());
 const Configuration = z.strictObject({
-  /** Without those that Pacemaker and the agents keep for themselves. */
+  /** The cluster properties, without those that Pacemaker and the resource agents maintain themselves. */
   properties: Values,
   defaults: Values,
-  /** Sections in canonical XML. */
+  /** The `resources` and `constraints` sections of the CIB, as canonical XML. */
   resources: z.string(),
   constraints: z.string(),
-  /** All else that people have added, such as defaults of operations or attributes of nodes; absent without any. */
+  /**
+   * Everything else that administrators have added to the CIB, such as operation defaults or node attributes; absent if
+   * there is nothing.
+   */
   others: z.string().optional(),
 });
-/** The shared configuration of a pair. */
+/** The Pacemaker configuration (CIB) that both nodes of a pair share. */
 export type Configuration = z.infer<typeof Configuration>;
 
-/** The typed configuration as a state to desire. */
+/** Converts a typed CIB into the desired state of the operation `pacemaker`. */
 export function pacemakerConfig(cib: Cib): Configuration {
   return {
     properties: { ...cib.properties },
@@ -44,16 +47,23 @@ const values = (root: Element, tag: string): Record<string, string> =>
     ),
   );
 
-/** How the constraint begins that DRBD's fence handler keeps a side with older data from being promoted with. */
+/**
+ * Id prefix of the location constraint with which DRBD's fence handler keeps a node with outdated data from being
+ * promoted.
+ */
 export const handlerConstraintPrefix = "drbd-fence-by-handler-";
-/** How the constraint begins that moves a resource, before the name of the resource. */
+/** Id prefix of the location constraint that `crm_resource --move` creates; the resource's id follows it. */
 export const moveConstraintPrefix = "cli-prefer-";
-/** The constraint that keeps the active role off a drained node. */
+/** Id of the location constraint that keeps the active role off a drained node. */
 export const drainConstraint = "nonet-drain";
-/** The attributes that keep Pacemaker from managing the services of a drained node. */
+/** Id of the set of node attributes that puts a drained node into Pacemaker's maintenance mode. */
 export const drainAttributes = "nonet-unmanaged";
 
-/** Constraints that come and go are no deviation; DRBD's and that of a drain also stay when the configuration is replaced. */
+/**
+ * Removes temporary constraints from a configuration, so that they do not count as drift: that of DRBD's fence handler,
+ * that of a drain, and those of moves that have not expired. The first two also survive when Nonet replaces the
+ * configuration.
+ */
 const permanentConstraints = (root: Element, now: number): Element => ({
   ...root,
   children: root.children.map((part) => ({
@@ -65,10 +75,13 @@ const permanentConstraints = (root: Element, now: number): Element => ({
   })),
 });
 
-/** When a rule ends, in milliseconds since 1970; NaN for one that does not. */
+/** When a constraint's rule expires, in milliseconds since 1970; NaN for a rule that never does. */
 const endOf = (rule: Element): number => Date.parse(find(rule, "date_expression")?.attributes["end"] ?? "");
 
-/** All that a pair may have beside what is declared. Maintenance and standby have alerts of their own. */
+/**
+ * Cluster properties that may exist without being declared, because they change in operation. Maintenance mode, like a
+ * node's standby mode, has an alert of its own.
+ */
 const changingProperties = [
   "dc-version",
   "cluster-infrastructure",
@@ -84,7 +97,10 @@ const otherSections = ["op_defaults", "fencing-topology", "alerts", "acls", "tag
 const omitChanging = (all: Record<string, string>) =>
   Object.fromEntries(Object.entries(all).filter(([name]) => !changingProperties.includes(name)));
 
-/** The sections that Nonet leaves empty, and the lasting attributes of nodes. */
+/**
+ * Describes what was added to the CIB by hand: the contents of sections that Nonet leaves empty, and permanent node
+ * attributes.
+ */
 function describeOthers(root: Element): string {
   const attributes = (find(root, "nodes")?.children ?? []).flatMap((node) =>
     node.children
@@ -114,16 +130,18 @@ done`;
 export const changePacemaker = (script: Script): Action => runScript(joinScripts([waitForPacemakerLeader, script]));
 
 /**
- * Keeps resources, constraints, properties and defaults of a pair. All of it is put into a copy first, checked there
- * with `crm_verify`, and replaces the live configuration in one step: no resource ever runs without its constraints.
- * The check is about the configuration alone: a node that waits to be fenced would be a warning, and so a failure.
+ * Maintains the resources, constraints, properties and defaults of a pair's CIB. Changes are made in a copy, which is
+ * checked with `crm_verify` and then replaces the live configuration in one step, so no resource ever runs without its
+ * constraints. The check omits the status section: a node that waits to be fenced would cause a warning, and so fail
+ * it.
  */
 export const pacemaker = operation<Configuration>({
   name: "pacemaker configuration",
   isConfiguration: true,
   state: Configuration,
   key: () => "configuration",
-  // Not from Pacemaker's file, which is old on a node whose disk takes no writes. The time matters only where a rule ends.
+  // The live CIB is queried, because Pacemaker's file is outdated on a node whose disk takes no writes. The node's time
+  // is printed only if a rule has an expiry date.
   read: () => sh`configuration=$(cibadmin -Q -o configuration 2>/dev/null)
 printf '%s\n' "$configuration"
 case $configuration in *date_expression*) date +'<!-- %s -->' ;; esac`,
@@ -158,7 +176,10 @@ case $configuration in *date_expression*) date +'<!-- %s -->' ;; esac`,
   apply: (want) => [changePacemaker(replace(want))],
 });
 
-/** What Pacemaker runs, each with its agent and parameters, but without fence devices. */
+/**
+ * Lists the primitives in a `resources` section, each as XML with only its agent and parameters. Fence devices are left
+ * out.
+ */
 function listServices(resources: string): string[] {
   const collect = (element: Element): string[] => {
     if (element.tag !== "primitive") return element.children.flatMap(collect);
@@ -171,7 +192,10 @@ function listServices(resources: string): string[] {
 const excludeNames = (names: readonly string[]): string =>
   `[not(${names.map((name) => `@name='${name}'`).join(" or ")})]`;
 
-/** Selects what is not declared, outside of resources and constraints. */
+/**
+ * An XPath for the parts of the CIB, outside resources and constraints, that are deleted before the declared ones are
+ * written.
+ */
 const selectOthers = ({ properties }: Configuration): string =>
   [
     `crm_config//nvpair${excludeNames([...changingProperties, ...Object.keys(properties)])}`,
@@ -204,7 +228,7 @@ drain=$(cibadmin -Q -A ${`//rsc_location[@id='${drainConstraint}']`} 2>/dev/null
 )
 cibadmin --replace -o configuration --xml-file "$copy/configuration.xml"`;
 
-/** A resource agent of Nonet's own where Pacemaker looks for it: `ocf:nonet:NAME`. */
+/** Installs one of Nonet's own OCF resource agents, which Pacemaker then knows as `ocf:nonet:NAME`. */
 export function ocfAgentItems(name: string, program: string): DesiredItem[] {
   const folder = "/usr/lib/ocf/resource.d/nonet";
   return [directoryItem(folder), fileItem(`${folder}/${name}`, program, { mode: "0755" })];

@@ -7,16 +7,16 @@ import { moveConstraintPrefix } from "./pacemaker.ts";
 const Id = z.string().regex(/^[A-Za-z][A-Za-z0-9_-]*$/);
 
 const Placement = z.strictObject({
-  /** The resource that is moved; of a promotable clone, its promoted side. */
+  /** Id of the resource to move. With `promoted`, it is a promotable clone, and only its promoted role moves. */
   resource: Id,
   promoted: z.boolean(),
-  /** The resource whose presence says that all of it has arrived. */
+  /** Id of the resource that starts last; the move is complete when it runs on the target node. */
   last: Id,
-  /** Where it must be before it is moved. */
+  /** The node on which the resource must be running for the move to begin. */
   from: Id,
-  /** Where it is. */
+  /** The node on which the resource runs; in a desired state, the target of the move. */
   node: z.string(),
-  /** Whether a constraint of an administrator's keeps it where it is. */
+  /** Whether a location constraint of `crm_resource --move` still pins the resource to a node. */
   pinned: z.boolean(),
 });
 /** Where a resource of a pair runs. */
@@ -27,10 +27,10 @@ const patienceSeconds = 180;
 const lifetime = "PT5M";
 
 /**
- * Where a resource is. It is moved by a constraint that expires, so that a forgotten one has no effect for long,
- * and only from where it is expected. The constraint is removed in any case; if the resource does not
- * arrive, Pacemaker decides alone where it goes on.
- * Pacemaker's standby mode would move it too, but would also stop the replica or the DRBD secondary.
+ * Moves a resource to the other node of its pair, but only if it runs on the expected node. The move uses a location
+ * constraint that expires, so that a forgotten one has no effect for long. The constraint is removed whether or not the
+ * move succeeds; after a failed move, Pacemaker alone decides where the resource runs.
+ * Pacemaker's standby mode would move the resource too, but would also stop the replica or the DRBD secondary.
  */
 export const placement = operation<Placement>({
   name: "placement",
@@ -54,7 +54,7 @@ cibadmin -Q -A ${`//rsc_location[@id='${moveConstraintPrefix}${resource}']`} >/d
   apply: (want, changes) => [runScript(changes.some(({ field }) => field === "node") ? move(want) : clear(want))],
 });
 
-/** Names of the nodes a resource runs on, a line each. */
+/** Prints the names of the nodes on which a resource runs, one on each line. */
 const holders = (resource: string): Script => sh`crm_resource --locate --resource ${resource} --quiet 2>/dev/null`;
 
 const clear = ({ resource }: Placement): Script => sh`crm_resource --clear --resource ${resource} --quiet`;

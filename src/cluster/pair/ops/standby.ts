@@ -4,16 +4,16 @@ import { runScript, sh } from "../../../core/cluster/shell.ts";
 import { lineOperation } from "../../../core/cluster/operation-helpers.ts";
 
 const Standby = z.strictObject({
-  /** The node itself; it says so of itself. */
+  /** Name of the node whose standby attribute is set. The operation runs on that same node. */
   node: z.string().regex(/^[a-z]{1,10}\d{1,3}$/),
   standby: z.boolean(),
 });
 
 /**
- * Whether Pacemaker may run anything on a node, for as long as the node stays up: `lifetime reboot` ends
- * when the node leaves its pair, so that an interrupted restart leaves no node in standby.
- * What an administrator set for good is another attribute, and is left alone.
- * Maintenance mode would not do for a restart, because the peer would not take over.
+ * Puts a node into Pacemaker's standby mode, or takes it out. The attribute has `lifetime reboot`, so it ends when the
+ * node leaves its pair, and an interrupted restart leaves no node in standby. A permanent standby that an administrator
+ * has set is a separate attribute, and is left alone. Maintenance mode would not do for a restart, because the peer
+ * would not take over.
  */
 export const standby = lineOperation({
   name: "standby",
@@ -28,5 +28,5 @@ export const standby = lineOperation({
 
 const attribute = (node: string) => ["--node", node, "--name", "standby", "--lifetime", "reboot"];
 
-/** A node on which Pacemaker may run nothing, or may again. */
+/** The desired state in which a node is in Pacemaker's standby mode (`on`), or is not. */
 export const standbyItem = (node: string, on: boolean): DesiredItem => desiredItem(standby, { node, standby: on });

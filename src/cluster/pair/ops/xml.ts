@@ -25,7 +25,9 @@ const parser = new XMLParser({
   attributeNamePrefix: "",
   parseAttributeValue: false,
 });
-/** What `preserveOrder` makes of an element: its children under its tag, its attributes under `:@`. */
+/**
+ * An element as fast-xml-parser returns it with `preserveOrder`: its children under its tag, its attributes under `:@`.
+ */
 type Raw = Readonly<Record<string, unknown>>;
 
 /** Reads elements; text between them is dropped. @throws Error when it is not XML. */
@@ -42,7 +44,7 @@ function convert(nodes: readonly Raw[]): Element[] {
   });
 }
 
-/** Elements whose children have no order of their own. */
+/** Tags of the CIB elements in which the order of the children has no meaning. */
 const unordered = new Set([
   "instance_attributes",
   "meta_attributes",
@@ -56,7 +58,10 @@ const escaped = (value: string): string =>
 
 const rank = (name: string): string => (name === "id" ? "" : name);
 
-/** The same text for the same configuration: attributes sorted, `id` first, children without an order sorted too. */
+/**
+ * Serializes an element so that equal configurations give equal text: attributes are sorted with `id` first, and so are
+ * children whose order has no meaning.
+ */
 export function canonicalXml(root: Element, indent = ""): string {
   const attributes = Object.entries(root.attributes)
     .toSorted(([a], [b]) => (rank(a) < rank(b) ? -1 : 1))

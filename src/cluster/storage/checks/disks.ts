@@ -4,12 +4,12 @@ import type { DrbdState } from "../ops/facts/drbd.ts";
 import { missingObservations, primaryDisks, type NodeObservation } from "../../observation/observation.ts";
 import { createFinding, degraded, type Finding } from "../../observation/finding.ts";
 
-/** What a node tells of its half of the replicated disk; the state is `null` when the disk is not up. */
+/** The observed DRBD state of one storage node; the state is `null` when the DRBD device is not up. */
 export type DiskObservation = Pick<NodeObservation, "node" | "failure" | "drbd">;
 
 /**
- * What is wrong with the replicated disk. Status, alerts, inspections and failovers all have it from here.
- * @param promoted nodes that Pacemaker promoted; empty when that is unknown
+ * Lists the problems of the DRBD disk. Status, alerts, inspections and failovers all use this one list.
+ * @param promoted nodes that Pacemaker has promoted; empty when that is unknown
  */
 export function findDiskProblems(observations: readonly DiskObservation[], promoted: readonly string[]): Finding[] {
   const findings = missingObservations(observations, ({ drbd }) => drbd);
@@ -33,7 +33,7 @@ export function findDiskProblems(observations: readonly DiskObservation[], promo
   ];
 }
 
-/** Whether a node has all data, whatever its peer has. */
+/** Whether a node's own DRBD disk is `UpToDate`, whatever the state of its peer. */
 export const hasWholeCopy = (state: DrbdState | null): boolean => state?.disk === "UpToDate";
 
 function checkDisk(name: string, state: DrbdState | null): Finding[] {

@@ -7,7 +7,10 @@ import { checkObserved, checkResult, type DetailedCheckResult, type Alert } from
 
 type QuotaNode = Pick<Node, "name" | "role">;
 
-/** Finds sites that have taken nearly all the space or inodes that they may take. Keys begin with `share NODE`. */
+/**
+ * Raises alerts for sites that have used nearly all of their quota of space or inodes. The keys of the alerts begin
+ * with `share NODE`.
+ */
 export const checkSiteShares = (node: QuotaNode, observed: Observed<readonly SiteShare[]>): DetailedCheckResult =>
   checkObserved(observed, node.name, `share ${node.name}`, (shares) =>
     checkResult(...shares.map((one) => checkShare(node, one))),

@@ -8,17 +8,22 @@ export const DiskSide = z.object({
   name: z.string(),
   state: DrbdState.nullable(),
   use: DiskUse,
-  /** Of the side that would lose its changes. */
+  /**
+   * Which of this node's unreplicated writes were acknowledged to clients. Set for the node whose changes would be
+   * discarded.
+   */
   acknowledged: LostWrites.exactOptional(),
 });
 export type DiskSide = Readonly<z.infer<typeof DiskSide>>;
 
 export const DiskNextStep = z.discriminatedUnion("kind", [
-  /** Nothing: both sides are connected and up to date. */
+  /** Nothing is left to do: both DRBD nodes are connected and up to date. */
   z.object({ kind: z.literal("whole") }),
-  /** Only time; `met` says whether both sides are connected. */
+  /** DRBD only needs time to connect or resynchronize; `met` says whether both nodes are connected. */
   z.object({ kind: z.literal("wait"), message: z.string(), met: z.boolean() }),
-  /** A decision: a side refuses the connection, and both may have data that the other lacks. */
+  /**
+   * An operator must decide: a node is StandAlone, as after a split brain, and each may have data that the other lacks.
+   */
   z.object({ kind: z.literal("split") }),
 ]);
 export type DiskNextStep = Readonly<z.infer<typeof DiskNextStep>>;
@@ -49,7 +54,10 @@ export function whyNotDiscard(victim: DiskSide, survivor: DiskSide): string | un
   return undefined;
 }
 
-/** Both sides in a table, as evidence for an approval. */
+/**
+ * Shows the DRBD state and last use of both nodes in a table, for the operator who approves discarding one node's
+ * changes.
+ */
 export function sidesTable(sides: readonly DiskSide[]): Table {
   const row = (what: string, of: (side: DiskSide) => string) => [what, ...sides.map((side) => of(side) || "unknown")];
   return {

@@ -8,23 +8,23 @@ import { unitItem } from "../../machine/ops/systemd.ts";
 import { exportPath } from "./replicated-disk.ts";
 import { serviceFile, unitPath } from "../../machine/desired/units.ts";
 
-/** Where a web server mounts the content. */
+/** The path at which a web server mounts the shared NFS storage. */
 export const contentPath = "/srv/www";
-/** Sessions of PHP, outside of what visitors can see. */
+/** The folder of PHP's session files, on the shared storage but outside any document root. */
 export const sessionPath = `${contentPath}/.sessions`;
 
 export const mountUnit = "srv-www.mount";
-/** Mounts the content at boot. */
+/** The systemd service that retries mounting the shared storage at boot until it succeeds. */
 const contentUnit = "nonet-content.service";
 
 const options = [
-  // A failover makes programs wait, never fail.
+  // With `hard`, programs wait during a storage failover instead of failing.
   ...["vers=4.2", "hard", "noatime"],
-  // What root of one web server leaves there gives nobody rights on the others.
+  // A setuid program or device file that root on one web server creates grants no rights on the other web servers.
   ...["nosuid", "nodev"],
-  // That a file is missing is never remembered, so the next request finds what another web server has written.
+  // Failed lookups are never cached, so the next request finds a file that another web server has just written.
   "lookupcache=pos",
-  // Times, sizes and deleted names are remembered for a second. PHP looks at its code again after three at most.
+  // File times, sizes and deleted names are cached for one second. PHP then notices changed code within three seconds.
   ...["acregmin=1", "acregmax=1", "acdirmin=1", "acdirmax=1"],
 ];
 
@@ -43,9 +43,9 @@ WantedBy=remote-fs.target
 }
 
 /**
- * A mount gives up after a while, and systemd does not try it again. After a restart of the whole region the storage may
- * need longer than that, so a service tries until it is mounted. Nothing waits for it: nginx answers 502 meanwhile. PHP of
- * sites that began before sees the storage when it begins anew.
+ * A service that retries the NFS mount until it succeeds. A mount unit times out and is not retried by systemd, and
+ * after a restart of the whole region the storage may need longer than that. Nothing waits for the service: nginx
+ * answers 502 meanwhile. Sites' PHP services that started earlier are restarted, so that they see the mount.
  */
 const contentService = serviceFile(contentUnit, {
   Unit: [
@@ -61,13 +61,13 @@ const contentService = serviceFile(contentUnit, {
   ],
 });
 
-/** The units that mount the content, for a web server whose storage may not be up yet. */
+/** The unit files that mount the shared storage on a web server. They can be installed before the storage is up. */
 export const mountFiles = (cluster: Cluster): DesiredItem[] => [
   fileItem(unitPath(mountUnit), mountConf(cluster)),
   contentService,
 ];
 
-/** Mounts the content, once the storage serves its address. */
+/** Mounts the shared storage on a web server. This stage runs once the storage pair serves its floating address. */
 export const mountStage: Stage = {
   name: "content",
   items: [unitItem(mountUnit, { enabled: false }), unitItem(contentUnit), desiredItem(mountOptions, { options })],
@@ -76,11 +76,11 @@ export const mountStage: Stage = {
 /** The folder of PHP's sessions, on the storage. */
 export const sessionFolder = directoryItem(sessionPath, { mode: "0700", owner: "www-data", group: "www-data" });
 
-/** The folder of the single site's pages, on the storage. */
+/** Creates the document root of the single site (`site` in the blueprint) on the shared storage. */
 export const pagesFolder = ({ site }: Pick<Blueprint, "site">): DesiredItem =>
   desiredItem(createdFolder, { path: `${contentPath}/${site.documentRoot.replaceAll(/\/+(?=\/|$)/g, "")}` });
 
-/** Where a web server leaves a few words on the storage, outside of what visitors can see. */
+/** Path of a web server's canary: a small test file on the shared storage, outside any document root. */
 export const canaryPath = ({ name }: Pick<Node, "name">): string => `${contentPath}/.nonet-${name}`;
-/** A few words of a web server on the storage. */
+/** Writes a web server's canary, a small test file on the shared storage, with this text. */
 export const canary = (web: Node, text: string): DesiredItem => procedureItem(fileItem(canaryPath(web), `${text}\n`));

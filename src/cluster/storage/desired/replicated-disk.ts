@@ -12,18 +12,22 @@ import { toolsFolder } from "../../machine/desired/tools-folder.ts";
 
 const resource = "r0";
 const device = "/dev/drbd0";
-/** The empty extra disk a storage node is created with, third of its slots; `sdc` would be whatever was probed third. */
+/**
+ * DRBD's backing disk: the empty extra disk in a storage node's third slot. It is named by id, because `sdc` would be
+ * whichever disk was probed third.
+ */
 const disk = "/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi-disk-2";
-/** The replicated disk, as DRBD and the kernel call it, and the disk below. */
+/** The DRBD resource's name, its block device, and its backing disk. */
 export const storage = { resource, device, disk };
-/** DRBD's handler for a lost peer. */
+/** Path of the `fence-peer` handler, which DRBD runs when it loses its peer. */
 export const fencePeer = `${toolsFolder}/fence_peer`;
 
 const options = {
   protocol: "C",
   "cram-hmac-alg": "sha256",
   "verify-alg": "sha256",
-  // A silent peer is given up after 3 s and 30 tenths, just before Corosync does.
+  // DRBD gives up a silent peer after 3 s (ping-int) plus 30 tenths of a second (ping-timeout), just before Corosync
+  // does.
   "ping-int": "3",
   "ping-timeout": "30",
   "after-sb-0pri": "discard-zero-changes",
@@ -83,8 +87,8 @@ ${hosts.join("")}}
 }
 
 /**
- * The configuration of the replicated disk, and its secret where DRBD is at work. If a connection broke while only one side had
- * a new secret, that side would give up: both get it at once.
+ * Writes the DRBD resource file, and gives a running DRBD its shared secret. Both nodes must get a new secret at the
+ * same time: if the connection broke while only one had it, that node would stop trying to reconnect.
  */
 export const replicationStages = (cluster: Cluster, secrets: ClusterSecrets): Stage[] => [
   {
@@ -95,21 +99,21 @@ export const replicationStages = (cluster: Cluster, secrets: ClusterSecrets): St
   { name: "replicated disk secret", items: [desiredItem(drbdSecret, { resource, secret: secrets.drbdSecret })] },
 ];
 
-/** Has a running DRBD use the options of its configuration. */
+/** Applies the options in the resource file to a running DRBD. */
 export const optionsStage: Stage = {
   name: "replicated disk options",
   items: [desiredItem(drbdOptions, { resource, options })],
 };
 
-/** A side that gave up its connection, because the other one had another secret, makes it again. */
+/** Reconnects a DRBD node that went StandAlone because its peer had a different shared secret. */
 export const connectionStage: Stage = {
   name: "replicated disk connection",
   items: [desiredItem(drbdLink, { resource, linked: true, discard: false })],
 };
 
 /**
- * Compares both disks once a month, on the first node: DRBD marks blocks that differ as out of sync, and `/inspect drbd` and
- * the monitoring show them. It sends checksums, not data.
+ * Installs a monthly `drbdadm verify` on the first storage node. DRBD marks blocks that differ as out of sync, and
+ * `/inspect drbd` and the monitoring show them. Verification sends checksums, not data.
  */
 export function diskVerificationStages(node: Node): Stage[] {
   if (node.index !== 1) return [];
@@ -125,7 +129,9 @@ export function diskVerificationStages(node: Node): Stage[] {
   ];
 }
 
-/** A folder on both nodes; the replicated disk is mounted there on the one that serves. */
+/**
+ * The mount point of the DRBD device. The folder exists on both storage nodes, but only the primary mounts the device.
+ */
 export const mountPoint = "/srv/nfs";
-/** What web servers mount from the floating address. */
+/** The folder that the NFS server exports, and that web servers mount from the floating address. */
 export const exportPath = `${mountPoint}/www`;

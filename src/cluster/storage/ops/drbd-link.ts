@@ -4,16 +4,16 @@ import { runScript, sh } from "../../../core/cluster/shell.ts";
 import { lineOperation } from "../../../core/cluster/operation-helpers.ts";
 import { changePacemaker } from "../../pair/ops/pacemaker.ts";
 
-/** The connection of a replicated disk. */
+/** The state of a DRBD resource's connection to its peer. */
 const DrbdLink = z.strictObject({
   resource: z.string().regex(/^[a-z][a-z0-9]*$/),
-  /** Whether it looks for the other side, or has one; a side that gave up does not. */
+  /** Whether DRBD is connected to its peer or trying to connect; false if it is StandAlone or not configured. */
   linked: z.boolean(),
-  /** Whether what only this side has may be overwritten by the other one. */
+  /** Whether to connect with `--discard-my-data`, so that the peer overwrites the changes that only this node has. */
   discard: z.boolean(),
 });
 
-/** Takes a disk off its connection or lets it connect again; a side that is to be overwritten becomes secondary first. */
+/** Disconnects or reconnects a DRBD resource. A node whose changes are to be discarded is made secondary first. */
 export const drbdLink = lineOperation({
   name: "disk connection",
   state: DrbdLink,
@@ -30,10 +30,16 @@ export const drbdLink = lineOperation({
   },
 });
 
-/** The constraint with which DRBD's handler keeps a side with older data from being promoted. */
+/**
+ * Whether Pacemaker has the location constraint with which DRBD's fence handler keeps a node with outdated data from
+ * being promoted.
+ */
 const FenceConstraint = z.strictObject({ resource: z.string().regex(/^[a-z][a-z0-9]*$/), present: z.boolean() });
 
-/** Takes that constraint away where its handler forgot it; only once both disks are whole. */
+/**
+ * Deletes the location constraint of DRBD's fence handler if the handler has left it behind. Apply this only once both
+ * disks are up to date.
+ */
 export const fenceConstraint = operation({
   name: "disk fence",
   state: FenceConstraint,

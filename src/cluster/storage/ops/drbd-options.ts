@@ -5,14 +5,15 @@ import { diffField } from "../../../core/cluster/operation-helpers.ts";
 
 const DrbdOptions = z.strictObject({
   resource: z.string().regex(/^[a-z][a-z0-9]*$/),
-  /** As in the configuration file. All others have DRBD's defaults. */
+  /** The DRBD options, spelled as in the resource file. Options that are not listed must have DRBD's defaults. */
   options: z.record(z.string(), z.string()),
 });
 type DrbdOptions = z.infer<typeof DrbdOptions>;
 
 /**
- * The options that a running DRBD uses. Comparing the two nodes would not do: a change of the protocol on one reaches both. Without a
- * connection or a disk their options do not exist, and are read from the configuration when they come back.
+ * Keeps the options of a running DRBD as declared. Comparing the two nodes would not find drift, because a change of
+ * the protocol on one node reaches both. While DRBD has no connection or no disk, the net or disk options do not exist;
+ * it reads them from its configuration when it connects or attaches again.
  */
 export const drbdOptions = operation({
   name: "DRBD options",
@@ -36,7 +37,8 @@ export const drbdOptions = operation({
     Object.keys({ ...want.options, ...have?.options }).flatMap((name) =>
       diffField(name, have?.options[name], want.options[name] ?? "default"),
     ),
-  // A whole “adjust” would also connect a node that somebody has disconnected, and attach a disk that has failed.
+  // Only the option commands of `drbdadm adjust` are run. A whole adjust would also connect a node that somebody has
+  // disconnected, and attach a disk that has failed.
   apply: ({ resource }) => [
     runScript(sh`set -e
 commands=$(drbdadm --dry-run adjust ${resource})
@@ -46,7 +48,8 @@ printf '%s\n' "$commands" | sed -nE 's/^drbdsetup[^ ]* ((net|disk|resource)-opti
 
 function parseOptions({ resource, options }: DrbdOptions, output: string): DrbdOptions {
   const [running = [], configured = []] = output.split("## files\n").map(listOptions);
-  // People may set further options in files of their own. If DRBD refuses its files, nobody can tell which those are.
+  // Operators may set further options in their own files, and those are not drift. If drbdadm cannot parse the files,
+  // such options cannot be told apart, so only the declared ones are compared.
   const isInNoFile = (name: string) => configured.length > 0 && configured.every((one) => one.name !== name);
   const compared = running.filter(
     ({ name, isDefault }) => name in options || (!isDefault && name !== "size" && isInNoFile(name)),
@@ -54,7 +57,7 @@ function parseOptions({ resource, options }: DrbdOptions, output: string): DrbdO
   return { resource, options: { ...options, ...Object.fromEntries(compared.map(({ name, value }) => [name, value])) } };
 }
 
-/** The options in the syntax of drbd.conf, where `no-disk-flushes;` is an old spelling of `disk-flushes no;`. */
+/** Parses options in the syntax of drbd.conf, where `no-disk-flushes;` is an old spelling of `disk-flushes no;`. */
 const listOptions = (text: string) =>
   [...text.matchAll(/^\s*(?:no-)?([a-z][a-z\d-]*)[ \t]*"?([^";{\n]*)"?;(.*)$/gm)].map(
     ([, name = "", value = "", comment = ""]) => ({

@@ -8,13 +8,14 @@ const DrbdSecret = z.strictObject({
   resource: z.string().regex(/^[a-z][a-z0-9]*$/),
   secret: z.instanceof(Secret<string>),
 });
-/** The secret by which both sides of a replicated disk know each other. */
+/** The shared secret with which the two nodes of a DRBD resource authenticate each other. */
 export type DrbdSecret = z.infer<typeof DrbdSecret>;
 
 /**
- * Gives DRBD its secret while it works. It asks for it only when a connection begins (`drbd_do_auth` in the kernel), so one that
- * exists goes on, and nothing is fenced. Without a connection there is nothing to change: the next one reads the configuration.
- * Like every start of DRBD, this shows the secret in the node's process list for a moment.
+ * Changes the shared secret of a running DRBD. DRBD checks it only when a connection begins (`drbd_do_auth` in the
+ * kernel), so an existing connection continues, and nothing is fenced. Without a connection there is nothing to change:
+ * the next one reads the configuration. Like every start of DRBD, this shows the secret in the node's process list for
+ * a moment.
  */
 export const drbdSecret = lineOperation({
   name: "disk secret",

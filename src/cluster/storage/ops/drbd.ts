@@ -11,10 +11,10 @@ const Name = z.string().regex(/^[a-z][a-z0-9]*$/);
 const createMetadata = readShellFunctions("cluster/storage/programs/create_drbd_metadata.sh");
 const makeFilesystem = readShellFunctions("cluster/storage/programs/make_drbd_filesystem.sh");
 
-/** A replicated disk on this node: prepared and in use by DRBD, whatever its role and connection. */
+/** A DRBD resource on this node: whether it has metadata and is up, whatever its role and connection state. */
 const DrbdResource = z.strictObject({
   resource: Name,
-  /** The disk below it. */
+  /** Path of DRBD's backing disk. */
   disk: Path,
   metadata: z.boolean(),
   up: z.boolean(),
@@ -29,7 +29,8 @@ export const drbdResource = lineOperation({
   isConfiguration: true,
   state: DrbdResource,
   key: (want) => want.resource,
-  // After a loss of power drbdadm does not dump metadata; what it says of their generations it says of any.
+  // get-gi tests for metadata, because it prints the generation identifiers of any metadata, whereas drbdadm refuses to
+  // dump metadata after a power loss.
   read: ({ resource }) => sh`if drbdadm role ${resource} 2>/dev/null | grep -q /; then echo yes yes
 elif drbdadm get-gi ${resource} >/dev/null 2>&1; then echo yes no
 else echo no no; fi`,
@@ -54,23 +55,24 @@ const Filesystem = z.strictObject({
   device: Path,
   disk: Path,
   type: z.literal("ext4"),
-  /** Folders it is born with. */
+  /** Folders that are created together with the file system. */
   folders: z.array(z.string().regex(/^[a-z][a-z0-9/_-]*$/)),
 });
 
 /**
- * Makes the file system on a replicated disk that never held anything, once both nodes are connected. The first
- * synchronisation of two empty disks is skipped (DRBD's generation identifier is still the one of a new disk on this
- * node, and the peer's disk is as new). Afterwards no node is primary, so that Pacemaker takes over.
+ * Creates the file system on a DRBD device that never held data, once both nodes are connected. The initial
+ * synchronization of the two empty disks is skipped (this node's generation identifier is still that of a new disk, and
+ * the peer's disk is new too). Afterwards neither node is primary, so that Pacemaker can promote one.
  */
 export const filesystem = operation({
   name: "file system",
   isConfiguration: true,
   state: Filesystem,
   key: (want) => want.device,
-  // Internal metadata lie at the end of the disk: the file system is recognised on the disk below, whoever is primary.
-  // blkid would stop at DRBD's own signature; wipefs lists all of them and changes nothing. DRBD writes past the disk's
-  // own cache, which would still show what was there before.
+  // DRBD's internal metadata lies at the end of the disk, so the file system can be recognised on the backing disk,
+  // whichever node is primary. blkid would stop at DRBD's own signature; wipefs lists all signatures and changes
+  // nothing. The buffers are flushed first, because DRBD bypasses the backing disk's page cache, which could still show
+  // older content.
   read: (wants) =>
     joinScripts(
       wants.map(
@@ -98,23 +100,26 @@ make_drbd_filesystem ${resource} ${device} ${type} ${folders}`),
   ],
 });
 
-/** How much of its disks a replicated file system uses. */
+/** The size to which a DRBD device and its file system must have grown. */
 const StorageSize = z.strictObject({
   resource: Name,
   device: Path,
   disk: Path,
-  /** MB of the disks below. */
+  /** The size of each node's backing disk, in MB. */
   storageMb: z.int(),
 });
 
 const mib = 1024 * 1024;
-/** ext4 leaves out a last group that would be too small, and DRBD takes a 32,768th of the disk for its metadata. */
+/**
+ * How many bytes of a backing disk of this size a fully grown file system may leave unused. ext4 omits a last block
+ * group that would be too small, and DRBD takes a 32,768th of the disk for its metadata.
+ */
 const unusedBytes = (disk: number): number => 32 * mib + disk / 16_384;
 
 /**
- * Lets DRBD and the file system on it fill disks that have grown, while it is in use. For the node that has it mounted; both
- * nodes need their larger disk before (DRBD's user guide, "Growing on-line"). DRBD moves its metadata to the new end when
- * the disk is attached, and takes the new size as soon as both disks have it.
+ * Grows the DRBD device and its file system, while in use, to fill enlarged backing disks. It runs on the node that has
+ * the file system mounted, after both nodes have their larger disk (DRBD's user guide, "Growing on-line"). DRBD moves
+ * its metadata to the new end when a disk is attached, and takes the new size as soon as both disks have it.
  */
 export const storageSize = lineOperation({
   name: "storage size",
@@ -133,7 +138,7 @@ export const storageSize = lineOperation({
     const isWanted = isFull && disk > want.storageMb * mib * 0.99;
     return { ...want, storageMb: isWanted ? want.storageMb : Math.floor((blocks * blockSize) / mib) };
   },
-  // DRBD refuses the first command while it synchronizes, which it does with the new space.
+  // `drbdadm resize` is skipped unless the state is Connected: DRBD refuses it while it synchronizes the new space.
   apply: ({ resource, device }) => [
     runScript(sh`set -e
 [ "$(drbdadm cstate ${resource})" != Connected ] || drbdadm resize ${resource}

@@ -3,8 +3,8 @@ import { runScript, sh } from "../../../core/cluster/shell.ts";
 import { lineOperation } from "../../../core/cluster/operation-helpers.ts";
 
 /**
- * Stops all that uses the storage on a web server, and unmounts it. Only then does the NFS server forget its client; it would wait
- * for one that has vanished for the whole grace period of the next takeover.
+ * Stops all services that use the shared storage on a web server, and unmounts it. Only an unmount makes the NFS server
+ * forget the client; for a client that has just vanished, the next takeover would wait the whole grace period.
  */
 export const unmountedContent = lineOperation({
   name: "content mount",

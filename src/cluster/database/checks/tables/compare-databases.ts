@@ -32,18 +32,30 @@ export interface ComparisonContext extends NodeContext {
   readonly report: (sentence: string) => void | Promise<void>;
 }
 
-/** How long the active database reads at a time, and how many times as long as both have worked they then rest. */
+/**
+ * Throttles a table comparison. The active database reads for `seconds` at a time; after each round, the comparison
+ * pauses for `restFactor` times as long as the round took on both servers.
+ */
 export type ComparisonPace = Pick<CutRequest, "seconds" | "restFactor">;
 export const fullPace: ComparisonPace = { seconds: 2, restFactor: 0 };
-/** Writers would keep seven eighths of their rate even if they got nothing done during the reading. */
+/**
+ * A pace at which a table comparison pauses seven eighths of the time. Writers would keep that share of their rate even
+ * if the reading stalled them completely.
+ */
 export const gentlePace: ComparisonPace = { seconds: 0.5, restFactor: 7 };
 
 const tablesPerRequest = 200;
-/** A request that took long has waited for the standby, or rested by itself. */
+/**
+ * Upper limit of the pause after a checksum request. A request that took long has waited for the standby, or has paused
+ * by itself.
+ */
 const longestRestMs = 60_000;
-/** A table without a key is one piece of any size. The node ends a request when MariaDB stops answering. */
+/**
+ * Timeout of one checksum request: a week, because a table without a key is read in one piece, whatever its size. The
+ * program on the node ends a request by itself when MariaDB stops answering.
+ */
 const requestMs = 7 * 24 * 3_600_000;
-/** How often a table is begun before it counts as not compared. */
+/** How many times the comparison of a table is attempted before the table is reported as not compared. */
 const passes = 3;
 
 /**
@@ -78,9 +90,9 @@ export async function compareDatabases(
 }
 
 /**
- * Compares those of some tables that exist, and corrects the stored comparison.
- * @param pace `null` reads no rows, and so finds only those that are gone
- * @throws OpsError as `compareDatabases` does
+ * Compares the named tables between both databases, as far as they exist, and updates the stored comparison result.
+ * @param pace `null` reads no rows, and only removes tables that no longer exist from the stored differences
+ * @throws OpsError when a database does not answer, or not exactly one is active
  */
 export async function compareNamed(
   context: ComparisonContext,
@@ -120,18 +132,21 @@ async function compareListed(
   try {
     return await compareInPasses(context, { ...pair, read }, tables);
   } finally {
-    // Where one node has failed, the other one may still wait for it.
+    // If the request on one node has failed, the request on its peer may still be waiting for it.
     ended.abort();
   }
 }
 
 const toKey = (table: TableName): string => JSON.stringify(table);
 
-/** `site_shop.orders`, or `site_shop.total (function)`. */
+/** Formats the name of a table, or of a view, routine or event: `site_shop.orders`, `site_shop.total (function)`. */
 export const formatName = ([database, name, kind]: TableName): string =>
   toSingleLine(`${database}.${name}`, 130) + (kind === undefined ? "" : ` (${kind})`);
 
-/** The roles, and the tables that either database has. @throws OpsError as `compareDatabases` does */
+/**
+ * Finds out which database is active and which is the standby, and lists the tables that either of them has.
+ * @throws OpsError when a database does not answer, or not exactly one is active
+ */
 export async function listTables(context: NodeContext, cluster: Cluster) {
   const lists = await Promise.all(
     nodesWith(cluster, "db").map(async (node) => ({
@@ -198,7 +213,7 @@ async function compareOnce(
     const rows =
       begun && cursor && `; ${begun.name}: ${begun.activeRows} of about ${pluralize(cursor.estimatedRows, "row")}`;
     await report(`Compared ${done} of ${pluralize(tables.length, "table")}${rows ?? ""}.`);
-    // Each further piece would wait as long in vain.
+    // Skip the rest of a table of which a row range could not be read: each further range would wait as long in vain.
     if (begun?.isComplete === false) [done, cursor] = [done + 1, null];
     if (restFactor > 0) await clock.sleep(Math.min((clock.now() - began) * restFactor, longestRestMs), signal);
   }

@@ -2,7 +2,7 @@ import type { Node } from "../../../../core/cluster/cluster.ts";
 import type { Fact } from "../../../../core/cluster/fact.ts";
 import { pieceSums, type Piece, type PieceSum } from "../../ops/facts/table-sums.ts";
 
-/** The two databases of a comparison, and how to ask them. */
+/** The two database nodes whose tables are compared, and the function that runs a query on one of them. */
 export interface ComparedPair {
   readonly active: Node;
   readonly standby: Node;
@@ -16,12 +16,15 @@ export interface ComparedPiece {
   readonly standby: PieceSum;
 }
 
-/** Whether the server has told what it has. */
+/** Whether a server gave a definite answer for a range of rows: a checksum, or that the table does not exist. */
 export const isKnown = ({ kind }: PieceSum): boolean => kind === "read" || kind === "missing";
 
 type ReadSum = Extract<PieceSum, { kind: "read" }>;
 
-/** Between two versions of MariaDB, as during an upgrade, only engine and columns count. */
+/**
+ * Whether a table has the same definition on both servers. Between two versions of MariaDB, as during an upgrade, only
+ * engine and columns are compared.
+ */
 export const hasSameDefinition = (active: ReadSum, standby: ReadSum): boolean =>
   active.columns === standby.columns &&
   (active.version !== standby.version || active.definition === standby.definition);
@@ -32,10 +35,16 @@ export function isDifferent({ active, standby }: ComparedPiece): boolean {
   return isKnown(active) && (isKnown(standby) || standby.kind === "unreadable") && active.kind !== standby.kind;
 }
 
-/** No snapshot covers a `RENAME` or `DROP`, so one look could take those for a difference. */
+/**
+ * How many times both servers reread a differing row range as of the same transaction. Once is not enough: no snapshot
+ * isolates a `RENAME` or `DROP`, which a single reading could mistake for a difference.
+ */
 const alignedLooks = 2;
 
-/** Has the standby read pieces of the active database. Unequal ones may have been written to, so both read them again at one moment. */
+/**
+ * Has the standby compute checksums of the row ranges that the active database has read. A range that differs may just
+ * have been written to, so both servers read it again as of the same transaction.
+ */
 export async function comparePieces(pair: ComparedPair, pieces: readonly Piece[]): Promise<ComparedPiece[]> {
   const ofActive = pieces.map(({ sum }) => sum);
   const ofStandby = await pair.read(pair.standby, pieceSums({ pieces, restFactor: pair.restFactor }));
@@ -43,7 +52,7 @@ export async function comparePieces(pair: ComparedPair, pieces: readonly Piece[]
   for (let look = 0; look < alignedLooks; look++) {
     const unequal = compared.filter(isDifferent).map(({ piece }) => piece);
     compared = compared.filter((one) => !isDifferent(one));
-    // One snapshot serves many pieces; a lock is kept for one only.
+    // All InnoDB ranges are reread in one snapshot. Other engines need a table lock, which is held for one range only.
     const groups = Map.groupBy(unequal, (piece) => piece.hasSnapshots || piece);
     for (const group of groups.values()) compared.push(...(await readAligned(pair, group)));
   }

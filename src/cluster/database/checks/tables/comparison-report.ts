@@ -4,18 +4,18 @@ import { formatAgo, nameSome, pluralize, toSingleLine } from "../../../../core/u
 import { createFinding, type Finding } from "../../../observation/finding.ts";
 import type { ComparedTable, TableComparison } from "./comparison.ts";
 
-/** Tables that a diff shows; the rest is counted. */
+/** The most tables that a diff lists by name; further ones are only counted. */
 const maxShown = 50;
 
 export const nameTables = (tables: readonly ComparedTable[]): string => nameSome(tables.map(({ name }) => name));
 
-/** One finding, or none. */
+/** Returns one finding that names the tables which differ between the databases, or no finding if none differs. */
 export const findDifferences = (different: readonly ComparedTable[] = []): Finding[] =>
   different.length === 0
     ? []
     : [createFinding("degraded", `tables differ between the databases: ${nameTables(different)}`, "tables")];
 
-/** The worst first. */
+/** Turns the result of a table comparison into findings, the most severe first. */
 export function listComparisonFindings(comparison: TableComparison, now: number): Finding[] {
   const { at, identical, different } = comparison;
   const when = `(compared ${now - at < 1000 ? "just now" : formatAgo(now - at)})`;
@@ -28,7 +28,7 @@ export function listComparisonFindings(comparison: TableComparison, now: number)
   ];
 }
 
-/** A line for each reason. */
+/** Explains why tables could not be compared: one line for each reason, with the names of its tables. */
 export function explainUncompared({ active, standby, uncompared }: TableComparison): string[] {
   const byReason = Map.groupBy(uncompared, ({ verdict, error }) => {
     if (verdict === "stopped") return `${standby} does not replicate`;
@@ -39,7 +39,10 @@ export function explainUncompared({ active, standby, uncompared }: TableComparis
   return [...byReason].map(([reason, tables]) => `not compared, because ${reason}: ${nameTables(tables)}`);
 }
 
-/** Each table that differs: what the standby has, and what the active database has, which counts as right. */
+/**
+ * Formats a diff of the tables that differ between the databases. The active database's side is shown as the correct
+ * one.
+ */
 export function diffTables({ active, standby, different }: TableComparison): string[] {
   if (different.length === 0) return [];
   const lines = different
@@ -69,7 +72,7 @@ function describeStandby(table: ComparedTable): string {
   return activeRows === standbyRows ? `${rows}, with other values` : rows;
 }
 
-/** Why a comparison did not come to its end, without a full stop. */
+/** Says why a table comparison failed, as a clause without a full stop. */
 export function explainFailure(error: unknown): string {
   const { node, message, output = "" } = toFailure(error);
   const why = toSingleLine(`${message} ${output}`.trim(), 400).replace(/\.$/, "");

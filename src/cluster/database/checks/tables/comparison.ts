@@ -1,23 +1,32 @@
 import { z } from "zod";
 import type { Services } from "../../../../core/run/services.ts";
 
-/** Each of them outweighs those before it, where the pieces of a table disagree. */
+/**
+ * The possible results of comparing a table. If its row ranges have different results, the one latest in this list
+ * wins.
+ */
 export const tableVerdicts = ["identical", "busy", "stopped", "unreadable", "rows", "definition", "damaged"] as const;
 
 const ComparedTable = z.object({
-  /** `site_shop.orders`. */
+  /** Database and name of the table, such as `site_shop.orders`. */
   name: z.string(),
   /** `view`, `function`, `event` …; absent for a table. */
   kind: z.string().exactOptional(),
-  /** `unreadable` is about the active database, `damaged` about the standby. */
+  /**
+   * The result of the comparison. `unreadable` means that the active database cannot read the table, `damaged` that the
+   * standby cannot.
+   */
   verdict: z.enum(tableVerdicts),
-  /** `null` where there is no such table. */
+  /** The number of rows on each server; `null` where that server has no such table. */
   activeRows: z.int().nullable(),
   standbyRows: z.int().nullable(),
-  /** False where some pieces could not be compared, so that not all rows were counted. */
+  /** False if some row ranges could not be compared, so that not all rows were counted. */
   isComplete: z.boolean(),
   error: z.string().nullable(),
-  /** When it was last seen to differ, in milliseconds since 1970, and which database was active when that was first seen. */
+  /**
+   * When the table was last seen to differ, in milliseconds since 1970, and which node was the active database when the
+   * difference was first seen.
+   */
   found: z.object({ at: z.number(), active: z.string() }).exactOptional(),
 });
 export type ComparedTable = z.infer<typeof ComparedTable>;
@@ -26,9 +35,14 @@ const differs = ({ verdict }: ComparedTable): boolean => ["rows", "definition", 
 export const isUncompared = (table: ComparedTable): boolean => table.verdict !== "identical" && !differs(table);
 
 const TableComparison = z.object({
-  /** What was read before this time is outdated: the last comparison of all tables began then, or the standby got a new copy. */
+  /**
+   * When the last comparison of all tables began, or the standby got a new copy of the data, in milliseconds since
+   * 1970. Differences that were read before this time are outdated.
+   */
   began: z.number().exactOptional(),
-  /** When that of all tables ended, in milliseconds since 1970; 0 where only single ones were compared. */
+  /**
+   * When the last comparison of all tables ended, in milliseconds since 1970; 0 if only single tables were compared.
+   */
   at: z.number(),
   active: z.string(),
   standby: z.string(),
@@ -40,16 +54,22 @@ export type TableComparison = z.infer<typeof TableComparison>;
 
 export const comparisonSnapshot = "table comparison";
 
-/** The last comparison that came to its end, whoever began it. */
+/** Loads the stored result of the last completed table comparison, whichever command or background job ran it. */
 export async function loadComparison({ snapshots }: Services, cluster: string): Promise<TableComparison | undefined> {
   return TableComparison.safeParse((await snapshots.last(cluster, comparisonSnapshot))?.facts).data;
 }
 
-/** The tables that differ. Earlier versions noted time and roles only for the whole comparison. */
+/**
+ * The tables that differ, each with `found`. Results stored by earlier versions of Nonet lack that field, and get the
+ * time and the active node of the whole comparison.
+ */
 export const listDifferences = (comparison: TableComparison | undefined) =>
   comparison?.different.map((table) => ({ found: { at: comparison.at, active: comparison.active }, ...table })) ?? [];
 
-/** Forgets all that was found about a standby whose data has just been replaced, and what running comparisons have read of it. */
+/**
+ * Resets the stored table comparison after the standby's data was replaced. Comparisons that are still running then
+ * discard the differences that they found in the old data.
+ */
 export async function forgetComparison(
   { snapshots, clock }: Services,
   cluster: string,
@@ -66,8 +86,9 @@ interface ComparisonScope {
 }
 
 /**
- * What differs after a comparison. Comparisons can overlap, so the later reading of a table counts: a known difference ends only if
- * this comparison began after it was seen, and a new one is dropped if the stored comparison began after it was seen.
+ * Merges the results of a table comparison with the stored differences. Comparisons can overlap, so the later reading
+ * of a table counts: a known difference ends only if this comparison began after it was seen, and a new one is dropped
+ * if the stored comparison began after it was seen.
  */
 export function mergeDifferences(
   last: TableComparison | undefined,
@@ -87,17 +108,23 @@ export function mergeDifferences(
   return [...merged.values()];
 }
 
-/** A release that finds more than the one before it gets a new name here, and so compares each cluster once more. */
+/**
+ * The key under which a request for a full table comparison is stored. A release of Nonet that detects more kinds of
+ * differences changes the key, so that each cluster is compared once more.
+ */
 const requestSnapshot = "comparison request with definitions";
 
-/** Comparisons before this time do not count; 0 where all do. */
+/**
+ * Loads the time at which a full table comparison was requested, in milliseconds since 1970. Comparisons before it do
+ * not count. 0 if none was requested.
+ */
 export async function loadComparisonRequest({ snapshots }: Services, cluster: string): Promise<number> {
   return z.number().safeParse((await snapshots.last(cluster, requestSnapshot))?.facts).data ?? 0;
 }
 
 /**
- * Earlier versions could leave the databases different, so the first build of a cluster that they have run asks the bot for a
- * comparison. Returns whether this one did.
+ * Requests a full table comparison at the first build of a cluster that an earlier version of Nonet has run, because
+ * those versions could leave the databases different. Returns whether this call made the request.
  */
 export async function requestFirstComparison(
   { snapshots, clock }: Services,

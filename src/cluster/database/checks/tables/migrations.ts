@@ -5,11 +5,14 @@ import { changedTables } from "../../ops/facts/changed-tables.ts";
 import { queryRole, type NodeContext } from "../../../observation/query-node.ts";
 import { formatName } from "./compare-databases.ts";
 
-/** A table whose definition has changed, at the latest in this second since 1970. */
+/** A table whose definition has changed, no later than `until` (seconds since 1970). */
 const ChangedTable = z.object({ name: z.string(), until: z.int() });
 export type ChangedTable = z.infer<typeof ChangedTable>;
 
-/** `open` are those that have not been compared since. */
+/**
+ * Schema changes up to `until` (seconds since 1970). `open` lists the changed tables that have not been compared
+ * between the two databases since.
+ */
 const DefinitionChanges = z.object({ until: z.int(), open: z.array(ChangedTable) });
 export type DefinitionChanges = z.infer<typeof DefinitionChanges>;
 
@@ -19,7 +22,7 @@ export async function loadChanges({ snapshots }: Services, cluster: string): Pro
   return DefinitionChanges.safeParse((await snapshots.last(cluster, changesSnapshot))?.facts).data;
 }
 
-/** The stored changes, and those that the active database has had since. */
+/** Returns the stored schema changes, plus those that the active database has had since they were stored. */
 export async function readChanges(context: NodeContext, cluster: Cluster): Promise<DefinitionChanges | undefined> {
   const known = await loadChanges(context.services, cluster.blueprint.name);
   const since = known?.until ?? Math.floor(context.services.clock.now() / 1000);

@@ -4,9 +4,9 @@ import { sqlText } from "../sql.ts";
 import { unreadableFactError } from "../../../../core/cluster/unreadable-fact.ts";
 
 /**
- * Whether a database server has applied a position of the other one; waits for it.
+ * Waits until a database server has applied a GTID position of its peer, and returns whether it did so in time.
  * @param position `1-1-120`, or empty when there is nothing to wait for
- * @param seconds how long it waits at most
+ * @param seconds the longest time to wait
  */
 export function hasApplied(position: string, seconds: number): Fact<boolean> {
   return {

@@ -5,15 +5,18 @@ import { TableName } from "./table-sums.ts";
 import { nonEmptyLines, parseJsonOutput } from "../../../../core/cluster/unreadable-fact.ts";
 
 export interface ChangedTables {
-  /** The second since 1970 up to which the node has looked. */
+  /** The end of the period that was searched for schema changes, in seconds since 1970. */
   readonly until: number;
   readonly tables: readonly TableName[];
 }
 
-/** MariaDB writes `a-b` as `a@002db` in the name of a file. */
+/** SQL that decodes a name from MariaDB's encoding for file names, in which `a-b` is `a@002db`. */
 const decodeName = (group: string): string => `CONVERT(CONVERT(_binary'${group}' USING filename) USING utf8mb4)`;
 
-/** A program of sed that turns paths of definition files into queries for their names. @param kind as SQL, with an escaped comma */
+/**
+ * A sed program that turns paths of `.frm` and `.TRG` files into queries that print database and table name as JSON.
+ * @param kind SQL for a third element of the JSON array, beginning with an escaped comma
+ */
 const toQueries = (kind = ""): string =>
   String.raw`\,^\./(mysql|sys)/,d; s,^\./([0-9A-Za-z_@]+)/([0-9A-Za-z_@]+)\.(frm|TRG)$,SELECT JSON_ARRAY(${decodeName("\\1")}\, ${decodeName("\\2")}${kind});,p`;
 
@@ -26,8 +29,9 @@ const selectPrograms = (since: number): string =>
     .join(" ");
 
 /**
- * The tables, views, routines and events that were created, altered or renamed after a second, and the tables whose triggers were. It
- * goes by the times of files, which opens no table. `null` on the standby.
+ * Lists the tables, views, routines and events that were created, altered or renamed after `since` (seconds since
+ * 1970), and the tables whose triggers were. Tables are found by the times of their files, so none is opened. `null` on
+ * the standby.
  */
 export const changedTables = (since: number): Fact<ChangedTables | null> => ({
   name: "changed tables",

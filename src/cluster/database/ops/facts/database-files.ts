@@ -3,22 +3,22 @@ import { sendPython } from "../../../../core/cluster/node-program.ts";
 import { sh } from "../../../../core/cluster/shell.ts";
 import { completeLines, unreadableFactError } from "../../../../core/cluster/unreadable-fact.ts";
 
-/** The files of a database server, in bytes. */
+/** The sizes of a database server's files, and its free disk space, in bytes. */
 export interface DatabaseFiles {
-  /** What a copy holds: tables and undo logs, but no binary, relay or slow log. */
+  /** The size of a physical copy: tables and undo logs, but no binary, relay or slow query log. */
   readonly copied: number;
-  /** By the name of its folder. */
+  /** The size of each database, by the name of its folder. */
   readonly databases: Readonly<Record<string, number>>;
   readonly redoLog: number;
   readonly free: number;
-  /** What an interrupted re-clone or restore has left, and the next one deletes first. */
+  /** Bytes that an interrupted re-clone or restore has left behind; the next one deletes them first. */
   readonly leftovers: { readonly reclone: number; readonly restore: number };
 }
 
-/** Also of a server that is stopped. */
+/** Measures the files in MariaDB's data directory. This also works while the server is stopped. */
 export const databaseFiles: Fact<DatabaseFiles> = {
   name: "database files",
-  // du also fails for a table that is dropped meanwhile.
+  // The exit status of du is ignored, because it also fails when a table is dropped while it runs.
   script: sh`(cd /var/lib/mysql && df -B1 --output=avail . | tail -n 1 && {
   du -sB1 -- */ ibdata* undo* aria_log* ib_logfile0 /var/lib/mysql.nonet /var/lib/mysql.before /var/lib/mysql.restored 2>/dev/null
   echo complete
@@ -41,7 +41,7 @@ export const databaseFiles: Fact<DatabaseFiles> = {
   simulate: () => "20000000000\n20000000\tibdata1\n100000000\tib_logfile0\ncomplete\n",
 };
 
-/** The share of their size that the tables keep when they are packed. */
+/** Estimates, from samples, the compressed size of the table files as a fraction of their size. */
 export const packedShare: Fact<number> = {
   name: "packed share",
   script: sh`${sendPython("cluster/database/programs/sample_packing.py")} /var/lib/mysql`,
@@ -53,8 +53,8 @@ export const packedShare: Fact<number> = {
 };
 
 /**
- * The files of Aria tables with a backtick in their name, or in that of their database. mariadb-backup 10.11 and 11.8 do not quote it,
- * and fail.
+ * Lists the Aria tables with a backtick in their name, or in that of their database. mariadb-backup 10.11 and 11.8 do
+ * not quote the backtick, and fail.
  */
 export const uncopyableTables: Fact<readonly string[]> = {
   name: "uncopyable tables",

@@ -8,20 +8,21 @@ import { completeLines } from "../../../../core/cluster/unreadable-fact.ts";
 export interface DatabaseSession {
   readonly id: number;
   readonly user: string;
-  /** With its port, so that it tells this connection from any later one. */
+  /** The client's address with its port, which tells this connection from any later one. */
   readonly host: string;
-  /** `null` while it is idle. The values in its text are masked. */
+  /** The running query; `null` while the session is idle. The values in its text are masked. */
   readonly query: { readonly id: number; readonly seconds: number; readonly text: string } | null;
   readonly state: string;
-  /** `since` is in seconds since 1970. */
+  /** The open InnoDB transaction, if any. `since` is its start, in seconds since 1970. */
   readonly transaction: { readonly since: number; readonly seconds: number; readonly changedRows: number } | null;
-  /** Whether it holds a lock on a table. */
+  /** Whether the session holds a metadata lock on a table. */
   readonly holdsTable: boolean;
-  /** The sessions that it waits for. */
+  /** Ids of the sessions whose locks this session waits for. */
   readonly blockers: readonly number[];
 }
 
-// Each table is read once: with thousands of sessions, a join of two takes seconds.
+// Each information_schema table is read once and joined in TypeScript: with thousands of sessions, an SQL join takes
+// seconds.
 const question = `
 SELECT JSON_ARRAY('session', id, user, host, command, time, IFNULL(state, ''), LEFT(info, 400), query_id)
   FROM information_schema.processlist WHERE id <> CONNECTION_ID() AND command <> 'Killed';
@@ -55,7 +56,7 @@ function joinRows(rows: readonly Row[]): DatabaseSession[] {
   const transactions = rows.filter((row) => row[0] === "transaction");
   const locks = rows.filter((row) => row[0] === "lock");
   const byThread = new Map(transactions.map((row) => [row[1], row]));
-  // Those that only read share the id 0.
+  // Read-only transactions all have the id 0, so they are left out.
   const threadOf = new Map(transactions.filter(([, , id]) => id !== "0").map(([, thread, id]) => [id, thread]));
   const rowBlockers = new Map(
     rows.flatMap((row) => (row[0] === "wait" ? [[threadOf.get(row[1]), threadOf.get(row[2])] as const] : [])),

@@ -2,14 +2,22 @@ import type { Fact } from "../../../../core/cluster/fact.ts";
 import { sh } from "../../../../core/cluster/shell.ts";
 import { unreadableFactError } from "../../../../core/cluster/unreadable-fact.ts";
 
-/** What is needed to copy a database server, or to be copied to. */
+/**
+ * The versions, size and binary log start of a database server, which are checked before it sends or receives a copy.
+ */
 interface DatabaseSize {
-  /** `10.11.19-MariaDB-0+deb12u1` of the server and of the tool that copies it. */
+  /**
+   * The versions of the server, such as `10.11.19-MariaDB-0+deb12u1`, and of mariadb-backup (`tool`), such as
+   * `10.11.19`.
+   */
   readonly server: string;
   readonly tool: string;
-  /** KiB its files take, with its logs. */
+  /** The size of the data directory in KiB, logs included. */
   readonly usedKib: number;
-  /** The position at which its oldest binary log begins: `1-1-100`; empty when it begins with the server. */
+  /**
+   * The GTID position at which the oldest binary log begins, such as `1-1-100`; empty if no transaction precedes that
+   * log.
+   */
   readonly start: string;
 }
 
@@ -34,7 +42,7 @@ echo end`,
   },
 };
 
-/** Up to where a copy goes that a server was started from; `null` for one that was not started from a copy. */
+/** The GTID position of the physical copy that a server was started from; `null` if it was not started from a copy. */
 export const copyPosition: Fact<string | null> = {
   name: "seed position",
   script: sh`if [ -e /var/lib/mysql/nonet-seed ]; then cut -f 3 /var/lib/mysql/*_binlog_info; else echo none; fi`,

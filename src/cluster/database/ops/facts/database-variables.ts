@@ -6,7 +6,10 @@ import { completeLines } from "../../../../core/cluster/unreadable-fact.ts";
 /** A global variable of a running MariaDB. */
 interface DatabaseVariable {
   readonly value: string;
-  /** `SQL` for one that was set at run time, `AUTO` for one that follows from others, `CONFIG`, `COMPILE-TIME` … */
+  /**
+   * Where the value comes from: `SQL` (set at run time), `AUTO` (derived from other variables), `CONFIG`,
+   * `COMPILE-TIME` …
+   */
   readonly origin: string;
 }
 export type DatabaseVariables = Readonly<Record<string, DatabaseVariable>>;
@@ -16,7 +19,7 @@ FROM information_schema.system_variables WHERE variable_scope <> 'SESSION ONLY';
 
 const Row = z.tuple([z.string(), z.string(), z.string()]);
 
-/** All of them, by name. */
+/** Reads all global variables of a running MariaDB, by their names in lower case. */
 export const databaseVariables: Fact<DatabaseVariables> = {
   name: "database variables",
   script: sh`mariadb --skip-ssl --batch --raw --skip-column-names --connect-timeout=3 -e ${question}`,

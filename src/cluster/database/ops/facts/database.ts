@@ -2,13 +2,16 @@ import type { Fact } from "../../../../core/cluster/fact.ts";
 import { sh } from "../../../../core/cluster/shell.ts";
 import { unreadableFactError } from "../../../../core/cluster/unreadable-fact.ts";
 
-/** A MariaDB error: its number and its words. */
+/** A MariaDB error: its number and its message. */
 export interface SqlError {
   readonly code: number;
   readonly text: string;
 }
 
-/** By the states of the threads that apply. */
+/**
+ * The kinds of slow work that hold up replication, each with a pattern for the processlist state of the applier
+ * threads.
+ */
 const slowStates = [
   ["lock", /Waiting for [^,]*lock/],
   ["search", /find_row/],
@@ -16,26 +19,34 @@ const slowStates = [
 ] as const;
 export type SlowWork = (typeof slowStates)[number][0];
 
-/** Where a database server replicates from, and how far it is. */
+/** A server's replication status, from SHOW SLAVE STATUS: its source, its threads and its progress. */
 interface ReplicationSource {
   readonly host: string;
-  /** The threads that receive and apply: `Yes`, `No`, `Connecting`, `Preparing`. */
+  /**
+   * The states of the I/O thread (`receives`) and the SQL thread (`applies`): `Yes`, `No`, `Connecting`, `Preparing`.
+   */
   readonly receives: string;
   readonly applies: string;
-  /** Seconds behind the other; `null` while that is not known. */
+  /** Seconds behind the source (`Seconds_Behind_Master`); `null` while that is not known. */
   readonly lag: number | null;
   readonly byGtid: boolean;
   readonly receiveError: SqlError | null;
   readonly applyError: SqlError | null;
-  /** The last transactions received, applied or not. */
+  /** The GTID position that the I/O thread has received (`Gtid_IO_Pos`), whether applied or not. */
   readonly received: string;
   /** The event that is applied next: file and position in the source's binary log. */
   readonly at: string;
-  /** Settings by which it skips or redirects writes: `replicate_ignore_db = shop`. Absent without any. */
+  /**
+   * The replication filters that skip or redirect writes, such as `replicate_ignore_db = shop`. Absent if there are
+   * none.
+   */
   readonly filters?: readonly string[];
-  /** Its `MASTER_DELAY`, which shows as lag only while there are writes. Absent without one. */
+  /** The configured `MASTER_DELAY`, which shows as lag only while there are writes. Absent if it is 0. */
   readonly delaySeconds?: number;
-  /** What holds it up at this moment. Absent without lag, and while it applies ordinary writes. */
+  /**
+   * The kind of work that holds up the applier at this moment. Absent without lag, and while it applies ordinary
+   * writes.
+   */
   readonly slowWork?: SlowWork;
 }
 
@@ -43,22 +54,28 @@ interface ReplicationSource {
 export interface DatabaseState {
   readonly readOnly: boolean;
   readonly serverId: number;
-  /** The GTID domain of what is written here first. */
+  /** `gtid_domain_id`: the GTID domain of the transactions that originate on this server. */
   readonly domain: number;
-  /** Last transaction of each domain and server in the binary log: `1-1-120,2-2-7`. */
+  /** `gtid_binlog_state`: the last GTID of each domain and server in the binary log, such as `1-1-120,2-2-7`. */
   readonly written: string;
-  /** Last transaction of each domain that came from the other server. */
+  /** `gtid_slave_pos`: the last GTID of each domain that was applied by replication. */
   readonly applied: string;
   readonly autoIncrement: { readonly step: number; readonly offset: number };
-  /** As source and as replica: `ON`, `OFF`, or `ON, but no replica acknowledges`. */
+  /**
+   * The state of semi-synchronous replication, as source and as replica: `ON`, `OFF`, or
+   * `ON, but no replica acknowledges`.
+   */
   readonly semiSync: { readonly source: string; readonly replica: string };
-  /** `null` when it does not replicate. */
+  /** The replication status; `null` if no replication source is configured. */
   readonly source: ReplicationSource | null;
-  /** It has replicated with a filter since it got its data, so it may lack rows although its position is right. */
+  /**
+   * Set if the server has replicated with a filter since it got its data, so it may lack rows although its GTID
+   * position is right.
+   */
   readonly wasFiltered?: true;
 }
 
-/** Both replication threads run. */
+/** Whether both replication threads, I/O and SQL, are running. */
 export const isReplicating = ({ source }: DatabaseState): boolean =>
   source?.receives === "Yes" && source.applies === "Yes";
 
@@ -72,11 +89,17 @@ SELECT variable_name, variable_value FROM information_schema.global_status
 SHOW ALL SLAVES STATUS\\G
 SELECT 'yes' AS complete\\G`;
 
-/** Asked only during lag, because it goes through all sessions. */
+/**
+ * The query for the states of the applier threads. It is run only during replication lag, because it scans all
+ * sessions.
+ */
 const applierQuestion = `SELECT GROUP_CONCAT(DISTINCT state) AS applier_states FROM information_schema.processlist
   WHERE command IN ('Slave_SQL', 'Slave_worker')\\G`;
 
-/** MariaDB's own word on its role, its position and its replication; `null` when there is no server to answer. */
+/**
+ * Queries MariaDB for `read_only`, its GTID positions and its replication status; `null` when the client cannot
+ * connect.
+ */
 export const databaseState: Fact<DatabaseState | null> = {
   name: "database state",
   // TLS on the local socket protects nothing, and doubles the client's processor time.
@@ -103,7 +126,7 @@ esac
     text("complete");
     const semi = (name: string, isOn: boolean) =>
       number(name) === 0 ? "OFF" : isOn ? "ON" : "ON, but no replica acknowledges";
-    // Without any replica the status stays ON until the first write.
+    // With no replica connected, the semi-sync status stays ON until the first write, so the replicas are counted too.
     const alone = found.get("RPL_SEMI_SYNC_MASTER_CLIENTS") === "0";
     return {
       readOnly: number("read_only") > 0,
@@ -169,7 +192,10 @@ function sourceOf(
   };
 }
 
-/** What a database server has in the canary's row of the status page; empty where there is none. */
+/**
+ * Reads the canary, a test value in the status page's table that shows whether a write has reached this database
+ * server. Empty if the row is missing.
+ */
 export function readCanary(database: string): Fact<string> {
   return {
     name: "database canary",

@@ -13,23 +13,26 @@ const OpenTransaction = z.object({
   user: z.string(),
   host: z.string(),
   seconds: z.number(),
-  /** When InnoDB began it, in seconds since 1970. */
+  /** When InnoDB began the transaction, in seconds since 1970. */
   since: z.number().nullable(),
-  /** A table that it has locked for writing, `site.orders`; empty if it only reads. */
+  /** A table that the session has locked for writing, such as `site.orders`; empty if the session only reads. */
   table: z.string().transform((name) => toSingleLine(name)),
-  /** Shrinks during a rollback. */
+  /** The number of rows that the transaction has changed; it shrinks during a rollback. */
   changedRows: z.number(),
-  /** Whether it is a thread of replication that applies the peer's writes. */
+  /** Whether the session is a replication thread that applies the peer's writes. */
   isApplier: flag,
-  /** Whether it waits for a lock. */
+  /** Whether the session waits for a lock. */
   isBlocked: flag,
-  /** Processor time of its thread while it applies or runs a long statement, else 0. Nothing else shows that a scan or an ALTER TABLE advances. */
+  /**
+   * CPU time of the session's thread, in clock ticks, while it applies replicated writes or runs a long statement;
+   * otherwise 0. Nothing else shows that a table scan or an ALTER TABLE advances.
+   */
   ticks: z.number(),
 });
-/** What one session has open in a database server. */
+/** The open transaction or table lock of one MariaDB session. */
 export type OpenTransaction = Readonly<z.infer<typeof OpenTransaction>>;
 
-// Grouped and not joined: with thousands of sessions, a join of these tables takes seconds.
+// The query uses UNION ALL and GROUP BY, because a join of these tables takes seconds with thousands of sessions.
 const question = `
 SELECT IF(MAX(blocked), 0, MAX(thread)), JSON_OBJECT('kind', IF(MAX(locks_table), 'table lock', 'transaction'), 'session', id,
   'user', MAX(user), 'host', MAX(host), 'seconds', MAX(age), 'since', MAX(since), 'table', MAX(written), 'changedRows', MAX(changed),
@@ -46,7 +49,7 @@ FROM (
     lock_mode = 'MDL_SHARED_NO_READ_WRITE', 1 FROM information_schema.metadata_lock_info WHERE lock_type <> 'User lock'
 ) AS parts GROUP BY id HAVING (MAX(is_open) OR MAX(blocked)) AND (MAX(applier) OR MAX(user) <> 'system user')`;
 
-/** The transactions and locks of clients and of replication. */
+/** Lists the open transactions and table locks of clients and of replication threads. */
 export const openTransactions: Fact<readonly OpenTransaction[]> = {
   name: "open work",
   script: sh`sessions=$(mariadb --skip-ssl --default-character-set=utf8mb4 --batch --raw --skip-column-names --connect-timeout=3 -e ${question}) || exit 1

@@ -6,27 +6,30 @@ import { watchProgress } from "../../../machine/ops/watch-progress.ts";
 
 const decodeFunction = readShellFunctions("cluster/database/programs/decode_binlog.sh");
 
-/** How many tables are listed; the file has the rest. */
+/**
+ * The most entries (a table and a kind of change) in the summary of saved transactions; the saved file has all of them.
+ */
 const maxTables = 30;
 
-/** What transactions did, without what is in them. */
+/** A summary of saved transactions: which tables they changed and how often, without the contents of any row. */
 export const AffectedTables = z.object({
-  /** Changed rows: `site.orders`, `INSERT INTO`, how many. */
+  /** The number of changed rows for each table (`site.orders`) and kind of change (`INSERT INTO`). */
   rows: z.array(z.object({ table: z.string(), verb: z.string(), count: z.int() })).readonly(),
-  /** Statements that changed tables themselves. */
+  /** The number of DDL statements. */
   statements: z.int(),
 });
 export type AffectedTables = Readonly<z.infer<typeof AffectedTables>>;
 
 /**
- * Prints transactions of a server's binary logs: as statements that could be run again, and row by row in words.
- * @param start the position right before them; empty for the beginning
- * @param domains the domains they are in: `1,2`
+ * Prints transactions from a server's binary logs, both as statements that could be run again and as readable row
+ * changes.
+ * @param start the GTID position right before the transactions; empty for the beginning of the logs
+ * @param domains their GTID domains, such as `1,2`
  */
 export const decodeBinlog = (start: string, domains: string): Script => sh`${includeScript(decodeFunction)}
 decode_binlog ${start} ${domains}`;
 
-/** Keeps what comes in a file of root, whole or not at all. */
+/** Writes standard input atomically to a file that only root can read. */
 export const writePrivateFile = (path: string): Script => sh`set -e
 umask 077
 mkdir -p -m 0700 ${path.slice(0, path.lastIndexOf("/"))}
@@ -34,7 +37,9 @@ cat >${`${path}.part`}
 sync ${`${path}.part`}
 mv -fT ${`${path}.part`} ${path}`;
 
-/** Which tables such a file changes and how often; the rows themselves stay on the node. */
+/**
+ * Counts the changes per table in a file that `decodeBinlog` has produced. The contents of the rows stay on the node.
+ */
 export const affectedTables = (path: string): Fact<AffectedTables> => ({
   name: "orphans",
   script:

@@ -4,17 +4,23 @@ import { copyDays } from "../../../../core/run/risk-of-loss.ts";
 import { siteDatabase } from "../../../../core/settings/hosted-site.ts";
 import { completeLines } from "../../../../core/cluster/unreadable-fact.ts";
 
-/** The safety copies of a site's database. */
+/** The SQL dumps of a site's database that were taken as safety copies before risky commands. */
 export interface SiteDumps {
   readonly site: string;
-  /** That of the version which visitors get. */
+  /** Name of the database of the site's live version. */
   readonly database: string;
-  /** Bytes of the newest one, and of those that would make way for the next; 0 without any. */
+  /**
+   * Sizes in bytes: of the newest dump, and of the expired dumps that are deleted when the next is taken. 0 if there
+   * are none.
+   */
   readonly newest: number;
   readonly expired: number;
 }
 
-/** Of all sites; none on the standby storage node. @param storage where that node has the disk */
+/**
+ * Measures the safety dumps of all sites on a storage node. The list is empty on the standby.
+ * @param storage the folder in which that node has the shared storage
+ */
 export const siteDumps = (storage: string): Fact<readonly SiteDumps[]> => ({
   name: "site dumps",
   script: sh`for files in ${storage}/sites/*/files; do

@@ -7,32 +7,44 @@ import { completeLines, parseJsonOutput } from "../../../../core/cluster/unreada
 export const TableName = z.object({ database: z.string(), table: z.string() });
 export type TableName = z.infer<typeof TableName>;
 
-/** `site_shop.orders`, fit for a card. */
+/** Formats a table's name as one line for a chat message, such as `site_shop.orders`. */
 export const formatTableName = ({ database, table }: TableName): string => toSingleLine(`${database}.${table}`);
 
 const TableRisk = TableName.extend({
-  /** Both are MariaDB's estimates. */
+  /** The table's rows and bytes, both as MariaDB estimates them. */
   rows: z.number(),
   bytes: z.number(),
   hasKey: z.coerce.boolean(),
-  /** Its `nonet_row` has AUTO_INCREMENT, so the application cannot add an id. */
+  /**
+   * Whether the table's invisible key `nonet_row` is of the outdated AUTO_INCREMENT kind, which keeps the application
+   * from adding an AUTO_INCREMENT id.
+   */
   hasCountingKey: z.coerce.boolean().optional(),
-  /** Why it cannot get an invisible key. */
+  /** Why Nonet cannot add an invisible key to the table; `null` if it can. */
   obstacle: z.enum(["not InnoDB", "partitioned", "system-versioned"]).nullable(),
-  /** How many more rows its AUTO_INCREMENT can number, once four fifths of the range are used; otherwise `null`. */
+  /**
+   * How many more rows the table's AUTO_INCREMENT can number, once four fifths of the range are used; otherwise `null`.
+   */
   idsLeft: z.number().nullable(),
 });
-/** A table that has no key or an outdated one, or whose ids run out. */
+/**
+ * A table that has no primary key, has an outdated invisible key of Nonet's, or is running out of AUTO_INCREMENT
+ * values.
+ */
 export type TableRisk = Readonly<z.infer<typeof TableRisk>>;
 
-/** Of a column: `nonet_row` as earlier versions of Nonet made it, and as it is in the middle of a repair. */
+/**
+ * An SQL condition on `information_schema.columns` that matches the invisible key `nonet_row` with AUTO_INCREMENT.
+ * Earlier versions of Nonet created it that way, and it is that way in the middle of `/repair tables`.
+ */
 export const isCountingKey = "column_name = 'nonet_row' AND extra LIKE '%auto_increment%INVISIBLE%'";
 
 const isOfSites =
   "NOT @@read_only AND table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
 
-// Grouped and not joined, so that each list is read once. A unique key without NULL shows as PRI, too. AUTO_INCREMENT has an index
-// that serves as well, but a nonet_row that is not yet unique is an unfinished repair.
+// The query groups instead of joining, so that each information_schema table is read once. A unique key without NULL
+// shows as PRI, too. The index of an AUTO_INCREMENT column also counts as a key, except that of a nonet_row which is
+// not yet unique: that is an unfinished repair.
 const question = `
 SELECT IF(@@read_only, 'standby', 'active');
 SELECT JSON_OBJECT('database', MAX(db), 'table', MAX(name), 'rows', MAX(row_count), 'bytes', MAX(bytes), 'hasKey', MAX(keyed),
@@ -53,7 +65,10 @@ FROM (
 HAVING MAX(row_count) IS NOT NULL AND (NOT MAX(keyed) OR MAX(counts) OR MAX(next_id) > 0.8 * MAX(last_id));
 SELECT 'complete'`;
 
-/** `null` on a standby, which does not learn of the ids that failed inserts use up. It opens every table, so it is no part of a status. */
+/**
+ * Lists the tables that lack a key or run out of AUTO_INCREMENT values. `null` on a standby, which does not learn of
+ * the ids that failed inserts use up. The query opens every table, so the status command does not run it.
+ */
 export const tableRisks: Fact<readonly TableRisk[] | null> = {
   name: "keys and ids of tables",
   script: sh`mariadb --skip-ssl --default-character-set=utf8mb4 --batch --raw --skip-column-names --connect-timeout=3 -e ${question}`,

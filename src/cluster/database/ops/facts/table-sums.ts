@@ -21,18 +21,21 @@ const PieceSum = z.discriminatedUnion("kind", [
   }),
   z.object({ kind: z.literal("unreadable"), error: z.string() }),
   z.object({ kind: z.literal("missing") }),
-  /** The table is locked or being altered, or the standby is too far behind. */
+  /** No checksum, because the table is locked or being altered, or the standby is too far behind. */
   z.object({ kind: z.literal("busy") }),
-  /** The standby is behind, and does not replicate. */
+  /** No checksum, because the standby is behind and its replication is stopped. */
   z.object({ kind: z.literal("stopped") }),
 ]);
 export type PieceSum = z.infer<typeof PieceSum>;
 
-/** A range of rows, with its sum on the active database. `clauses` has values of keys, so it is neither stored nor shown. */
+/**
+ * A range of a table's rows, with its checksum on the active database. `clauses`, the SQL that selects the range,
+ * contains key values, so it is neither stored nor shown.
+ */
 const Piece = z.object({ table: TableName, clauses: z.string(), hasSnapshots: z.boolean(), sum: PieceSum });
 export type Piece = z.infer<typeof Piece>;
 
-/** Where the next piece of a table begins. */
+/** Where the next row range of a table begins: `start` is an SQL condition on the table's key. */
 const PieceCursor = z.object({ start: z.string(), pieceRows: z.int(), estimatedRows: z.number() });
 export type PieceCursor = z.infer<typeof PieceCursor>;
 
@@ -43,7 +46,10 @@ function createRequest<T>(name: string, query: object, answer: z.ZodType<T>): Fa
   return { name, script: readTables, stdin: JSON.stringify(query), parse, query };
 }
 
-/** All tables, views, routines and events but MariaDB's own. */
+/**
+ * Lists all tables, views, routines and events of a server, except MariaDB's own, and says whether it is the active
+ * database.
+ */
 export const tableList = createRequest(
   "table list",
   {},
@@ -52,14 +58,17 @@ export const tableList = createRequest(
 
 export interface CutRequest {
   readonly tables: readonly TableName[];
-  /** Within the first table. */
+  /** Where to continue in the first of `tables`; `null` starts at its beginning. */
   readonly cursor: PieceCursor | null;
   readonly seconds: number;
-  /** Seconds of rest for each second of reading. */
+  /** Seconds to pause for each second of reading. */
   readonly restFactor: number;
 }
 
-/** Cuts pieces off these tables and sums them up, for about so many seconds. `finished` counts tables. */
+/**
+ * Splits tables into row ranges and computes their checksums, for about `request.seconds`. In the answer, `finished` is
+ * the number of tables that were read to their end.
+ */
 export const nextPieces = (request: CutRequest) =>
   createRequest(
     "table pieces",
@@ -70,8 +79,8 @@ export const nextPieces = (request: CutRequest) =>
 export interface SumRequest extends Pick<CutRequest, "restFactor"> {
   readonly pieces: readonly Piece[];
   /**
-   * Both databases get it at once, with the same token, and read as of the same transaction. Only the active one gets the standby's
-   * address. The pieces all have snapshots, or are of one table.
+   * Makes both servers read as of the same transaction. Both get the request at once, with the same `token`; only the
+   * active database gets the standby's address. The row ranges must all be of InnoDB tables, or all of one table.
    */
   readonly alignment?: { readonly token: string; readonly standby: string | null };
 }

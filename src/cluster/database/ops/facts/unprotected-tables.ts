@@ -3,8 +3,9 @@ import { sh } from "../../../../core/cluster/shell.ts";
 import { completeLines } from "../../../../core/cluster/unreadable-fact.ts";
 
 /**
- * Tables of MyISAM, Aria, CSV and ARCHIVE, as `database.table`. A commit does not sync them together with the position of replication,
- * so a crash can lose their rows unnoticed. Found by their files, because `information_schema` would open every table.
+ * Lists the MyISAM, Aria, CSV and ARCHIVE tables, as `database.table`. A commit does not sync them together with the
+ * replication position, so a crash can lose their rows unnoticed. They are found by their files, because
+ * `information_schema` would open every table.
  */
 export const unprotectedTables: Fact<readonly string[]> = {
   name: "unprotected tables",

@@ -3,11 +3,17 @@ import type { Node } from "../../../../core/cluster/cluster.ts";
 import type { GuardReport, SyncRecord } from "../../ops/facts/sync-state.ts";
 import { formatSince, isAhead } from "./record.ts";
 
-/** Which acknowledged writes only one node has: those since a time, in seconds since 1970. */
+/**
+ * The acknowledged writes that only one node of a pair has: `none`, `unknown`, or all since the given time, in seconds
+ * since 1970.
+ */
 export const LostWrites = z.union([z.number(), z.enum(["none", "unknown"])]);
 export type LostWrites = z.infer<typeof LostWrites>;
 
-/** What is lost when a node takes over from its dead peer. @param report of the survivor */
+/**
+ * Predicts, from the sync record, which acknowledged writes are lost if the survivor takes over from its dead peer.
+ * @param report the report of the survivor's sync guard
+ */
 export function predictLostWrites(report: GuardReport, dead: string, survivor: string): LostWrites {
   const { record, error, complete } = report;
   if (record === null) return "unknown";
@@ -25,7 +31,7 @@ export function describeLostWrites(lost: LostWrites, dead: Node, survivor: Node)
   return `${missing} They will be lost: to keep them, bring ${dead.name} back instead.`;
 }
 
-/** Which of the writes that only a returning node has were acknowledged. */
+/** Says, from the sync record, which of the writes that only a rejoining node has were acknowledged to clients. */
 export function findAcknowledgedWrites(record: SyncRecord | undefined, node: string): LostWrites {
   if (record?.lost?.node === node) return record.lost.since ?? "unknown";
   return record === undefined || isAhead(record, node) ? "unknown" : "none";

@@ -5,7 +5,10 @@ import { blockingFinding, type CheckOutcome } from "../../../observation/precond
 import { wayOutCommand } from "../../../observation/ways-out.ts";
 import { findCurrentRecord, findLastRecord, formatSince, isAhead, isBeingFenced, type ObservedSync } from "./record.ts";
 
-/** Why the active role must not move to a node. @param states of both nodes */
+/**
+ * Refuses a failover if the sync record shows that the target node is being fenced, or may lack acknowledged writes.
+ * @param states the sync guard states of both nodes
+ */
 export function refuseMoveByRecord(
   cluster: Cluster,
   from: Node,
@@ -23,7 +26,11 @@ export function refuseMoveByRecord(
   return blockingFinding("not_synced", finding, `Wait until it has caught up, or synchronize both: ${rejoin}.`);
 }
 
-/** Why a node that is not active must keep its data and stay up. @param sync of its peer */
+/**
+ * Refuses to take down or wipe a node that is not active, if the sync record shows that it may have acknowledged writes
+ * which its peer lacks.
+ * @param sync the sync guard state of the peer
+ */
 export function refuseOnlyCopy(cluster: Cluster, node: Node, peer: Node, sync: ObservedSync): CheckOutcome | undefined {
   const record = findLastRecord([sync]);
   if (!isAhead(record, node.name)) return undefined;
@@ -34,7 +41,10 @@ export function refuseOnlyCopy(cluster: Cluster, node: Node, peer: Node, sync: O
   );
 }
 
-/** Why a node would not get leave to go on without its peer. */
+/**
+ * Refuses to take a node's peer away if the node could not then get permission from the sync record on admin1 to
+ * acknowledge writes alone.
+ */
 export function refuseGoingAlone(cluster: Cluster, { name }: Node, sync: ObservedSync): CheckOutcome | undefined {
   const state = valueIfKnown(sync);
   if (state === undefined || state === "absent") return undefined;

@@ -20,15 +20,18 @@ import {
   type DataRole,
 } from "./record.ts";
 
-/** What a node tells of the sync record, and of who is active. */
+/** The observations of one node that show its view of the sync record, and which node of the pair is active. */
 type SyncObservation = Pick<NodeObservation, "node" | "failure" | "sync" | "pair" | "database" | "drbd">;
 
 const contents: Readonly<Record<DataRole, string>> = { db: "the databases", nfs: "the files" };
 
-/** What keeps a pair from a takeover without lost writes, the worst first. Status, alerts and inspections have it from here. */
+/**
+ * Lists the problems that keep a pair from a takeover without lost writes, the worst first. Status, alerts and
+ * inspections all use this one list.
+ */
 export function findSyncProblems(cluster: string, role: DataRole, observations: readonly SyncObservation[]): Finding[] {
   const states = observations.map(({ sync }) => sync);
-  // One node is enough to know the record, so alerts begin and end while the other one is away.
+  // One reachable node is enough to know the sync record, so alerts can be raised and resolved while its peer is down.
   const reachable = observations.filter(({ failure }) => failure === null);
   return [
     ...observations.flatMap((own) => checkCopy(role, own, observations)),
@@ -39,7 +42,9 @@ export function findSyncProblems(cluster: string, role: DataRole, observations: 
   ];
 }
 
-/** Whether the nodes can read the record, and it says anything. */
+/**
+ * Reports a pair that cannot read its sync record on admin1, or whose record does not say which node has all writes.
+ */
 export function findRecordProblems(role: DataRole, observations: readonly SyncObservation[]): Finding[] {
   const [error] = observations.flatMap(({ node, sync }) => {
     const report = findReport(sync);
@@ -54,7 +59,10 @@ export function findRecordProblems(role: DataRole, observations: readonly SyncOb
   return [degraded(`the sync record does not say which ${role} node has all writes`, "undecided")];
 }
 
-/** Whether a node lacks writes that its peer has, and waits for it. */
+/**
+ * Reports a node that may lack writes which its peer has, and says so if the pair has no active node because it waits
+ * for that peer.
+ */
 function checkCopy(role: DataRole, own: SyncObservation, both: readonly SyncObservation[]): Finding[] {
   const other = both.find((one) => one !== own);
   if (other === undefined) return [];
@@ -74,7 +82,10 @@ function checkCopy(role: DataRole, own: SyncObservation, both: readonly SyncObse
   return [degraded(`${name} waits for ${peer}, which has the only good copy`, `waits ${peer}`), copy];
 }
 
-/** A node that only Nonet cannot reach is still active by the word of its peer. */
+/**
+ * Whether the pair has no active node. A node that only the bot cannot reach still counts as active if Pacemaker on its
+ * peer says so.
+ */
 function hasNoActiveNode(observations: readonly SyncObservation[]): boolean {
   if (writableDatabases(observations).length + primaryDisks(observations).length > 0) return false;
   const views = observations.flatMap(({ pair }) => valueIfKnown(pair) ?? []);

@@ -8,24 +8,27 @@ export const dataRoles = ["db", "nfs"] as const;
 export type DataRole = (typeof dataRoles)[number];
 export const isDataRole = (role: Role): role is DataRole => role === "db" || role === "nfs";
 
-/** `undefined` for a node that was not asked. */
+/** The observed state of a node's sync guard; `undefined` for a node that was not queried. */
 export type ObservedSync = Observed<SyncState> | undefined;
 
-/** `undefined` unless the guard runs and the node has answered. */
+/** Returns the report of a node's sync guard; `undefined` unless the guard runs and the node has answered. */
 export function findReport(sync: ObservedSync): GuardReport | undefined {
   const state = valueIfKnown(sync);
   return typeof state === "object" ? state : undefined;
 }
 
-/** The record, from the nodes that admin1 answers. */
+/** Returns the pair's current sync record, taken only from nodes whose last request to admin1 succeeded. */
 export const findCurrentRecord = (states: readonly ObservedSync[]): SyncRecord | undefined =>
   pickRecord(states.filter((sync) => findReport(sync)?.error === null));
 
-/** The current record, or else the last one that a node has seen. */
+/** Returns the pair's current sync record or, if no node reaches admin1, the last record that a node has seen. */
 export const findLastRecord = (states: readonly ObservedSync[]): SyncRecord | undefined =>
   findCurrentRecord(states) ?? pickRecord(states);
 
-/** Nodes read the record seconds apart, so the more cautious report counts. */
+/**
+ * Picks one of the nodes' copies of the sync record. They read it seconds apart, so the more cautious copy counts: the
+ * one with more nodes marked as ahead.
+ */
 function pickRecord(states: readonly ObservedSync[]): SyncRecord | undefined {
   const countAhead = ({ ahead }: SyncRecord) => Object.keys(ahead).length;
   const records = states.flatMap((sync) => findReport(sync)?.record ?? []);
@@ -37,7 +40,9 @@ export const isAhead = (record: SyncRecord | undefined, node: string): boolean =
 export const awaitsShutdown = (record: SyncRecord | undefined, node: string): boolean =>
   record?.order?.node === node && record.order.step === "shutdown";
 
-/** Whether a node may reset itself or lose its power at any moment. */
+/**
+ * Whether the sync record shows a node as fenced or due for shutdown, so that it may reset or lose power at any moment.
+ */
 export const isBeingFenced = (record: SyncRecord | undefined, node: string): boolean =>
   record?.fenced === node || awaitsShutdown(record, node);
 
@@ -47,6 +52,6 @@ export function needsPeer(sync: ObservedSync, node: string, peer: string): boole
   return isAhead(record, peer) || (findReport(sync)?.complete === false && !isAhead(record, node));
 }
 
-/** `since 2026-01-01 14:05 UTC`, from seconds since 1970. */
+/** Formats a time in seconds since 1970 as `since 2026-01-01 14:05 UTC`. */
 export const formatSince = (seconds: number | null | undefined): string =>
   `since ${typeof seconds === "number" ? formatDateTime(seconds * 1000) : "an unknown time"}`;

@@ -3,8 +3,9 @@ import { sh } from "../../../../core/cluster/shell.ts";
 import { unreadableFactError } from "../../../../core/cluster/unreadable-fact.ts";
 
 /**
- * Ids of the other nodes that Corosync reaches over the network; `null` when it does not run. It notices silence within 2 s,
- * while a node stays a member for 7 s, and for Pacemaker for 11 s where a quorum device votes (corosync 3.1.7, token 3000).
+ * Ids of the other nodes that Corosync's links reach; `null` when Corosync does not run. A link shows a silent node
+ * within 2 s, whereas the node stays a Corosync member for 7 s, and a Pacemaker member for 11 s if a quorum device
+ * votes (corosync 3.1.7, token 3000).
  */
 export const reachableCorosyncPeers: Fact<readonly number[] | null> = {
   name: "corosync links",

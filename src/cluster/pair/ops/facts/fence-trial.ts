@@ -4,15 +4,15 @@ import { sh } from "../../../../core/cluster/shell.ts";
 import { unreadableFactError } from "../../../../core/cluster/unreadable-fact.ts";
 
 /**
- * Why a node could not fence its peer now, as the fence agent reports it; `null` when it could.
- * Pacemaker itself asks its devices every few minutes only.
+ * Runs the fence agent's `monitor` action, and returns why the node could not fence its peer now; `null` if it could.
+ * Pacemaker itself monitors its fence devices only every few minutes.
  * @param agent path of the fence agent
- * @param device id of the resource that is the peer's switch; its parameters are used
+ * @param device id of the peer's fence device in Pacemaker, whose parameters are used
  */
 export function fenceTrial(agent: string, device: string): Fact<string | null> {
   return {
     name: "fence trial",
-    // On standard input an agent ignores what it does not know: that of an earlier version needs the address of the API.
+    // The fence agent of an earlier version needs api_url. The current one ignores unknown options on standard input.
     script: sh`plug=$(crm_resource --resource ${device} --get-parameter plug 2>&1) || { echo "$plug"; exit 0; }
 url=$(crm_resource --resource ${device} --get-parameter api_url 2>/dev/null) || url=
 printf 'action=monitor\nplug=%s\napi_url=%s\nstatus_timeout=10\n' "$plug" "$url" | ${agent} 2>&1 || true`,
@@ -23,8 +23,9 @@ printf 'action=monitor\nplug=%s\napi_url=%s\nstatus_timeout=10\n' "$plug" "$url"
 const newAgent = sendPython("cluster/pair/programs/fence_linode.py");
 
 /**
- * The same for an agent that is not installed yet.
- * @param plug number of the peer's Linode
+ * Tests fencing as `fenceTrial` does, but sends the current fence agent along, so that it can be tested before it is
+ * installed.
+ * @param plug id of the peer's Linode
  */
 export function newAgentTrial(plug: number): Fact<string | null> {
   return {

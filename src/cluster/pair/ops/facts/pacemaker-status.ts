@@ -4,61 +4,78 @@ import { sh } from "../../../../core/cluster/shell.ts";
 import { parseXml, type Element } from "../xml.ts";
 import { unreadableFactError } from "../../../../core/cluster/unreadable-fact.ts";
 
-/** Something Pacemaker did that went wrong. */
+/** A failed resource action, as `crm_mon` lists it. */
 export interface FailedAction {
   readonly resource: string;
-  /** `start`, `stop`, `monitor`, `promote` … */
+  /** The action that failed: `start`, `stop`, `monitor`, `promote` … */
   readonly task: string;
   readonly node: string;
-  /** Pacemaker's word for the exit status: `error`, `not running`; or how it ended: `Timed Out`. */
+  /**
+   * Pacemaker's text for the agent's exit status (`error`, `not running`) or, if the action did not complete, for its
+   * execution status (`Timed Out`).
+   */
   readonly result: string;
-  /** What the agent said; empty when it said nothing. */
+  /** The exit reason that the resource agent gave; empty if it gave none. */
   readonly reason: string;
-  /** In Pacemaker's own words. */
+  /** When the action failed, as `crm_mon` prints the time. */
   readonly at: string;
 }
 
-/** One try to fence a node. */
+/** One attempt to fence a node, from Pacemaker's fencing history. */
 export interface FencingEvent {
   readonly target: string;
-  /** `reboot`, `off`. */
+  /** The fencing action, such as `reboot` or `off`. */
   readonly action: string;
-  /** `success`, `failed`, `pending`. */
+  /** The outcome of the attempt: `success`, `failed` or `pending`. */
   readonly status: string;
   readonly at: string;
-  /** The node that did it; a person, or a node that is gone, may have. */
+  /**
+   * The node that carried out the fencing. It can be absent, as when an operator confirmed the fencing, or that node is
+   * gone.
+   */
   readonly by?: string;
 }
 
 /** A constraint that keeps a resource off a node. */
 interface Ban {
-  /** Of the constraint, or of its rule. */
+  /** Id of the location constraint, or of its rule. */
   readonly id: string;
   readonly resource: string;
   readonly node: string;
 }
 
-/** A pair as one of its nodes sees it. */
+/** Pacemaker's status of a pair, as `crm_mon` reports it on one of the two nodes. */
 export interface PairStatus {
   readonly quorate: boolean;
   /** Node name -> whether it is an active member. */
   readonly online: Readonly<Record<string, boolean>>;
-  /** Nodes that may run nothing: in standby or maintenance. */
+  /** Names of the nodes that are in Pacemaker's standby or maintenance mode. */
   readonly aside: readonly string[];
-  /** Absent without any. Those that belong to the pair's design are left out. */
+  /**
+   * Location constraints that ban a resource from a node, except those of fence devices and of DRBD's fence handler.
+   * Absent if there are none.
+   */
   readonly bans?: readonly Ban[];
-  /** Resources that have failed so often on a node that Pacemaker keeps them off it. Absent without any. */
+  /**
+   * Resources whose fail count on a node has reached `migration-threshold`, so that Pacemaker keeps them off that node.
+   * Absent if there are none.
+   */
   readonly exhausted?: readonly Omit<Ban, "id">[];
   /** Resource id -> nodes it runs on, with the role there: `Started`, `Promoted`, `Unpromoted`. */
   readonly running: Readonly<Record<string, readonly { readonly node: string; readonly role: string }[]>>;
-  /** When the active database was promoted, in Pacemaker's words; after a clean-up, when it was found active. Absent without one. */
+  /**
+   * When the active database was promoted, as `crm_mon` prints the time; after a resource cleanup, when a probe found
+   * it active. Absent if no database is active.
+   */
   readonly writerSince?: string;
-  /** Nodes with a promotion score; Pacemaker promotes nothing on others. */
+  /** Names of the nodes with a positive promotion score; Pacemaker promotes a clone only on these. */
   readonly promotable: readonly string[];
   /** Resources that have failed and were not recovered, or are blocked. */
   readonly broken: readonly string[];
   readonly failures: readonly FailedAction[];
-  /** Whether nodes are fenced, whether Pacemaker leaves everything alone, and what was fenced. */
+  /**
+   * Whether `stonith-enabled` is set. The next two fields are the property `maintenance-mode` and the fencing history.
+   */
   readonly fencing: boolean;
   readonly maintenance: boolean;
   readonly fenced: readonly FencingEvent[];
@@ -74,7 +91,7 @@ export const pairStatus: Fact<PairStatus> = {
     const [coordinator] = findElements(root, "current_dc");
     const members = findElements(root, "nodes").flatMap(({ children }) => children);
     const [end] = findElements(root, "status");
-    // A Pacemaker that has just started knows no members, and nothing of the rest, yet.
+    // A Pacemaker that has just started lists no members yet, and may also lack the cluster options and the DC.
     const isWhole = members.length === 0 || (options !== undefined && coordinator !== undefined);
     if (end?.attributes["code"] !== "0" || !isWhole) {
       throw unreadableFactError("crm_mon did not print its status as XML.");
@@ -114,7 +131,10 @@ export const pairStatus: Fact<PairStatus> = {
   },
 };
 
-/** A fence device avoids its own node, and DRBD's fence handler keeps outdated data from being promoted. */
+/**
+ * Converts a `ban` element of `crm_mon`, unless the ban is by design: a fence device avoids its own node, and DRBD's
+ * fence handler keeps outdated data from being promoted.
+ */
 const toBan = ({ attributes: { id = "", resource = "", node = "" } }: Element): Ban[] =>
   id === `${resource}-avoids-${node}` || id.startsWith(handlerConstraintPrefix) ? [] : [{ id, resource, node }];
 
@@ -130,13 +150,16 @@ const findStartTime = (root: Element | undefined, resource: string, node: string
     .flatMap(({ children }) => children)
     .findLast(({ attributes: { task } }) => task === "start" || task === "probe")?.attributes["last-rc-change"];
 
-/** The name of a node where a promotion score is set, by whatever agent. */
+/**
+ * Returns the node's name if it has a positive promotion score (a `master-*` attribute) for any resource; otherwise an
+ * empty list.
+ */
 const nodeWithScore = ({ attributes: { name = "" }, children }: Element): string[] =>
   children.some((one) => (one.attributes["name"] ?? "").startsWith("master-") && Number(one.attributes["value"]) > 0)
     ? [name]
     : [];
 
-/** What XML says; nothing where it is none. */
+/** Parses XML output into its top-level elements; empty if the output is not valid XML. */
 export function parseElements(output: string): readonly Element[] {
   try {
     return parseXml(output);
@@ -145,13 +168,13 @@ export function parseElements(output: string): readonly Element[] {
   }
 }
 
-/** All elements of a name, in their order. */
+/** Finds all elements with this tag at any depth, the root included, in document order. */
 export function findElements(root: Element | undefined, tag: string): readonly Element[] {
   if (root === undefined) return [];
   return [...(root.tag === tag ? [root] : []), ...root.children.flatMap((child) => findElements(child, tag))];
 }
 
-/** Where each of these resources is active. */
+/** Maps the id of each `resource` element to the nodes on which the resource is active, with its role there. */
 export function activeNodesOf(resources: readonly Element[]): PairStatus["running"] {
   const running: Record<string, { node: string; role: string }[]> = {};
   for (const { attributes, children } of resources) {
@@ -188,7 +211,9 @@ const verbs: Readonly<Record<string, string>> = {
   demote: "was not demoted",
 };
 
-/** `vip did not start on lb1 (error: no such card), Wed Nov 25 13:25:26 2026`. */
+/**
+ * Formats a failed action for a message: `vip did not start on lb1 (error: no such card), Wed Nov 25 13:25:26 2026`.
+ */
 export function formatFailure({ resource, task, node, result, reason, at }: FailedAction): string {
   const why = [result, reason].filter(Boolean).join(": ");
   return `${resource} ${verbs[task] ?? `failed to ${task}`} on ${node} (${why})${at === "" ? "" : `, ${at}`}`;
@@ -201,7 +226,7 @@ const fencedWords: Readonly<Record<string, string>> = {
   on: "switched on",
 };
 
-/** `db1 was switched off by db2, 2026-11-25 13:25:26Z`. */
+/** Formats a fencing event for a message: `db1 was switched off by db2, 2026-11-25 13:25:26Z`. */
 export function formatFencing({ target, action, status, at, by }: FencingEvent): string {
   const what = fencedWords[action] ?? `fenced (${action})`;
   return `${target} ${outcomes[status] ?? `(${status})`} ${what}${by === undefined ? "" : ` by ${by}`}${at === "" ? "" : `, ${at}`}`;

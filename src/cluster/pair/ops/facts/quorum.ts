@@ -2,18 +2,18 @@ import type { Fact } from "../../../../core/cluster/fact.ts";
 import { sh } from "../../../../core/cluster/shell.ts";
 import { unreadableFactError } from "../../../../core/cluster/unreadable-fact.ts";
 
-/** What Corosync says of its membership; `null` when it does not run. */
+/** Corosync's quorum status, as `corosync-quorumtool` reports it. */
 export interface QuorumState {
   readonly quorate: boolean;
-  /** Votes of members and quorum device that are there, and those there should be. */
+  /** The votes that are present, from nodes and quorum device; `expected` is their number when nothing is missing. */
   readonly votes: number;
   readonly expected: number;
 }
 
-/** Quorum as this node sees it. */
+/** Reads the quorum status as this node sees it; `null` when Corosync does not run. */
 export const quorumState: Fact<QuorumState | null> = {
   name: "quorum state",
-  // Without quorum it exits with 1, which is an answer too.
+  // The exit status is ignored, because corosync-quorumtool exits with 1 when there is no quorum.
   script: sh`corosync-quorumtool -s 2>&1 || true`,
   parse(output) {
     if (/^Cannot initialize /m.test(output)) return null;

@@ -5,21 +5,23 @@ import { unreadableFactError } from "../../../../core/cluster/unreadable-fact.ts
 
 /** What Pacemaker would do if a node died, by its own scheduler on the live configuration. */
 export interface Transition {
-  /** Where resources are, and where they would be afterwards. */
+  /** Where the resources run now, and where they would run after the node's failure. */
   readonly before: PairStatus["running"];
   readonly after: PairStatus["running"];
-  /** In their order: `start vip on lb2`; recurring monitors are left out. */
+  /** The actions that Pacemaker would take, in order, such as `start vip on lb2`. Monitor actions are left out. */
   readonly steps: readonly string[];
 }
 
 /**
- * Simulates the death of a node; changes nothing: the scheduler works on a copy of the live configuration.
- * @param quorate whether the others still have quorum then
+ * Simulates the failure of a node with `crm_simulate`. Nothing changes, because the scheduler works on a copy of the
+ * live CIB.
+ * @param quorate whether the surviving node is assumed to keep quorum
  */
 export function simulateNodeFailure(node: string, quorate: boolean): Fact<Transition> {
   return {
     name: "transition",
-    // In two calls, because the XML of Pacemaker 3.0.0 lacks everything that follows an injected failure.
+    // crm_simulate is called twice, because the XML output of Pacemaker 3.0.0 lacks everything that follows an injected
+    // failure.
     script: sh`(
 input=$(mktemp) || exit
 trap 'rm -f "$input"' EXIT

@@ -9,35 +9,47 @@ export const syncGuardUnitPath = `/etc/systemd/system/${syncGuardUnit}`;
 /** Seconds since 1970, up to the latest time that a `Date` can hold; `null` when unknown. */
 const Since = z.number().min(0).max(8.64e12).nullable();
 
-/** What admin1 keeps for the database pair and for the storage pair. */
+/**
+ * The record that admin1 keeps for the database pair and for the storage pair. It says which node may have acknowledged
+ * writes that its peer lacks, and so decides which node may take over.
+ */
 const SyncRecord = z.object({
   /** The nodes that may have acknowledged writes which their peer lacks, and since when. */
   ahead: z.record(z.string(), Since),
-  /** The node that its peer has shut out until it has restarted. */
+  /** The node that its peer has blocked on the network; the block lasts until that node has restarted. */
   fenced: z.string().nullable(),
-  /** What admin1 still has to get done at Linode. */
+  /** A shutdown or boot of a fenced node that admin1 has yet to complete through Linode's API. */
   order: z.object({ node: z.string(), step: z.enum(["shutdown", "boot"]) }).nullable(),
-  /** The node whose writes people gave up. */
+  /**
+   * The node whose unreplicated writes operators have given up with `/node confirm-dead`, and since when it had such
+   * writes.
+   */
   lost: z.object({ node: z.string(), since: Since }).nullable(),
 });
 export type SyncRecord = Readonly<z.infer<typeof SyncRecord>>;
 
 const GuardReport = z.object({
-  /** The last one that the node has seen. */
+  /** The last sync record that the node has received from admin1; `null` if it has received none. */
   record: SyncRecord.nullable(),
-  /** Why admin1 did not answer the last time. */
+  /** Why the node's last request to admin1 failed; `null` if it succeeded. */
   error: z.string().nullable(),
-  /** `false` when the node may lack writes, whatever the record says. */
+  /** `false` if this node may lack acknowledged writes, whatever the sync record says. */
   complete: z.boolean(),
-  /** The node that gave up the active role because its disk took no writes, until it could take over again. */
+  /**
+   * The node that gave up the active role because its disk took no writes. It is named here until it is able to take
+   * over again.
+   */
   handedOver: z.string().nullable().exactOptional(),
 });
 export type GuardReport = Readonly<z.infer<typeof GuardReport>>;
 
-/** The guard is `absent` on clusters that an earlier version built. */
+/**
+ * The report of a node's sync guard, or `stopped` if the guard does not run, or `absent` on a cluster that was built
+ * before Nonet had one.
+ */
 export type SyncState = GuardReport | "stopped" | "absent";
 
-/** What the sync guard of a database or storage node reports. Starts no program. */
+/** Reads the state file of the sync guard on a database or storage node. The script uses only shell builtins. */
 export const syncState: Fact<SyncState> = {
   name: "sync state",
   script: sh`if { read -r report </run/nonet-sync-guard/state.json; } 2>/dev/null; then

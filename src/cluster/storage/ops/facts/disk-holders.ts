@@ -2,14 +2,19 @@ import type { Fact } from "../../../../core/cluster/fact.ts";
 import { sh } from "../../../../core/cluster/shell.ts";
 import { completeLines } from "../../../../core/cluster/unreadable-fact.ts";
 
-/** A mount of the replicated disk that stays when Pacemaker unmounts it. */
+/** An additional mount of the DRBD device, which would keep the device open after Pacemaker has unmounted it. */
 export interface DiskHolder {
   readonly path: string;
-  /** A process that has it in a mount namespace of its own; `null` where all processes have it. */
+  /**
+   * Id of a process that has the mount in a private mount namespace; `null` if the mount is in the host's namespace.
+   */
   readonly pid: number | null;
 }
 
-/** Mounts of `/dev/drbd0` beside the one at this path, and copies of that one which do not follow it (mount_namespaces(7)). */
+/**
+ * Finds mounts of `/dev/drbd0` other than `mountPoint`, and copies of that mount in namespaces to which an unmount does
+ * not propagate (mount_namespaces(7)).
+ */
 export const diskHolders = (mountPoint: string): Fact<readonly DiskHolder[]> => ({
   name: "disk holders",
   script: sh`grep -Hs ' 147:0 ' /proc/1/mountinfo /proc/[0-9]*/mountinfo; echo complete`,

@@ -5,33 +5,35 @@ import { unreadableFactError } from "../../../../core/cluster/unreadable-fact.ts
 
 /** A DRBD device as /proc/drbd of DRBD 8.4 shows it; `null` when the device is not up. */
 export const DrbdState = z.object({
-  /** `Connected`, `WFConnection`, `StandAlone`, `SyncSource` … */
+  /** DRBD's connection state: `Connected`, `WFConnection`, `StandAlone`, `SyncSource` … */
   connection: z.string(),
   role: z.string(),
   peerRole: z.string(),
-  /** `UpToDate`, `Inconsistent` … */
+  /** DRBD's state of the local disk: `UpToDate`, `Inconsistent` … */
   disk: z.string(),
   peerDisk: z.string(),
-  /** What the other disk lacks, or what differs between both. */
+  /** KiB that DRBD has marked as out of sync: blocks that the peer's disk lacks, or that differ between the disks. */
   outOfSyncKib: z.number(),
   /** Percent done of a synchronisation; `null` while there is none. */
   synced: z.number().nullable(),
 });
 export type DrbdState = Readonly<z.infer<typeof DrbdState>>;
 
-/** When a copy of the file system was last used. */
+/** Whether one storage node has the file system mounted, and when its copy was last written and mounted. */
 export const DiskUse = z.object({
   mounted: z.boolean(),
-  /** In the file system's own words: `Wed Nov 25 13:25:26 2026`; empty when it is not known. */
+  /**
+   * The time from the ext4 superblock, as dumpe2fs prints it: `Wed Nov 25 13:25:26 2026`; empty when it is not known.
+   */
   lastWrite: z.string(),
   lastMount: z.string(),
 });
 export type DiskUse = Readonly<z.infer<typeof DiskUse>>;
 
 /**
- * When a replicated disk was used last, read from the disk below it, because a secondary cannot be read. DRBD writes past the
- * kernel's memory of that disk, which may be hours old: a decision by it could choose the wrong side. So the superblock is
- * read past it as well.
+ * Reads when the file system was last written and mounted. It reads the backing disk, because the DRBD device cannot be
+ * read on a secondary. It uses direct I/O, because DRBD bypasses the backing disk's page cache, which may be hours old
+ * and could make an operator discard the wrong node's data.
  */
 export const diskUse = ({ device, disk }: { readonly device: string; readonly disk: string }): Fact<DiskUse> => ({
   name: "disk use",
@@ -49,7 +51,7 @@ echo complete`,
   },
 });
 
-/** State of device 0. */
+/** Reads the state of DRBD device 0 from /proc/drbd; `null` when the device is not up. */
 export const drbdState: Fact<DrbdState | null> = {
   name: "drbd state",
   script: sh`if [ -e /proc/drbd ]; then cat /proc/drbd; else echo "version: none"; fi; echo complete`,
@@ -67,7 +69,7 @@ export const drbdState: Fact<DrbdState | null> = {
     }
     const synced = /sync'ed:\s*([\d.]+)%/.exec(output)?.[1];
     return {
-      // Comparing both disks changes nothing for those who use them.
+      // An online verification counts as Connected, because it does not affect the users of the disk.
       connection: connection.replace(/^Verify[ST]$/, "Connected"),
       ...{ role, peerRole, disk, peerDisk },
       outOfSyncKib: Number(outOfSync),

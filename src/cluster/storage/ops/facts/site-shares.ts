@@ -1,20 +1,23 @@
 import type { Fact } from "../../../../core/cluster/fact.ts";
 import { sh } from "../../../../core/cluster/shell.ts";
 
-/** Where `limit_sites` writes down what it found. */
+/** The file in which the script `limit_sites` records each site's disk usage and quota. */
 export const siteSharesState = "/run/nonet/site-shares";
 
-/** What a site has on the storage, or on a web server's own disk. */
+/** A site's disk usage and quota, on the shared storage or on a web server's own disk. */
 export interface SiteShare {
   readonly site: string;
   readonly usedMb: number;
-  /** What it may take; `null` while there is enough for all. */
+  /** The site's quota in MB; `null` while the disk has enough space for all sites, so that the quota still rises. */
   readonly limitMb: number | null;
-  /** Left out while there are enough for all. */
+  /** The site's inode usage and quota. Absent while the disk has enough inodes for all sites. */
   readonly inodes?: { readonly used: number; readonly limit: number };
 }
 
-/** What sites take of a node's disk; none on the standby storage node. Nodes of earlier versions count no inodes. */
+/**
+ * Reads the disk usage and quota of each site on a node; empty on the standby storage node. Nodes that an earlier
+ * version of Nonet built report no inodes.
+ */
 export const siteShares: Fact<readonly SiteShare[]> = {
   name: "site shares",
   script: sh`cat ${siteSharesState} 2>/dev/null || true`,
