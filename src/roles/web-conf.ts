@@ -146,8 +146,12 @@ function describeHosted(site: HostedSite): Omit<Server, "head"> {
   const { domains, documentRoot, app } = completeSite(site);
   const rules = siteSocket(site, "${php_folder}");
   return {
-    ...{ domains, versioned: versionLocations(site), root: `${versionRoot(site)}/${documentRoot}` },
-    ...{ socket: app === "static" ? null : rules, rules, uploads: addressShared(site) },
+    domains,
+    versioned: versionLocations(site),
+    root: `${versionRoot(site)}/${documentRoot}`,
+    socket: app === "static" ? null : rules,
+    rules,
+    uploads: addressShared(site),
     mark: isStored(site) ? uploadMark(site) : null,
   };
 }

@@ -101,13 +101,15 @@ const slowWorkTexts: Readonly<Record<SlowWork, string>> = {
  */
 export function describeLag({ name }: Node, state: DatabaseState, knownCause?: string): string {
   const { lag, slowWork } = state.source ?? {};
-  const [left, cause] = [countBacklog(state), knownCause ?? (slowWork && slowWorkTexts[slowWork])];
+  const left = countBacklog(state);
+  const cause = knownCause ?? (slowWork && slowWorkTexts[slowWork]);
   const backlog = left === 0 ? "" : `, with ${pluralize(left, "transaction")} to apply`;
   return `${name} is ${lag ? `${lag} s ` : ""}behind${backlog}${cause === undefined ? "" : `; ${cause}`}`;
 }
 
 function checkLag(node: Node, state: DatabaseState): Finding[] {
-  const [lag, about] = [state.source?.lag ?? 0, `lag ${node.name}`];
+  const lag = state.source?.lag ?? 0;
+  const about = `lag ${node.name}`;
   const wait = isLagging(state) && `a takeover would wait, because ${describeLag(node, state)}`;
   if (lag > maxLagSeconds)
     return [{ ...degraded(`${node.name} has ${lag} s of replication lag`, about), ...(wait && { reason: wait }) }];

@@ -25,7 +25,8 @@ export interface Divergence {
 }
 
 export function divergence(node: ReplicaHistory, peer: ReplicaHistory): Divergence {
-  const [own, others] = [holdings(node), holdings(peer)];
+  const own = holdings(node);
+  const others = holdings(peer);
   return {
     orphans: difference(own, others),
     missing: difference(others, own),

@@ -175,8 +175,10 @@ export function replicationChanges(
   // elsewhere.
   const known = nodes.filter((name) => now.states[name] !== null && before.states[name] !== null);
   if (listRows(before, known).join() === listRows(now, known).join()) return [];
-  const [old, fresh] = [listRows(before, nodes), listRows(now, nodes)];
-  const [wasWrong, isWrong] = [findWrongRows(old), findWrongRows(fresh)];
+  const old = listRows(before, nodes);
+  const fresh = listRows(now, nodes);
+  const wasWrong = findWrongRows(old);
+  const isWrong = findWrongRows(fresh);
   const rows = fresh.flatMap((row, at) => {
     const [label = "", ...cells] = row;
     const earlier = old[at]?.slice(1) ?? cells;

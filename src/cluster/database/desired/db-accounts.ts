@@ -127,7 +127,8 @@ export function accountStage(cluster: Cluster, secrets: ClusterSecrets): Stage {
       return [
         desiredItem(database, { name }),
         desiredItem(databaseUser, {
-          ...{ user: name, host: vlan },
+          user: name,
+          host: vlan,
           // The second pattern covers the databases of the site's versions, which imports and restores create.
           grants: ["", String.raw`\_%`].map((more) => `${toGrantPattern(name)}${more}.*: ALL PRIVILEGES`),
           password: sitePassword(secrets, hosted.name),

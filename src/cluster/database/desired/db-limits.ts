@@ -28,7 +28,8 @@ const connectionsPerGb = 500;
  * Upper limits of `max_connections` and `table_open_cache`. MariaDB's systemd unit may open 32,768 files, and MariaDB
  * reserves one for each connection and two for each open table.
  */
-const [mostConnections, mostOpenTables] = [10_000, 8000];
+const mostConnections = 10_000;
+const mostOpenTables = 8000;
 
 const sumOverWebs = (cluster: Cluster, count: (plan: string) => number): number =>
   nodesWith(cluster, "web").reduce((sum, { type }) => sum + count(type), 0);

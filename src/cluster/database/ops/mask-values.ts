@@ -35,7 +35,8 @@ const readings = texts.flatMap((text) =>
  */
 export function maskValues(query: string): string {
   const values = readings.flatMap((reading) => [...query.matchAll(reading)].filter(([, name]) => name === undefined));
-  let [masked, end] = ["", 0];
+  let masked = "";
+  let end = 0;
   for (const { index, 0: value } of values.toSorted((a, b) => a.index - b.index)) {
     if (index > end || masked === "") masked += `${query.slice(end, index)}?`;
     end = Math.max(end, index + value.length);

@@ -12,8 +12,10 @@ import { serviceFile, serviceSandbox, unitPath } from "../../machine/desired/uni
 import { toolsFolder } from "../../machine/desired/tools-folder.ts";
 
 const folder = "/etc/nonet/fencing";
-const [peers, token] = [`${folder}/peers.json`, `${folder}/token`];
-const [authorities, certificate] = [`${folder}/authority.pem`, `${folder}/certificate.pem`];
+const peers = `${folder}/peers.json`;
+const token = `${folder}/token`;
+const authorities = `${folder}/authority.pem`;
+const certificate = `${folder}/certificate.pem`;
 const program = `${toolsFolder}/fencing_service.py`;
 const unit = "nonet-fencing.service";
 

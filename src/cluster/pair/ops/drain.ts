@@ -33,7 +33,8 @@ export const drainBan = operation<DrainBan>({
   read: () => sh`cibadmin -Q -o constraints`,
   parse(output, wants) {
     const own = new RegExp(`<rsc_location [^>]*id="${drainConstraint}"[^]*?</rsc_location>`).exec(output)?.[0] ?? "";
-    const [node = null, end] = [/ value="([^"]+)"/.exec(own)?.[1], / end="([^"]+)"/.exec(own)?.[1]];
+    const node = / value="([^"]+)"/.exec(own)?.[1] ?? null;
+    const end = / end="([^"]+)"/.exec(own)?.[1];
     return wants.map((want) => ({ ...want, node, until: end === undefined ? null : Date.parse(end) }));
   },
   apply(want, _changes, have) {
@@ -70,7 +71,8 @@ export const drainMaintenance = operation({
   read: () => sh`cibadmin -Q -o nodes`,
   parse(output, wants) {
     const own = output.split("<node ").find((node) => node.includes(`id="${drainAttributes}-on"`)) ?? "";
-    const [node = null, end] = [/uname="([^"]+)"/.exec(own)?.[1], / end="([^"]+)"/.exec(own)?.[1]];
+    const node = /uname="([^"]+)"/.exec(own)?.[1] ?? null;
+    const end = / end="([^"]+)"/.exec(own)?.[1];
     return wants.map(() => ({ node, until: end === undefined ? null : Date.parse(end) }));
   },
   apply({ node, until }) {

@@ -19,13 +19,19 @@ const contentUnit = "nonet-content.service";
 
 const options = [
   // With `hard`, programs wait during a storage failover instead of failing.
-  ...["vers=4.2", "hard", "noatime"],
+  "vers=4.2",
+  "hard",
+  "noatime",
   // A setuid program or device file that root on one web server creates grants no rights on the other web servers.
-  ...["nosuid", "nodev"],
+  "nosuid",
+  "nodev",
   // Failed lookups are never cached, so the next request finds a file that another web server has just written.
   "lookupcache=pos",
   // File times, sizes and deleted names are cached for one second. PHP then notices changed code within three seconds.
-  ...["acregmin=1", "acregmax=1", "acdirmin=1", "acdirmax=1"],
+  "acregmin=1",
+  "acregmax=1",
+  "acdirmin=1",
+  "acdirmax=1",
 ];
 
 function mountConf(cluster: Cluster): string {

@@ -154,7 +154,8 @@ export async function listTables(context: NodeContext, cluster: Cluster) {
       ...(await readFact(context, cluster, node, tableList, 300_000)),
     })),
   );
-  const [active, standby] = [true, false].map((wanted) => lists.find(({ isActive }) => isActive === wanted)?.node);
+  const active = lists.find(({ isActive }) => isActive)?.node;
+  const standby = lists.find(({ isActive }) => !isActive)?.node;
   if (active === undefined || standby === undefined) {
     throw new OpsError({
       code: "not_settled",
@@ -214,7 +215,10 @@ async function compareOnce(
       begun && cursor && `; ${begun.name}: ${begun.activeRows} of about ${pluralize(cursor.estimatedRows, "row")}`;
     await report(`Compared ${done} of ${pluralize(tables.length, "table")}${rows ?? ""}.`);
     // Skip the rest of a table of which a row range could not be read: each further range would wait as long in vain.
-    if (begun?.isComplete === false) [done, cursor] = [done + 1, null];
+    if (begun?.isComplete === false) {
+      done += 1;
+      cursor = null;
+    }
     if (restFactor > 0) await clock.sleep(Math.min((clock.now() - began) * restFactor, longestRestMs), signal);
   }
   return results;

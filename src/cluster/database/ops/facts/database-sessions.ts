@@ -34,7 +34,8 @@ SELECT DISTINCT JSON_ARRAY('lock', thread_id, table_name) FROM information_schem
   WHERE lock_type = 'Table metadata lock' LIMIT 10000;
 SELECT 'complete'`;
 
-const [text, number] = [z.string(), z.number()];
+const text = z.string();
+const number = z.number();
 const Row = z.union([
   z.tuple([z.literal("session"), number, text, text, text, number, text, text.nullable(), number]),
   z.tuple([z.literal("transaction"), number, text, number, number, number]),
@@ -78,7 +79,12 @@ function joinRows(rows: readonly Row[]): DatabaseSession[] {
     const masked = maskValues(info ?? command);
     const blockers = waiting.has(id) ? findTableHolders(masked) : [rowBlockers.get(id) ?? []].flat();
     return {
-      ...{ id, user, host, state, holdsTable: holders.has(id), blockers: [...new Set(blockers)] },
+      id,
+      user,
+      host,
+      state,
+      holdsTable: holders.has(id),
+      blockers: [...new Set(blockers)],
       query: command === "Sleep" ? null : { id: queryId, seconds, text: masked },
       transaction: since === undefined ? null : { since, seconds: age, changedRows },
     };

@@ -66,7 +66,8 @@ export function findRecordProblems(role: DataRole, observations: readonly SyncOb
 function checkCopy(role: DataRole, own: SyncObservation, both: readonly SyncObservation[]): Finding[] {
   const other = both.find((one) => one !== own);
   if (other === undefined) return [];
-  const [name, peer] = [own.node.name, other.node.name];
+  const name = own.node.name;
+  const peer = other.node.name;
   const record = findLastRecord([own.sync, other.sync]);
   const isIdle = hasNoActiveNode(both);
   if (isAhead(record, name)) {

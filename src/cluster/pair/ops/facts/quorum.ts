@@ -19,7 +19,8 @@ export const quorumState: Fact<QuorumState | null> = {
     if (/^Cannot initialize /m.test(output)) return null;
     const field = (name: string) => new RegExp(`^${name}:\\s+(\\w+)\\s*$`, "m").exec(output)?.[1] ?? "";
     const quorate = field("Quorate");
-    const [votes, expected] = [Number(field("Total votes") || "x"), Number(field("Expected votes") || "x")];
+    const votes = Number(field("Total votes") || "x");
+    const expected = Number(field("Expected votes") || "x");
     if (!["Yes", "No"].includes(quorate) || !Number.isInteger(votes) || !(expected > 0)) {
       throw unreadableFactError("corosync-quorumtool did not report votes and quorum.");
     }

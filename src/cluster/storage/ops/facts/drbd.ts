@@ -71,7 +71,10 @@ export const drbdState: Fact<DrbdState | null> = {
     return {
       // An online verification counts as Connected, because it does not affect the users of the disk.
       connection: connection.replace(/^Verify[ST]$/, "Connected"),
-      ...{ role, peerRole, disk, peerDisk },
+      role,
+      peerRole,
+      disk,
+      peerDisk,
       outOfSyncKib: Number(outOfSync),
       synced: synced === undefined ? null : Number(synced),
     };
