@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { readShellFunctions } from "../../../core/cluster/node-program.ts";
 import { operation } from "../../../core/cluster/operation.ts";
 import { joinScripts, runScript, sh } from "../../../core/cluster/shell.ts";
 import type { Script } from "../../../core/cluster/shell.ts";
@@ -22,9 +23,7 @@ const Placement = z.strictObject({
 /** Where a resource of a pair runs. */
 export type Placement = z.infer<typeof Placement>;
 
-/** How long the resource may take to arrive while its agent does nothing, and when the constraint expires if the run could not remove it. */
-const patienceSeconds = 180;
-const lifetime = "PT5M";
+const moveFunctions = readShellFunctions("cluster/pair/programs/move_resource.sh");
 
 /**
  * Moves a resource to the other node of its pair, but only if it runs on the expected node. The move uses a location
@@ -59,44 +58,5 @@ const holders = (resource: string): Script => sh`crm_resource --locate --resourc
 
 const clear = ({ resource }: Placement): Script => sh`crm_resource --clear --resource ${resource} --quiet`;
 
-/** Whether anything has failed on a node; before a move nothing has. */
-const failedOn = (node: string): Script =>
-  sh`cibadmin -Q -A ${`//node_state[@uname='${node}']//nvpair[starts-with(@name,'fail-count-')]`} >/dev/null 2>&1`;
-
-/** Whether its agent is starting or stopping it, which takes a database as long as its lag or a rollback. */
-const isPending = ({ resource }: Placement): Script =>
-  sh`cibadmin -Q -A ${`//lrm_resource[@id='${resource}']/lrm_rsc_op[@op-status='-1' and @operation!='monitor']`} >/dev/null 2>&1`;
-
-const move = (want: Placement): Script => sh`set -u
-holder() { ${{ script: holders(want.last) }}; }
-clear() { ${{ script: clear(want) }}; }
-at=$(holder)
-case $at in
-${want.from}) ;;
-${want.node}) clear; exit ;;
-*)
-  echo ${`${want.last} is no longer on ${want.from}; nothing was moved. It runs on:`} "$at" >&2
-  exit 1 ;;
-esac
-trap clear EXIT
-prefer() { crm_resource --move --resource ${want.resource} --node ${want.node} --lifetime ${lifetime} ${want.promoted ? ["--promoted"] : []} --quiet; }
-prefer || exit 1
-end=$(($(date +%s) + ${patienceSeconds}))
-failed() { ${{ script: failedOn(want.node) }}; }
-pending() { ${{ script: isPending(want) }}; }
-# To ask takes a small machine a quarter of a second of computing, which the move needs too: so as little as will do.
-# What failed to start counts as running until it was stopped again. It is not tried again: Pacemaker goes back.
-tries=0
-until [ "$(holder)" = ${want.node} ] && ! pending && ! failed; do
-  tries=$((tries + 1))
-  if [ $((tries % 15)) = 0 ] && pending && ! failed; then
-    end=$(($(date +%s) + ${patienceSeconds}))
-    # Renews the constraint. That is refused once the resource starts on the node, where it then stays by itself.
-    prefer 2>/dev/null || true
-  fi
-  if [ $((tries % 5)) = 0 ] && { failed || [ "$(date +%s)" -ge "$end" ]; }; then
-    echo ${`${want.last} did not come up on ${want.node}.`} >&2
-    exit 1
-  fi
-  sleep 2
-done`;
+const move = ({ resource, last, from, node, promoted }: Placement): Script =>
+  joinScripts([moveFunctions, sh`move_resource ${[resource, last, from, node, ...(promoted ? ["--promoted"] : [])]}`]);

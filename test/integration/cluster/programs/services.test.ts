@@ -220,7 +220,7 @@ ${script}`);
 
     test("stay where they are when they are not where they were expected, or do not arrive in time", () => {
       const { want, where, script } = moving(`${role}2`, `${role}1`);
-      const stray = script.replace(`\n${role}2) ;;`, "\nnobody) ;;");
+      const stray = script.replace(` ${role}2 ${role}1`, ` nobody ${role}1`);
       expect(() => inBoth(stray)).toThrow(`nothing was moved. It runs on: ${role}2`);
       writeFileSync(`${both}.clock`, "0");
       const late = `sleep() { :; }; date() { echo $(($(cat ${both}.clock) + 1000)) | tee ${both}.clock; }\n${script}`;
