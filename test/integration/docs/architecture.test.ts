@@ -40,7 +40,7 @@ it.each(["src", "playbooks"])("shows every folder of %s, and no other", async (t
 });
 
 it("names only files and folders that exist", () => {
-  const paths = [...page.matchAll(/`((?:src|playbooks|commands|scripts|packages)\/[^`]+)`/g)].map(
+  const paths = [...page.matchAll(/`((?:src|playbooks|commands|scripts|packages|test|bench|docs)\/[^`]+)`/g)].map(
     ([, path = ""]) => path,
   );
   expect(paths.length).toBeGreaterThan(20);
