@@ -12,15 +12,21 @@ import { findWayOut } from "../observation/ways-out.ts";
 
 export const listDrained = ({ nodes }: Pick<Cluster, "nodes">): Node[] => nodes.filter(isDrained);
 
-/** The drained nodes that nobody misses. Once their role is not served, all that keeps them from serving is reported. */
+/**
+ * The drained nodes whose alerts are suppressed. Once no node serves their role, they are left out, so that everything
+ * that keeps them from serving is reported.
+ */
 export const listExcused = (observation: ClusterObservation): Node[] =>
   listDrained(observation.cluster).filter(({ role }) => isRoleServed(observation, role) !== false);
 
-/** Whether an alert says no more than that people work on one of these drained nodes. */
+/** Whether an alert is only a consequence of the maintenance on one of these drained nodes. */
 export const isExcusedBy = (drained: readonly Node[], alert: AlertSubject): boolean =>
   drained.some((node) => isConsequence(alert, causeOfDrain(node), "follows"));
 
-/** Leaves out the findings about these drained nodes. @param rowKeys those of the rows that the findings belong to */
+/**
+ * Removes the findings about these drained nodes.
+ * @param rowKeys the keys of the rows that the findings belong to
+ */
 export function excuseFindings(
   drained: readonly Node[],
   findings: readonly Finding[],
@@ -41,7 +47,11 @@ export function describeDrain({ name, drain }: Node): string {
   return drain.isLeftOut ? `${name} was left out of service by ${run}` : `${name} is out of service during ${run}`;
 }
 
-/** @param what needs these nodes: `A failover` @throws OpsError `drained` */
+/**
+ * Checks that none of these nodes is drained.
+ * @param what the action that needs them, as the subject of a sentence: `A failover`
+ * @throws OpsError `drained`
+ */
 export function requireInService({ blueprint }: Cluster, nodes: readonly Node[], what: string): void {
   const node = nodes.find((one) => !isInService(one));
   if (node === undefined) return;

@@ -19,13 +19,13 @@ export const LeaveAssessment = z.object({
   finding: z.string(),
   /** Absent when the check passed. */
   refusal: Refusal.exactOptional(),
-  /** It is the active node of its pair, so a failover comes first. */
+  /** The node is the active one of its pair, so a failover must come first. */
   active: z.boolean().exactOptional(),
-  /** What that failover would wait for or end; only in plans. */
+  /** What that failover would wait for or interrupt; only set in plans. */
   waits: z.string().exactOptional(),
-  /** It is online in its pair, so Pacemaker must stop its resources. */
+  /** The node is online in its pair, so Pacemaker must stop its resources. */
   member: z.boolean().exactOptional(),
-  /** It is out of service already. */
+  /** The node is already out of service. */
   isOut: z.boolean().exactOptional(),
   /** Web servers that no load balancer uses and that do not serve: an interrupted `/cluster scale` leaves them. */
   unfinished: z.array(z.string()).readonly().exactOptional(),
@@ -38,11 +38,11 @@ export interface PeerObservation {
   readonly quorum: Observed<QuorumState | null>;
   readonly disk?: Observed<DrbdState | null>;
   readonly sync?: ObservedSync;
-  /** The command that brings it back, where it does not answer. */
+  /** The command that brings the peer back if it does not answer. */
   readonly back?: string;
 }
 
-/** Votes that a pair needs, of its own two and the quorum server's. */
+/** The votes that a pair needs for quorum, out of three: its two nodes and the quorum server. */
 const majority = 2;
 
 /** Checks that the peer can be active alone. Does not query the node itself, which may be broken. */
@@ -68,7 +68,7 @@ export function checkPairLeave(cluster: Cluster, node: Node, peer: Node, snapsho
   ]);
   if (stop !== undefined) return stop;
 
-  // Unlike a failover, this takes a vote away, and may go on while the node itself is missing.
+  // Unlike a failover, taking a node out removes a vote. It is also allowed while the node is already offline.
   const member = status.value.online[node.name] === true;
   if (quorum.value?.quorate !== true || quorum.value.votes - (member ? 1 : 0) < majority) {
     const repair = `To start corosync-qnetd on admin1 and corosync-qdevice on the pair: ${way("different")}.`;
@@ -95,7 +95,7 @@ export function checkPairLeave(cluster: Cluster, node: Node, peer: Node, snapsho
 /** Another web server in service. */
 export interface StandIn {
   readonly name: string;
-  /** What its page lacks; `null` when complete. */
+  /** What is missing from its status page; `null` when the page is complete. */
   readonly missing: string | null;
   /** Whether any load balancer may list it. */
   readonly isUsed: boolean;
@@ -147,7 +147,8 @@ export function checkAdminLeave(
 ): LeaveAssessment {
   const incomplete = pairRoles.filter((role) => {
     const own = views.filter((view) => view.node.role === role);
-    // A vote that is missing beside two members is admin1's own, and a node in standby votes all the same.
+    // Ignores a missing vote, which is admin1's own if both nodes are members, and a node in Pacemaker's standby mode,
+    // which still votes.
     const problems = findMemberProblems(cluster, role, own).filter(
       ({ about = "" }) => !/^(?:votes|aside|banned|unscored) /.test(about),
     );

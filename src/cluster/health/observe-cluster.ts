@@ -19,7 +19,7 @@ import { syncState } from "../pair/ops/facts/sync-state.ts";
 
 /**
  * Queries Linode and all nodes in parallel, one round trip each. Never fails: the result says what did not answer.
- * @param more facts that nodes report besides
+ * @param more additional facts to read from the nodes
  */
 export async function observeCluster(
   context: PlanContext,
@@ -80,7 +80,7 @@ export function statusFacts(cluster: Cluster, node: Node): StatusFacts {
   }
 }
 
-/** Joins the replies of a node, in the order of `facts`. */
+/** Builds a node's observation from its replies, which are in the order of `facts`. */
 export function toNodeObservation(
   node: Node,
   facts: StatusFacts,
@@ -88,7 +88,7 @@ export function toNodeObservation(
   observed: readonly Observed<unknown>[],
 ): NodeObservation {
   const named = Object.fromEntries(Object.keys(facts).map((name, at) => [name, observed[at]]));
-  // Each fact has the type of its member.
+  // The cast relies on each fact returning the type of the member that has its name.
   return { node, failure, ...named } as unknown as NodeObservation;
 }
 

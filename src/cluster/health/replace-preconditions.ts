@@ -23,7 +23,7 @@ const refuse = (code: string, finding: string, hint: string): DataLoss => ({
   refusal: { code, hint },
 });
 
-/** For a node without data of the site. */
+/** Assesses what is lost by rebuilding a node that holds no site data. */
 export const assessNodeLoss = ({ role }: Node): DataLoss =>
   noLoss(role === "admin" ? "The history and acknowledgements of Nagios will be lost." : "No site data is lost.");
 
@@ -35,7 +35,7 @@ export interface DatabasePairObservation {
   readonly updates: Observed<Updates>;
 }
 
-/** For the standby database. */
+/** Assesses whether rebuilding the standby database would lose data. */
 export function assessDatabaseLoss(
   { blueprint }: Cluster,
   node: Node,
@@ -73,7 +73,7 @@ export function assessDatabaseLoss(
 /** Connection states in which the peer has all data. */
 const syncedStates = new Set(["Connected", "SyncTarget", "PausedSyncT"]);
 
-/** For the disk of the standby storage node. */
+/** Assesses whether rebuilding the standby storage node would lose data. */
 export function assessDiskLoss(
   { blueprint }: Cluster,
   node: Node,

@@ -7,17 +7,17 @@ import { fileSystems, type FileSystem } from "../machine/ops/facts/file-systems.
 import { siteDumps, type SiteDumps } from "../database/ops/facts/site-dumps.ts";
 import { siteShares, type SiteShare } from "../storage/ops/facts/site-shares.ts";
 
-/** The bytes that something needs on a node, and those that it may take there. */
+/** The disk space that a task needs on a node, and the space that is available to it there, in bytes. */
 export interface RoomNeed {
   readonly node: Node;
   readonly need: number;
   readonly free: number;
 }
 
-/** What a node has told of its disk; the rest is missing. */
+/** The disk usage that a node has reported. Members that it did not report are absent. */
 export interface RoomReading {
   readonly node: Node;
-  /** The shared storage on its nodes, else the system disk. */
+  /** On a storage node the shared file system, on other nodes the system disk. */
   readonly disk?: FileSystem | undefined;
   readonly files?: DatabaseFiles | undefined;
   readonly dumps?: readonly SiteDumps[] | undefined;
@@ -41,10 +41,13 @@ export function toRoomReading(node: Node, observed: ObservedAll<RoomFacts>): Roo
   return { node, disk };
 }
 
-/** The tables, a tenth more for what is written during the copy, and the redo log of the server that starts with it. */
+/**
+ * The bytes that a copy of a database server needs: the tables, a tenth more for writes during the copy, and the redo
+ * log of the server that starts on it.
+ */
 const estimateCopy = ({ copied, redoLog }: Pick<DatabaseFiles, "copied" | "redoLog">): number => copied * 1.1 + redoLog;
 
-/** A temporary server has a small redo log. */
+/** The bytes that the temporary MariaDB server of a restore needs. Its redo log is small. */
 export const estimateTemporaryServer = ({ copied }: DatabaseFiles): number =>
   estimateCopy({ copied, redoLog: 96 * 2 ** 20 });
 
@@ -54,14 +57,17 @@ export const computeRecloneNeed = (node: Node, own: DatabaseFiles, source: Datab
   free: own.free + own.leftovers.reclone,
 });
 
-/** For each database, with a copy of the other one. */
+/** The space that each database needs to be re-cloned from its peer. */
 export const listRecloneNeeds = (cluster: Cluster, readings: readonly RoomReading[]): RoomNeed[] =>
   readings.flatMap(({ node, files }) => {
     const source = readings.find((other) => other.node.name === peerOf(cluster, node)?.name)?.files;
     return files && source ? [computeRecloneNeed(node, files, source)] : [];
   });
 
-/** A packed dump is a little larger than the last one, or else a fifth of the tables. `keep_safety_dump.sh` has the same rule. */
+/**
+ * Estimates the size of a compressed dump: a little more than the last dump, or without one a fifth of the tables.
+ * `keep_safety_dump.sh` has the same rule.
+ */
 const estimateDump = (tables: number, newest: number): number =>
   Math.min(tables, newest > 0 ? newest * 1.1 : tables / 5);
 
@@ -72,10 +78,13 @@ function measureSite(readings: readonly RoomReading[], site: string) {
   return { tables, dump: estimateDump(tables, newest), expired };
 }
 
-/** A tenth of a disk stays for other sites. */
+/** The free bytes of a disk, less a tenth of its size, which is reserved for other sites. */
 const findRoomAboveReserve = ({ bytes }: FileSystem): number => Math.max(0, bytes.free - bytes.total / 10);
 
-/** For the dump before a deploy. Files take room only as far as they have changed, which is known when they are copied. */
+/**
+ * The space that the database dump before a deploy needs. Files are not counted: only changed ones take space, and that
+ * is not known until they are copied.
+ */
 export function listSafetyCopyNeeds(readings: readonly RoomReading[], site: string): RoomNeed[] {
   const { dump, expired } = measureSite(readings, site);
   return readings.flatMap(({ node, disk }) =>
@@ -85,13 +94,19 @@ export function listSafetyCopyNeeds(readings: readonly RoomReading[], site: stri
 
 export interface RestoreScope {
   readonly site: string;
-  /** What a site takes includes its earlier versions, which is good enough for a warning, but not for a refusal. */
+  /**
+   * Whether to count the site's files. Their size includes earlier versions of the site, which is exact enough for a
+   * warning, but not for a refusal.
+   */
   readonly countsFiles: boolean;
   /** Names of the nodes that may run the temporary server; none if no table is restored. */
   readonly servers: readonly string[];
 }
 
-/** Goes by the size that the site has today. Each step checks again with that in the backups. */
+/**
+ * The space that a restore needs on each node, estimated from the site's current size. Each step of a restore checks
+ * again with the size in the backup.
+ */
 export function listRestoreNeeds(
   readings: readonly RoomReading[],
   { site, countsFiles, servers }: RestoreScope,
@@ -99,7 +114,8 @@ export function listRestoreNeeds(
   const { tables, dump } = servers.length > 0 ? measureSite(readings, site) : { tables: 0, dump: 0 };
   return readings.flatMap(({ node, disk, files, shares }): RoomNeed[] => {
     if (files) {
-      // The temporary server is gone before the rows are loaded, into tables and into the binary log.
+      // The rows take space twice, in the tables and in the binary log. The temporary server is removed before they are
+      // loaded.
       const load = { node, need: 2 * tables, free: files.free };
       if (!servers.includes(node.name)) return [load];
       return [
@@ -108,7 +124,7 @@ export function listRestoreNeeds(
     }
     if (disk === undefined || node.role === "db") return [];
     if (node.role === "web") return [{ node, need: dump, free: findRoomAboveReserve(disk) }];
-    // The new version has files of its own; those from the backups lie beside them for a while.
+    // The files exist twice for a while: as fetched from the backup, and in the new version of the site.
     const used = (shares?.find((share) => share.site === site)?.usedMb ?? 0) * 2 ** 20;
     return [{ node, need: dump + (countsFiles ? 2 * used : 0), free: disk.bytes.free }];
   });

@@ -4,14 +4,17 @@ import type { SiteHealth } from "../../core/monitoring/site-health.ts";
 import type { CheckResult } from "../observation/alert.ts";
 import type { NodeObservation } from "../observation/observation.ts";
 
-/** One look at what visitors get. Its facts travel with those of a status, so healthy sites cost no round trip. */
+/**
+ * One survey of the sites' health as visitors see it. Its facts are read together with those of the cluster status, so
+ * healthy sites cost no extra round trip.
+ */
 export interface SiteSurvey {
-  /** They become members of the node's observation. */
+  /** The facts to read from a node. Their values become members of the node's observation. */
   listFacts(node: Node): Readonly<Record<string, Fact<unknown>>>;
   /** Judges all sites, and asks once more where the nodes' replies leave a doubt. */
   conclude(observations: readonly NodeObservation[]): Promise<SiteHealth[]>;
-  /** Asks a few sites briefly, for the moment in which nodes are lost and all earlier evidence is void. */
+  /** Probes a few sites quickly. It is used right after nodes are lost, when all earlier results are out of date. */
   spotCheck(lostNodes: readonly string[]): Promise<SiteHealth[]>;
-  /** The alerts for what `conclude` found. With `null`, they stay as they are. */
+  /** The alerts for the result of `conclude`. With `null`, the existing alerts stay as they are. */
   findAlerts(sites: readonly SiteHealth[] | null): Promise<CheckResult>;
 }

@@ -4,24 +4,27 @@ import { nameSites } from "../../core/monitoring/site-health.ts";
 
 /** What an alert means for visitors. */
 export type VisitorEffect =
-  /** It cannot touch them. */
+  /** The problem cannot affect visitors. */
   | "none"
-  /** The health checks of the sites tell. */
+  /** The sites' health checks show whether visitors are affected. */
   | "measured"
   /** What a site's health check may miss; follows “The site is up, but”. */
   | { readonly but: string };
 
-/** What the card of an alert says first. Both titles are short enough for a phone. */
+/** The opening of an alert's chat card. The titles for its beginning and its end are both short enough for a phone. */
 interface AlertWording {
   readonly headline: string;
   readonly allClear: string;
   readonly visitors: VisitorEffect;
 }
 
-/** Where a check knows more than the kind of its alert says. */
+/** The wording that a check can set on an alert, to override the default of its kind. */
 export type OwnWording = Partial<Omit<AlertWording, "allClear">>;
 
-/** `{role}` is `database`; the other placeholders are those of keys. */
+/**
+ * The default wording of a kind of alert. `{role}` becomes a name such as `database`; the other placeholders are parts
+ * of the alert's key.
+ */
 type Row = readonly [headline: string, allClear: string, visitors: VisitorEffect];
 
 const mayLoseWrites = { but: "what visitors save now may be lost" };
@@ -145,7 +148,10 @@ const byKind: Readonly<Record<AlertKind, Row>> = {
   other: ["monitoring has found a problem", "the problem is over", "measured"],
 };
 
-/** Alerts about backups differ by their detail. Some end because people settle or decline them. */
+/**
+ * The wording of backup alerts, which share one kind and so are looked up by key. Some end because a user settles or
+ * declines them, and not because of a repair.
+ */
 const byKey: Readonly<Record<string, Row>> = {
   "backup none": ["its sites have no backups", "the backup reminder is over", "none"],
   "backup databases": ["the backup of the databases is late", "the databases are backed up", "none"],
@@ -162,7 +168,7 @@ const byKey: Readonly<Record<string, Row>> = {
 const fencingOver = "Pacemaker no longer waits for the node to be switched off.";
 const nagiosOver = "The check passes again, unless somebody has silenced it in Nagios.";
 
-/** What a short all-clear leaves open, by key or kind. */
+/** By key or kind, a sentence that explains the end of an alert where the short all-clear title is ambiguous. */
 const outcomes: Readonly<Record<string, string>> = {
   "fencing failed": fencingOver,
   "fencing pending": fencingOver,
@@ -181,7 +187,7 @@ const roleNames: Readonly<Record<Role, string>> = {
   admin: "admin node",
 };
 
-/** The words of its kind, unless the alert has better ones. */
+/** The wording of an alert: the default of its key or kind, unless the alert has its own. */
 export function findWording(alert: AlertSubject & OwnWording): AlertWording {
   const { kind, key, role, node, site, detail } = alert;
   const parts = { node, detail, role: role && roleNames[role], site: site && nameSites([{ site }]) };

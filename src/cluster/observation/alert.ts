@@ -7,7 +7,7 @@ import type { OwnWording } from "./alert-wording.ts";
 
 /** A problem that is reported when it begins and when it ends. */
 export interface Alert extends AlertSubject, OwnWording {
-  /** All nodes that it is about, where its key names none. */
+  /** The nodes that the alert is about, if its key names none. */
   readonly nodes?: readonly string[];
   readonly severity: Severity;
   /** The whole finding, without a full stop: `db2 does not replicate`. */
@@ -15,13 +15,16 @@ export interface Alert extends AlertSubject, OwnWording {
   /** Impact and next step, one or two sentences. */
   readonly text: string;
   readonly facts?: readonly (readonly [name: string, value: string])[];
-  /** As in `Card`. */
+  /** The lines of a diff, in the format of `Card.diff`. */
   readonly diff?: readonly string[];
   /** A command that helps; offered as a button, never run automatically. */
   readonly next?: SuggestedCommand | null;
-  /** Further ones, where people have a choice. */
+  /** Further commands, where the user has a choice. */
   readonly more?: readonly SuggestedCommand[];
-  /** When this changes, the notice is written anew: what it offered may no longer help. */
+  /**
+   * Identifies the current cause. When it changes, the alert is reported again, because the commands offered before may
+   * no longer help.
+   */
   readonly cause?: string;
   /** Consecutive rounds that must find it before it is reported, and miss it before it is resolved; 1 by default. */
   readonly confirmations?: number;
@@ -55,7 +58,10 @@ export const checkResult = (...alerts: readonly (Alert | null)[]): DetailedCheck
   unknownReasons: [],
 });
 
-/** The result of an impossible check. @param prefix first words of its keys */
+/**
+ * The result of a check that could not be made.
+ * @param prefix the first words of its alert keys
+ */
 export const notChecked = (prefix: string, why: string): DetailedCheckResult => ({
   alerts: [],
   unknown: [prefix],

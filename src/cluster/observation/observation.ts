@@ -28,13 +28,15 @@ export interface NodeObservation {
   readonly heard?: Observed<readonly number[] | null>;
   readonly pair?: Observed<PairStatus>;
   readonly wire?: Observed<ArpReplies>;
-  /** Only for a status: monitoring reads them less often. */
+  /**
+   * The node's file systems. Only read for `/cluster status`; monitoring reads them less often, in a periodic check.
+   */
   readonly disks?: Observed<readonly FileSystem[]>;
-  /** Only for a status: its load. */
+  /** The node's load. Only read for `/cluster status`. */
   readonly host?: Observed<HostState>;
-  /** Only for a status: why load balancers do not use it. */
+  /** Why the balancers do not use this web server. Only read for `/cluster status`. */
   readonly leftOut?: Observed<string | null>;
-  /** Only for a status: addresses of the web servers in the configuration of a load balancer. */
+  /** The addresses of the web servers in a balancer's configuration. Only read for `/cluster status`. */
   readonly upstreams?: Observed<readonly string[]>;
   /** Why the node is unreachable; `null` when it answered. */
   readonly failure: string | null;
@@ -52,13 +54,16 @@ export interface ClusterObservation {
   readonly cluster: Cluster;
   readonly observations: readonly NodeObservation[];
   readonly provider: Observed<ProviderObservation>;
-  /** What visitors get; absent where only the nodes were asked. */
+  /** The health of the sites as visitors see it; absent when only the nodes were queried. */
   readonly sites?: readonly SiteHealth[];
 }
 
-/** One subject, and what each source reports about it; `–` where that does not apply. */
+/**
+ * A row of the status table: one subject, and what Linode (`provider`), Pacemaker, the nodes and network probes
+ * (`wire`) report about it. A cell is `–` where its source does not apply.
+ */
 export const ConsistencyRow = z.object({
-  /** The same in every cluster: `address lb`, `node db1`. */
+  /** Identifies the row, and is the same in every cluster: `address lb`, `node db1`. */
   key: z.string(),
   what: z.string(),
   provider: z.string(),
@@ -90,7 +95,7 @@ export const observationsOfRole = ({ observations }: ClusterObservation, role: R
 
 type Reports<K extends keyof NodeObservation> = readonly Pick<NodeObservation, "node" | K>[];
 
-/** Names of the nodes that have an address, by their own word. */
+/** The names of the nodes that report this address on one of their interfaces. */
 export const addressHolders = (observations: Reports<"interfaces">, address: string): string[] =>
   observations.flatMap(({ node, interfaces }) =>
     valueIfKnown(interfaces)?.addresses.some((held) => held.address === address) ? [node.name] : [],
@@ -115,7 +120,10 @@ export const databaseStates = (observations: Reports<"database">) =>
 export const providerMachine = ({ provider }: Pick<ClusterObservation, "provider">, { linodeId }: Node): string =>
   provider.known ? (provider.value.machines[linodeId] ?? "gone") : "unknown";
 
-/** What is not known of nodes, and why. */
+/**
+ * An `unknown` finding, with the reason, for each node that is unreachable or did not report the value that `pick`
+ * selects.
+ */
 export function missingObservations<O extends Pick<NodeObservation, "node" | "failure">>(
   observations: readonly O[],
   pick: (observation: O) => Observed<unknown> | undefined,
@@ -129,7 +137,7 @@ export function missingObservations<O extends Pick<NodeObservation, "node" | "fa
   });
 }
 
-/** `lb1`; `lb1, lb2 unknown` when the state of a node is unknown. */
+/** The table cell that names the holders, followed by the nodes of unknown state: `lb1`, or `lb1, lb2 unknown`. */
 export function kernelCell(
   observations: readonly NodeObservation[],
   pick: (observation: NodeObservation) => Observed<unknown> | undefined,

@@ -19,7 +19,7 @@ interface CheckInput {
   readonly cluster: Cluster;
   /** Milliseconds since 1970. */
   readonly now: number;
-  /** What it stored last time, plain JSON; `null` at first. */
+  /** The `keep` of the check's previous result, plain JSON; `null` the first time. */
   readonly before: unknown;
   /** Result of `readExternal`; `null` without one. */
   readonly external: Observed<unknown>;
@@ -50,7 +50,10 @@ export interface PeriodicCheck {
   /** First words of the keys of its alerts, which are unknown while it is not due. */
   readonly keyPrefixes: readonly string[];
   readonly everyMs: number;
-  /** After a longer pause it has to begin anew, so it goes before the others when half of that is over. */
+  /**
+   * The longest pause after which the check need not start over. Once half of it has passed, the check takes priority
+   * over the others.
+   */
   readonly longestGapMs?: number;
   /** Queries Linode or the bot's store, in parallel to the nodes. */
   readonly readExternal?: (services: Services, cluster: Cluster, context: StepContext) => Promise<unknown>;

@@ -24,19 +24,19 @@ export type CheckOutcome = Pick<Precondition, "finding" | "refusal">;
 export const blockingFinding = (code: string, finding: string, hint: string) => ({ finding, refusal: { code, hint } });
 
 /**
- * What findings stop, by the first words of their keys: the error code, and what to do about the node that the key ends with.
- * `null` for nodes that do not matter.
+ * The findings that block an action. Each entry has a prefix of `Finding.about`, the error code, and a function that
+ * returns the hint for the node at the end of `about`, or `null` if that node does not block the action.
  */
 export type Stops = readonly (readonly [prefix: string, code: string, hint: (node: string) => string | null])[];
 
-/** Nothing may move or leave while Pacemaker fences a node. */
+/** No failover may start, and no node may leave its pair, while Pacemaker is fencing a node. */
 export const pendingFencing: Stops[number] = [
   "pending",
   "under_way",
   () => "Wait until it has finished, then run the command again.",
 ];
 
-/** The first of these reasons that is among the findings, as a failed check. */
+/** Returns a failed check for the first entry of `stops` that matches a finding. */
 export function findStop(findings: readonly Finding[], stops: Stops): ReturnType<typeof blockingFinding> | undefined {
   for (const [prefix, code, describeHint] of stops) {
     for (const { about = "", message, reason } of findings) {
@@ -49,6 +49,6 @@ export function findStop(findings: readonly Finding[], stops: Stops): ReturnType
   return undefined;
 }
 
-/** Names of nodes and resources keep their small letters. */
+/** Capitalizes a message that begins with an ordinary word. Names of nodes and resources stay in lower case. */
 const toSentenceStart = (message: string): string =>
   message.replace(/^(the|no|errant|fencing)\b/, (word) => word.charAt(0).toUpperCase() + word.slice(1));

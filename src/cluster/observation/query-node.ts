@@ -20,7 +20,7 @@ const quickQueryTimeouts: QueryTimeouts = { factSeconds: 6, deadlineMs: 20_000, 
 /** Limits of an inspection that starts several programs on a node. A busy node still answers pings; a plan waits less for a dead one. */
 export const slowQueryTimeouts: QueryTimeouts = { factSeconds: 20, deadlineMs: 30_000, silenceMs: 10_000 };
 
-/** What it takes to ask a node: the connections, and when to give up. */
+/** The context that querying a node needs: the services that connect to it, and the abort signal. */
 export type NodeContext = Pick<PlanContext, "services" | "signal">;
 
 /** The connection to a node, for what the functions below do not cover. */
@@ -131,7 +131,7 @@ export const readFact = async <T>(
   deadlineMs?: number,
 ): Promise<T> => (await readNode(context, cluster, node, [fact], deadlineMs))[0];
 
-/** What a node should have: stages in their order, or a single item. */
+/** The desired state of a node: stages in their order, or a single item. */
 export type WantedState = readonly Stage[] | DesiredItem;
 
 /**
@@ -149,14 +149,21 @@ export function convergeNode(
   const stages = "operation" in wanted ? [{ name: wanted.key, items: [wanted] }] : wanted;
   const options = { signal, shutdownSignal, ...(deadlineMs !== undefined && { deadlineMs }) };
   const target = connectNode(context, cluster, node);
-  // A step with a single item has no rest to go on with, so the engine's refusal is an error.
+  // `converge` skips items that the plan does not cover. A single item must not be skipped silently, so it is passed
+  // on, and the engine's refusal becomes an error.
   return converge("operation" in wanted ? { ...target, covers: () => true } : target, stages, options);
 }
 
-/** For changes that harm nothing when they stop halfway: a cancelled run does not wait for them. */
+/**
+ * A context in which cancelling the run aborts a change at once. It is for changes that are harmless when stopped
+ * halfway.
+ */
 export const interruptible = (context: PlanContext): PlanContext => ({ ...context, shutdownSignal: context.signal });
 
-/** For work that a cancelled run must complete: only the end of the engine stops it. */
+/**
+ * A context that ignores the cancellation of the run, for work that must be completed. Only a shutdown of the engine
+ * aborts it.
+ */
 export const uninterruptible = (context: PlanContext): PlanContext => ({ ...context, signal: context.shutdownSignal });
 
 /** A node, and the script that it runs. */

@@ -3,7 +3,7 @@ import { valueIfKnown } from "../../core/cluster/fact.ts";
 import { type NodeObservation, type ClusterObservation, observationsOfRole } from "./observation.ts";
 import { isInService, type Cluster } from "../../core/cluster/cluster.ts";
 
-/** Whether a node does the work of its role now; `undefined` where it answers, but does not tell. */
+/** Whether a node is serving its role now; `undefined` if it answers, but a needed fact is unknown. */
 function isServing(
   { floating }: Cluster,
   { node, failure, units, interfaces, database, drbd }: NodeObservation,
@@ -21,7 +21,7 @@ function isServing(
   return isActive[node.role] && interfaces.value.addresses.some((held) => held.address === address);
 }
 
-/** Whether a node does the work of a role, which does not prove that a site is up; `undefined` when that is not known. */
+/** Whether any node serves a role, which does not prove that a site is up; `undefined` when that is not known. */
 export function isRoleServed(observation: ClusterObservation, role: Role): boolean | undefined {
   const all = observationsOfRole(observation, role).map((one) => isServing(observation.cluster, one));
   if (role === "admin" || all.includes(true)) return true;

@@ -2,34 +2,34 @@ import type { SuggestedCommand } from "../../core/command/action.ts";
 import type { Cluster, Node } from "../../core/cluster/cluster.ts";
 
 /**
- * The command that leads out of each bad state of a machine. Alerts offer it, and commands that cannot help name it, so that no
- * two of them point at each other.
+ * For each bad state of a machine, the command that fixes it. Alerts offer these commands, and commands that cannot
+ * help refer to them. One table for both keeps two commands from pointing at each other.
  */
 const ways = {
-  /** Linode no longer has it. */
+  /** The machine no longer exists at Linode. */
   deleted: { command: "/cluster build CLUSTER", label: "Recreate NODE" },
   off: { command: "/node rejoin CLUSTER NODE", label: "Rejoin NODE" },
-  /** Linode repairs its host. Until then nothing can boot, rebuild or delete it. */
+  /** Linode is repairing the machine's host. Until that is done, the machine cannot be booted, rebuilt or deleted. */
   host: { command: "/cluster status CLUSTER", label: "Check again" },
-  /** It runs, and does not answer: it hangs, is far too slow, or is cut off. */
+  /** The machine runs but does not answer: it hangs, is far too slow, or is cut off. */
   silent: { command: "/node reboot CLUSTER NODE", label: "Restart NODE" },
-  /** It answers, but Pacemaker does not use it, or it lacks data of its peer. */
+  /** The node answers, but Pacemaker does not use it, or it lacks data that its peer has. */
   unused: { command: "/node rejoin CLUSTER NODE", label: "Rejoin NODE" },
-  /** It is the standby database, and has stopped replicating or differs from the active one. */
+  /** The standby database has stopped replicating, or differs from the active one. */
   unequal: { command: "/repair standby CLUSTER", label: "Repair the standby" },
-  /** It is gone for longer than its peer can wait. */
+  /** The node stays down for too long, and its peer may not take over without it. */
   lost: { command: "/node confirm-dead CLUSTER NODE", label: "Continue without NODE" },
-  /** It does what only its peer may do. */
+  /** The node acts as the active one, although its peer should be. */
   stray: { command: "/node reboot CLUSTER NODE", label: "Restart NODE" },
-  /** Its disk is full or broken. */
+  /** The node's disk is full or broken. */
   unwritable: { command: "/node replace CLUSTER NODE", label: "Rebuild NODE" },
-  /** It has files or accounts that no build takes back. */
+  /** The node has changed files or accounts that a build does not revert. */
   altered: { command: "/node replace CLUSTER NODE", label: "Rebuild NODE" },
-  /** It differs from its configuration. */
+  /** The node differs from its desired state, which a build restores. */
   different: { command: "/cluster build CLUSTER", label: "Repair CLUSTER" },
 } as const satisfies Record<string, SuggestedCommand>;
 
-/** A state in which a machine needs somebody. */
+/** A bad state of a machine that needs an operator's command. */
 export type Trouble = keyof typeof ways;
 
 export function findWayOut(trouble: Trouble, cluster: string, node: string): SuggestedCommand {
@@ -38,7 +38,10 @@ export function findWayOut(trouble: Trouble, cluster: string, node: string): Sug
   return { command: fill(command), label: fill(label) };
 }
 
-/** The trouble of a machine that does not answer, by what Linode says of it: `gone` when there is none, `unknown` without an answer. */
+/**
+ * The trouble of an unreachable machine, from its status at Linode. The status is `gone` for a deleted machine, and
+ * `unknown` if Linode did not answer.
+ */
 export function troubleOf(machine: string): Trouble {
   if (machine === "gone") return "deleted";
   if (machine === "stopped") return "host";

@@ -33,7 +33,7 @@ export function checkNagios(admin: Node, nodes: readonly Node[], observed: Obser
   });
 }
 
-/** Why Nagios knows nothing now; `null` when it does. */
+/** Why Nagios's status cannot be trusted, as the end of a sentence about Nagios; `null` when it can. */
 function findNagiosFailure({ written, now, checking, checks }: NagiosState): string | null {
   if (written === null || checks.length === 0) return "has no status file";
   if (now - written > maxFileAge) return `last wrote its status ${formatAgo((now - written) * 1000)}`;

@@ -4,12 +4,12 @@ import type { Script } from "../../../core/cluster/shell.ts";
 import { lineOperation } from "../../../core/cluster/operation-helpers.ts";
 
 const Downtime = z.strictObject({
-  /** What Nagios calls the host. */
+  /** The host's name in Nagios. */
   host: z.string().regex(/^[a-z]{1,10}\d{1,3}$/),
   /** The reason; only downtimes with the same comment are read and removed. No `;`, which separates fields. */
   comment: z.string().regex(/^[\w ./:-]{1,100}$/),
   scheduled: z.boolean(),
-  /** How long from now, at most. */
+  /** The length of the downtime from now, unless it is removed earlier. */
   seconds: z.int().min(60).max(86_400),
 });
 
@@ -17,8 +17,9 @@ const commandFile = "/var/lib/nagios4/rw/nagios.cmd";
 const statusFile = "/var/lib/nagios4/status.dat";
 
 /**
- * A downtime of a host and all that is checked on it, by Nagios's command file. Nagios takes commands from its pipe in its
- * own time and shows them in its status file, which it writes every five seconds; the command waits for that.
+ * Schedules or removes a Nagios downtime for a host and all its services, through Nagios's command pipe. Nagios
+ * processes commands asynchronously, so the script waits until the change shows in the status file, which is written
+ * every five seconds.
  */
 export const downtime = lineOperation({
   name: "downtime",
@@ -47,7 +48,7 @@ done`),
   ],
 });
 
-/** Whether the status file has a downtime of the host itself with these words. */
+/** A shell test of whether the status file has a host downtime with this comment. */
 const isScheduled = (host: string, comment: string): Script =>
   sh`awk -v host=${`host_name=${host}`} -v words=${`comment=${comment}`} '
     /^hostdowntime \{/ { inside = 1; ours = 0 }
@@ -56,9 +57,12 @@ const isScheduled = (host: string, comment: string): Script =>
     /^\t\}/ { if (inside && ours == 2) found = 1; inside = 0 }
     END { exit !found }' ${statusFile} 2>/dev/null`;
 
-/** Fixed, triggered by nothing, for the host and for its checks (Nagios Core, external commands 55 and 118). */
+/**
+ * Schedules a fixed downtime without a trigger, for the host and for its services (Nagios Core, external commands 55
+ * and 118).
+ */
 const schedule = (seconds: number): Script => sh`end=$((now + ${seconds}))
 tell "SCHEDULE_HOST_DOWNTIME;$host;$now;$end;1;0;0;nonet;$words" "SCHEDULE_HOST_SVC_DOWNTIME;$host;$now;$end;1;0;0;nonet;$words"`;
 
-/** By its words, whatever service it is of and whenever it began (command 245). */
+/** Deletes the host's downtimes that have the comment, for any service and any start time (external command 245). */
 const lift: Script = sh`tell "DEL_DOWNTIME_BY_HOST_NAME;$host;;;$words"`;

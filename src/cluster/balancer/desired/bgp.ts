@@ -9,13 +9,13 @@ import { vip } from "../../pair/desired/floating.ts";
 import { routeServers } from "./route-servers.ts";
 
 /**
- * `frr.conf` of a balancer. Whatever has the public address on `lo` announces it, so that Pacemaker moves the
- * announcement by moving the address; the sessions stand on both nodes all the time. Nothing else is ever announced and
- * nothing is accepted. Both nodes announce with the community of a primary, so that nothing moves back by itself.
- *
- * AS 65001, the community, TTL 16 and IPv6 next hops are Linode's (linode/lelastic, client.go). Two numbers are not: a
- * silent node is given up after 6 s instead of 9, because Corosync gives it up after 6.6 s (token and consensus) and the
- * the route must not take longer; and a lost session is opened again every second instead of every 5. Without graceful restart a session that ends takes its route along at once.
+ * `frr.conf` of a balancer. The node that has the public address on `lo` announces it, so Pacemaker moves the route by
+ * moving the address. Both nodes keep their BGP sessions open at all times. No other route is announced, and none is
+ * accepted. Both nodes use Linode's community for a primary, so that the route never moves back by itself.
+ * AS 65001, the community, TTL 16 and IPv6 next hops are Linode's (linode/lelastic, client.go). Two timers differ from
+ * Linode's. The hold time is 6 s instead of 9, because Corosync gives a silent node up after 6.6 s (token and
+ * consensus), and its route must be gone by then. A lost session is retried every second instead of every 5. Graceful
+ * restart is off, so the route is withdrawn as soon as a session ends.
  */
 function frrConf(cluster: Cluster, node: Node): string {
   const { address } = cluster.floating.lb;
@@ -63,13 +63,16 @@ exit
 }
 
 /**
- * The resource agent that reports to Pacemaker whether a node could announce the public address. FRR runs on both balancers all
- * the time, started by systemd and restarted by its own watchfrr; this agent only counts its sessions. A node without
- * any is no failure: the count decides where the address is better off, and without a better place it stays.
+ * The resource agent that tells Pacemaker whether a balancer could announce the public address. It only counts BGP
+ * sessions: systemd starts FRR on both balancers, and watchfrr restarts it. Having no session is not a resource
+ * failure; the count only feeds `bgpLocationRule`.
  */
 const bgpSessionsAgent = readNodeProgram("cluster/balancer/programs/bgp_sessions.sh");
 
-/** No daemon but bgpd; it listens on no port (`-p 0`), and both are spoken to over their Unix sockets only. */
+/**
+ * `/etc/frr/daemons`. bgpd is the only routing protocol daemon, and listens on no BGP port (`-p 0`). All daemons are
+ * controlled over their Unix sockets only (`-P 0`).
+ */
 const daemons = `bgpd=yes
 vtysh_enable=yes
 zebra_options="-P 0 -s 90000000"
@@ -101,7 +104,7 @@ export function bgpStages(cluster: Cluster, node: Node): Stage[] {
   ];
 }
 
-/** The count of sessions on each balancer. */
+/** The Pacemaker resource that counts the BGP sessions of each balancer. */
 export const bgpSessions: Primitive = {
   id: "bgp_sessions",
   agent: "ocf:nonet:bgp_sessions",
@@ -109,7 +112,8 @@ export const bgpSessions: Primitive = {
 };
 
 /**
- * The public address is better off where there are sessions, more than staying is worth (`resource-stickiness`, 100). A
- * preference and no condition: while no node has a session, the address stays where it is.
+ * Pacemaker prefers to put the public address on a balancer that has BGP sessions. The score outweighs
+ * `resource-stickiness` (100), so the address leaves a balancer that has lost them all. The score is finite: while
+ * neither balancer has a session, the address stays where it is.
  */
 export const bgpLocationRule: NonNullable<Cib["prefers"]> = [{ resource: vip, attribute: "bgp-sessions", score: 200 }];

@@ -2,19 +2,22 @@ import { webServerName } from "../../../core/cluster/secrets.ts";
 import { balancerNamePath } from "../../pair/ops/facts/arp.ts";
 import { fileItem } from "../../machine/ops/file.ts";
 
-/** The cluster's own authority, by which web servers prove themselves to balancers. */
+/** The certificate of the cluster's own CA, against which balancers verify the certificates of web servers. */
 export const authority = "/etc/nginx/authority.pem";
 
-/** What a balancer does with requests, for each of its servers. */
+/** The nginx file with the locations that forward requests. The `server` blocks of a balancer include it. */
 export const forwardingFile = "/etc/nginx/forwarding.conf";
 
-/** What balancers do for each site. A balancer that an earlier version has set up has no such folder. */
+/**
+ * The folder with a balancer's per-site nginx configuration. It is missing on a balancer that an earlier version of
+ * Nonet set up.
+ */
 export const trafficFolder = "/etc/nginx/traffic";
 
 /**
- * Passes a request on to the web servers.
- * @param scheme by which the visitor came
- * @param address of the visitor
+ * nginx directives that proxy a request to the web servers.
+ * @param scheme the nginx expression for the scheme that the visitor used
+ * @param address the nginx expression for the visitor's IP address
  */
 export const toWebServers = (scheme: string, address: string): string => `proxy_pass https://web;
   proxy_ssl_trusted_certificate ${authority};
@@ -38,8 +41,9 @@ export const toWebServers = (scheme: string, address: string): string => `proxy_
   proxy_next_upstream_timeout 10s;`;
 
 /**
- * Everything goes to the web servers, but for the name of the balancer, which nodes of the cluster may ask for. It is brought with
- * certificates as well as by a build, so it needs only what `nginx.conf` had when the first certificates came; its patterns may match nothing.
+ * Proxies all requests to the web servers, except the one path at which nodes of the cluster may ask for the balancer's
+ * host name. Installing certificates writes this file too, without a build. It may therefore rely only on what
+ * `nginx.conf` defined when Nonet first supported certificates, and its `include` patterns may match no file.
  */
 export const forwardingItem = fileItem(
   forwardingFile,

@@ -42,8 +42,8 @@ export const dataCentres: Readonly<Record<string, number>> = {
 };
 
 /**
- * The four route servers of a cluster's data centre, IPv6. The number stands in their addresses as it is written, not in
- * hexadecimal (linode/lelastic, main.go).
+ * The IPv6 addresses of the four route servers in a cluster's data centre. They contain the data centre's number in its
+ * decimal digits, not converted to hexadecimal (linode/lelastic, main.go).
  * @throws OpsError `unknown_data_centre` when neither the table nor the blueprint has a number.
  */
 export function routeServers({ name, regions, network }: Pick<Blueprint, "name" | "regions" | "network">): string[] {

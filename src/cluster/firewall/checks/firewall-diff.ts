@@ -10,7 +10,7 @@ import { firewallEffects } from "./firewall-effects.ts";
 export const ipVersionLabels = { v4: "IPv4", v6: "IPv6" } as const;
 const maxRules = 40;
 
-/** The rules of one family on one node. */
+/** Identifies a set of firewall rules: the node, and IPv4 or IPv6. */
 interface RuleSet {
   readonly cluster: Cluster;
   readonly node: Node;
@@ -27,12 +27,15 @@ export function diffFirewall(cluster: Cluster, node: Node, { declared, running, 
   });
 }
 
-/** The lines of a rule that has changed, with the effect of that change. */
+/** Formats a changed rule and the effect of the change as lines of a diff. */
 type RuleFormat = (change: LineChange, effect: string) => string[];
 
 const formatChange: RuleFormat = ({ sign, line }, effect) => [`${sign} ${line}`, `    ↳ ${effect}`];
 
-/** A rule that was added to the declared ones is wrong, and so is one that was moved; one that was removed is what should be there. */
+/**
+ * Formats drift from the declared rules: an added or moved rule is marked as wrong, and a missing rule as the right
+ * one.
+ */
 const formatDrift: RuleFormat = ({ sign, line }, effect) =>
   sign === "-"
     ? [markLine("right", line), `    ↳ missing: ${effect}`]
@@ -63,7 +66,7 @@ export function diffRules(
         ? describeEffect(rules, leaveOut(old, same.slice(0, at)), leaveOut(old, same.slice(0, at + 1)))
         : describeEffect(rules, leaveOut(current, same.slice(at)), leaveOut(current, same.slice(at + 1)));
     if (effect === "" && line.includes(cutComment)) return "concerns connections that outlast their opening";
-    // Few of the packets that are tried are outgoing ones.
+    // The sample packets cover little outgoing traffic, so an OUTPUT rule may have an effect that they miss.
     return effect || (line.startsWith("-A OUTPUT ") ? "concerns what this node sends" : "has no effect");
   };
   const lines = shown.flatMap((change) => format(change, explain(change)));
@@ -77,7 +80,7 @@ function describeEffect({ cluster, node, family }: RuleSet, before: string, afte
   return effects.join("; ");
 }
 
-/** Rules and policies; an empty table accepts everything. */
+/** The rule and policy lines of a table. An empty table counts as three ACCEPT policies. */
 function listRules(table: string): string[] {
   const lines = table.split("\n").filter((line) => /^[-:]/.test(line));
   return lines.length === 0 ? [":INPUT ACCEPT [0:0]", ":FORWARD ACCEPT [0:0]", ":OUTPUT ACCEPT [0:0]"] : lines;

@@ -21,7 +21,7 @@ export interface FirewallEffect {
   readonly change: string;
   /** Whether it closes something to the VLAN in general, which single nodes may still reach. */
   readonly closesVlan?: true;
-  /** Left out, the difference is a problem. */
+  /** `note` for a difference that raises no alert. Without it, the difference is a problem. */
   readonly level?: "note";
 }
 
@@ -29,8 +29,9 @@ export interface FirewallEffect {
 type AccessChange = "opened" | "closed" | "uncertain";
 
 /**
- * What changes for whom when a node has `real` instead of `declared` rules of one family. Evaluates sample packets with both
- * tables instead of comparing the text of rules, so that order, negation and other chains count.
+ * Finds which senders gain or lose access to which services when a node has the `real` instead of the `declared` rules
+ * of one IP family. Evaluates sample packets with both tables instead of comparing the text of rules, so that order,
+ * negation and other chains count.
  */
 export function firewallEffects(
   cluster: Cluster,
@@ -117,8 +118,8 @@ function serviceNames({ names }: Group): string {
 }
 
 /**
- * Nodes of older versions differ until the next build: admin1 reaches SSH, for which it has no key, and balancers know nothing of a second port
- * of web servers.
+ * Whether a difference is expected on a node that an older version of Nonet built, until the next build. Such a node
+ * lets admin1 reach SSH (for which admin1 has no key), and has no rule for the web servers' last-resort port.
  */
 const isFromBefore = ({ names, senders }: Group): boolean =>
   names.join() === `TCP ${lastResortPort}` ||

@@ -26,7 +26,10 @@ export function firewallReport(cluster: Cluster, node: Node, state: FirewallStat
   };
 }
 
-/** Only a build installs packages. */
+/**
+ * The command that repairs the firewall. If netfilter-persistent is missing, that is a build, because only a build
+ * installs packages.
+ */
 export function suggestFirewallRepair(
   { blueprint: { name } }: Cluster,
   states: readonly FirewallState[],
@@ -43,7 +46,10 @@ const noLoader: FirewallFinding = {
   message: "no firewall after the next restart, because netfilter-persistent is removed or disabled",
 };
 
-/** As on a database that an earlier release has built. */
+/**
+ * Whether the only missing rule is the one that holds connections during a failover, as on a database that an earlier
+ * release built.
+ */
 const lacksOnlyHold = (declared: string, real: string): boolean =>
   real !== declared && real === declared.replace(`${holdConnections}\n`, "");
 

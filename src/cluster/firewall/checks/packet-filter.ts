@@ -6,16 +6,16 @@ export interface Packet {
   /** The incoming interface; for `OUTPUT`, the outgoing one. */
   readonly nic: string;
   readonly source: string;
-  /** Where it goes; left out, that is unknown. */
+  /** The destination address; absent when it is unknown. */
   readonly destination?: string;
-  /** Number of the user whose program sends it; left out, that is unknown. */
+  /** The uid of the sending process; absent when it is unknown. */
   readonly user?: number;
   readonly protocol: "tcp" | "udp" | "icmp" | "ipv6-icmp";
   /** TCP or UDP port. */
   readonly port?: number;
   /** ICMP type. */
   readonly type?: number;
-  /** Whether it opens a connection or belongs to one. */
+  /** The packet's conntrack state. */
   readonly state: "NEW" | "ESTABLISHED";
 }
 
@@ -24,7 +24,7 @@ export type FilterVerdict = "accept" | "drop" | "reject" | "unknown";
 
 export interface PacketFilter {
   readonly policies: Readonly<Record<string, string>>;
-  /** By chain, in their order. */
+  /** The rules of each chain, in their order. */
   readonly rules: Readonly<Record<string, readonly Rule[]>>;
 }
 
@@ -81,7 +81,7 @@ function walk(filter: PacketFilter, chain: string, packet: Packet, after: Filter
 const toVerdict = (target: string): FilterVerdict =>
   target === "ACCEPT" ? "accept" : target === "REJECT" ? "reject" : target === "DROP" ? "drop" : "unknown";
 
-/** `false` when one match is, otherwise `undefined` when one is unknown. */
+/** Whether a packet matches all options of a rule: `false` if any fails, otherwise `undefined` if any is unknown. */
 function allMatch(matches: readonly Match[], packet: Packet): boolean | undefined {
   let all: boolean | undefined = true;
   for (const match of matches) {
@@ -168,7 +168,7 @@ function toMatch(name: string, value: string): Match {
     case "--icmpv6-type":
       return ({ type }) => (/^\d+$/.test(value) ? Number(value) === type : undefined);
     case "--name":
-      // Nobody is on these lists as long as disks have room and no database moves.
+      // These lists of the `recent` module are empty unless a disk is full or the databases are failing over.
       return () => (value === withoutRoom || value === heldAddresses ? false : undefined);
     case "--tcp-flags":
       return ({ protocol, state }) => (value.endsWith(" SYN") ? protocol === "tcp" && state === "NEW" : undefined);

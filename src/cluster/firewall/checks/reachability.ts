@@ -11,9 +11,11 @@ export interface ExpectedPorts {
   readonly address: string;
   /** Open TCP ports, ascending; all others must be closed. */
   readonly open: readonly number[];
-  /** Those of `open` that may refuse connections: the service runs on the peer, or the disk has no room. */
+  /**
+   * The ports of `open` that may refuse connections, because the service runs on the peer or the node's disk is full.
+   */
   readonly idle: readonly number[];
-  /** Ports that people have opened to some networks, so that they may be open or not. */
+  /** Ports that operators have opened to certain networks. A scan may find them open or closed. */
   readonly opened?: readonly number[];
 }
 
@@ -96,7 +98,7 @@ export function portsToScan(flows: readonly Flow[] = flowMatrix): number[] {
 /** Result of a scan: `states[address][port]`, such as `open` or `refused`. */
 export type ScanResult = Readonly<Record<string, Readonly<Record<number, string>>>>;
 
-/** What clusters of earlier versions open with their next `/cluster build`: until then, it may be closed. */
+/** Ports that may still be closed on a cluster that an earlier version built, until its next `/cluster build`. */
 const laterPorts: readonly number[] = [lastResortPort];
 
 /** Differences between the flow matrix and a scan, one sentence each. */

@@ -10,17 +10,17 @@ import { flowSources, listFlowsAt } from "../desired/flows.ts";
 export interface Overlap {
   readonly origin: "block" | "nonet.yaml" | "cluster";
   readonly network: string;
-  /** A sentence. */
+  /** The explanation for the user, as a whole sentence. */
   readonly message: string;
   readonly next?: SuggestedCommand;
 }
 
-/** A network, and what people call it. */
+/** A network in CIDR notation, and its name in messages. */
 export type NamedNetwork = readonly [network: string, who: string];
 
 const haveOverlap = (one: string, other: string): boolean => cidrsOverlap(parseCidr(one), parseCidr(other));
 
-/** The blocks in force that cover any address of these networks. */
+/** The unexpired `/firewall block` rules that cover any address of these networks. */
 export function findBlocks(
   { blueprint, temporaryRules = [] }: Cluster,
   networks: readonly NamedNetwork[],
@@ -40,7 +40,7 @@ export function findBlocks(
   });
 }
 
-/** Who can reach a port without any temporary opening. */
+/** The networks to which a port is permanently open, by `nonet.yaml` or by the cluster's own rules. */
 export function findLastingOpenings(cluster: Cluster, port: Omit<Opening, "from">): Overlap[] {
   const configured = (cluster.blueprint.firewall?.open ?? [])
     .filter((one) => one.role === port.role && one.port === port.port && one.protocol === port.protocol)

@@ -7,7 +7,10 @@ import { addressesOn, flowMatrix } from "../desired/flows.ts";
 import type { Packet } from "./packet-filter.ts";
 
 export interface TrafficSender {
-  /** `everybody` stands for unknown addresses: what is open to it is open to all on that interface. */
+  /**
+   * `everybody` is a sample address that no rule names: a port that is open to it is open to all senders on that
+   * interface.
+   */
   readonly kind: "everybody" | "operators" | "node" | "itself";
   /** Completes “… can reach”: `the whole internet`, `admin1`. */
   readonly name: string;
@@ -68,7 +71,10 @@ export function trafficSenders(cluster: Cluster, node: Node, family: IpFamily): 
   ];
 }
 
-/** Senders that only one of two tables names, and that are none of `trafficSenders`: a stranger, or a deleted web server. */
+/**
+ * Senders for the source addresses that only one of the two tables names, and that `trafficSenders` lacks: a foreign
+ * address, or that of a deleted web server.
+ */
 export function findNamedSenders(
   cluster: Cluster,
   node: Node,
@@ -172,7 +178,7 @@ export function otherTraffic(family: IpFamily): OtherTraffic[] {
       opened: "lets every program read its private host key from Linode's metadata service",
       closed: "no longer lets programs read Linode's metadata service",
       packet: { ...connect, port: 80, destination: metadata, user: 33 },
-      // Nodes of older versions have no rule about it until the next build.
+      // Nodes that an older version built have no rule for the metadata service until the next build.
       level: "note",
     },
     {

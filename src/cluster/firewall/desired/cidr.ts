@@ -10,7 +10,7 @@ export interface Cidr {
   readonly text: string;
 }
 
-/** Comparing two firewalls asks for the same few networks thousands of times. */
+/** A cache, because comparing two firewalls parses the same few networks thousands of times. */
 const parsed = new Map<string, Cidr>();
 const maxParsed = 10_000;
 
@@ -55,5 +55,5 @@ export function isLocalHost(host: string): boolean {
 /** Whether two networks have an address in common. */
 export const cidrsOverlap = (one: Cidr, other: Cidr): boolean => cidrContains(one, other) || cidrContains(other, one);
 
-/** Whether it is larger than the network of any organization. */
+/** Whether a network is larger than that of any single organization. */
 export const isHugeNetwork = ({ family, prefix }: Cidr): boolean => prefix < (family === "v4" ? 8 : 16);

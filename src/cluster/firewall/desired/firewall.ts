@@ -8,7 +8,7 @@ import { parseCidr, type Cidr } from "./cidr.ts";
 import { flowMatrix, flowSources, type Flow } from "./flows.ts";
 
 /**
- * Where a machine at Linode reads what it was created with, its private host key included
+ * The addresses of Linode's metadata service, which serves a machine's cloud-config, including its private SSH host key
  * (https://techdocs.akamai.com/cloud-computing/docs/metadata-service-api).
  */
 export const metadataAddresses = { v4: ["169.254.169.254"], v6: ["fd00:a9fe:a9fe::1", "fe80::a9fe:a9fe"] } as const;
@@ -56,17 +56,20 @@ function table(family: Cidr["family"], cluster: Cluster, node: Node, flows: read
 const portUnreachable = { v4: "icmp-port-unreachable", v6: "icmp6-port-unreachable" } as const;
 const acceptEstablished = "-m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT";
 
-/** The kernel ignores the rule from then on. It counts in UTC. */
+/** The iptables match that makes a rule expire at `until`, in milliseconds since 1970. The kernel compares in UTC. */
 const endAt = (until: number | null): string => (until === null ? "" : ` -m time --datestop ${formatRuleEnd(until)}`);
 
-/** What a plan shows for the end of the rule that it adds. */
+/** The placeholder that a plan shows for the expiry time of a rule that it will add. */
 export const plannedEndText = "(end)";
 
-/** As iptables prints it. */
+/** The expiry time of a rule, as iptables prints it. */
 const formatRuleEnd = (until: number): string =>
   until === plannedEnd ? plannedEndText : new Date(until).toISOString().slice(0, 19);
 
-/** They also end the connections that an address has opened, but not those that the node has opened to it. */
+/**
+ * The DROP rules of `/firewall block`. They also cut established connections from the blocked network, but not those
+ * that the node has opened to it.
+ */
 const listBlocks = (family: Cidr["family"], { temporaryRules = [] }: Cluster): string[] =>
   temporaryRules.flatMap((one) =>
     one.kind === "block" && parseCidr(one.network).family === family
@@ -74,10 +77,10 @@ const listBlocks = (family: Cidr["family"], { temporaryRules = [] }: Cluster): s
       : [],
   );
 
-/** An opening of `nonet.yaml`, or one with an end. */
+/** A port that is opened permanently by `nonet.yaml` (`until` is `null`), or temporarily by `/firewall open`. */
 type OpenPort = Opening & { readonly until: number | null };
 
-/** The ports that people have opened on a node. */
+/** The ports that operators have opened on a node, in `nonet.yaml` or with `/firewall open`. */
 export const listOpenings = ({ blueprint, temporaryRules = [] }: Cluster, { role }: Node): OpenPort[] =>
   [
     ...(blueprint.firewall?.open ?? []).map((opening) => ({ ...opening, until: null })),
@@ -93,12 +96,13 @@ function openPort(family: Cidr["family"], { from, protocol, port, until }: OpenP
   return sources.map((source) => `-A INPUT${formatSource(source)} ${rest}${origin} -j ACCEPT`);
 }
 
-/** The comment of the rules that end the connections of an opening. */
+/** The iptables comment of the rules that cut the remaining connections once a temporary opening has ended. */
 export const cutComment = "end of /firewall open";
 
 /**
- * Ends the connections of a temporary opening once no rule lets them in. So these stand behind all rules that do, and on the public
- * interface before the one that accepts whatever is established.
+ * REJECT rules that cut the established connections of a temporary opening once no other rule accepts them. They must
+ * come after all rules that open ports, and before the rule that accepts established connections on the public
+ * interface.
  */
 function listCuts(family: Cidr["family"], { temporaryRules = [] }: Cluster, { role }: Node): string[] {
   const openings = temporaryRules.flatMap((one) =>
@@ -114,7 +118,10 @@ function listCuts(family: Cidr["family"], { temporaryRules = [] }: Cluster, { ro
   });
 }
 
-/** nginx takes the next web server at once when a connection is refused. Requests that are under way finish. */
+/**
+ * A balancer's rule that resets new connections to a drained web server. nginx then tries the next web server at once,
+ * and requests in progress finish.
+ */
 const refuseWeb = ({ name, privateIp }: Node, until: number | null): string =>
   `-A OUTPUT -d ${privateIp}/32 -p tcp -m tcp --tcp-flags FIN,SYN,RST,ACK SYN${endAt(until)}${comment(drainComment + name)} -j REJECT --reject-with tcp-reset`;
 
@@ -124,7 +131,10 @@ const listDrains = ({ nodes, temporaryRules = [] }: Cluster): string[] =>
     return web === undefined ? [] : refuseWeb(web, one.until);
   });
 
-/** A load balancer's rules for all web servers that are out: the declared ones, and that of the current run. */
+/**
+ * A balancer's drain rules for all web servers that are out of service: those that `/node drain` has drained, and the
+ * one that the current run has taken out.
+ */
 export function drainRulesItem(cluster: Cluster): DesiredItem {
   const inRun = listInService(cluster, "web").filter(({ drain }) => drain !== undefined);
   const rules = [...listDrains(cluster), ...inRun.map((web) => refuseWeb(web, null))];
@@ -136,8 +146,8 @@ const icmp4 = [3, 11].map(
   (type) => `-A INPUT -p icmp -m icmp --icmp-type ${type} -m comment --comment "ICMP errors" -j ACCEPT`,
 );
 
-// 1-4 errors, 133-137 neighbour discovery, 130 and 143 multicast listeners. Connection tracking does not know them
-// all, so they stand before it.
+// 1-4 errors, 133-137 neighbour discovery, 130 and 143 multicast listeners. conntrack does not track all of these
+// types, so their rules come before the conntrack rules.
 const icmp6 = [
   ...[1, 2, 3, 4].map((type) => icmp6Rule(type, "ICMP errors")),
   ...[133, 134, 135, 136, 137].map((type) => icmp6Rule(type, "neighbour discovery")),
@@ -152,7 +162,7 @@ const noRouter = [
   '-A OUTPUT -p ipv6-icmp -m icmp6 --icmpv6-type 134 -m comment --comment "router advertisements" -j DROP',
 ];
 
-/** Refuses connections of all users but root, such as those of the site's code. */
+/** A rule that refuses outgoing connections to an address for all users but root, and so for the code of sites. */
 function rootOnly(family: Cidr["family"], address: string): string {
   const [size, refusal] = [family === "v4" ? 32 : 128, portUnreachable[family]];
   return `-A OUTPUT -d ${address}/${size} -m conntrack --ctstate NEW -m owner ! --uid-owner 0${comment("metadata for root only")} -j REJECT --reject-with ${refusal}`;
@@ -185,21 +195,27 @@ function comment(text: string): string {
   return ` -m comment --comment ${/^[A-Za-z0-9_-]+$/.test(text) ? text : `"${text}"`}`;
 }
 
-/** The firewall's list of addresses without room on their disk, which holds that of the web server itself at most. */
+/** The name of the iptables `recent` list on which a web server puts its own address while its disk is full. */
 export const withoutRoom = "no_room";
 
 /**
- * A web server whose disk is full takes no new connections at the port where load balancers come first. `watch_room.py` keeps its address
- * on the list; 20 s after the last time, it no longer counts.
+ * A web server whose disk is full refuses new connections on port 443, which balancers try first. `watch_room.py` keeps
+ * refreshing its address on the list; the entry expires 20 s after the last refresh.
  */
 const refuseWithoutRoom = `-A INPUT -i eth1 -p tcp -m tcp --dport 443 -m recent --rcheck --seconds 20 --name ${withoutRoom} --mask 255.255.255.255 --rdest${comment("no room on the disk")} -j REJECT --reject-with tcp-reset`;
 
-/** The firewall's list that has the floating address of the databases while their active role moves. */
+/** The name of the iptables `recent` list that holds the databases' floating address during a failover. */
 export const heldAddresses = "db_held";
 
-/** New clients get no answer, and so wait. `hold_connections.py` puts the address on the list; after 5 s it no longer counts. */
+/**
+ * Drops new connections to MariaDB during a failover, so that clients wait instead of failing. `hold_connections.py`
+ * puts the floating address on the list; the entry expires after 5 s.
+ */
 export const holdConnections = `-A INPUT -i eth1 -p tcp -m tcp --dport 3306 -m recent --rcheck --seconds 5 --name ${heldAddresses} --mask 255.255.255.255 --rdest${comment("held during a failover")} -j DROP`;
 
-/** A client of the VLAN without access to this database is refused immediately instead of waiting. */
+/**
+ * Resets connections to MariaDB from VLAN addresses that have no access, so that such a client fails at once instead of
+ * timing out.
+ */
 const refuseDatabase = ({ blueprint }: Cluster): string =>
   `-A INPUT -s ${blueprint.network.vlan}.0/24 -i eth1 -p tcp -m tcp --dport 3306${comment("refused at once")} -j REJECT --reject-with tcp-reset`;

@@ -11,10 +11,16 @@ import {
 import type { Opening } from "../../../core/settings/firewall.ts";
 import { isHugeNetwork, parseCidr, type Cidr } from "./cidr.ts";
 
-/** Who may begin: all nodes of a role, the other node of a pair, anybody, or the networks of operators or of those who bring files. */
+/**
+ * Who may open a connection: all nodes of a role, the other node of a pair, anybody, the operators' networks, or the
+ * networks of SFTP users (`people`).
+ */
 type Party = Role | "peer" | "internet" | "operators" | "people";
 
-/** Something that may be reached. Only what really listens is a flow; answers need none (connection tracking). */
+/**
+ * A kind of incoming connection that the firewall allows. Only ports with a listening service are flows; conntrack lets
+ * replies in.
+ */
 export interface Flow {
   readonly from: Party;
   readonly to: Role;
@@ -28,13 +34,19 @@ export interface Flow {
   readonly reason: string;
 }
 
-/** Where people bring files of hosted sites by SFTP: at the public address, from which balancers pass it on. */
+/**
+ * The SFTP port for the files of hosted sites. Balancers accept it on the public address, and proxy it to the web
+ * servers.
+ */
 export const sftpPort = 2022;
 const sftp = "files by SFTP";
 
-/** Where load balancers reach web servers when none takes a connection at port 443: one without room on its disk does not. */
+/**
+ * The port that balancers fall back to when no web server accepts a connection on port 443. A web server refuses that
+ * port while its disk is full.
+ */
 export const lastResortPort = 444;
-/** Where load balancers reach web servers. */
+/** The ports on which balancers connect to web servers. */
 export const webPorts = [80, 443, lastResortPort];
 
 type Ports = readonly (number | readonly [number, number])[];
@@ -81,7 +93,7 @@ export const listFlowsAt = ({ protocol, port }: Pick<Opening, "protocol" | "port
     (flow) => flow.protocol === protocol && flow.ports.some(([first, last]) => first <= port && port <= last),
   );
 
-/** Why an opening needs a second person, if it does; completes “opens …”. */
+/** Why opening this port needs a second person's approval, as the end of “opens …”; `undefined` if it needs none. */
 export function describeExposure(opening: Opening): string | undefined {
   if (opening.from.map(parseCidr).some(isHugeNetwork)) return "a port to everybody";
   const own = listFlowsAt(opening);
@@ -89,15 +101,15 @@ export function describeExposure(opening: Opening): string | undefined {
   return own.length === 0 || isPublic ? undefined : `the cluster's own port ${opening.port}`;
 }
 
-/** Networks from which people may bring files. */
+/** The networks from which SFTP users may connect. */
 const listPeople = ({ blueprint: { files, sites } }: Cluster): string[] =>
   [...files, ...sites.flatMap((site) => site.files)].flatMap(({ from }) => from);
 
-/** Whether a cluster has what a flow is for: SFTP only where somebody may use it. */
+/** Whether a flow applies to a cluster. All do, except that SFTP needs at least one network that may use it. */
 export const isUsed = (cluster: Cluster, { reason }: Flow): boolean =>
   reason !== sftp || listPeople(cluster).length > 0;
 
-/** Where a flow to this node may come from: networks of both families, sorted as given, without repetition. */
+/** The source networks of a flow to this node, IPv4 and IPv6, in their given order and without duplicates. */
 export function flowSources(cluster: Cluster, node: Node, flow: Flow): readonly Cidr[] {
   const texts = isUsed(cluster, flow) ? sourceTexts(cluster, node, flow) : [];
   const ranges = texts.map(parseCidr);

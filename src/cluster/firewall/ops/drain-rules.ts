@@ -2,7 +2,7 @@ import { z } from "zod";
 import { operation } from "../../../core/cluster/operation.ts";
 import { runScript, sh } from "../../../core/cluster/shell.ts";
 
-/** How the comment of each of these rules begins. */
+/** The prefix of the iptables comment of each drain rule. */
 export const drainComment = "/node drain ";
 
 const savedPath = "/etc/iptables/rules.v4";
@@ -10,12 +10,13 @@ const marker = `--comment "${drainComment}`;
 
 const Rules = z.array(z.string().regex(/^-A OUTPUT [^\n]+$/));
 
-/** Those in a table, as iptables-save prints it. */
+/** The drain rules in the output of iptables-save. */
 export const findDrainRules = (table: string): string[] => table.split("\n").filter((line) => line.includes(marker));
 
 /**
- * The rules that keep a load balancer from connecting to web servers, now and after a boot. They are the first of the chain, as in the
- * declared firewall. All other rules stay as they are, so taking a web server out applies nothing that its plan did not name.
+ * The rules that keep a balancer from connecting to drained web servers, in the kernel and in the file that is loaded
+ * at boot. They come first in the OUTPUT chain, as in the declared firewall. All other rules stay as they are, so
+ * draining a web server changes nothing that its plan did not name.
  */
 export const drainRules = operation({
   name: "drain rules",
@@ -24,14 +25,14 @@ export const drainRules = operation({
   read: () => sh`iptables-save -t filter && echo @saved && { cat ${savedPath} 2>/dev/null || true; }`,
   parse(output, wants) {
     const [running = "", saved = ""] = output.split("@saved\n");
-    // A node without saved rules has no firewall to keep these in.
+    // A node without a saved firewall has no file to add drain rules to, so they count as saved.
     return wants.map((want) => ({
       running: findDrainRules(running),
       saved: saved.includes("COMMIT") ? findDrainRules(saved) : want.saved,
     }));
   },
   apply: ({ running, saved }, _changes, have) => [
-    // One transaction, so a web server that stays out gets no request in between.
+    // Deletes and inserts in one transaction, so that a web server that stays drained gets no request in between.
     runScript(
       sh`iptables-restore --noflush`,
       [

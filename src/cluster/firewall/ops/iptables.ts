@@ -11,9 +11,9 @@ const Firewall = z.strictObject({
   /** The filter table in the spelling of iptables-save, without counters and comments. */
   v4: Rules.or(z.literal("")),
   v6: Rules.or(z.literal("")),
-  /** The files that are loaded at boot say the same. */
+  /** Whether the files that are loaded at boot hold the wanted rules. */
   saved: z.boolean(),
-  /** The node is about to revert them, because an interrupted change never confirmed them. */
+  /** An interrupted change never confirmed the running rules, so the node's timer is about to revert them. */
   isUnconfirmed: z.literal(true).optional(),
   /** Port of SSH that must answer a new connection under the new rules. */
   provePort: z.int(),
@@ -30,9 +30,9 @@ const revert = readNodeProgram("cluster/firewall/programs/revert_firewall.sh");
 const options = 60;
 
 /**
- * iptables for IPv4 and IPv6. New rules replace the old ones immediately (a connection that stands is kept by connection
- * tracking, so only a new one proves anything). A timer on the node itself puts the old ones back unless a new SSH
- * connection got through; only then they are saved for the next boot.
+ * The iptables rules for IPv4 and IPv6. New rules replace the old ones at once. A timer on the node restores the old
+ * rules unless a new SSH connection gets through; only then are the new rules saved for the next boot. The open SSH
+ * connection proves nothing, because conntrack keeps it alive.
  */
 export const firewall = operation<Firewall>({
   name: "firewall",
@@ -76,7 +76,7 @@ echo @end
 
 const owned = (content: string) => ({ content, mode: "0640", owner: "root", group: "root" });
 
-/** Adds what other tools block now to the new rules, before all of them. */
+/** A script that copies the current rules of other tools' chains, such as fail2ban's, to the top of the new rules. */
 function keepOtherChains({ otherChains }: Firewall): Script {
   if (otherChains === undefined) return sh``;
   return sh`

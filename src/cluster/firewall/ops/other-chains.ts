@@ -3,15 +3,19 @@
 const blockingTarget = String.raw`-j (DROP|REJECT|RETURN|LOG)( --[a-z-]+( [^ "]+| "[^"]*")?)*$`;
 
 /**
- * Matches the lines of iptables-save that declare such a chain, jump to it, or block in it. JavaScript and `grep -E` read it alike.
- * @param patterns names, or their beginnings with `*`
+ * A regular expression for the lines of iptables-save that declare another tool's chain, jump to it, or block in it. It
+ * is valid for both JavaScript and `grep -E`.
+ * @param patterns chain names, or prefixes followed by `*`
  */
 export function matchOtherChains(patterns: readonly string[]): string {
   const chain = `(${patterns.map((pattern) => pattern.replace("*", "[^ ]*")).join("|")})`;
   return `^:${chain} - |^-A INPUT (.* )?-j ${chain}$|^-A ${chain} (.* )?${blockingTarget}`;
 }
 
-/** The table without those chains. If one of them may let anything in, all stay, so that its effect can be worked out. */
+/**
+ * Removes other tools' chains from a table. If any of them has a rule that may accept packets, the table is returned
+ * unchanged, so that the effect of that rule can be evaluated.
+ */
 export function removeOtherChains(table: string, patterns: readonly string[] = []): string {
   if (patterns.length === 0) return table;
   const isOther = new RegExp(matchOtherChains(patterns));

@@ -6,37 +6,43 @@ import type { Alert, CheckResult } from "../../observation/alert.ts";
 const minuteMs = 60_000;
 /** An alert flaps when it begins this often within `flapMs`. */
 const flapTimes = 3;
-/** Milliseconds. Covers a resource that Pacemaker recovers every ten minutes, its usual failure timeout. */
+/**
+ * The window in which the onsets of an alert count towards flapping, in milliseconds. It covers a resource that
+ * Pacemaker recovers every ten minutes, its usual failure timeout.
+ */
 export const flapMs = 30 * minuteMs;
-/** Milliseconds without a change after which an alert no longer flaps: longer than those ten minutes. */
+/**
+ * Milliseconds without a change after which an alert no longer flaps; longer than Pacemaker's failure timeout of ten
+ * minutes.
+ */
 export const stableMs = 15 * minuteMs;
 
 /** State of an alert between two check rounds; plain JSON, stored. Times are milliseconds since 1970. */
 export interface AlertState {
   readonly alert: Alert;
-  /** Confirmed, and not gone since. */
+  /** Whether the alert has been confirmed, and has not ended since. */
   readonly open: boolean;
-  /** When it last began. */
+  /** When the alert last began. */
   readonly since: number;
-  /** Consecutive rounds that contradict `open`. */
+  /** The number of consecutive check rounds whose result contradicts `open`. */
   readonly against: number;
-  /** It is present, but suppressed because a run explains it. */
+  /** The problem is present, but the alert is held back because a run that is changing the cluster explains it. */
   readonly held: boolean;
-  /** When it last appeared or disappeared. */
+  /** When the alert last opened or ended. */
   readonly changedAt: number;
-  /** When a round last found it again. */
+  /** When a check round last found the problem. */
   readonly seenAt?: number;
-  /** Each time it began within the last `flapMs`. */
+  /** The times at which the alert began within the last `flapMs`. */
   readonly onsets: readonly number[];
   readonly flaps: boolean;
-  /** How it was last reported; `null` before it is reported, and after its end is. */
+  /** What users were last told of the alert; `null` before it is reported, and after its end is reported. */
   readonly told: { readonly severity: Severity; readonly flaps: boolean; readonly cause?: string } | null;
 }
 
 /** Alert states of a cluster, by key. */
 export type AlertStates = Readonly<Record<string, AlertState>>;
 
-/** What people are to be told. */
+/** A notification to send: an alert is raised or resolved. */
 export type AlertTransition =
   | { readonly kind: "raise"; readonly alert: Alert; readonly since: number }
   | { readonly kind: "resolve"; readonly alert: Alert; readonly since: number; readonly until: number };
@@ -95,7 +101,7 @@ function updateState(
   alert: Alert | undefined,
   { now, explained, lastRunEnd = 0 }: CheckContext,
 ): AlertState | undefined {
-  // What returns after a repair does not flap: the repair has failed, and people must hear of that.
+  // An alert that returns after a run does not count as flapping: the repair has failed, and users must be told.
   const isRepaired = stored !== undefined && stored.onsets.every((at) => at < lastRunEnd);
   const before = isRepaired ? { ...stored, flaps: false, onsets: [] } : stored;
   if (alert !== undefined) {
@@ -168,7 +174,7 @@ export function describeFlapping({ onsets, changedAt }: AlertState): string {
   return `flapping: ${onsets.length} times in ${Math.max(1, Math.round((changedAt - first) / minuteMs))} min`;
 }
 
-/** The alert, which says so if it flaps. */
+/** Returns the alert, with a note in its title and text if it is flapping. */
 export function describeState(state: AlertState): Alert {
   const { alert, flaps } = state;
   if (!flaps) return alert;

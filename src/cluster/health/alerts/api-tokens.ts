@@ -7,7 +7,7 @@ import type { FencingAccess } from "../../../core/cluster/secrets.ts";
 import { checkObserved, checkResult, type Alert, type DetailedCheckResult } from "../../observation/alert.ts";
 import { dayOf } from "./certificates.ts";
 
-/** The API tokens in use; `null` for one that is missing, or of which Linode tells nothing. */
+/** The Linode API tokens in use; `null` for a token that is not configured, or for which Linode returns no details. */
 export interface ApiTokens {
   readonly bot: CloudToken | null;
   readonly fencing: CloudToken | null;
@@ -23,7 +23,7 @@ export async function findApiTokens(
   return { bot, fencing: fencing === null ? null : await cloud.findToken(fencing.token, context) };
 }
 
-/** Days before the end, the most urgent first. */
+/** The severity by the days left until a token expires, the most urgent first. */
 const limits: readonly { readonly severity: Severity; readonly days: number }[] = [
   { severity: "critical", days: 1 },
   { severity: "warning", days: 7 },

@@ -31,7 +31,7 @@ const quorum = (store: { readonly directory: string; readonly nickname: string }
   { what: "quorum-authority", directory: store.directory, nickname: authorityNickname },
 ];
 
-/** Before the name of a certificate that a site has for itself. */
+/** The prefix of `what` for a certificate that belongs to a single site: `site shop`. */
 const ofSite = "site ";
 
 /** Certificates on the nodes of a role. */
@@ -57,7 +57,7 @@ const descriptions: Readonly<Record<string, readonly [name: string, impact: stri
   ],
 };
 
-/** Days before expiry, the most urgent first. */
+/** The severity by the days left until a certificate expires, the most urgent first. */
 const limits: readonly { readonly severity: Severity; readonly days: number }[] = [
   { severity: "critical", days: 3 },
   { severity: "warning", days: 14 },
@@ -67,7 +67,7 @@ const dayMs = 86_400_000;
 
 /** Location of certificates: a node, or the bot's store. */
 interface Holder {
-  /** In keys: `lb1`, `store`. */
+  /** The name as it appears in alert keys: `lb1`, `store`. */
   readonly name: string;
   /** The node's own clock, if known: milliseconds since 1970. */
   readonly clock?: number | undefined;
@@ -88,11 +88,11 @@ const browsersWarn = { but: "the browsers of visitors may warn of it" };
 
 function checkChain({ name, clock }: Holder, what: string, chain: readonly Validity[], now: number): Alert | null {
   const isOfSite = what.startsWith(ofSite);
-  // People hear elsewhere why a site has none yet.
+  // `checkSiteCertificates` reports why a site has no certificate yet.
   if (isOfSite && chain.length === 0) return null;
   const [title, impact] = descriptions[isOfSite ? "site" : what] ?? [what, ""];
   const days = Math.min(...chain.map((one) => one.until - one.from)) / dayMs;
-  // Its own are valid for ten years, those that browsers trust for months or days.
+  // Nonet's own certificates are valid for ten years; publicly trusted ones for months or days.
   const isOwn = days > 1000;
   const alert = (severity: Severity, message: string, dates: Alert["facts"] = []): Alert => ({
     ...identifyAlert("certificate", { node: name, detail: what }),
@@ -116,7 +116,8 @@ function checkChain({ name, clock }: Holder, what: string, chain: readonly Valid
   if (clock !== undefined && (clock < from || clock > until)) {
     return reportInvalid("is not valid by the node's clock, which is wrong", dates);
   }
-  // One for 90 days is renewed after 60.
+  // The limits shrink with a certificate's lifetime, so that no alert precedes its renewal: a 90-day certificate is
+  // renewed after 60 days.
   const limit = limits.find((one) => left < (isOwn ? one.days : Math.min(one.days, (days * one.days) / 120)));
   return limit === undefined ? null : alert(limit.severity, `expires in ${pluralize(Math.floor(left), "day")}`, dates);
 }
@@ -127,7 +128,9 @@ interface SiteCertificateStates {
   readonly problems: ReadonlyMap<string, string>;
 }
 
-/** Says for each site why Nonet could not get a certificate that browsers trust, or renew it. */
+/**
+ * Raises an alert for each site for which Nonet could not get or renew a publicly trusted certificate, with the reason.
+ */
 export function checkSiteCertificates(
   blueprint: Pick<Blueprint, "site" | "sites" | "certificates">,
   observed: Observed<SiteCertificateStates>,

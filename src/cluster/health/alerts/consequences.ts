@@ -1,20 +1,24 @@
 import type { Node, Role } from "../../../core/cluster/cluster.ts";
 import { listKinds, type AlertKind, type AlertSubject } from "../../../core/monitoring/alert-kinds.ts";
 
-/** How closely an alert is tied to its cause, the closest first. Each tie has the effects of those after it. */
+/**
+ * How closely an alert is tied to its cause, the closest tie first. Each tie also has the effects of the ties after it.
+ */
 const ties = [
-  /** It says the same in other words, and is left out. */
+  /** The alert only restates its cause, and is dropped. */
   "repeats",
-  /** It lasts as long as the cause does: it is muted with it, and is no reason against an unattended recovery. */
+  /** The alert lasts as long as its cause. It is muted with the cause, and does not block an unattended recovery. */
   "follows",
-  /** It comes and goes while the role recovers, and calls nobody until the time for that is over. */
+  /**
+   * The alert comes and goes while the role recovers, and pages nobody until the time allowed for the recovery is over.
+   */
   "passes",
-  /** It is listed under the cause, on its card. */
+  /** The alert is listed on the chat card of its cause. */
   "results",
 ] as const;
 type Tie = (typeof ties)[number];
 
-/** An alert, or the drain of a node. */
+/** Something that can cause alerts: another alert, or the drain of a node. */
 export interface Cause extends Pick<AlertSubject, "role" | "node"> {
   readonly kind: AlertKind | "drained";
 }
@@ -26,7 +30,10 @@ export const causeOfLoss = ({ name, role }: Pick<Node, "name" | "role">): Cause 
 });
 export const causeOfDrain = ({ name, role }: Node): Cause => ({ kind: "drained", node: name, role });
 
-/** Where an effect shows, seen from its cause. Web servers are no pair. */
+/**
+ * Tests of where a consequence appears, relative to its cause. Web servers form no pair, so for them `pair` means the
+ * same node.
+ */
 const places = {
   node: (cause, effect) => effect.node === cause.node,
   peer: (cause, effect) => effect.role === cause.role && effect.node !== cause.node,
@@ -43,7 +50,7 @@ interface Consequences {
   readonly effects: readonly Effect[];
 }
 
-/** Two nodes do what only one may do, or have done so. */
+/** The alert kinds of a split brain: two nodes are or were active at once, or the wrong one is. */
 export const splitKinds: readonly AlertKind[] = [
   "database two",
   "database stray",
@@ -54,7 +61,7 @@ export const splitKinds: readonly AlertKind[] = [
   "address stranger",
 ];
 export const diskKinds: readonly AlertKind[] = ["disk read-only", "disk space", "disk inodes"];
-/** No node does the work of the role. */
+/** The alert kinds which mean that no node serves the role. */
 export const unservedKinds: readonly AlertKind[] = [
   "outage",
   "database none",
@@ -73,7 +80,7 @@ const nagiosKinds: readonly AlertKind[] = ["nagios host", "nagios service"];
 const nagiosPairChecks = /^(Pair|Quorum device|Database and replication|Replicated disk)$/;
 const nagiosPageChecks = /^(Site|Status page|Content)/;
 
-/** What follows from what. */
+/** For each kind of cause, the alerts that it brings about, where, and how closely they are tied to it. */
 const table: readonly Consequences[] = [
   {
     of: ["node gone", "drained"],
@@ -114,7 +121,8 @@ const table: readonly Consequences[] = [
     effects: [["results", "anywhere", ["sync record", "pair votes", "fencing no device"]]],
   },
   {
-    // A full disk, an open firewall and two active nodes are not what work on a node causes.
+    // Maintenance on a node does not explain a full disk, an open firewall or two active nodes, so those are not
+    // listed.
     of: ["drained"],
     effects: [
       ["follows", "node", ["node service", "node out", "units", "variables unsafe", "sync guard", "handed over"]],
@@ -170,7 +178,8 @@ const table: readonly Consequences[] = [
   { of: ["site down", "pages"], effects: [["results", "anywhere", ["nagios service"], nagiosPageChecks]] },
   { of: ["site overloaded"], effects: [["results", "anywhere", ["nagios service"], /^(Site|Status page)/]] },
   { of: ["load"], effects: [["results", "anywhere", ["site overloaded"]]] },
-  // A build mends what Nonet has written, and the file that a program refuses is mostly the one that differs.
+  // A build repairs the files that Nonet writes, and the file that a service rejects is usually the one that has
+  // drifted.
   { of: ["drift"], effects: [["follows", "anywhere", ["settings invalid"]]] },
   { of: ["settings invalid"], effects: [["follows", "role", ["settings differ"]]] },
 ];
@@ -187,13 +196,13 @@ export function isConsequence(alert: AlertSubject, cause: Cause, least: Tie = "r
   );
 }
 
-/** Those among other alerts that an alert is tied to at least this closely. */
+/** The alerts among `others` that are causes of `alert`, with a tie at least as close as `least`. */
 export const listCauses = <T extends AlertSubject>(alert: AlertSubject, others: readonly T[], least?: Tie): T[] =>
   others.filter((other) => other.kind !== alert.kind && isConsequence(alert, other, least));
 
 const visitorKinds = listKinds("visitors");
 
-/** Whether it is about pages that fail. Any role can be why, so only the time ties it to a cause. */
+/** Whether an alert is about failing pages. Any role can cause that, so only its timing ties it to a cause. */
 export const isAboutPages = ({ kind, detail = "" }: AlertSubject): boolean =>
   visitorKinds.includes(kind) || (kind === "nagios service" && nagiosPageChecks.test(detail));
 

@@ -46,14 +46,17 @@ export function checkConsistency(observation: ClusterObservation): CheckResult {
 export const alertKeyOf = ({ key }: Pick<ConsistencyRow, "key">, { about }: Finding): string | undefined =>
   about === undefined ? undefined : `${key} ${about}`;
 
-/** To give up writes is a way out only while the node that has them is known to be down. */
+/** Suggests `/node confirm-dead`, but only while Linode reports that the node with the newest writes is not running. */
 function adviseOnLoss(observation: ClusterObservation, { kind, node }: AlertSubject): string {
   const absent = observation.observations.find((one) => one.node.name === node && one.failure !== null);
   if (kind !== "sync waits" || absent === undefined || !queryWitnesses(observation, absent).isOff) return "";
   return ` Bring ${node} back. If it is dead, /node confirm-dead accepts the loss.`;
 }
 
-/** A standby that does not replicate is never made active, so no acknowledged write is lost. */
+/**
+ * For a replication alert about the standby, a sentence that says it cannot take over. Such a standby is never
+ * promoted, so no acknowledged write is lost.
+ */
 function describeStandby({ observations }: ClusterObservation, { kind, node = "" }: AlertSubject): string {
   const isStandby = kind === "database replication" && !writableDatabases(observations).includes(node);
   return isStandby ? `${node} cannot take over. ` : "";
@@ -82,7 +85,7 @@ function toAlert(
   };
 }
 
-/** What is wrong with the disks, where the observation has them. */
+/** The disk alerts for the nodes whose observation includes their file systems. */
 export const checkObservedDisks = ({ cluster, observations }: ClusterObservation): DetailedCheckResult =>
   checkClusterDisks(
     cluster,
@@ -111,10 +114,10 @@ export const leftOutRows = ({ observations }: ClusterObservation): (ConsistencyR
     return { web: name, ...createRow({ key: `use ${name}`, what: `use of ${name}`, node: why.value, findings }) };
   });
 
-/** Commands offered for the problems of one cluster. */
+/** The maximum number of commands that are suggested for one cluster. */
 const maxCommands = 3;
 
-/** What helps with the problems of a cluster, for the most severe first; without a better one, all inspections. */
+/** The commands to suggest for a cluster's problems, the most severe problem first; `/inspect all` if there is none. */
 export function helpfulCommands(observation: ClusterObservation): SuggestedCommand[] {
   const { name } = observation.cluster.blueprint;
   const rows = [...clusterConsistency(observation), ...diskSpaceRows(observation)];
@@ -122,7 +125,7 @@ export function helpfulCommands(observation: ClusterObservation): SuggestedComma
   return found.length > 0 ? found : [{ command: `/inspect all ${name}`, label: "Inspect all" }];
 }
 
-/** What helps with the problems in some rows, for the most severe first. */
+/** The commands to suggest for the problems in these rows, the most severe problem first. */
 export function findHelp(observation: ClusterObservation, rows: readonly ConsistencyRow[]): SuggestedCommand[] {
   const keys = new Set(rows.flatMap((row) => row.findings.flatMap((finding) => alertKeyOf(row, finding) ?? [])));
   const gone = new Set(rows.map(({ key }) => `${key} gone`));

@@ -33,16 +33,16 @@ const trendLimits = [
 /** Recent free space of a node's file systems, by path. */
 export type DiskSeries = Readonly<Record<string, readonly Sample[]>>;
 
-/** What a node tells of its file systems. */
+/** The file systems that a node has reported. */
 export interface DiskReading {
   readonly node: Node;
   readonly observed: Observed<readonly FileSystem[]>;
   readonly series?: DiskSeries | undefined;
-  /** Of its system disk, where that is nearly full. */
+  /** The largest files on the system disk; only read when that disk is nearly full. */
   readonly largest?: LargestFiles | undefined;
 }
 
-/** The same for all nodes of a cluster, with what is large and the commands that make room. */
+/** Runs `checkDisks` for all nodes, and adds to each alert the largest folders and the commands that free space. */
 export const checkClusterDisks = (cluster: Cluster, readings: readonly DiskReading[]): DetailedCheckResult =>
   mergeDetailedResults(
     ...readings.map((reading) =>
@@ -52,7 +52,10 @@ export const checkClusterDisks = (cluster: Cluster, readings: readonly DiskReadi
     ),
   );
 
-/** To delete logs comes before anything that costs money or wipes a machine. */
+/**
+ * Adds the impact and suggested commands to a disk alert. Deleting logs is offered before anything that costs money or
+ * wipes a machine.
+ */
 function addHelp(
   cluster: Cluster,
   { node, largest }: DiskReading,
@@ -95,8 +98,9 @@ export const suggestScaling = (cluster: string, { role }: Node, size: string): S
 });
 
 /**
- * What helps where nothing is left to delete on a system disk. If another node of the role lacks room as well, the data of the sites has
- * grown; otherwise it is something on this machine, which holds nothing that its peer or the storage lacks.
+ * The command to suggest when nothing is left to delete on a system disk. If another node of the role is short of space
+ * too, the sites' data has grown, and a larger plan helps. Otherwise the cause is local, and the node can be rebuilt:
+ * it holds nothing that its peer or the storage lacks.
  */
 export function findMoreRoom({ blueprint }: Cluster, node: Node, readings: readonly DiskReading[]): SuggestedCommand {
   const isShared = readings.some(({ node: other, observed }) => {
@@ -201,9 +205,9 @@ const minSamples = 4;
 const minMs = 30 * 60_000;
 
 /**
- * Hours until nothing is left, if the trend continues; `null` without a downward trend. The slowest of three lines counts:
- * through all samples; through their later half, so that a single large file does not look like a leak for long; and through the ends
- * of that half, so that space which was just freed ends the trend.
+ * Hours until the disk is full, if the trend continues; `null` without a downward trend. The slowest of three slopes
+ * counts: that of all samples; that of their later half, so that a single large file does not look like a leak for
+ * long; and that between the first and last sample of that half, so that freeing space ends the trend.
  */
 export function hoursLeft(samples: readonly Sample[]): number | null {
   const series = samples.toSorted((a, b) => a.at - b.at);

@@ -15,7 +15,9 @@ import type { Alert, CheckResult } from "../../observation/alert.ts";
 
 const maxDiffLines = 40;
 
-/** What a node has reported, as the changes that a build would make; none for what is unknown. */
+/**
+ * The changes that a build would make on a node, from the states that it reported. Items of unknown state are left out.
+ */
 export function listDrift({ node, facts: [{ query: items }], observed: [states] }: DriftReading): PlannedChange[] {
   if (!states.known) return [];
   const haves = states.value.filter((state) => state !== "unknown").map((state) => state ?? undefined);
@@ -49,9 +51,9 @@ interface DriftReading {
 }
 
 /**
- * One alert for all nodes that differ from the last build, because one build mends them. It ends once each of them has been read in
- * full, or is out of service.
- * @param before the `differing` of the last time; `null` if any node may have differed
+ * Raises one alert for all nodes that differ from the last build, because one build repairs them all. The alert ends
+ * once each of these nodes has been read completely without a difference, or is out of service.
+ * @param before `differing` from the previous check; `null` if any node may have differed
  */
 export function checkDrift(
   cluster: Cluster,
@@ -89,7 +91,9 @@ function describeDrift(cluster: Cluster, changes: readonly PlannedChange[]): Ale
   };
 }
 
-/** A build is of no use while all that differs waits for a node that is out of service. */
+/**
+ * The advice and command for a drift alert: a build, unless every change has to wait for a peer that is out of service.
+ */
 function findRemedy(cluster: Cluster, changes: readonly PlannedChange[]): Pick<Alert, "text" | "next"> {
   const { name } = cluster.blueprint;
   const [absent, ...others] = changes.map((change) => findAwaitedPeer(cluster, change));
@@ -105,13 +109,19 @@ function findRemedy(cluster: Cluster, changes: readonly PlannedChange[]): Pick<A
   };
 }
 
-/** What interrupts a node, and what its pair shares, changes only with both nodes in service. */
+/**
+ * The out-of-service peer that a change has to wait for, if any. A change that interrupts a node, or that alters
+ * Pacemaker's configuration, needs both nodes of the pair in service.
+ */
 function findAwaitedPeer(cluster: Cluster, change: PlannedChange): string | undefined {
   if (change.disruption !== "outage" && change.operation !== pacemaker.name) return undefined;
   return cluster.nodes.find((node) => !isInService(node) && peerOf(cluster, node)?.name === change.node)?.name;
 }
 
-/** Every round reports those. */
+/**
+ * Whether a change only starts a required service. That is no drift, because each check round already reports stopped
+ * services.
+ */
 const isStoppedService = (node: Node, { operation, key, changes }: PlannedChange): boolean =>
   operation === unit.name &&
   changes.every(({ field }) => field === "state") &&

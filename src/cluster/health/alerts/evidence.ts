@@ -4,7 +4,10 @@ import { emptyCell, type ConsistencyRow } from "../../observation/observation.ts
 const sourceNames = { provider: "Linode", pacemaker: "Pacemaker", node: "the nodes", wire: "the network" } as const;
 type Source = keyof typeof sourceNames;
 
-/** A row has several subjects. What is well with one would seem to deny an alert about another. */
+/**
+ * The columns of a row that bear on an alert of this kind. A row covers several subjects, and a healthy value for one
+ * would seem to contradict an alert about another.
+ */
 function listSources({ key }: ConsistencyRow, kind: AlertKind): readonly Source[] {
   if (kind === "pair quorum" || kind === "pair votes") return ["node"];
   if (kind === "pair unseen") return ["pacemaker"];

@@ -16,17 +16,19 @@ import {
 /** An alert as it was last reported. */
 export type ReportedAlert = AlertSubject & Pick<Alert, "severity" | "title" | "text">;
 
-/** Alerts that share a card. Times are milliseconds since 1970. */
+/** A group of related alerts that share one card in the chat. Times are milliseconds since 1970. */
 export interface Incident {
-  /** Keys of those that have not ended. */
+  /** The keys of the alerts that have not ended. */
   readonly members: readonly string[];
-  /** All that it has had, oldest first. */
+  /** All alerts that the incident has had, oldest first. */
   readonly history: readonly ReportedAlert[];
-  /** When one last began or ended. */
+  /** When one of its alerts last began or ended. */
   readonly changedAt: number;
 }
 
-/** The role that does not work as it should. Only admin1 troubles several at once. */
+/**
+ * The role that an incident is about. Alerts in several roles point to admin1, the only node that all pairs depend on.
+ */
 export function findTroubledRole({ history }: Pick<Incident, "history">): Role | undefined {
   const [role, ...others] = new Set(history.filter((one) => findScope(one) === "role").map((one) => one.role));
   return others.length > 0 ? "admin" : role;
@@ -40,8 +42,8 @@ export const isSameFinding = (one: AlertSubject, other: AlertSubject): boolean =
   one.kind === other.kind && one.detail === other.detail;
 
 /**
- * The incident that an alert belongs to; `undefined` if it begins one.
- * @param unserved the roles whose work no node is known to do
+ * The incident that an alert belongs to; `undefined` if it starts a new incident.
+ * @param unserved the roles that no node is known to serve
  */
 export function findIncident<T extends Incident>(
   alert: Alert,
@@ -87,7 +89,7 @@ export function findIncident<T extends Incident>(
   return [...(scope === "visitors" ? [hasOutage] : []), hadIt, ...rules].flatMap((rule) => incidents.filter(rule))[0];
 }
 
-/** Among equally severe causes, these say most. */
+/** Among equally severe causes, these kinds are named first, because they explain the most. */
 const precedence: readonly AlertKind[] = [
   ...splitKinds,
   ...diskKinds,
@@ -97,7 +99,7 @@ const precedence: readonly AlertKind[] = [
   "node service",
 ];
 
-/** Puts causes before their consequences. The first is the cause of the worst. */
+/** Sorts causes before their consequences. The first alert is the cause of the most severe one. */
 export function sortByCause<T extends ReportedAlert>(alerts: readonly T[]): T[] {
   const causes = alerts.filter((one) => findScope(one) !== "finding" && !isAboutPages(one));
   const ranked = alerts.map((alert) => {
@@ -118,7 +120,7 @@ export function sortByCause<T extends ReportedAlert>(alerts: readonly T[]): T[] 
     .map(({ alert }) => alert);
 }
 
-/** The cause of the worst that an incident has had, whether or not it lasts. */
+/** The cause of the most severe alert in an incident's history, even if that cause has ended. */
 export function findRootCause({ history }: Incident): ReportedAlert {
   const [cause] = sortByCause(history);
   if (cause === undefined) throw new TypeError("an incident begins with an alert");

@@ -8,11 +8,14 @@ import type { NodeLosses } from "./lost-nodes.ts";
 interface RecentCause {
   readonly cause: Cause;
   readonly isOver: boolean;
-  /** When it may last have made pages fail, in milliseconds since 1970; 0 if it makes none fail. */
+  /** When the cause may last have made pages fail, in milliseconds since 1970; 0 if it does not affect pages. */
   readonly interruptedAt: number;
 }
 
-/** Nodes that are lost or just back, also those that a run restarts, and the alerts that have just ended. */
+/**
+ * The causes that a late alert may stem from: nodes that are down or have just returned, including those that a run
+ * reboots, and alerts that have just ended.
+ */
 export function listRecentCauses(
   cluster: Cluster,
   states: AlertStates,
@@ -37,7 +40,7 @@ export function listRecentCauses(
   return [...lost, ...ended];
 }
 
-/** The keys of the alerts that only repeat what people know: Nagios and the counts of errors are up to two minutes behind. */
+/** The keys of alerts that only repeat a known cause. Nagios and the sites' error counts lag by up to two minutes. */
 export function findLateReports(alerts: readonly Alert[], causes: readonly RecentCause[], now: number): string[] {
   const isExplained = (alert: Alert) =>
     causes.some(

@@ -9,14 +9,18 @@ import { type Node, isDrained, peerOf } from "../../../core/cluster/cluster.ts";
 import { healingMs, type NodeLoss } from "../../../core/monitoring/monitoring.ts";
 
 const minuteMs = 60_000;
-/** For the peer to take over. With the check that follows, an outage rings within two minutes. */
+/**
+ * The time that the peer gets to take over. Including the next check round, an outage pages people within two minutes.
+ */
 const takeoverMs = 90_000;
-/** For a node that does the work of two to answer again: it misses a check now and then. */
+/**
+ * The time that the surviving node gets to answer again. It carries the load of two, and misses a check now and then.
+ */
 const doubtMs = minuteMs;
-/** For a node that is back to catch up, and for Nagios to see that. */
+/** The time that a returned node gets to catch up, and Nagios to notice that. */
 const settlingMs = 5 * minuteMs;
 
-/** With one of these a standby cannot take over, so no takeover is waited for. */
+/** A standby with one of these alerts cannot take over, so paging does not wait for a takeover. */
 const unreadyKinds: readonly AlertKind[] = [
   "node service",
   "database server",
@@ -32,13 +36,13 @@ export type NodeLosses = Readonly<Record<string, NodeLoss>>;
 interface Circumstances {
   /** Milliseconds since 1970. */
   readonly now: number;
-  /** Whether people have allowed Nonet to look after the cluster now. */
+  /** Whether Nonet is currently allowed to recover the cluster unattended. */
   readonly isNight: boolean;
   /** The alerts that were open before, and since when. */
   readonly open: readonly (AlertSubject & { readonly since?: number })[];
 }
 
-/** Notes which nodes have gone or come back, and forgets those that have been well for a while. */
+/** Records which nodes have gone down or come back, and forgets those that have been healthy for `settlingMs`. */
 export function trackLosses(
   observation: ClusterObservation,
   before: NodeLosses,
@@ -46,7 +50,7 @@ export function trackLosses(
   asked: readonly string[],
 ): NodeLosses {
   const [{ observations }, { now, open }] = [observation, circumstances];
-  // Where no node answers, it is the bot that is cut off, or everything that is down.
+  // If no node answers, either the bot is cut off or the whole cluster is down; neither is the loss of a single node.
   if (observations.every(({ failure }) => failure !== null)) return before;
   const losses = observations.flatMap((one): [string, NodeLoss][] => {
     const { node, failure } = one;
@@ -69,7 +73,7 @@ export function trackLosses(
   return Object.fromEntries(losses);
 }
 
-/** Whether nobody has to be woken for a lost node yet. */
+/** Whether paging people for a lost node can still wait. */
 function canWait(
   observation: ClusterObservation,
   node: Node,
@@ -89,11 +93,11 @@ function canWait(
       (alert.since ?? now) < offSince,
   );
   if (wasPeerUnready) return false;
-  // Web servers take nothing over.
+  // Web servers have no takeover to wait for.
   return isInTime && now < Math.max(unservedSince + doubtMs, node.role === "web" ? 0 : offSince + takeoverMs);
 }
 
-/** The alert about the node itself, which says when it rings. */
+/** Sets the severity of a lost node's own alert. While paging can wait, its text says when people will be paged. */
 function weighOwnAlert(
   alert: Alert,
   observation: ClusterObservation,
@@ -111,13 +115,16 @@ function weighOwnAlert(
     };
   }
   const isSeen = queryWitnesses(observation, { node }).isSeen === true;
-  // A peer that sees it serves with it, although Nonet cannot tell.
+  // The peer still sees the node, so the pair works, although Nonet cannot reach that node.
   if (isSeen) return alert;
   if (isServed !== true) return { ...alert, severity: "critical" };
   return { ...alert, severity: "critical", text: `${alert.text} Nobody has brought it back.` };
 }
 
-/** Without a web server that runs, nothing but Nagios would say that the site is down. */
+/**
+ * Raises an outage alert if web servers answer but none of them serves. Otherwise only Nagios would report that the
+ * site is down.
+ */
 function checkWebServers(observation: ClusterObservation): Alert[] {
   const answer = observationsOfRole(observation, "web").some(({ failure }) => failure === null);
   if (!answer || isRoleServed(observation, "web") !== false) return [];
@@ -134,7 +141,7 @@ function checkWebServers(observation: ClusterObservation): Alert[] {
   ];
 }
 
-/** Gives alerts the severity that wakes people only for what does not heal by itself. */
+/** Adjusts the severity of alerts, so that people are paged only for problems that do not heal by themselves. */
 export function weighAlerts(
   alerts: readonly Alert[],
   observation: ClusterObservation,
@@ -152,14 +159,14 @@ export function weighAlerts(
   );
   const weighed = alerts.map((alert): Alert => {
     const own = lost.find(({ node }) => alert.kind === "node gone" && alert.node === node.name);
-    // A peer that waits for it calls people at once.
+    // If the peer cannot take over without this node, its “sync waits” alert already pages people at once.
     const isAwaited = alerts.some(({ kind, node }) => kind === "sync waits" && node === alert.node);
     if (own?.waits === true && isAwaited) return { ...alert, severity: "warning" };
     if (own !== undefined) return weighOwnAlert(alert, observation, own.node, own.waits, circumstances);
     const passes =
       waiting.some(({ node }) => isConsequence(alert, causeOfLoss(node), "passes")) ||
       (isTakingOver && isAboutPages(alert));
-    // One call is enough for one node.
+    // The lost node's own alert pages people; its consequences need not page them again.
     const repeats = lost.some(
       ({ node, loss }) => loss.backAt === null && isConsequence(alert, causeOfLoss(node), "follows"),
     );

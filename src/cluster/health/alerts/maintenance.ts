@@ -73,7 +73,7 @@ function describeEffect(role: Node["role"], type: string): string {
     role === "web" || role === "admin"
       ? "The cluster runs without it."
       : `If it is active then, its peer takes over. To avoid the interruption, run /failover ${role} beforehand.`;
-  // This type names only the policy, and not whether the machine can move while it runs.
+  // The type `migrate` does not say whether Linode can migrate the machine live.
   if (type === "migrate") return `It keeps running if Linode can migrate it live, and is down otherwise. ${down}`;
   return `It ${type in actions ? "is" : "may be"} down during the maintenance. ${down}`;
 }

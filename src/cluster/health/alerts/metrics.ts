@@ -35,11 +35,12 @@ export function stateSamples(observation: ClusterObservation): StateSample[] {
   return [...holders, ...replication];
 }
 
-/** Longer than the time between two rounds of a bot that runs. */
+/** A gap between check rounds of this length counts as a break in monitoring; a running bot checks more often. */
 const minBreakMs = 60_000;
 
 /**
- * Notes that nobody has looked at a cluster for a while, so that a failover in that time is not dated to its end.
+ * Records that a cluster was not monitored for a while, so that a failover during the break is not dated to the end of
+ * the break.
  * @param askedAt when each node was last queried; empty if monitoring has just begun
  */
 export function sampleMonitoringBreak(askedAt: readonly number[], now: number): StateSample[] {

@@ -3,10 +3,10 @@ import { findScope, type AlertSubject } from "../../../core/monitoring/alert-kin
 import type { ChangingRun } from "../../../core/monitoring/monitoring.ts";
 import { isAboutPages } from "./consequences.ts";
 
-/** Commands that leave every role where it is. One that is not named, such as that of an extension, may move any. */
+/** Commands that never cause a failover. Any other command, such as one of an extension, may move any role. */
 const leavesRoles =
   /^\/(site|repair|install|backup|weekly backup|firewall|db|mail) |^\/cluster (delete-copies|grow|spread) |^\/nights (?!upgrade )/;
-/** Commands that switch machines off, or deal with one that is. */
+/** Commands that power machines off, or that deal with a machine that is off. */
 const switchesOff =
   /^\/node (reboot|replace|confirm-dead) |^\/cluster (upgrade|scale|destroy) |^\/nights upgrade |^\/cluster drill \S+ hard$/;
 /** Commands that leave every machine running. */
@@ -19,11 +19,11 @@ export function canMoveRole({ command }: ChangingRun, { nodes }: Cluster, role: 
   return !leavesRoles.test(command) && (moved ?? role) === role && (node?.role ?? role) === role;
 }
 
-/** Whether a run can be why a node is off, or was fenced. */
+/** Whether a run can have powered off a node, or caused it to be fenced. */
 export const canSwitchOff = ({ command }: ChangingRun, node: string): boolean =>
   switchesOff.test(command) && (nodeOf(command) ?? node) === node;
 
-/** Whether a run can be why a node is lost, or why a role does not work. */
+/** Whether a run can have caused an alert about a lost node or a failing role. */
 function canCause({ command }: ChangingRun, { nodes }: Cluster, alert: AlertSubject): boolean {
   const named = nodes.find(({ name }) => name === nodeOf(command));
   if (alert.kind === "node gone") return named === undefined && !leavesMachines.test(command);
@@ -33,7 +33,10 @@ function canCause({ command }: ChangingRun, { nodes }: Cluster, alert: AlertSubj
   return findScope(alert) !== "role" || role === undefined || role === alert.role || dependsOnIt;
 }
 
-/** The alerts that a run cannot have caused. With one of them go the others of its role, and what visitors notice. */
+/**
+ * The alerts that a run cannot have caused. If there is one, the result also has the other alerts about the same role,
+ * and the alerts about failing pages.
+ */
 export function listUnexplained<T extends AlertSubject>(run: ChangingRun, cluster: Cluster, alerts: readonly T[]): T[] {
   const others = alerts.filter(({ node }) => node === undefined || node !== nodeOf(run.command));
   const roles = others.filter((alert) => !canCause(run, cluster, alert)).map(({ role }) => role);
@@ -41,5 +44,5 @@ export function listUnexplained<T extends AlertSubject>(run: ChangingRun, cluste
   return others.filter((alert) => isAboutPages(alert) || (findScope(alert) === "role" && roles.includes(alert.role)));
 }
 
-/** `db1` of `/node reboot prod db1`. */
+/** The node that a `/node` command names: `db1` in `/node reboot prod db1`. */
 const nodeOf = (command: string): string | undefined => /^\/node \S+ \S+ (\S+)/.exec(command)?.[1];

@@ -18,7 +18,7 @@ const inspections: Partial<Record<Role, string>> = { db: "replication", nfs: "dr
 
 const needsBothNodes = new Set<AlertKind>(["sync waits", "sync copy", "sync undecided", "sync fenced"]);
 
-/** The command that ends what an alert is about, or else shows more of it. */
+/** The command that fixes the problem of an alert, or else the inspection that shows its details. */
 export function findNextCommand(observation: ClusterObservation, subject: AlertSubject): SuggestedCommand {
   const { cluster } = observation;
   const { kind, role } = subject;
@@ -49,7 +49,10 @@ export function findNextCommand(observation: ClusterObservation, subject: AlertS
   );
 }
 
-/** A drained node ends an outage soonest, and a database that applies its backlog is best left alone. */
+/**
+ * The command to suggest while no node serves a role. Rejoining a drained node ends the outage soonest; a database that
+ * is applying its backlog should only be inspected.
+ */
 function findWayOutOfOutage(
   observation: ClusterObservation,
   subject: AlertSubject,
@@ -61,7 +64,10 @@ function findWayOutOfOutage(
   return areAllThere && findBacklog(observation, role) !== undefined ? inspectCommand(observation, subject) : undefined;
 }
 
-/** A pair gets in sync only with both nodes, so one that does not answer comes first. */
+/**
+ * The command that brings back an unreachable node of a pair. It has priority, because a pair can only resynchronize
+ * with both nodes.
+ */
 function findWayForAbsent(
   observation: ClusterObservation,
   role: Role,
@@ -75,7 +81,10 @@ function findWayForAbsent(
   return findWayOut(isLost ? "lost" : trouble, observation.cluster.blueprint.name, absent.node.name);
 }
 
-/** The active node of a pair: by its data, unless that is on a node which only Pacemaker can tell to be the wrong one. */
+/**
+ * The active node of a pair: the only writable database or DRBD primary. Pacemaker's choice counts instead if there is
+ * not exactly one, or if the trouble is that the wrong node is active.
+ */
 function findActive(observation: ClusterObservation, role: Role, trouble: Trouble): string | undefined {
   const observations = observationsOfRole(observation, role);
   const [own, ...others] = [...writableDatabases(observations), ...primaryDisks(observations)];

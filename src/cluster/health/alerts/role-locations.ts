@@ -26,7 +26,7 @@ export const settledMs = 60_000;
 /** The normal active node of a pair, and an unplanned failover from it. Plain JSON; times are milliseconds since 1970. */
 interface RoleLocation {
   readonly node: string;
-  /** When it was last seen active. */
+  /** When that node was last seen active. */
   readonly seen?: number;
   readonly moved: { readonly to: string; readonly at: number } | null;
 }
@@ -39,7 +39,7 @@ export interface PlannedMove {
   readonly to: string;
   /** Runs since the old node was last seen active, the newest first: `/failover db prod`. */
   readonly by: readonly string[];
-  /** The id of the newest. */
+  /** The id of the newest of these runs. */
   readonly runId?: string | undefined;
 }
 
@@ -51,7 +51,7 @@ export function roleHolder(observation: ClusterObservation, role: PairRole): str
   return holders.length === 1 ? holders[0] : undefined;
 }
 
-/** Where the role of an alert has ended up. */
+/** A sentence that names the node that is now active in the alert's role; `undefined` if that is not known. */
 export function describeHolder(observation: ClusterObservation, subject: AlertSubject): string | undefined {
   const role = pairRoles.find((one) => one === subject.role);
   const holder = role && roleHolder(observation, role);
@@ -59,8 +59,9 @@ export function describeHolder(observation: ClusterObservation, subject: AlertSu
 }
 
 /**
- * Finds unplanned failovers. One is planned if a run that can move this role was under way, also when it is only seen after that run, unless
- * the old node failed. Once the old node answers again or is drained, the new place counts as the normal one after a minute, or a run that can move the role.
+ * Finds unplanned failovers. A failover counts as planned if a run that can move this role was in progress, even if the
+ * move is only noticed after the run, unless the old node failed. Once the old node answers again or is drained, the
+ * new active node counts as the normal one after a minute, or after a run that can move the role has begun.
  */
 export function checkRoleMoves(
   observation: ClusterObservation,
@@ -108,17 +109,23 @@ export function checkRoleMoves(
   return { result: { alerts, unknown }, homes: next, planned };
 }
 
-/** Clocks of nodes differ from the bot's, and a slow node was seen some seconds before its answer came. */
+/**
+ * The tolerance for the time of a fencing: the clocks of nodes differ from the bot's, and a slow node's answer is some
+ * seconds old.
+ */
 const clockToleranceMs = 60_000;
 
-/** Whether a node was fenced since it was last seen active, or its machine is off. People may switch a drained one off at once. */
+/**
+ * Whether a node was fenced since it was last seen active, or its machine is off. A drained node never counts, because
+ * operators may power it off at once.
+ */
 function isLost(observation: ClusterObservation, role: PairRole, name: string, last: number): boolean {
   const node = observation.cluster.nodes.find((one) => one.name === name);
   if (node !== undefined && isDrained(node)) return false;
   return (node !== undefined && isOff(observation, node)) || findFencing(observation, role, name, last) !== undefined;
 }
 
-/** How Pacemaker fenced a node after a moment. */
+/** Pacemaker's record of a successful or pending fencing of a node after `after`, in milliseconds since 1970. */
 const findFencing = (observation: ClusterObservation, role: PairRole, name: string, after: number) =>
   observationsOfRole(observation, role)
     .flatMap(({ pair }) => valueIfKnown(pair)?.fenced ?? [])
@@ -153,7 +160,7 @@ function failoverAlert(
   return {
     ...subject,
     severity: "warning",
-    // Runs that could have moved the role were asked for already.
+    // No run explains this alert: `checkRoleMoves` has already ruled out those that could have moved the role.
     always: true,
     title: movedTitle({ role, from, to }),
     headline: `${to} has taken over from ${from}`,

@@ -6,12 +6,15 @@ import { listRecloneNeeds, listRestoreNeeds, listSafetyCopyNeeds, type RoomNeed,
 import { checkResult, mergeResults, type Alert, type CheckResult } from "../../observation/alert.ts";
 import { isNearlyFull, suggestScaling } from "./disks.ts";
 
-/** The share of the free room from which a need is reported. */
+/** A task raises a warning when it would need more than this share of the free disk space. */
 const warningShare = 0.8;
 
 type NamedNeed = RoomNeed & { readonly purpose: string };
 
-/** Warns while a re-clone, a restore and the safety copy of a deploy still fit. Keys are `room ROLE`. */
+/**
+ * Warns before the free disk space becomes too small for a re-clone, a restore or the safety copy of a deploy. Keys are
+ * `room ROLE`.
+ */
 export function checkRoom(cluster: Cluster, readings: readonly RoomReading[], hasBackups: boolean): CheckResult {
   const tight = listNeeds(cluster, readings, hasBackups)
     .filter(({ need, free }) => need > free * warningShare)
@@ -22,7 +25,7 @@ export function checkRoom(cluster: Cluster, readings: readonly RoomReading[], ha
   const results = (["db", "nfs", "web"] as const).map((role): CheckResult => {
     const disks = readings.flatMap(({ node, disk }) => (node.role === role && disk ? [disk] : []));
     const unknown = { alerts: [], unknown: [`room ${role}`] };
-    // Such a disk has an alert of its own.
+    // A nearly full disk has an alert of its own.
     if (disks.some(isNearlyFull)) return unknown;
     const [worst, ...others] = tight.filter(({ node }) => node.role === role);
     if (worst !== undefined) return checkResult(describeLack(cluster, worst, others));

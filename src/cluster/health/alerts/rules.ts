@@ -2,16 +2,16 @@ import type { Severity } from "../../../core/monitoring/notice.ts";
 import { type AlertKind } from "../../../core/monitoring/alert-kinds.ts";
 import type { Trouble } from "../../observation/ways-out.ts";
 
-/** What an alert says, and the trouble that its command ends. */
+/** The severity and text of a kind of alert, and the `Trouble` that selects its suggested command. */
 interface AlertRule {
   readonly severity: Severity;
   /** Impact and next step, one or two sentences. */
   readonly text: string;
   /** `undefined` where only an inspection tells what to do. */
   readonly trouble?: Trouble;
-  /** What to inspect, if not the data of the role. */
+  /** The inspection to suggest, instead of the role's own (`replication` or `drbd`). */
   readonly inspection?: "pacemaker";
-  /** What two nodes disagree about is put right on the one that is not active. */
+  /** The suggested command targets the standby, because a conflict between two nodes is resolved there. */
   readonly of?: "standby";
   /**
    * Two confirmations by default: a failover passes through a short gap, in which Pacemaker stops a resource before it starts it on
@@ -49,7 +49,10 @@ const notRecovered = {
   trouble: "unused",
 } as const;
 
-/** For the findings of a status. See `Alert` for the rest. */
+/**
+ * The rules for the alerts that come from the findings of `/cluster status`. Other checks build their `Alert`
+ * themselves.
+ */
 const alertRules: Readonly<Partial<Record<AlertKind, AlertRule>>> = {
   "address two": { ...twoActive, text: `Only one may have it (split-brain). ${stopSecond}` },
   "database two": divergingData,

@@ -52,7 +52,7 @@ function allUnreachableAlert({ cluster, observations, provider }: ClusterObserva
   };
 }
 
-/** Who does the work of a node that does not answer. */
+/** A sentence that says which node, if any, does the work of an unreachable node. */
 function describeStandIn(observation: ClusterObservation, node: Node): string {
   if (node.role === "admin") return `Without ${node.name}, no pair can take over if one of its nodes fails.`;
   const others = observationsOfRole(observation, node.role).filter((one) => one.node.name !== node.name);

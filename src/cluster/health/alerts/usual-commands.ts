@@ -2,7 +2,7 @@ import type { SuggestedCommand } from "../../../core/command/action.ts";
 import type { AlertKind, AlertSubject } from "../../../core/monitoring/alert-kinds.ts";
 import { findWayOut } from "../../observation/ways-out.ts";
 
-/** The button of an alert whose check names none; `null` where the remedy lies outside of Nonet. */
+/** The default command for an alert whose check suggests none; `null` where the remedy lies outside of Nonet. */
 export function findUsualCommand(cluster: string, { kind, node = "", role }: AlertSubject): SuggestedCommand | null {
   const inspectNode = { command: `/inspect node ${cluster} ${node}`, label: `Inspect ${node}` };
   const inspectNagios = { command: `/inspect nagios ${cluster}`, label: "Inspect Nagios" };
@@ -21,7 +21,7 @@ export function findUsualCommand(cluster: string, { kind, node = "", role }: Ale
     updates: { command: `/cluster upgrade ${cluster}`, label: "Install updates" },
     restart: { command: `/cluster upgrade ${cluster}`, label: "Restart in turn" },
     share: { command: `/inspect disk ${cluster} ${node}`, label: "Show what is large" },
-    // The bot's store has certificates, too.
+    // A certificate alert without a role is about the bot's store, so there is no node to inspect.
     ...(role !== undefined && { certificate: inspectNode }),
   };
   return commands[kind] ?? null;

@@ -6,14 +6,14 @@ import { describeBacklog } from "../../database/checks/databases.ts";
 import { isRoleServed } from "../../observation/serving.ts";
 import { findLastRecord, isAhead } from "../../pair/checks/sync/record.ts";
 
-/** What a role needs before it works as it should. */
+/** The event that a failing role is waiting for before it recovers. */
 export interface RoleWait {
   readonly code: "drain" | "backlog" | "good-copy" | "fencing" | "quorum" | "takeover" | "return" | "catch-up";
   /** Follows “waiting for”. */
   readonly text: string;
 }
 
-/** A node that would end the outage of its role if it were in service: it answers, and lacks no writes. */
+/** A drained node that would end the outage of its role if it were back in service: it answers, and lacks no writes. */
 export function findDrainedStandIn(observation: ClusterObservation, role: Role): Node | undefined {
   if (isRoleServed(observation, role) !== false) return undefined;
   const all = observationsOfRole(observation, role);
@@ -22,13 +22,13 @@ export function findDrainedStandIn(observation: ClusterObservation, role: Role):
   return all.find(({ node, failure }) => !isInService(node) && failure === null)?.node;
 }
 
-/** What a database has to apply before it ends an outage. */
+/** While no database is active, describes the replication backlog that one must apply before it can take over. */
 export const findBacklog = (observation: ClusterObservation, role: Role): string | undefined =>
   isRoleServed(observation, role) === false
     ? databaseStates(observationsOfRole(observation, role)).flatMap(describeBacklog)[0]
     : undefined;
 
-/** The first that applies counts. */
+/** What a role waits for, by the kind of its open alerts. The first entry that matches counts. */
 const waitsByKind: readonly (readonly [AlertKind, RoleWait["code"], (node: string) => string])[] = [
   ["sync waits", "good-copy", (node) => `${node} to become active, because only it is sure to have all writes`],
   ["fencing pending", "fencing", (node) => `${node} to be fenced`],
@@ -38,7 +38,10 @@ const waitsByKind: readonly (readonly [AlertKind, RoleWait["code"], (node: strin
   ["sync copy", "catch-up", (node) => `${node} to catch up`],
 ];
 
-/** `undefined` where nothing is under way. @param alerts those of the role that are open */
+/**
+ * Finds what a failing role is waiting for; `undefined` if no recovery is in progress.
+ * @param alerts the open alerts of the role
+ */
 export function findWait(
   observation: ClusterObservation,
   role: Role,

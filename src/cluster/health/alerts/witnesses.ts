@@ -10,7 +10,8 @@ export function queryWitnesses(
   const peer = peerOf(cluster, node);
   const view = observations.find((observation) => observation.node.name === peer?.name);
   const isMember = valueIfKnown(view?.pair)?.online[node.name];
-  // Pacemaker counts it as online for some seconds after its last message.
+  // Pacemaker still counts a node as online for some seconds after its last message, so Corosync's links are read as
+  // well.
   const isHeard = valueIfKnown(view?.heard)?.includes(node.index);
   const isSeen = isMember === false || isHeard === false ? false : (isMember ?? isHeard);
   const machine = providerMachine({ provider }, node);

@@ -22,7 +22,10 @@ export function describeSite(observation: ClusterObservation): string {
   return describeFailingSites(sites.filter((site) => site.state === state));
 }
 
-/** The nodes can prove an outage, but never that a site is up. */
+/**
+ * Describes the site when no health check has a result. The state of the nodes can prove an outage, but never that a
+ * site is up.
+ */
 function describeWithoutEvidence(observation: ClusterObservation): string {
   const unserved = (["lb", "web", "db", "nfs"] as const).filter((role) => isRoleServed(observation, role) !== true);
   if (unserved.length === 0) return "Whether the site is up is unknown";
@@ -35,7 +38,10 @@ function describeWithoutEvidence(observation: ClusterObservation): string {
   return isCertain ? "The site is down" : "The site may be down";
 }
 
-/** The worst problem that follows from no other, and what it risks; `undefined` where only something is unknown. */
+/**
+ * The title and impact of the most severe problem that is no consequence of another; `undefined` if there are only
+ * unknown values.
+ */
 export function findCause(
   observation: ClusterObservation,
 ): { readonly title: string; readonly text: string } | undefined {

@@ -17,7 +17,7 @@ import {
 
 type View = readonly [node: string, sees: string | undefined];
 
-/** Says whose view is which, where they differ. */
+/** Joins the nodes' views into one table cell. If they differ, the cell says which node sees what. */
 function joinViews(views: readonly View[]): string {
   const first = views[0]?.[1];
   if (views.every(([, sees]) => sees === first)) return first ?? unknownCell;
@@ -53,7 +53,10 @@ const pairViews = (observation: ClusterObservation): (readonly [role: PairRole, 
     (role) => [role, observationsOfRole(observation, role).flatMap(({ pair }) => valueIfKnown(pair) ?? [])[0]] as const,
   );
 
-/** What one check finds in the status of each pair, and why others are unknown. */
+/**
+ * Runs a check on the Pacemaker status of each pair. A pair without a status yields findings that say why it is
+ * unknown.
+ */
 function findInViews(
   observation: ClusterObservation,
   find: (role: PairRole, status: PairStatus) => readonly Finding[],

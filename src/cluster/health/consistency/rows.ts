@@ -24,7 +24,7 @@ export const pairConsistency = (observation: ClusterObservation): ConsistencyRow
 export function clusterConsistency(observation: ClusterObservation): ConsistencyRow[] {
   const { provider } = observation;
   const rows = withoutDrained(observation, [
-    // First, because a verdict names only a few findings.
+    // The sync rows come first, because the summary names only the first few findings.
     ...dataRoles.flatMap((role) => listSyncRows(observation, role)),
     ...pairRoles.map((role) => addressRow(observation, role)),
     writerRow(observation),
@@ -41,7 +41,7 @@ export function clusterConsistency(observation: ClusterObservation): Consistency
 export const nodeConsistency = (observation: ClusterObservation, node: Node): ConsistencyRow[] =>
   withoutDrained(observation, listRowsOfRole(observation, node));
 
-/** Leaves out what follows from a drain, which the row of its node names. */
+/** Removes the findings that only result from a drain. The drained node's own row reports the drain. */
 function withoutDrained(observation: ClusterObservation, rows: ConsistencyRow[]): ConsistencyRow[] {
   const drained = listExcused(observation);
   if (drained.length === 0) return rows;

@@ -14,7 +14,7 @@ export function listSyncRows(observation: ClusterObservation, role: DataRole): C
   return toRows(role, findSyncProblems(name, role, observationsOfRole(observation, role)));
 }
 
-/** The same for both pairs, with only what depends on admin1. */
+/** The rows about the sync records of the database and storage pairs, with only the problems that depend on admin1. */
 export const listRecordRows = (observation: ClusterObservation): ConsistencyRow[] =>
   dataRoles.flatMap((role) => toRows(role, findRecordProblems(role, observationsOfRole(observation, role))));
 

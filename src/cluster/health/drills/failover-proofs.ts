@@ -27,7 +27,7 @@ export async function findFailoverProofs(results: RunResults, cluster: string): 
   return proofs;
 }
 
-/** A pair counts if it moved over and back, also where the drill stopped at a later pair. */
+/** The last drill in which each pair failed over and back, even if that drill stopped at a later pair. */
 async function findDrillProofs(results: RunResults, cluster: string): Promise<FailoverProofs> {
   const proofs: FailoverProofs = { lb: null, db: null, nfs: null };
   for await (const { runId, hard, moves } of listDrills(results, cluster)) {

@@ -58,7 +58,7 @@ const offsetOf = (at: number, { asked, answered }: ClockObservation): Offset => 
   most: at - asked,
 });
 
-/** The minimum difference: 0 when the clock may be right. */
+/** The smallest clock error that the round trip cannot explain, in milliseconds; 0 when the clock may be right. */
 const minimumSkew = ({ least, most }: Offset): number => (least > 0 ? least : Math.min(0, most));
 
 function findBotOffset(offsets: readonly Offset[]): number {

@@ -12,8 +12,8 @@ export interface PreviousHostState {
 }
 
 /**
- * Finds low memory, processes killed by the OOM killer since the last check, and failed systemd units. Keys are `memory NODE`,
- * `oom NODE` and `units NODE`, and `query NODE` for one that a database had to end.
+ * Finds low memory, processes killed by the OOM killer since the last check, and failed systemd units. Keys are `memory
+ * NODE`, `oom NODE` and `units NODE`, and `query NODE` for a query that was killed to save a database's memory or disk.
  */
 export function checkHost(
   name: string,

@@ -16,7 +16,7 @@ export function checkUpdates(name: string, observed: Observed<Updates>): Detaile
   const key = `updates ${name}`;
   return checkObserved(observed, name, key, ({ ageSeconds, updates, keptBack }) => {
     const security = updates.filter((one) => one.security);
-    // Old lists may hide newer updates, but those they name are missing in any case.
+    // Outdated package lists may hide newer updates, but the updates that they do list are certainly pending.
     if (security.length === 0) {
       const why = findObstacle(ageSeconds, keptBack);
       return why === null ? checkResult() : notChecked(key, `unknown whether ${name} needs security updates: ${why}`);
@@ -74,7 +74,7 @@ export type DueRestarts = Readonly<z.infer<typeof DueRestarts>>;
 /** Services that cannot restart without the machine. */
 const machineServices = ["dbus.service", "systemd-logind.service"];
 
-/** Each of these also restarts those after it (`Requires=`), so they restart in this order. */
+/** Restarting one of these services also restarts those after it (`Requires=`), so they are restarted in this order. */
 const stack = ["corosync.service", "corosync-qdevice.service", "pacemaker.service"];
 
 /** Decides which restarts a machine needs. */

@@ -13,21 +13,23 @@ export interface SettingsReading {
 
 type Compared = Exclude<SettingSource, "invalid" | "image" | "untouched" | "pair">;
 
-/** All that may differ between the nodes of a role, beside the files that Nonet writes. */
+/**
+ * By source, the names of the settings that may differ between the nodes of a role. Files that Nonet manages are
+ * excluded separately.
+ */
 const mayDiffer: Readonly<Record<Compared, RegExp | null>> = {
-  // The machine's own keys and network, and what programs and editors leave behind. Lua modules of earlier versions of Nonet
-  // stay on updated nodes, because a build that is rolled back needs them.
+  // The machine's own keys and network, and the backup files that programs and editors leave behind.
   file: /nonet|^\/etc\/(ssh\/ssh_host_|corosync\/(qdevice|qnetd)\/|systemd\/network\/|default\/grub|nginx\/lua\/\w+\.lua$)|(~|\.(swp|sav|dpkg-\w+|ucf-\w+))$/,
   hold: null,
   corosync: /bindnetaddr$|exec_vlan$/,
-  // Its source, position and state; filters and a delay have alerts of their own.
+  // The replica's source, position and state. Replication filters and a delay have alerts of their own.
   replica:
     /Log_(File|Pos|Space)$|State$|Running$|Err|^Master_(Host|Server_Id)$|^Seconds_|^Gtid_|_Groups$|_Delay$|^Replicate_.*(DB|Table)$/,
-  // Root's account is people's own, and the server's own schemas depend on its version.
+  // Operators may change root's account, and the system schemas depend on MariaDB's version.
   database: /^read_only$|^account root@|^tables of (mysql|sys|\w+_schema)$/,
 };
 
-/** Each has an alert of its own, because it has a remedy of its own. */
+/** The groups of sources that are compared. Each group has its own alert, because it has its own remedy. */
 const groups: readonly { name: string; sources: readonly Compared[]; trouble: Trouble; text: string }[] = [
   {
     name: "files",
@@ -51,18 +53,18 @@ const groups: readonly { name: string; sources: readonly Compared[]; trouble: Tr
 
 const maxDiffLines = 30;
 
-/** A setting whose value is not the same on all nodes; `undefined` on those that lack it. */
+/** A setting whose value is not the same on all nodes. Its value is `undefined` on a node that lacks it. */
 interface Mismatch {
   readonly source: Compared;
   readonly name: string;
   readonly values: readonly (string | undefined)[];
-  /** For each node, whether its machine came with that value. */
+  /** For each node, whether the value is still that of the Linode image from which the machine was created. */
   readonly fromImage: readonly boolean[];
 }
 
 /**
- * Whether each node of a role would behave as the others. The keys begin with `settings ROLE`.
- * @param isManaged whether drift is checked for a file
+ * Raises alerts for the settings that differ between the nodes of a role. The keys begin with `settings ROLE`.
+ * @param isManaged whether Nonet manages a file, so that the drift check covers it instead
  */
 export function compareSettings(
   cluster: string,
@@ -96,7 +98,7 @@ export function compareSettings(
   });
 }
 
-/** A line for each node. */
+/** Formats a mismatch as diff lines, one for each node. */
 function formatValues(nodes: readonly string[], mismatch: Mismatch): string[] {
   const suspects = nodes.filter((_, at) => isOwn(mismatch, at));
   return nodes.map((node, at) =>
@@ -104,7 +106,7 @@ function formatValues(nodes: readonly string[], mismatch: Mismatch): string[] {
   );
 }
 
-/** The keys of the comparisons that lack the answer of a program on some of the nodes. */
+/** The alert keys of the comparisons that cannot be made, because a service answered on only some of the nodes. */
 export function listUncompared(role: Role, readings: readonly SettingsReading[]): string[] {
   const isPartial = (source: Compared) => new Set(readings.map(({ settings }) => source in settings)).size > 1;
   return groups
@@ -112,7 +114,10 @@ export function listUncompared(role: Role, readings: readonly SettingsReading[])
     .map(({ name }) => identifyAlert("settings differ", { role, detail: name }).key);
 }
 
-/** Where the diff does not tell which node is wrong, people choose. The active node comes last, and a database never for what only it may have. */
+/**
+ * The nodes that may be offered for repair; the user chooses if the diff does not show which is wrong. The active node
+ * comes last. It is left out if accounts or schemas differ, because it may have the only copy.
+ */
 function listCandidates(readings: readonly SettingsReading[], found: readonly Mismatch[]): string[] {
   const isActive = ({ settings }: SettingsReading) =>
     settings.database?.["read_only"] === "0" || settings.pair?.["active"] === "yes";
@@ -138,7 +143,10 @@ function findMismatches(source: Compared, readings: readonly SettingsReading[]):
     .filter(({ values, fromImage }) => new Set(values).size > 1 && fromImage.includes(false));
 }
 
-/** Linode's images change. `untouched` does not show a deletion, so it counts only beside a node that has noted its image. */
+/**
+ * For each node, whether a file is still as its Linode image had it; images change over time. `untouched` cannot show a
+ * deletion, so it is used only if at least one node has recorded its `image`.
+ */
 function compareWithImages(source: Compared, name: string, readings: readonly SettingsReading[]): boolean[] {
   const isKnown = source === "file" && readings.some(({ settings }) => settings.image !== undefined);
   return readings.map(
@@ -146,14 +154,21 @@ function compareWithImages(source: Compared, name: string, readings: readonly Se
   );
 }
 
-/** Whether a node has something that neither a package nor its image gave it. Packages make links, too, so the node without one may be the wrong one. */
+/**
+ * Whether the node at index `at` has a file or package hold that came from neither a package nor its image. Symbolic
+ * links do not count, except those to /dev/null: packages create links too, so the node without the link may be the
+ * wrong one.
+ */
 function isOwn({ source, values, fromImage }: Mismatch, at: number): boolean {
   if (fromImage[at] === true) return false;
   const value = values[at];
   return (source === "file" || source === "hold") && value !== undefined && !/^link to (?!\/dev\/null$)/.test(value);
 }
 
-/** Programs that run, and would not start again. The keys begin with `settings invalid`. */
+/**
+ * Raises an alert for services whose configuration is invalid, so that they would not start again. The keys begin with
+ * `settings invalid`.
+ */
 export function checkValidity(cluster: string, { node, settings: { invalid = {} } }: SettingsReading): Alert[] {
   const programs = Object.keys(invalid);
   if (programs.length === 0) return [];

@@ -22,8 +22,9 @@ import { firewallRules } from "../../firewall/desired/firewall.ts";
 const sshPort = 322;
 
 /**
- * What every node needs before its role: its address, packages, names, time, kernel, the way in, network, firewall, in this order. SSH
- * moves before the firewall closes, and both prove themselves.
+ * The stages that every node needs before those of its role, in this order: public address, packages, host names, time,
+ * kernel settings, SSH, network and firewall. SSH moves to its new port before the firewall closes the old one, and
+ * both changes are verified by a new connection.
  */
 export function baseStages(cluster: Cluster, node: Node): Stage[] {
   return [
@@ -45,7 +46,8 @@ export function baseStages(cluster: Cluster, node: Node): Stage[] {
       items: [
         loadedUnitItem("chrony.service"),
         unitItem("chrony.service", { restartCost: null, watch: [chronyConf] }),
-        // systemd starts it at every boot anyway. Web servers have more settings, and read all of them later.
+        // systemd-sysctl runs at every boot without being enabled. Web servers have more sysctl files, and load them
+        // all in a later stage.
         ...(node.role === "web"
           ? []
           : [unitItem("systemd-sysctl.service", { restartCost: null, enabled: false, watch: [kernelConf] })]),
@@ -84,10 +86,10 @@ export const publicAddressItem = ({ floating }: Cluster, { ipv4 }: Node): Desire
     hasFloatingAddress: false,
   });
 
-/** The names of all nodes, as this one has to know them. */
+/** The node's `/etc/hosts`, with the names of all nodes. */
 export const hostsItem = (cluster: Cluster, node: Node): DesiredItem => fileItem("/etc/hosts", hosts(cluster, node));
 
-/** The declared rules: running, and loaded at boot. */
+/** The stage that applies the declared firewall rules, and has them loaded at boot. */
 export function firewallStage(
   cluster: Cluster,
   node: Node,
@@ -109,8 +111,8 @@ export function firewallStage(
 }
 
 /**
- * Only keys, no tunnels of agents or windows; a client that is gone is noticed within 90 s (sshd_config(5)). Left out are the
- * algorithms that `ssh-audit` calls weak.
+ * sshd allows only key authentication, and neither agent nor X11 forwarding. It notices a dead client within 90 s
+ * (sshd_config(5)). The algorithms that `ssh-audit` calls weak are disabled.
  */
 const sshSettings = `KexAlgorithms -ecdh-sha2-nistp*
 MACs -hmac-sha1*,umac-64*,umac-128@openssh.com,hmac-sha2-256,hmac-sha2-512
@@ -134,7 +136,10 @@ const dailyUpdates = `APT::Periodic::Update-Package-Lists "1";
 APT::Periodic::Unattended-Upgrade "0";
 `;
 
-/** A client only: it listens nowhere. The clock may jump in its first three updates, later it only slews. */
+/**
+ * chrony runs as a client only, and listens on no port. It may step the clock in its first three updates, and only
+ * slews it later.
+ */
 const chrony = `pool 2.debian.pool.ntp.org iburst maxsources 4
 driftfile /var/lib/chrony/chrony.drift
 makestep 1.0 3
@@ -144,10 +149,10 @@ cmdport 0
 `;
 
 /**
- * The firewall remembers each connection, and for two minutes after its end. A machine with 1 GB has room for some 8,000 by
- * default, and drops packets beyond: 50 pages a second, each with a connection to the database, are too many. This makes room for
- * 262,144 (eight times the value, `nf_conntrack_init_start` in the kernel), of 320 bytes each, from the next start on where the module
- * is loaded already.
+ * Enlarges the conntrack table, which keeps each connection until two minutes after its end. A machine with 1 GB has
+ * some 8,000 entries by default, and drops packets beyond that: 50 pages a second, each with a database connection, are
+ * too many. This allows 262,144 entries of 320 bytes (eight times `hashsize`, see `nf_conntrack_init_start` in the
+ * kernel). Where the module is already loaded, it takes effect at the next boot.
  */
 const connectionTable = "options nf_conntrack hashsize=32768\n";
 
@@ -162,7 +167,10 @@ const kernelSettings = [
   "",
 ].join("\n");
 
-/** Names of all nodes, at the addresses by which this one reaches them best. */
+/**
+ * The text of `/etc/hosts`. Names resolve to VLAN addresses where both nodes are on the VLAN, and otherwise to public
+ * addresses.
+ */
 function hosts(cluster: Cluster, node: Node): string {
   const inside = node.privateIp !== null;
   const floating = pairRoles
@@ -178,7 +186,10 @@ function hosts(cluster: Cluster, node: Node): string {
   ].join("\n");
 }
 
-/** The static addresses of a node. @param provePort where its SSH answers now */
+/**
+ * The static addresses of a node.
+ * @param provePort the node's current SSH port, on which the change is verified
+ */
 export function networkItem(node: Node, provePort: number): DesiredItem {
   const { ipv4, ipv6 } = node;
   const nics: Nic[] = [
@@ -195,13 +206,13 @@ export function networkItem(node: Node, provePort: number): DesiredItem {
 }
 
 /**
- * Cloud-config of a new node: the host key it must have, so that it can be pinned before the first connection, and the
- * one key that may log in. JSON is YAML, so nothing needs quoting rules of its own.
+ * The cloud-config of a new node. It sets the SSH host key, so that the bot can pin it before the first connection, and
+ * the only key that may log in. It is written as JSON, which is valid YAML, to avoid YAML's quoting rules.
  */
 export function cloudConfig(hostname: string, hostKey: KeyPair, botKey: string): string {
   return `#cloud-config\n${JSON.stringify({
     hostname,
-    // Else the image's default user gets the key, too, with sudo.
+    // Otherwise the image's default user, who may use sudo, gets the key too.
     users: [],
     disable_root: false,
     ssh_pwauth: false,

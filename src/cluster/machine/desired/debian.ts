@@ -9,19 +9,19 @@ const pair = [
   "resource-agents",
   "iputils-arping",
   "libnss3-tools",
-  // The fence agent needs all of it, not only python3-minimal.
+  // The fence agent needs Python's whole standard library, not only python3-minimal.
   "python3",
 ];
-/** What the usual applications need beyond what PHP has built in. */
+/** The extensions that common PHP applications need beyond the built-in ones. */
 const phpExtensions = ["bcmath", "curl", "gd", "intl", "mbstring", "mysql", "soap", "xml", "zip"];
 
-/** What web servers and the admin node send mail with. */
+/** The packages with which web servers and the admin node send mail. */
 export const mailPackages = ["ca-certificates", "nullmailer", "procps", "python3"] as const;
 
-/** With this, a web server measures how long the database is away. */
+/** The MariaDB driver with which the outage probe on a web server measures the downtime of the database. */
 export const databaseDriver = "python3-pymysql";
 
-/** nginx on balancers and web servers runs programs of Nonet. */
+/** nginx's Lua module, which runs Nonet's Lua programs on balancers and web servers. */
 export const luaPackage = "libnginx-mod-http-lua";
 
 const packagesWith = (php: string): Record<"all" | Role, readonly string[]> => ({
@@ -43,7 +43,7 @@ const packagesWith = (php: string): Record<"all" | Role, readonly string[]> => (
     ...["composer", "cron", "git", "git-lfs", luaPackage, "mariadb-client", "nfs-common", "nginx", "quota"],
     ...mailPackages,
     databaseDriver,
-    // People bring their sites packed by any of them.
+    // Sites are imported from archives in any of these formats.
     ...["bzip2", "unzip", "xz-utils", "zstd"],
     ...["fpm", ...phpExtensions].map((part) => `php${php}-${part}`),
   ],
@@ -70,16 +70,19 @@ export interface System {
   readonly sshSettings: string;
   /** Lines of sysctl.conf(5) that its programs need. */
   readonly kernelSettings: string;
-  /** Whether its MariaDB offers TLS without being told to, and demands it where it is the client. */
+  /** Whether its MariaDB server offers TLS by default, and its MariaDB client requires TLS by default. */
   readonly hasDatabaseTls: boolean;
 }
 
-/** Since Debian 13, `ping` has no rights of its own, and Nagios' checks use it. */
+/**
+ * Since Debian 13, `ping` has no capability of its own, so the unprivileged Nagios checks need this sysctl to use it.
+ */
 const everybodyMayPing = "net.ipv4.ping_group_range = 0 2147483647\n";
 
 /**
- * OpenSSH 9.8 and later refuse an address for minutes after some wrong keys. People share one: those of a team that of the bot, and to SFTP
- * all have the balancer's. Older ones do not start with that word.
+ * OpenSSH 9.8 and later block a source address for minutes after a few failed logins. Addresses are shared here: a team
+ * may use the bot's, and all SFTP users arrive from the balancer's. Older versions of sshd do not start with this
+ * keyword.
  */
 const noPenalties = "PerSourcePenalties no\n";
 
@@ -109,7 +112,7 @@ export function packagesOf({ os, role }: Pick<Node, "os" | "role">): string[] {
   return [...new Set([...packages.all, ...packages[role]])].toSorted();
 }
 
-/** What must run on a node. */
+/** The systemd units that must be active on a node. */
 export function requiredUnits({ os, role }: Pick<Node, "os" | "role">): readonly string[] {
   const units: Record<Role, readonly string[]> = {
     lb: ["nginx", "frr", "corosync", "pacemaker"],

@@ -1,7 +1,8 @@
 import { setsVariable } from "../../../core/settings/database-problems.ts";
 import { toVariable, type DatabaseSettings } from "../../../core/settings/own-settings.ts";
 
-// Puts the settings of `nonet.yaml` into the files that Nonet writes, so that they are checked, rolled and compared like those.
+// Puts the settings of `nonet.yaml` into the files that Nonet writes, so that they are validated, rolled out and
+// checked for drift with those files.
 
 const heading = "# From nonet.yaml.\n";
 
@@ -16,10 +17,13 @@ export function formatDatabaseSettings(settings: DatabaseSettings = {}): string 
   return lines.length === 0 ? "" : heading + lines.join("");
 }
 
-/** Whether people have set a variable, so that no file which MariaDB reads later may. */
+/** Whether `nonet.yaml` sets a MariaDB variable. If so, no option file that MariaDB reads later may override it. */
 export const isSetByPeople = (settings: DatabaseSettings | undefined, option: string): boolean =>
   Object.keys(settings ?? {}).some((name) => setsVariable(name, toVariable(option)));
 
-/** The store sorts keys, so their order in `nonet.yaml` must not count. */
+/**
+ * Sorts settings by name. The bot's store sorts keys, so the rendered files must not depend on the order in
+ * `nonet.yaml`.
+ */
 export const sortByName = <T>(settings: Readonly<Record<string, T>>): [string, T][] =>
   Object.entries(settings).toSorted(([one], [other]) => (one < other ? -1 : 1));

@@ -44,7 +44,7 @@ export const serviceSandbox: readonly string[] = [
 
 interface ScheduledJob extends Pick<Sections, "Unit"> {
   readonly description: string;
-  /** Where the timer has another one than its service. */
+  /** The timer's description, if it differs from that of the service. */
   readonly timerDescription?: string;
   readonly Service: readonly string[];
   readonly Timer: readonly string[];

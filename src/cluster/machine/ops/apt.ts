@@ -8,14 +8,13 @@ import { diffField } from "../../../core/cluster/operation-helpers.ts";
 /** Packages that are installed. */
 const AptPackages = z.strictObject({
   packages: z.array(z.string().regex(/^[a-z0-9][a-z0-9+.-]+$/)).min(1),
-  /** Fails where apt would remove another package for them. */
+  /** Makes the installation fail if apt would have to remove another package. */
   keepsOthers: z.literal(true).optional(),
 });
 
 /**
- * Debian packages that must be installed, all of them by one run of apt-get. Services do not start with the
- * distribution's own configuration: `policy-rc.d` forbids it (invoke-rc.d(8)); a unit is started by the
- * operation that wants it running.
+ * Debian packages that must be installed, all in one run of apt-get. `policy-rc.d` keeps their services from starting
+ * with Debian's default configuration (invoke-rc.d(8)); the `unit` operation starts them later.
  */
 export const apt = operation({
   name: "apt packages",
@@ -61,7 +60,7 @@ if [ ! -e "$policy" ] || grep -qs '^# by nonet$' "$policy"; then
   trap 'exit 1' HUP INT TERM PIPE
 fi`);
 
-/** Where a node lists the sources of other vendors that failed at the last fetch. */
+/** The file in which a node lists the third-party apt sources that failed at the last fetch. */
 export const deadSourcesPath = "/run/nonet/dead-sources";
 
 const fetch = includeScript(sh`${includeScript(readShellFunctions("cluster/machine/programs/fetch_package_lists.sh"))}
@@ -101,11 +100,11 @@ export const aptConf = "/etc/apt/apt.conf.d/60nonet-lists";
 export const upgradeDeadlineMs = 1_800_000;
 
 const Lists = z.strictObject({
-  /** The id of the run that last fetched them. */
+  /** The id of the run that last fetched the package lists. */
   by: z.string().regex(/^[\w-]{1,64}$/),
 });
 
-/** The lists of all archives, fetched once for a run: what an archive has got since then, the node does not know. */
+/** Fetches apt's package lists, once per run. The node does not see versions that are published later in the run. */
 export const packageLists = operation({
   name: "apt lists",
   state: Lists,
@@ -127,9 +126,9 @@ const Version = z.strictObject({
 const Upgrade = z.strictObject({ packages: z.array(Version).min(1) });
 
 /**
- * Packages in at least these versions, and no others than they need; none is removed for it. Changed
- * settings stay. Services keep running until they are restarted: see `apt` and the fact `restarts`. What an
- * interrupted installation left behind is finished first.
+ * Upgrades packages to at least these versions. Only their dependencies are installed with them, no package is removed,
+ * and modified configuration files are kept. Services keep running the old code until they are restarted: see `apt` and
+ * the fact `restarts`. An interrupted installation is completed first.
  */
 export const aptUpgrade = operation({
   name: "apt upgrade",

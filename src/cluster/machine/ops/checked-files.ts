@@ -7,7 +7,7 @@ import { lineOperation } from "../../../core/cluster/operation-helpers.ts";
 const CheckedFiles = z.strictObject({
   /** Unique for each attempt. */
   id: z.string().regex(/^[\w-]+$/),
-  /** Below `/etc`. */
+  /** The new files; all must be below `/etc`. */
   files: z.array(File),
   commands: z.array(z.array(z.string())),
   valid: z.boolean(),
@@ -16,8 +16,8 @@ const CheckedFiles = z.strictObject({
 const folder = "/run/nonet/candidates";
 
 /**
- * That their programs accept some files, before these are in place. The commands see a private copy of `/etc` with the new files in
- * it; nothing else on the node does.
+ * Validates configuration files before they are installed. The commands run in a mount namespace with a private copy of
+ * `/etc` that contains the new files; no other process sees them.
  */
 export const checkedFiles = lineOperation({
   name: "check of",

@@ -17,10 +17,10 @@ export type File = z.infer<typeof File>;
 
 const hash = (content: MaybeSecret): string => sha256(reveal(content));
 
-/** As in `compare_watched.sh`. */
+/** Removes comment lines and empty lines, by the same rule as `compare_watched.sh`. */
 const removeComments = (text: string): string => text.replaceAll(/^[ \t]*(?:;.*|#(?!!).*)?(?:\n|$)/gm, "");
 
-/** Owner, mode and comments are nothing that a running program has to read again. */
+/** Whether a service has to reread the file. A change of only its owner, mode or comments needs no reload. */
 function altersContent(want: File, have: File | undefined): boolean {
   if (have === undefined) return true;
   if (want.content instanceof Secret) return reveal(have.content) !== reveal(want.content);
@@ -31,8 +31,8 @@ function altersContent(want: File, have: File | undefined): boolean {
 const rewrittenBy = new Map([["nullmailer", /^\/etc\/(?:mailname$|nullmailer\/)/]]);
 
 /**
- * A regular file with exactly this content. Only a hash tells whether it is as wanted; what it holds instead comes back
- * only when it is short and what is wanted is no secret.
+ * A regular file with exactly this content, compared by hash. The node sends a differing content back only if it is
+ * short and the wanted content is no secret.
  */
 export const file = operationWithReader(pathReader, {
   name: "file",
@@ -54,7 +54,8 @@ export const file = operationWithReader(pathReader, {
   mayFollowInstall: ({ path }, changes, packages) =>
     changes.every(({ field }) => field !== "content") || packages.some((name) => rewrittenBy.get(name)?.test(path)),
   apply: (want, _changes, have) => [
-    // Whoever edited it may also have made a program read it, which leaves no trace.
+    // Whoever edited the file by hand may also have reloaded its service, which leaves no trace. So the service must
+    // count as outdated.
     ...(have !== undefined && altersContent(want, have) ? [runScript(forgetWatched(want.path))] : []),
     { kind: "write", ...want },
   ],

@@ -7,15 +7,16 @@ import { recordImageFiles } from "./facts/used-settings.ts";
 import { lineOperation } from "../../../core/cluster/operation-helpers.ts";
 import { sshdDropIn } from "./sshd.ts";
 
-// Both marks end with the boot.
+// Both marker files are on tmpfs, so a reboot removes them.
 const checkedMark = "/run/nonet/first-updates-checked";
 const restartMark = "/run/nonet/first-updates-installed";
 
 const FirstUpdateState = z.enum(["set up", "unchecked", "needs restart", "current"]);
 
 /**
- * How far a machine is with its first updates. It is `set up` once Nonet has installed the packages of a role, whatever the inventory
- * says: it may serve then, or would start their services with Debian's configuration at a restart.
+ * The progress of a new machine's first package upgrade. It is `set up` once Nonet has installed the packages of a
+ * role, whatever the inventory says. Such a machine may be serving, or a reboot would start its services with Debian's
+ * default configuration.
  */
 export const firstUpdateState: Fact<z.infer<typeof FirstUpdateState>> = {
   name: "first updates",
@@ -50,5 +51,8 @@ touch ${checkedMark}`),
   ],
 });
 
-/** A new machine with all updates since its image was made; no package is removed for them. One that is set up stays as it is. */
+/**
+ * Installs on a new machine all updates since its image was made, without removing a package. A machine that is already
+ * set up is left alone.
+ */
 export const updatedImage = desiredItem(firstUpdates, { isDue: false });

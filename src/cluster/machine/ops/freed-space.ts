@@ -9,7 +9,7 @@ import { lineOperation } from "../../../core/cluster/operation-helpers.ts";
 export const Disposable = z.enum(["old logs", "large logs", "journal", "package cache", "binary logs"]);
 export type Disposable = z.infer<typeof Disposable>;
 
-/** Installed on databases. */
+/** The program that deletes old binary logs; only database nodes have it. */
 export const trimBinaryLogs = "/usr/lib/nonet/trim_binary_logs";
 
 const freeLogs = sendPython("cluster/machine/programs/free_logs.py");
@@ -18,7 +18,7 @@ const keptJournalBytes = 50_000_000;
 const sumSizes = (folder: string, pattern: string): Script =>
   sh`find ${folder} -xdev -type f -name ${pattern} -printf '%b\n' 2>/dev/null | awk '{ sum += $1 * 512 } END { printf "%.0f\n", sum }'`;
 
-/** For each kind, a script that prints its `Usage`, and one that frees them. */
+/** For each kind of disposable files, a script that prints its `Usage`, and a script that frees the space. */
 const scripts: Readonly<Record<Disposable, { readonly count: Script; readonly free: Script }>> = {
   "old logs": { count: sh`${freeLogs} old list`, free: sh`${freeLogs} old free` },
   "large logs": { count: sh`${freeLogs} large list`, free: sh`${freeLogs} large free` },
@@ -33,14 +33,17 @@ const scripts: Readonly<Record<Disposable, { readonly count: Script; readonly fr
   },
 };
 
-/** The bytes that a kind takes. Logs are told by their names, so people get to see the largest ones. */
+/**
+ * The bytes that one kind of disposable files takes. Logs are recognized only by their names, so the largest are listed
+ * for the user to review.
+ */
 const Usage = z.union([
   z.object({ bytes: z.number(), largest: z.array(z.string()) }),
   z.number().transform((bytes) => ({ bytes: Math.max(0, bytes), largest: [] })),
 ]);
 export type Usage = z.infer<typeof Usage>;
 
-/** What each kind would free. */
+/** The space that deleting each kind of disposable files would free. */
 export const disposableFiles: Fact<Readonly<Record<Disposable, Usage>>> = {
   name: "disposable files",
   script: joinScripts([sh`set -e`, ...Disposable.options.map((kind) => scripts[kind].count), sh`echo complete`]),
@@ -59,7 +62,9 @@ const FreedSpace = z.strictObject({
 
 const markOf = (kind: Disposable): string => `/run/nonet/freed-${kind.replace(" ", "-")}`;
 
-/** Frees one kind, once for a run: a log begins to grow again at once. */
+/**
+ * Deletes one kind of disposable files, once per run. A marker records that, because logs begin to grow again at once.
+ */
 export const freedSpace = lineOperation({
   name: "freed space",
   state: FreedSpace,

@@ -7,7 +7,7 @@ import { includeScript, runScript, sh, type Script } from "../../../core/cluster
 const HostKey = z.strictObject({
   /** Where sshd listens. */
   port: z.int().min(1).max(65_535),
-  /** `ssh-ed25519 AAAA…`: what sshd proves itself by. */
+  /** The public host key: `ssh-ed25519 AAAA…`. */
   publicKey: z.string().regex(/^ssh-ed25519 [A-Za-z0-9+/]+=*$/),
   privateKey: z.instanceof(Secret<string>),
 });
@@ -15,10 +15,16 @@ const HostKey = z.strictObject({
 const path = "/etc/ssh/ssh_host_ed25519_key";
 const owned = { owner: "root", group: "root" } as const;
 
-/** Prints the key that sshd shows to a new client, whatever its files hold; from OpenSSH 9.8 on after a line about its version. */
+/**
+ * Prints the host key that the running sshd presents, which may differ from its files. From OpenSSH 9.8 on, a line with
+ * the version comes first.
+ */
 const showKey = (port: number): Script => sh`ssh-keyscan -T 5 -t ed25519 -p ${port} 127.0.0.1 2>/dev/null`;
 
-/** Gives a node another host key. A new connection must work before anything else is done; the one in use stays open. */
+/**
+ * Replaces a node's SSH host key, and verifies that a new connection works before going on. The current connection
+ * stays open.
+ */
 export const hostKey = operation({
   name: "host key",
   state: HostKey,

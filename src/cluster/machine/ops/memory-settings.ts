@@ -5,9 +5,9 @@ import { joinScripts, sh } from "../../../core/cluster/shell.ts";
 import { Path } from "./file.ts";
 
 const MemorySetting = z.strictObject({
-  /** The file of settings that holds nothing else. */
+  /** A configuration file that holds only this setting. */
   path: Path,
-  /** Whether the value suits the machine; computed from what the node says. */
+  /** Whether the value suits the memory that the node reports. */
   fits: z.boolean(),
 });
 type MemorySetting = z.infer<typeof MemorySetting>;
@@ -19,19 +19,22 @@ const readSmallFile = readShellFunctions("cluster/machine/programs/read_small_fi
 
 interface Options {
   readonly name: string;
-  /** What people call the setting. */
+  /** The setting's name in plans. */
   readonly field: string;
   readonly section: string;
   readonly setting: string;
-  /** Behind the number, in the file and for people. */
+  /** The suffix of the number: first for the file, then for plans. */
   readonly unit: readonly [string, string];
   /** The right value for a machine with so many MB. */
   readonly compute: (totalMb: number) => number;
-  /** Since when it counts, where that is not at once. */
+  /** A suffix for plans that says when the value takes effect, if not at once. */
   readonly since?: string;
 }
 
-/** A setting by the memory of its machine. A new kernel counts the memory a little differently, which is no difference. */
+/**
+ * An operation for a setting that is computed from the machine's memory. A deviation of up to a tenth is accepted,
+ * because a new kernel reports the total memory a little differently.
+ */
 function memorySetting(options: Options): Operation<MemorySetting> {
   const { name, field, section, setting, unit, compute, since = "" } = options;
   const set = new RegExp(`^${setting.replaceAll(".", "\\.")} = (\\d+)${unit[0]}$`, "m");
@@ -40,7 +43,7 @@ function memorySetting(options: Options): Operation<MemorySetting> {
     isConfiguration: true,
     state: MemorySetting,
     key: ({ path }) => path,
-    // The shell reads it all itself: each program that it would start costs every look at the node.
+    // Uses only shell built-ins, because each extra process would slow down every check of the node.
     read: (wants) =>
       joinScripts([
         readSmallFile,
@@ -73,10 +76,10 @@ function memorySetting(options: Options): Operation<MemorySetting> {
 }
 
 /**
- * The size of MariaDB's buffer pool: of what others leave, MariaDB advises 60 to 70 %
- * (https://mariadb.com/docs/server/ha-and-performance/mariadb-memory-allocation). MariaDB reads it when it starts, and
- * nothing restarts it for this. It cannot be changed at run time, because some
- * versions do not let the buffer pool grow beyond its first size.
+ * The size of MariaDB's buffer pool. MariaDB advises 60 to 70 % of the memory that other programs leave
+ * (https://mariadb.com/docs/server/ha-and-performance/mariadb-memory-allocation). The size takes effect at MariaDB's
+ * next start, and Nonet does not restart it for this. It is not changed at run time, because some versions do not let
+ * the buffer pool grow beyond its initial size.
  */
 export const databaseMemory = memorySetting({
   name: "database memory",
@@ -84,12 +87,12 @@ export const databaseMemory = memorySetting({
   section: "mariadbd",
   setting: "innodb_buffer_pool_size",
   unit: ["M", " MB"],
-  // 512 MB are for the system, Pacemaker, and MariaDB beyond its buffer pool; 128 MB is what it takes when it is told nothing.
+  // 512 MB are reserved for the system, Pacemaker and MariaDB's other memory; 128 MB is MariaDB's default.
   compute: (totalMb) => Math.max(128, Math.floor((totalMb - 512) * 0.6)),
   since: ", from the next start of MariaDB",
 });
 
-/** How many pages PHP computes at once: a third of the memory, at 60 MB each; Debian's own number is the least. */
+/** The number of PHP-FPM workers: a third of the memory at 60 MB each, but at least Debian's default of 5. */
 export const countSingleSiteWorkers = (totalMb: number): number => Math.max(5, Math.floor(totalMb / 3 / 60));
 
 export const phpWorkers = memorySetting({

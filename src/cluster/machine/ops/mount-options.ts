@@ -2,15 +2,19 @@ import { z } from "zod";
 import { runScript, sh } from "../../../core/cluster/shell.ts";
 import { diffField, lineOperation } from "../../../core/cluster/operation-helpers.ts";
 
-/** What keeps the storage open, or would open it again. Cron starts workers again, and a socket the previews. */
+/**
+ * The units that must stop before the NFS mount can be released. `starters` would start users of the mount again, as
+ * cron does with queue workers. `servers` keep the mount busy, or are sockets that would start a preview.
+ */
 const starters = ["cron.service", "nonet-releases.timer"];
 const servers = ["nonet-sftp.service", "nginx-storage.service", "site-*.socket", "site-*-pages.service"];
-/** How long a cron job may go on. */
+/** How long running cron jobs get to finish before they are stopped. */
 const jobSeconds = 60;
 
 /**
- * A remount does not change what NFS caches. Nor may the old mount stay beside a new one: the server takes both for one client, and
- * would not tell one what the other has written.
+ * A script that unmounts the storage and mounts it again, because a remount does not change NFS's cache options. The
+ * old mount may not stay beside a new one either: the server takes both for one client, and would not tell one mount
+ * about the writes of the other.
  */
 export const mountAnew = sh`list() { systemctl list-units --plain --no-legend --state=active,activating "$@" | cut -d ' ' -f 1; }
 systemctl daemon-reload

@@ -13,7 +13,9 @@ export type Nic = z.infer<typeof Nic>;
 const Network = z.strictObject({
   /** Text of /etc/network/interfaces. */
   file: z.string(),
-  /** `eth0 198.18.0.11/24`: what the kernel must hold; it may hold more, such as a floating address. */
+  /**
+   * The addresses that the kernel must have, as `eth0 198.18.0.11/24`. It may have more, such as a floating address.
+   */
   addresses: z.array(z.string()),
   /** `eth0 198.18.0.1`: default routes. */
   routes: z.array(z.string()),
@@ -43,7 +45,8 @@ read_small_file ${path}
 printf '@file\n%s' "$text"`,
   parse(output, wants) {
     const [listed = "", file = ""] = output.split(/^@file\n/m);
-    // What router advertisements have configured expires when they are no longer accepted.
+    // Addresses and routes from router advertisements do not count, because they expire once advertisements are no
+    // longer accepted.
     const kernel = listed.replaceAll(/^.* (?:dynamic|proto ra) .*$/gm, "");
     const addresses = [...kernel.matchAll(/^\d+: ([^ @]+)\S* +inet6? (\S+)/gm)].map(([, nic, at]) => `${nic} ${at}`);
     const routes = [...kernel.matchAll(/^default via (\S+) dev (\S+)/gm)].map(([, by, nic]) => `${nic} ${by}`);

@@ -7,7 +7,7 @@ import { nonEmptyLines } from "../../../core/cluster/unreadable-fact.ts";
 
 const functions = includeScript(readShellFunctions("cluster/machine/programs/list_old_kernels.sh"));
 
-/** Each kernel is a package of its own, of up to 400 MB, which no update removes. */
+/** Purges old kernels. Each is a separate package of up to 400 MB, which no upgrade removes. */
 const oldKernels = operation({
   name: "old kernels",
   state: z.strictObject({ packages: z.array(z.string()).readonly() }),
@@ -22,5 +22,5 @@ ${aptScripts.aptGet} purge ${have?.packages ?? []}`),
   ],
 });
 
-/** A node with the running kernel, newer ones, and one older. */
+/** Removes all kernels except the running one, newer ones, and one older one. */
 export const withoutOldKernels = desiredItem(oldKernels, { packages: [] });

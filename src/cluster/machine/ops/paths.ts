@@ -7,7 +7,7 @@ import { pathReader } from "./readers/paths.ts";
 const Directory = z.strictObject({ path: Path, mode: Mode, owner: z.string(), group: z.string() });
 type Directory = z.infer<typeof Directory>;
 
-/** A folder, and those above it; what is in it does not matter. */
+/** A directory with this owner and mode. Missing parents are created, and its content is ignored. */
 export const directory = operationWithReader(pathReader, {
   name: "directory",
   isConfiguration: true,
@@ -27,7 +27,10 @@ chmod -- ${mode} ${path}`),
 
 const CreatedFolder = z.strictObject({ path: Path });
 
-/** A folder that people fill: only ever created. What lies there stays as it is, also a link. */
+/**
+ * A directory that users fill. It is only created if the path is free; anything already there, even a symbolic link, is
+ * left alone.
+ */
 export const createdFolder = operationWithReader(pathReader, {
   name: "created folder",
   isConfiguration: true,
@@ -40,7 +43,7 @@ export const createdFolder = operationWithReader(pathReader, {
 
 const ClosedFolder = z.strictObject({ path: Path, group: z.string(), closed: z.boolean() });
 
-/** A folder that only its owner and one group may enter; what else they may do there stays. */
+/** A directory that only its owner and one group may enter. Their other permissions stay as they are. */
 export const closedFolder = operationWithReader(pathReader, {
   name: "closed folder",
   isConfiguration: true,

@@ -6,7 +6,7 @@ import { includeScript, runScript, sh } from "../../../core/cluster/shell.ts";
 const PublicAddress = z.strictObject({
   address: z.cidrv4(),
   gateway: z.ipv4(),
-  /** It belongs on `lo` of the active balancer. */
+  /** The cluster's public address. It belongs on `lo` of the active balancer, and never on `eth0`. */
   floatingAddress: z.ipv4(),
   usesDhcp: z.boolean(),
   hasFloatingAddress: z.boolean(),
@@ -15,8 +15,9 @@ const PublicAddress = z.strictObject({
 const functions = readShellFunctions("cluster/machine/programs/set_static_address.sh");
 
 /**
- * A node's own address on `eth0`, whatever its first boot has left there. A lease ends, or changes to the floating address.
- * Network Helper gives that one to a rebuilt lb1, and the answers to all that lb1 sends from it go to lb2.
+ * Sets a node's own address statically on `eth0`, whatever its first boot has configured. A DHCP lease can expire, or
+ * change to the floating address. Linode's Network Helper gives the floating address to a rebuilt lb1, and replies to
+ * anything that lb1 sends from it then go to lb2.
  */
 export const publicAddress = operation({
   name: "public address",

@@ -7,18 +7,18 @@ import { unreadableFactError } from "../../../core/cluster/unreadable-fact.ts";
 const BootId = z.string().regex(/^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/);
 
 const Reboot = z.strictObject({
-  /** What the kernel called the boot that is to end. */
+  /** The kernel's boot id before the reboot. */
   before: BootId,
-  /** It ended, and another one began. */
+  /** Whether the machine now has another boot id. */
   done: z.boolean(),
 });
 
 const read = sh`cat /proc/sys/kernel/random/boot_id`;
 
 /**
- * A machine that has been restarted since `before`, in order: systemd stops everything first. The kernel draws a new boot id
- * at each start, so no clock is needed, and a repeated request restarts it once. The restart begins a second after the
- * request, so that the reply still arrives; the caller waits until the node answers again.
+ * Reboots a machine cleanly through systemd, unless its boot id already differs from `before`. The kernel draws a new
+ * id at each boot, so no clock is needed, and a repeated request reboots only once. The reboot begins a second after
+ * the request, so that the reply still arrives; the caller waits until the node answers again.
  */
 export const reboot = operation({
   name: "reboot",
@@ -36,10 +36,10 @@ begun ||
   ],
 });
 
-/** A machine that no longer runs since the boot of this id. */
+/** The desired state that a machine has rebooted since the boot with the id `before`. */
 export const rebooted = (before: string): DesiredItem => desiredItem(reboot, { before, done: true });
 
-/** Which boot of the machine this is: the kernel draws a new id at each. A container has one of its own. */
+/** The kernel's boot id, which is new at each boot. A container has its own. */
 export const bootId: Fact<string> = { name: "boot id", script: read, parse: parseBootId };
 
 function parseBootId(output: string): string {

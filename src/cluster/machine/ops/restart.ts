@@ -7,20 +7,20 @@ import { systemctl, UnitName } from "./systemd.ts";
 
 const Restart = z.strictObject({
   unit: UnitName,
-  /** When it had been started before it was to be restarted; `null` when it did not run. */
+  /** The unit's start time before the restart; `null` if it was not running. */
   before: z.string().nullable(),
-  /** Command that fails when the unit would not start again; asked before it is touched. */
+  /** A command that fails if the unit would not start again. It runs before the restart. */
   validate: z.array(z.string()),
-  /** What it costs while its node serves. */
+  /** The disruption that the restart causes while the node is in service. */
   cost: Disruption.optional(),
-  /** It runs, and was started at another time than `before`. */
+  /** Whether the unit runs, with a start time other than `before`. */
   done: z.boolean(),
 });
 type Restart = z.infer<typeof Restart>;
 
 /**
- * A unit that has been restarted since `before`. Its start time must differ from `before`, not be later: repeated, it
- * restarts once, whatever happens to the clock.
+ * Restarts a unit, unless it already runs with a start time other than `before`. The times are compared for equality
+ * and not for order, so a repeated request restarts only once, even if the clock jumps.
  */
 export const restart = operation<Restart>({
   name: "restart",
@@ -46,7 +46,10 @@ export const restart = operation<Restart>({
   ],
 });
 
-/** A unit that has been restarted since `startOf` said `before`; `validate` is asked first whether it would start. */
+/**
+ * The desired state that a unit has restarted since `unitStartTime` returned `before`. `validate` runs first, and fails
+ * if the unit would not start.
+ */
 export function restartedSince(
   unit: string,
   before: string | null,
@@ -56,7 +59,7 @@ export function restartedSince(
   return desiredItem(restart, { unit, before, validate: [...validate], ...(cost && { cost }), done: true });
 }
 
-/** When a unit was started, to the microsecond; `null` when it does not run. Tells one process of it from the next. */
+/** When a unit was started, to the microsecond, which tells one start from the next; `null` when it does not run. */
 export function unitStartTime(unit: string): Fact<string | null> {
   return {
     name: "unit start",

@@ -16,7 +16,10 @@ export type SavedFiles = z.infer<typeof SavedFiles>;
 /** Only root may read it, because the files hold secrets. */
 const folder = "/var/lib/nonet/previous";
 
-/** Copies of files from before they are changed. A node keeps those of its last change. */
+/**
+ * Saves copies of files before a change, or restores them for a rollback. A node keeps only the copies of its last
+ * change.
+ */
 export const savedFiles = lineOperation({
   name: "saved files",
   state: SavedFiles,

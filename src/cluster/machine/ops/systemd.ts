@@ -18,20 +18,21 @@ const Unit = z.strictObject({
   /** Files, or folders with the files in them, that the unit reads when it starts. */
   watch: z.array(Path),
   onChange: z.enum(["reload", "restart", "none"]),
-  /** What it costs to restart or stop it while its node serves; `null` for nothing. */
+  /** The disruption that restarting or stopping the unit causes while its node is in service; `null` for none. */
   restartCost: Disruption.nullish(),
-  /** Command that fails when what is watched is not valid; asked before the unit is touched. */
+  /** A command that fails if the watched files are invalid. It runs before each start, restart or reload. */
   validate: z.array(z.string()),
-  /** It has read what is watched; computed on the node. */
+  /** Whether the unit has read the current version of the watched files; derived from the node's state. */
   fresh: z.boolean(),
 });
 export type Unit = z.infer<typeof Unit>;
 
 /**
- * A systemd unit. Instead of handlers that a crash would forget, the node itself shows whether a watched file has
- * changed since the unit read it: its stamp bears the time before the last successful (re)start or reload, and systemd
- * the second in which it began to start. Files that were touched since then are compared with what it has read. It belongs in a
- * later stage than the files it watches, so that it is checked after they were written.
+ * A systemd unit, which is restarted or reloaded when a watched file has changed. A crash would lose a pending
+ * notification such as an Ansible handler, so the need is derived from the node's state: the files' change times are
+ * compared with Nonet's stamp from just before the last successful (re)start or reload, and with the second in which
+ * systemd began to start the unit. Files that were touched later are compared by checksum with what the unit has read.
+ * The item belongs in a later stage than the files that it watches, so that it is checked after they were written.
  */
 export const unit = operationWithReader(unitReader, {
   name: "systemd unit",
@@ -44,7 +45,7 @@ export const unit = operationWithReader(unitReader, {
     if (load === "not-found") return undefined;
     const running = ["active", "reloading"].includes(properties.get("ActiveState") ?? "");
     const startTime = Number(properties.get("InactiveExitTimestamp")?.slice(1) ?? 0);
-    // An alias that was enabled stands for the unit it is another name of.
+    // A unit name that is an alias counts as enabled, because enabling the real unit creates the alias.
     const enabled = starts || properties.get("UnitFileState") === "alias";
     return { ...want, running, enabled, fresh: !running || changed <= Math.max(startTime, stamped) || isUnchanged };
   },
@@ -81,8 +82,9 @@ export const unit = operationWithReader(unitReader, {
 });
 
 /**
- * The links it makes count at the next boot, so no reload is needed. `--root` makes them without systemd, which would say of all
- * units from then on that they need one. Old init scripts are skipped.
+ * Enables or disables a unit. The links only matter at the next boot, so no daemon-reload is needed. `--root` creates
+ * them without contacting systemd, which would otherwise report `NeedDaemonReload` for all units. SysV init scripts are
+ * skipped.
  */
 const atBootIs = ({ unit, enabled }: Unit): Script =>
   sh`SYSTEMCTL_SKIP_SYSV=1 systemctl --root=/ ${includeScript(enabled ? sh`enable` : sh`disable`)} -- ${unit}`;
@@ -94,7 +96,10 @@ const reloadIfChanged = (unit: string): Script =>
 const word = (running: boolean): string => (running ? "running" : "stopped");
 const atBoot = (enabled: boolean): string => (enabled ? "started" : "not started");
 
-/** Does it even after failures that systemd has counted; one that fails again shows what the unit said. */
+/**
+ * Runs `systemctl VERB UNIT` after `reset-failed`, so that the start limit cannot block it. On failure, it prints the
+ * end of the unit's journal.
+ */
 export const systemctl = (
   verb: Script,
   unit: string,
@@ -113,7 +118,7 @@ mv -f ${`${stamp}.next`} ${stamp}`,
   ]);
 }
 
-/** What a unit needs beyond running now and at boot. */
+/** The options of `unitItem`. */
 export type UnitMore = Partial<Pick<Unit, "running" | "enabled" | "watch" | "onChange" | "restartCost" | "validate">>;
 
 /**

@@ -4,7 +4,9 @@ import { runScript, sh } from "../../../core/cluster/shell.ts";
 import { parseRootKey } from "./facts/root-keys.ts";
 
 const path = "/root/.ssh/authorized_keys";
-/** Ends the comment of each key that a build may remove again. */
+/**
+ * The suffix that marks a key in `authorized_keys` as coming from `nonet.yaml`, so that a build may remove it again.
+ */
 const tag = " (nonet.yaml)";
 
 /** The line of a key of `rootKeys` in `authorized_keys`. */
@@ -20,7 +22,10 @@ function nameKey(line: string): string {
   return `${comment} (…${key.slice(-8)})`.trim();
 }
 
-/** The keys of `rootKeys` among those of root. Other lines stay: the bot's key, and those that the monitor reports. */
+/**
+ * Keeps the keys of `rootKeys` in root's `authorized_keys`. Other lines stay: the bot's key, and unknown keys, which
+ * monitoring reports.
+ */
 export const teamKeys = operation({
   name: "SSH keys",
   isConfiguration: true,

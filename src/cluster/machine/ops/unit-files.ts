@@ -9,8 +9,9 @@ import { UnitName } from "./systemd.ts";
 const UnitFiles = z.strictObject({ unit: UnitName, known: z.boolean() });
 
 /**
- * That systemd has read the files of a unit that Pacemaker starts; it belongs in a later stage than those files. systemd
- * does not notice a new folder of drop-ins, so those are compared with what it has read.
+ * Runs a daemon-reload if systemd has not loaded the current files of a unit, such as one that Pacemaker starts. The
+ * item belongs in a later stage than those files. systemd does not notice a new drop-in directory, so the drop-ins on
+ * disk are compared with those it has loaded.
  */
 export const unitFiles = operationWithReader(unitReader, {
   name: "unit files",
@@ -33,5 +34,8 @@ export function dropInItems(unit: string, text: string): DesiredItem[] {
   return [directoryItem(folder), fileItem(`${folder}/nonet.conf`, text)];
 }
 
-/** For a service that cannot start on a full disk, and would stay down once there is room again. */
+/**
+ * A drop-in that restarts a failed service without limit. It is for services that cannot start on a full disk, and
+ * would otherwise stay down after space is freed.
+ */
 export const keepRetrying = "[Unit]\nStartLimitIntervalSec=0\n\n[Service]\nRestart=on-failure\nRestartSec=10\n";

@@ -7,7 +7,7 @@ import { directoryItem } from "./paths.ts";
 const User = z.strictObject({
   name: z.string().regex(/^[a-z_][a-z0-9_-]{0,30}$/),
   uid: z.int().min(1).max(65_533),
-  /** Of the group of the same name. */
+  /** The id of the group that has the user's name. */
   gid: z.int().min(1).max(65_533),
   home: Path,
   shell: Path,
@@ -23,7 +23,10 @@ const entryReader = (name: string, file: string): StateReader<string, readonly s
   },
 });
 
-/** A system user with the same numbers on every node, so that files on shared storage belong to the same one. */
+/**
+ * A system user with the same uid and gid on every node, so that files on the shared storage have the same owner
+ * everywhere.
+ */
 export const user = operationWithReader(entryReader("user", "/etc/passwd"), {
   name: "user",
   isConfiguration: true,
@@ -45,7 +48,7 @@ if getent group ${name} >/dev/null; then groupmod --gid ${gid} ${name}; else gro
 
 const GroupMember = z.strictObject({ user: User.shape.name, group: User.shape.name, member: z.boolean() });
 
-/** A user who also has the rights of another group, from the next start or reload of its programs on. */
+/** A user's membership in a supplementary group. It takes effect when the user's services next start or reload. */
 export const groupMember = operationWithReader(entryReader("group member", "/etc/group"), {
   name: "group member",
   isConfiguration: true,

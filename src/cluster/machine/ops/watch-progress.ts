@@ -4,7 +4,10 @@ import { dayMs } from "../../../core/util/time-units.ts";
 
 const program = sendPython("cluster/machine/programs/watch_progress.py");
 
-/** Deadline of a call whose script is watched. A node that dies is noticed by its connection. */
+/**
+ * The deadline of a call that runs under `watchProgress`. It can be this long because a dead node shows as a broken SSH
+ * connection.
+ */
 export const watchedDeadlineMs = 7 * dayMs;
 
 /**

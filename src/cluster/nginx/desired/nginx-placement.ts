@@ -3,25 +3,32 @@ import { isAmong, listNames } from "../../../core/settings/setting-names.ts";
 import { file, File, fileItem } from "../../machine/ops/file.ts";
 import { findChildren, parseNginx, type Directive } from "./nginx-syntax.ts";
 
-// Puts directives of `nonet.yaml` where they take effect. The places follow from the rendered configuration, because a block
-// of nginx inherits a directive only if it has none of that name itself.
+// Inserts the nginx directives of `nonet.yaml` into the blocks where they take effect. The blocks are found in the
+// rendered configuration, because a block inherits a directive only if it has none of that name itself.
 
 /** A directive of `nonet.yaml`. */
 export interface OwnDirective {
   readonly name: string;
   /** Whole lines, without their semicolons. */
   readonly lines: readonly string[];
-  /** One that only built clusters may keep. It stays in the `http` block of the main file, and changes no other block. */
+  /**
+   * Whether Nonet refuses the directive in new settings, and tolerates it only in clusters that were built with it. It
+   * stays in the `http` block of the main file, and changes no other block.
+   */
   readonly isRefused: boolean;
 }
 
-/** These may stand several times in a block, so they join Nonet's lines. All others replace them. */
+/**
+ * Directives that may occur several times in a block, and so are added to Nonet's own. All other directives replace
+ * Nonet's.
+ */
 const repeatable = listNames(`
   add_header add_trailer error_page allow deny sub_filter *_hide_header *_pass_header proxy_cookie_* ssl_conf_command`);
 
 /**
- * These judge a visitor or change a response. A request passes further servers inside a node, such as those of the page cache,
- * where they would act again, and on another client.
+ * Directives that control access or change a response, and so must act only once per request. A request passes further
+ * `server` blocks inside a node, such as those of the page cache, where they would act again, and see another client
+ * address.
  */
 const oncePerRequest = listNames(`
   allow deny add_* expires sub_filter* ssi* gzip* userid* mirror* limit_rate*
@@ -30,7 +37,7 @@ const oncePerRequest = listNames(`
 const isPublic = (server: Directive): boolean =>
   findChildren(server, "listen").some(({ words: [address = ""] }) => !/^(?:unix:|127\.)/.test(address));
 
-/** Locations that answer for Nonet or an authority, and not for a site. */
+/** Whether a block is a location for Nonet's own paths or for ACME challenges, and not for a site. */
 const isReserved = ({ name, words }: Directive): boolean =>
   name === "location" && words.some((word) => /\.nonet\/|acme-challenge/.test(word));
 
@@ -40,7 +47,10 @@ const listBlocks = (block: Directive, isSkipped: (block: Directive) => boolean):
     ? []
     : [block, ...findChildren(block, "location", "if").flatMap((inner) => listBlocks(inner, isSkipped))];
 
-/** The blocks below `http` whose values count for a visitor of a site. Inner servers that only pass requests on are Nonet's own. */
+/**
+ * The `server`, `location` and `if` blocks whose settings affect a site's visitors. Internal servers that only proxy
+ * requests are left out.
+ */
 export const listVisitedBlocks = (http: Directive): Directive[] =>
   findChildren(http, "server")
     .filter((server) => isPublic(server) || findChildren(server, "root").length > 0)
@@ -58,7 +68,7 @@ function findBlocks(http: Directive, name: string): Directive[] {
   return [...(isOnce ? reached : [http]), ...inner.filter(hasOwn)];
 }
 
-/** Removes a directive of Nonet, or adds lines behind it. */
+/** An edit that removes Nonet's directive `at`, or with `added`, inserts lines after it. */
 interface Edit {
   readonly at: Directive;
   readonly added?: OwnDirective;
@@ -98,8 +108,8 @@ function applyEdits(text: string, edits: readonly Edit[]): string {
 }
 
 /**
- * The items of a stage, with the directives in each configuration of nginx among them.
- * @param fixedItems those of them that are also installed on their own, and must therefore stay as they are
+ * Returns a stage's items with the directives inserted into the nginx configuration files among them.
+ * @param fixedItems the items that are also installed outside of this stage, and must therefore stay unchanged
  */
 export function placeDirectives(
   directives: readonly OwnDirective[],

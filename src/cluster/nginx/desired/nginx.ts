@@ -1,25 +1,40 @@
 /** Largest upload in MB: for balancers, web servers and PHP, unless `nonet.yaml` has `client_max_body_size`. */
 export const uploadMb = 64;
 
-/** Requests of one site that a balancer keeps open for each processor, WebSockets included. They need half of a Nanode's memory. */
+/**
+ * The most requests of one site that a balancer keeps open per processor, including WebSockets. That many take half the
+ * memory of a Nanode (1 GB).
+ */
 export const requestsPerSite = 5000;
 
 /**
- * The beginning of every `nginx.conf`. While the storage moves, requests wait: a balancer holds two connections for each,
- * and a file for each connection.
+ * The beginning of `nginx.conf`. Its limits are high because requests pile up during a storage failover: a balancer
+ * holds two connections for each request, and a file descriptor for each connection.
  */
 export const nginxHead = headOf("www-data");
 
-/** As whom a web server reads files. Debian's own user is that of the single site, which others could reach by it. */
+/**
+ * The user as which nginx runs on web servers. It is not `www-data`, because that user owns the cluster's single
+ * default site, which other sites could then reach through nginx.
+ */
 export const webUser = "nonet-web";
-/** The same for a web server. Its temporary files lie apart, because it may take over from one that runs as another user. */
+/**
+ * The beginning of a web server's `nginx.conf`. It has its own temporary folders, because it may replace an nginx that
+ * ran as another user.
+ */
 export const webHead = `${headOf(webUser, "/var/log/nginx/access.log combined buffer=64k flush=1s")}${temporaryFiles()}`;
 
-/** The same for a server beside it, whose requests that one logs. */
+/**
+ * The beginning of the configuration of a web server's second nginx. It has no access log, because the first nginx logs
+ * its requests.
+ */
 export const secondWebHead = (folder: string, workers: number): string =>
   headOf(webUser, "off", String(workers), `${folder}/nginx.pid`, "stderr") + temporaryFiles();
 
-/** Balancers keep what a visitor has not taken yet, so pages need no room here, and come from a full disk as well. */
+/**
+ * The directives for a web server's temporary files. Responses are never buffered on disk: the balancers buffer them
+ * for slow visitors, and pages can then be served even when the disk is full.
+ */
 function temporaryFiles(): string {
   const kinds = ["client_body", "proxy", "fastcgi"];
   const places = kinds.map((kind) => `  ${kind}_temp_path /var/lib/nginx/web-${kind};\n`).join("");
@@ -75,14 +90,17 @@ export const tlsSettings = `  ssl_protocols TLSv1.2 TLSv1.3;
   ssl_session_tickets off;
 `;
 
-/** On both kinds of addresses. nginx 1.25 and later call `http2` here deprecated, but older ones know no other way. */
+/**
+ * `listen` directives for IPv4 and IPv6. nginx 1.25 and later deprecate `http2` as a parameter of `listen`, but older
+ * versions have no alternative.
+ */
 export const listen = (port: string, indent = "  "): string =>
   [port, `[::]:${port}`].map((address) => `${indent}listen ${address};\n`).join("");
 
 /** Escapes the words that are reserved in a `map`. */
 export const escapeMapKey = (key: string): string => key.replace(/^(?:default|hostnames|include|volatile)$/, "\\$&");
 
-/** Room for domains as long as they may be; nginx does not start with one that does not fit. */
+/** A hash bucket size that fits the longest valid domain name. nginx does not start if a name does not fit. */
 export const longNames = "server_names_hash_bucket_size 512;\n";
 
 /** Compresses what is text; pictures and archives are compressed already. */
@@ -94,7 +112,7 @@ export const compression = `  gzip on;
     application/rss+xml application/manifest+json application/wasm image/svg+xml font/ttf font/otf;
 `;
 
-/** A web server answers here without PHP, database and storage. */
+/** The path at which a web server's nginx answers without using PHP, the database or the storage. */
 export const livenessPath = "/.nonet/web";
 
 /** The certificate and key of a web server, for the balancers. */
@@ -103,7 +121,10 @@ export const webCertificateFile = "/etc/nginx/web.pem";
 /** A balancer's certificate for domains that have none of their own, with its chain and key. */
 export const defaultCertificateFile = "/etc/nginx/site.pem";
 
-/** Certificates that browsers trust, and the configuration that uses them. Its files are missing without any. */
+/**
+ * The folder with a balancer's publicly trusted certificates and the nginx configuration that uses them. Without such a
+ * certificate, its files are absent.
+ */
 export const trustedFolder = "/etc/nginx/trusted";
 
 /** Where balancers keep the trusted certificate of this name. */

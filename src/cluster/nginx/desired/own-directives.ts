@@ -12,7 +12,7 @@ export function findUploadMb({ lb, web }: NginxSettings = {}): number {
   return Math.max(uploadMb, Math.ceil(bytes / 1024 ** 2));
 }
 
-/** What each nginx on a request's way must accept. */
+/** The limits on requests that must be the same in every nginx that a request passes. */
 const requestLimits = [
   "client_max_body_size",
   "large_client_header_buffers",
@@ -23,23 +23,32 @@ const requestLimits = [
 /** nginx's default for how long it waits for a response. */
 const defaultSeconds = 60;
 
-/** Room for the headers of a response. */
+/** The default buffer size for the headers of a response. */
 const headerBytes = 32 * 1024;
 
-/** nginx demands that these sizes fit one another and `buffer_size`. */
+/**
+ * Whether `nonet.yaml` sets any buffer size of a module (`proxy` or `fastcgi`). nginx requires these sizes to be
+ * consistent with one another and with `buffer_size`.
+ */
 const hasOwnBuffers = (directives: Directives | undefined, module: string): boolean =>
   ["buffers", "busy_buffers_size", "temp_file_write_size", "max_temp_file_size"].some(
     (name) => directives?.[`${module}_${name}`] !== undefined,
   );
 
-/** That room on a web server, unless `nonet.yaml` sizes the buffers. nginx's own 4 kB are too few for shops. */
+/**
+ * The directives that give a web server `headerBytes` for response headers, unless `nonet.yaml` sizes the buffers.
+ * nginx's default of 4 kB is too small for shops.
+ */
 export const renderHeaderBuffers = ({ web }: NginxSettings = {}): string =>
   ["proxy", "fastcgi"]
     .filter((module) => !hasOwnBuffers(web, module))
     .map((module) => `  ${module}_buffer_size ${headerBytes / 1024}k;\n  ${module}_buffers 8 16k;\n`)
     .join("");
 
-/** A request passes a balancer and up to two nginx on a web server. A limit that people raise for one must rise for all. */
+/**
+ * The further directives that a role needs for the limits in `nonet.yaml` to take effect. A request passes a balancer
+ * and up to two nginx instances on a web server, so a limit that is raised for one must be raised for all.
+ */
 function deriveLimits(settings: NginxSettings, role: NginxRole): Directives {
   const given = { ...settings.lb, ...settings.web };
   const derived = Object.fromEntries(Object.entries(given).filter(([name]) => requestLimits.includes(name)));
@@ -51,7 +60,7 @@ function deriveLimits(settings: NginxSettings, role: NginxRole): Directives {
     if (role === "web") derived[`fastcgi_${timeout}`] = seconds;
   }
 
-  // The queue has its own check, which would end the request all the same.
+  // The balancer's Lua queue has its own check for aborted clients, which would still end the request.
   if (role === "lb" && listArguments(settings.lb?.["proxy_ignore_client_abort"]).includes("on"))
     derived["lua_check_client_abort"] = false;
 
@@ -68,8 +77,9 @@ function deriveLimits(settings: NginxSettings, role: NginxRole): Directives {
 const countPrefixBits = (line: string): number => (line.endsWith(" all") ? -1 : Number(line.split("/")[1] ?? 128));
 
 /**
- * nginx takes the first rule that matches, and stored keys have no order. With the narrowest network first, every rule has its
- * effect. Nodes come before all, because they check the sites.
+ * Orders `allow` and `deny` rules with the narrowest network first, so that each has an effect: nginx applies the first
+ * rule that matches, and the stored settings have no order. The cluster's own nodes are allowed before all rules,
+ * because they run the sites' health checks.
  */
 function orderAccessRules({ nodes, floating, blueprint }: Cluster, lines: readonly string[]): string[] {
   const own = [
@@ -96,7 +106,8 @@ export function listOwnDirectives(cluster: Cluster, role: NginxRole): OwnDirecti
     cluster,
     access.flatMap((directive) => directive.lines),
   );
-  // Rules that are combined with a password must stay beside it.
+  // With `satisfy`, the access rules are combined with a password, and must stay in the same `http` block as that
+  // directive.
   const isRefused = nginx[role]?.["satisfy"] !== undefined;
   return [...all.filter((directive) => !access.includes(directive)), { name: "deny", lines, isRefused }];
 }

@@ -12,7 +12,10 @@ import type { ProbeMeasurement } from "../ops/outage-probe.ts";
 
 /** Milliseconds of delay on the probing node itself above which its measurement is doubted. */
 const heldUpMs = 200;
-/** Milliseconds between the end of a measurement and its reading above which it ended too early; clocks differ by less. */
+/**
+ * If a measurement ended more than this many milliseconds before it was read, it ended too early. Clocks differ by less
+ * than that.
+ */
 const earlyMs = 60_000;
 
 /** The measurement of a node; `null` when it has none. */
@@ -86,7 +89,7 @@ export function joinOutages(parts: readonly PhaseOutage[]): Outage {
   };
 }
 
-/** The limits of a single measurement. */
+/** The most gaps and failure reasons that a joined probe keeps; a single measurement has the same limits. */
 const [mostGaps, mostWhys] = [200, 3];
 
 function joinProbes(probes: readonly Probe[]): Probe[] {

@@ -11,12 +11,18 @@ import { statusSettings } from "../../web/desired/status-page.ts";
 
 const program = readNodeProgram("cluster/outage/programs/measure_outage.py");
 
-/** On tmpfs, like the result: a node that was restarted has not measured the whole outage. */
+/** The probe program is on tmpfs, like its result: a node that has rebooted has not measured the whole outage. */
 export const programPath = "/run/nonet/outage-meter";
-/** Longer than any failover takes. A measurement that a cancelled run left behind ends after it. */
+/**
+ * The longest time that a measurement runs, which is longer than any failover. It ends a measurement that a cancelled
+ * run has left behind.
+ */
 const mostSeconds = 1800;
 
-/** A node that measures. `alone`: admin1 cannot, so that this web server requests the page as well. */
+/**
+ * A node that runs the outage probe. `alone` is set on a web server if admin1 cannot measure, so that the web server
+ * requests the page as well.
+ */
 export interface ProbeNode {
   readonly node: Node;
   readonly id: string;
@@ -24,9 +30,9 @@ export interface ProbeNode {
 }
 
 /**
- * What a node measures. admin1 requests the page, because it is in another region; databases and storage are reached
- * by web servers alone. What is asked for costs a web server next to nothing: to run PHP twenty times a second would slow
- * down a small one, and whether database and storage answer is measured separately.
+ * The probes that a node runs. admin1 requests the page, because it is in another region; only web servers can reach
+ * the databases and the storage. The page is nginx's liveness path, which costs next to nothing: running PHP twenty
+ * times a second would slow down a small web server, and database and storage have their own probes.
  */
 function probesOf(cluster: Cluster, { node, alone }: ProbeNode): string[] {
   const page = `page=http://${cluster.floating.lb.address}${livenessPath}`;
@@ -34,7 +40,7 @@ function probesOf(cluster: Cluster, { node, alone }: ProbeNode): string[] {
   return [...(alone ? [page] : []), `site=${statusSettings}`, `content=${contentPath}`];
 }
 
-/** A node that measures: `admin1`, or a web server. */
+/** The stages that install and start the outage probe on admin1 or a web server. */
 export function probeRunningStages(cluster: Cluster, prober: ProbeNode): Stage[] {
   const state = stateOf(cluster, prober, true);
   return [
@@ -43,7 +49,7 @@ export function probeRunningStages(cluster: Cluster, prober: ProbeNode): Stage[]
   ];
 }
 
-/** A node that does not measure any more; what it found is there to be read. */
+/** The stage that stops the outage probe. Its result stays on the node, to be read afterwards. */
 export function probeStoppedStages(cluster: Cluster, prober: ProbeNode): Stage[] {
   return [{ name: "measured", items: [desiredItem(outageProbe, stateOf(cluster, prober, false))] }];
 }

@@ -8,13 +8,16 @@ import { Path } from "../../machine/ops/file.ts";
 import { unreadableFactError } from "../../../core/cluster/unreadable-fact.ts";
 
 const Meter = z.strictObject({
-  /** First eight letters of the run's id, and the name of the node it is about, if it is about one. */
+  /** The first eight characters of the run's id, followed by a node's name if the measurement is about one node. */
   id: z.string().regex(/^[0-9a-z]{8,21}$/),
-  /** In Python. */
+  /** The path of the Python program that measures. */
   program: Path,
-  /** What it is given: `page=http://198.51.100.7/`. */
+  /** The program's arguments, one for each probe: `page=http://198.51.100.7/`. */
   probes: z.array(z.string()),
-  /** The package with the database driver. It is missing between an update and its build, and no plan of a failover installs it. */
+  /**
+   * The package with the database driver. A node lacks it between an update of Nonet and the next build, and a failover
+   * may not install packages, so it is then only unpacked.
+   */
   driver: z.string().optional(),
   /** The measurement ends after this time. */
   seconds: z.int().positive(),
@@ -28,12 +31,15 @@ const resultOf = (id: string): string => `/run/nonet/outage-${id}`;
 /** Where the program looks for a driver that is not installed. */
 const driverFolder = "/run/nonet/driver";
 
-/** Seconds to count its rows after SIGTERM: three times the timeout for an answer, and some for the rest. */
+/**
+ * The seconds that the program gets after SIGTERM to count the rows that it has written: three times its timeout for an
+ * answer, plus a margin.
+ */
 const countingSeconds = 45;
 
 /**
- * The measurement of an outage on a node, under way or ended. It is a unit of systemd's, so it outlives the connection that
- * started it. One that has ended is not started again, because its result would be lost.
+ * Starts or stops the measurement of an outage on a node. The program runs as a transient systemd unit, so it outlives
+ * the SSH connection. A finished measurement is never started again, because its result would be lost.
  */
 export const outageProbe = operation<Meter>({
   name: "outage meter",
@@ -56,9 +62,9 @@ else case $(systemctl is-active ${unitOf(want?.id ?? "")}) in active|activating|
   },
 });
 
-// It notifies systemd when it has started, so a failed start is an error here. Debian mounts /run without the right to execute. What
-// is older than a day is deleted. One run at a time changes a cluster, so any other measurement is left over from a run
-// that could not end it.
+// Starts the probe program as a unit of `Type=notify`, so that a failed start fails this script. The program is passed
+// to python3, because Debian mounts /run with `noexec`. Results older than a day are deleted first, and any other probe
+// is stopped: only one run changes a cluster at a time, so that probe is left over from a run that could not stop it.
 const start = ({ id, program, probes, seconds }: Meter) =>
   sh`systemctl stop --no-block 'nonet-meter-*.service'
 find /run/nonet -maxdepth 1 -name 'outage-????????*' -mtime +0 -delete
@@ -69,14 +75,17 @@ systemd-run --quiet --collect --unit=${unitOf(id)} --description='Outage meter o
 /** What a node measured. Times are milliseconds since 1970 by the clock of the node. */
 export interface ProbeMeasurement {
   readonly to: number;
-  /** Milliseconds the program itself was held up for at most: shorter gaps may be its own. */
+  /**
+   * The longest stall of the probe program itself, in milliseconds. Shorter gaps may be due to that, and not to an
+   * outage.
+   */
   readonly heldUpMs: number;
   readonly probes: readonly Probe[];
-  /** `null` where nothing was written. */
+  /** The counts of the test rows written to the database; `null` if this node wrote none. */
   readonly rows: WriteCounts | null;
 }
 
-/** What a measurement found that has ended; `null` where there is none. */
+/** Reads the result of a finished measurement; `null` if the node has none. */
 export function probeMeasurement(id: string): Fact<ProbeMeasurement | null> {
   return {
     name: "outage",
@@ -86,7 +95,7 @@ export function probeMeasurement(id: string): Fact<ProbeMeasurement | null> {
   };
 }
 
-/** Lines of a word and what follows from it; the last one is `end`. */
+/** Parses the result file. Each line is a keyword followed by its fields, and the last line is `end`. */
 export function parseProbeMeasurement(output: string): ProbeMeasurement | null {
   if (output === "") return null;
   const lines = output

@@ -12,7 +12,10 @@ import { systems } from "../../machine/desired/debian.ts";
 import { webUser } from "../../nginx/desired/nginx.ts";
 import { toolsFolder } from "../../machine/desired/tools-folder.ts";
 
-/** One process that the kernel kills for want of memory would otherwise end the whole service, and nobody starts it again. */
+/**
+ * A drop-in that keeps a service running after an OOM kill, and restarts it after a failure. By default, one killed
+ * process would stop the whole service for good.
+ */
 const comesBack = `[Unit]
 StartLimitIntervalSec=0
 [Service]
@@ -29,17 +32,26 @@ session.save_path = ${sessions}
 
 const sessionCleaner = "phpsessionclean.service";
 const claimCleaning = `${toolsFolder}/claim_cleaning`;
-/** One web server cleans for all. The claim is not made by root, because the site can leave links in that folder. */
+/**
+ * A drop-in that lets only one web server clean the shared PHP sessions. The claim on that job is made as www-data and
+ * not as root, because the site can plant symbolic links in the session folder.
+ */
 const cleansOnce = `[Service]
 ExecCondition=/usr/bin/setpriv --reuid=www-data --regid=www-data --clear-groups ${claimCleaning} ${sessionPath}
 `;
 
-/** While the storage moves, requests wait for PHP and are not refused. One that never ends keeps its process for an hour at most. */
+/**
+ * Limits of a PHP-FPM pool. The long backlog lets requests wait during a storage failover instead of being refused. A
+ * request that never ends holds its worker for an hour at most.
+ */
 export const poolLimits = `listen.backlog = 4096
 request_terminate_timeout = 1h
 `;
 
-/** Debian's own pool computes the status page. Requests may end before PHP reads its configuration anew. */
+/**
+ * Settings for Debian's default pool `www`, which serves the status page. On a reload, running requests get 30 s to
+ * finish.
+ */
 const poolConf = `[global]
 process_control_timeout = 30s
 [www]
@@ -49,7 +61,10 @@ listen.owner = ${webUser}
 listen.group = ${webUser}
 ${poolLimits}`;
 
-/** The settings of PHP that hold for all sites, and how many processes the single one may have. */
+/**
+ * The paths of the PHP settings for all sites (`ini`), and of the worker limit of the cluster's single default site
+ * (`workers`).
+ */
 export const phpFiles = ({ os }: Pick<Node, "os">) => {
   const { phpFolder } = systems[os];
   return { ini: `${phpFolder}/conf.d/90-nonet.ini`, workers: `${phpFolder}/pool.d/zz-nonet-workers.conf` };
@@ -61,7 +76,10 @@ export const phpSettings = (node: Pick<Node, "os">, sessions: string, uploadMb: 
   return [fileItem(ini, phpIni(sessions, upload)), desiredItem(phpWorkers, { path: workers, fits: true })];
 };
 
-/** PHP of the status page; nginx comes back by itself, too. Sites had their PHP there once, so it follows when nginx asks for them elsewhere. */
+/**
+ * The stages for the PHP-FPM service of the status page; they also make nginx restart after a failure. Earlier versions
+ * ran the sites' pools in this service, so these stages must come after nginx has switched to the sites' own services.
+ */
 export function phpStages(node: Pick<Node, "os">): Stage[] {
   const { phpFolder, phpUnit, phpProgram } = systems[node.os];
   const unit = `${phpUnit}.service`;

@@ -15,11 +15,11 @@ const statusFile = `${contentPath}/nonet-status.txt`;
 
 const php = (text: string): string => `'${text.replaceAll("\\", "\\\\").replaceAll("'", "\\'")}'`;
 
-/** What the page needs to know. */
+/** The settings of the status page. */
 export interface StatusSettings {
   readonly server: string;
   readonly database: { readonly host: string; readonly name: string; readonly user: string; readonly password: string };
-  /** On the mounted content. */
+  /** The path of the test file on the NFS mount. */
   readonly file: string;
 }
 
@@ -39,9 +39,10 @@ return [
 }
 
 /**
- * The page: which web server answered, the row read through the database's floating address, the file read from the
- * content. JSON with `?json`, else HTML; 502 when a part is missing. On the command line `php status.php write`
- * stores its standard input as the row, `read` prints it; `write-canary` and `read-canary` do so with another row.
+ * The status page. It shows which web server answered, a row read through the databases' floating address, and a file
+ * read from the storage. JSON with `?json`, else HTML; 502 when a part is missing. On the command line `php status.php
+ * write` stores its standard input as the row, `read` prints it; `write-canary` and `read-canary` do so with another
+ * row.
  */
 const statusPhp = readNodeProgram("cluster/web/programs/status.php");
 

@@ -11,7 +11,10 @@ import { toolsFolder } from "../../machine/desired/tools-folder.ts";
 const program = `${toolsFolder}/watch_room.py`;
 const unit = "nonet-room.service";
 
-/** Two uploads at once; each takes its size twice, because nginx has all of it before PHP does. */
+/**
+ * The free disk space in MB that a web server needs for two uploads at once. Each takes its size twice, because nginx
+ * buffers all of it before PHP stores it.
+ */
 const leastMb = 4 * uploadMb;
 
 const service = ({ privateIp }: Node): DesiredItem =>
@@ -29,7 +32,10 @@ const service = ({ privateIp }: Node): DesiredItem =>
     ],
   });
 
-/** What has load balancers leave a web server out whose disk is full, while another one has room. */
+/**
+ * The program and unit that make balancers avoid a web server whose disk is full, as long as another web server has
+ * space.
+ */
 export const roomFiles = (node: Node): DesiredItem[] => [
   fileItem(program, readNodeProgram("cluster/web/programs/watch_room.py")),
   service(node),

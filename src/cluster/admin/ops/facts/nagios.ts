@@ -3,34 +3,37 @@ import { sh } from "../../../../core/cluster/shell.ts";
 import { toSingleLine } from "../../../../core/util/format.ts";
 import { unreadableFactError } from "../../../../core/cluster/unreadable-fact.ts";
 
-/** What Nagios thinks of one host or service. Times are seconds since 1970. */
+/** The status of one host or service in Nagios. Times are seconds since 1970. */
 export interface NagiosCheck {
   readonly host: string;
-  /** What it watches there; `null` when it is the host itself. */
+  /** The name of the service; `null` for the check of the host itself. */
   readonly service: string | null;
   /** Checked at least once since it was configured. */
   readonly checked: boolean;
   /** A host is `ok` or `critical`. */
   readonly state: "ok" | "warning" | "critical" | "unknown";
-  /** Nagios tried as often as it should before it took it for what it is. */
+  /** Whether the state is a hard state, that is, Nagios has confirmed it with all its retries. */
   readonly hard: boolean;
   /** Acknowledged, or in a scheduled downtime, in Nagios. */
   readonly silenced: boolean;
-  /** It changes too often for its state to mean much. */
+  /** Whether the state changes so often that Nagios marks it as flapping. */
   readonly flapping: boolean;
-  /** The plugin's first line: what anybody wrote, without control characters, at most 200 characters. */
+  /**
+   * The first line of the plugin's output. It is untrusted text, so it is cut to 200 characters without control
+   * characters.
+   */
   readonly message: string;
-  /** When it came to be as it is; 0 when it never was otherwise. */
+  /** When the state last changed; 0 if it never has. */
   readonly since: number;
   /** When it was last checked; 0 when it never was. */
   readonly last: number;
 }
 
-/** What Nagios wrote of itself and of all it watches. */
+/** The content of Nagios's status file: the state of the daemon, and of all hosts and services. */
 export interface NagiosState {
-  /** By the node's clock, seconds since 1970. */
+  /** The current time by the node's clock, in seconds since 1970. */
   readonly now: number;
-  /** When Nagios wrote this; `null` when it has written nothing, and so knows nothing. */
+  /** When Nagios wrote the status file, in seconds since 1970; `null` when the file is missing or empty. */
   readonly written: number | null;
   /** Whether Nagios runs its checks; an administrator can stop them all. */
   readonly checking: boolean;
@@ -69,7 +72,10 @@ interface Block {
   readonly fields: ReadonlyMap<string, string>;
 }
 
-/** `kind {`, lines of `name=value`, `}`. A value never spans lines: Nagios writes `\n` for a line's end. */
+/**
+ * Splits the status file into blocks: `kind {`, lines of `name=value`, `}`. A value never spans lines, because Nagios
+ * writes a line break as `\n`.
+ */
 function blocksOf(file: string): Block[] {
   const blocks: Block[] = [];
   let open: { kind: string; fields: Map<string, string> } | null = null;

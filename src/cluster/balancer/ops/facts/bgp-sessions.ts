@@ -1,7 +1,9 @@
 import type { Fact } from "../../../../core/cluster/fact.ts";
 import { sh } from "../../../../core/cluster/shell.ts";
 
-/** How many sessions with route servers a balancer has open; none while FRR does not answer. */
+/**
+ * The number of established BGP sessions between a balancer and Linode's route servers; 0 while FRR does not answer.
+ */
 export const bgpSessionCount: Fact<number> = {
   name: "BGP sessions",
   script: sh`vtysh -c 'show bgp ipv4 unicast summary json' 2>/dev/null || true`,

@@ -26,12 +26,12 @@ export const activeUpstreams: Fact<readonly string[]> = {
   script: balancerConfText.script,
   parse(output) {
     const lines = findServers(output).matchAll(/^\s*server (\S+):(?:80|443)(?!.* down;)[ ;]/gm);
-    // Each is named twice: the second time for when all of them have failed.
+    // Each web server is listed twice; the second entry is the fallback for when all servers have failed.
     return [...new Set([...lines].map(([, address = ""]) => address))];
   },
 };
 
-/** The same configuration, in which the web server with this address is not marked as `down`. */
+/** Returns the nginx configuration without the `down` mark on the web server that has this address. */
 export const unmarkServer = (conf: string, address: string): string =>
   conf.replaceAll(/^(\s*server (\S+):\d+.*?) down;$/gm, (line, start: string, found: string) =>
     found === address ? `${start};` : line,

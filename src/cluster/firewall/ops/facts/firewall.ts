@@ -6,7 +6,6 @@ import { pluralize } from "../../../../core/util/format.ts";
 import { unreadableFactError } from "../../../../core/cluster/unreadable-fact.ts";
 
 export const ipFamilies = ["v4", "v6"] as const;
-/** IPv4 or IPv6. */
 export type IpFamily = (typeof ipFamilies)[number];
 
 /** A filter table in the spelling of iptables-save, without counters and comments; empty where there is none. */
@@ -16,17 +15,17 @@ export type FirewallTables = Readonly<Record<IpFamily, string>>;
 export interface FirewallState {
   readonly declared: FirewallTables;
   readonly running: FirewallTables;
-  /** What is loaded at boot. */
+  /** The rules that are loaded at boot. */
   readonly saved: FirewallTables;
-  /** Nothing would load them. */
+  /** netfilter-persistent is missing or disabled, so the saved rules would not be loaded at boot. */
   readonly lacksLoader?: true;
-  /** Tables beside those, with their number of rules: `nat (ip, 3 rules)`, `nft inet fail2ban`. */
+  /** Tables other than iptables' `filter`, with their number of rules: `nat (ip, 3 rules)`, `nft inet fail2ban`. */
   readonly others: readonly string[];
 }
 
 const commands = { v4: sh`iptables`, v6: sh`ip6tables` } as const;
 
-/** Rules as the kernel understands them: loaded into a network namespace that ends with the command. */
+/** A script that prints rules in iptables-save's canonical form, by loading them into a temporary network namespace. */
 const spelled = (family: IpFamily, rules: Script): Script =>
   sh`${includeScript(rules)} | unshare --net sh -c ${
     family === "v4" ? "iptables-restore && iptables-save -t filter" : "ip6tables-restore && ip6tables-save -t filter"
@@ -35,9 +34,9 @@ const spelled = (family: IpFamily, rules: Script): Script =>
 const listNftables = sendPython("cluster/firewall/programs/list_nftables.py");
 
 /**
- * The rules a node should have, has, and would have after a restart. Those it should have and those of the files are
- * loaded into a throw-away network namespace and read back, so that only what differs for the kernel differs here.
- * @param otherChains those of other tools that are no difference
+ * Reads the declared, the running and the saved firewall rules of a node. The declared and the saved rules are loaded
+ * into a temporary network namespace and read back, so that a different spelling of the same rule is no difference.
+ * @param otherChains name patterns of other tools' chains, which are left out
  */
 export function firewallState(declared: FirewallTables, otherChains?: readonly string[]): Fact<FirewallState> {
   const parts = ipFamilies.flatMap((family) => [
@@ -66,7 +65,7 @@ echo @end`,
   };
 }
 
-/** Parts under their headings, the last of which is `@end`. */
+/** Parses the script's output: sections under `@name` headings, the last of which is `@end`. */
 function parseFilter(output: string, intended: FirewallTables, otherChains?: readonly string[]): FirewallState {
   const parts = new Map(
     output.split(/^@/m).map((part) => [part.slice(0, part.indexOf("\n")), part.slice(part.indexOf("\n") + 1)] as const),
@@ -102,7 +101,10 @@ function parseFilter(output: string, intended: FirewallTables, otherChains?: rea
 
 const ruleCount = (table: string): number => table.match(/^-A /gm)?.length ?? 0;
 
-/** @throws OpsError for anything but whole tables */
+/**
+ * Returns the text if it is empty or a complete filter table.
+ * @throws OpsError otherwise
+ */
 function filterOf(text: string): string {
   if (text === "") return "";
   const lines = text.trimEnd().split("\n");
@@ -114,7 +116,7 @@ function filterOf(text: string): string {
   return text;
 }
 
-/** Tables of iptables beside `filter` that do anything. */
+/** The iptables tables other than `filter` that have a rule or a DROP policy. */
 function otherTables(family: IpFamily, text: string): string[] {
   const found = [...text.matchAll(/^\*(\w+)\n([^]*?)^COMMIT$/gm)];
   return found.flatMap(([, name = "", body = ""]) => {
@@ -125,7 +127,11 @@ function otherTables(family: IpFamily, text: string): string[] {
   });
 }
 
-/** Tables that iptables does not show: of nftables itself, and of the backend that it does not use. @param shown such as `nft ip` */
+/**
+ * The tables that iptables-save does not show: native nftables tables, and those of the iptables backend that is not in
+ * use.
+ * @param shown the backends and families that it does show, such as `nft ip`
+ */
 function foreign(text: string, shown: readonly string[]): string[] {
   const known = new RegExp(`^(${shown.join("|")}) (filter|nat|mangle|raw|security)$`);
   return [...new Set(text.split("\n"))].filter((line) => line !== "" && !known.test(line));

@@ -10,16 +10,16 @@ type PortState = "open" | "refused" | "silent";
 export interface ScanTarget {
   readonly address: string;
   readonly ports: readonly number[];
-  /** Those of them that should answer; they get a second try. */
+  /** The ports that are expected to be open; the scan tries them a second time. */
   readonly awaited: readonly number[];
 }
 
-/** `states[address][port]`. */
+/** The state of each scanned port, by address and port number. */
 export type Scan = Readonly<Record<string, Readonly<Record<number, PortState>>>>;
 
 const program = sendPython("cluster/firewall/programs/scan_ports.py");
 
-/** Scans TCP ports from a node, 200 in a second. */
+/** Scans TCP ports from a node, at 200 ports a second. */
 export function scan(targets: readonly ScanTarget[]): Fact<Scan> {
   const words = targets.map(({ address, ports, awaited }) => `${address}=${ports.join(",")}=${awaited.join(",")}`);
   return {

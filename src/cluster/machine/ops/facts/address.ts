@@ -8,14 +8,14 @@ interface HeldAddress {
   readonly address: string;
 }
 
-/** What a node's kernel has on its network cards. */
+/** The addresses of a node's network interfaces. */
 export interface Interfaces {
   readonly addresses: readonly HeldAddress[];
   /** Hardware addresses, lower case. */
   readonly macs: readonly string[];
 }
 
-/** Which addresses are really on the node, floating ones included, and by which hardware addresses it is seen. */
+/** Reads the IP addresses that a node holds, including floating ones, and its MAC addresses. */
 export const interfaces: Fact<Interfaces> = {
   name: "interfaces",
   script: sh`ip -o addr show scope global || exit

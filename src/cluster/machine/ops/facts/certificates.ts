@@ -8,10 +8,15 @@ export type CertificatePlace =
   | { readonly what: string; readonly file: string }
   | { readonly what: string; readonly directory: string; readonly nickname: string };
 
-/** By `what`: all certificates at that place, the own one and those it comes with; none where there is no such thing. */
+/**
+ * For the `what` of each place, the validity of the certificate there and of its chain; empty if the certificate is
+ * missing.
+ */
 export type Certificates = Readonly<Record<string, readonly Validity[]>>;
 
-/** Validity of the certificates at these places. Keys that lie beside them stay where they are. */
+/**
+ * Reads the validity periods of the certificates at these places. Private keys in the same files never leave the node.
+ */
 export function certificates(locations: readonly CertificatePlace[]): Fact<Certificates> {
   const show = (location: CertificatePlace) =>
     "file" in location

@@ -2,17 +2,19 @@ import type { Fact } from "../../../../core/cluster/fact.ts";
 import { sh } from "../../../../core/cluster/shell.ts";
 import { unreadableFactError } from "../../../../core/cluster/unreadable-fact.ts";
 
-/** What a machine's clock says, and what chrony thinks of it. Times are milliseconds since 1970. */
+/** A machine's time, and chrony's tracking state. Times are milliseconds since 1970. */
 export interface ClockState {
-  /** By its own clock. */
+  /** The current time by the machine's own clock. */
   readonly at: number;
   /** Whether chrony runs. */
   readonly kept: boolean;
-  /** What chrony follows, by how many seconds the clock is off it, and when it last received an update; `null`: nothing. */
+  /**
+   * chrony's time source, the clock's offset from it in seconds, and the time of the last update; `null` without a
+   * source.
+   */
   readonly follows: { readonly source: string; readonly seconds: number; readonly heardAt: number } | null;
 }
 
-/** A machine's clock. */
 export const clockState: Fact<ClockState> = {
   name: "clock",
   script: sh`chronyc -n -c tracking || echo down
@@ -26,14 +28,15 @@ echo complete`,
   },
 };
 
-// chrony 4.3: id, name, stratum, time of the last update, offset, eight figures, and what it thinks of leap seconds.
+// `chronyc -c tracking` of chrony 4.3: id, source name, stratum, time of the last update, offset, eight more numbers,
+// and leap status.
 const tracking =
   /^[0-9A-F]{8},([\w.:-]*),\d+,(\d+\.\d+),(-?\d+\.\d+)(?:,-?\d+\.\d+){8},(Normal|Insert second|Delete second|Not synchronised)$/;
 
 function followedBy(line: string): ClockState["follows"] {
   const [, source, heard, offset, leap] = tracking.exec(line) ?? [];
   if (source === undefined || leap === undefined) throw unreadableFactError(`chronyc printed “${line.slice(0, 120)}”.`);
-  // Without a name it is its own clock that it follows.
+  // An empty source name means that chrony follows the local clock.
   if (leap === "Not synchronised" || source === "") return null;
   return { source, seconds: Math.abs(Number(offset)), heardAt: Math.round(Number(heard) * 1000) };
 }

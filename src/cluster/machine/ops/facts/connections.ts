@@ -2,7 +2,10 @@ import type { Fact } from "../../../../core/cluster/fact.ts";
 import { sh } from "../../../../core/cluster/shell.ts";
 import { unreadableFactError, completeLines } from "../../../../core/cluster/unreadable-fact.ts";
 
-/** From where TCP ports of the node are connected to: an address for each established connection, IPv4 in its short form. */
+/**
+ * The client address of each established connection to these TCP ports. IPv4-mapped addresses are returned as plain
+ * IPv4.
+ */
 export function connectedClients(ports: readonly number[]): Fact<readonly string[]> {
   return {
     name: "connections",

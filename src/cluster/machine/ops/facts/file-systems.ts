@@ -10,13 +10,13 @@ export interface FileSystem {
   readonly device: string;
   /** Bytes, without those kept for root: as `df` computes its percentage. */
   readonly bytes: { readonly total: number; readonly free: number };
-  /** `null` where there is no fixed number of them, as on btrfs and vfat. */
+  /** `null` on file systems without a fixed number of inodes, such as btrfs and vfat. */
   readonly inodes: { readonly total: number; readonly free: number } | null;
-  /** `lost`: read-only against its configuration: the kernel does so when the disk fails. */
+  /** `lost`: mounted read-only although fstab does not ask for that, as the kernel does after disk errors. */
   readonly writable: "yes" | "no" | "lost";
 }
 
-/** Every file system on a disk of its own, replicated ones included; none of other machines, which may not answer. */
+/** All local file systems on disks, including DRBD. Network mounts are left out, because they may hang. */
 export const fileSystems: Fact<readonly FileSystem[]> = {
   name: "file systems",
   script: sh`found=$(df -l -B1 -x tmpfs -x devtmpfs -x squashfs -x iso9660 -x efivarfs \

@@ -5,14 +5,14 @@ import { unreadableFactError, completeLines } from "../../../../core/cluster/unr
 /** Load, memory and failures of a machine. */
 export interface HostState {
   readonly uptimeSeconds: number;
-  /** Average number of programs that wanted to run in the last minute, and of processors. */
+  /** The load average of the last minute. */
   readonly load: number;
   readonly processors: number;
   readonly memoryMb: { readonly total: number; readonly available: number };
-  /** Units that have failed, watched or not. */
+  /** All failed systemd units, including those that Nonet does not manage. */
   readonly failed: readonly string[];
   readonly kernel: string;
-  /** Processes the kernel killed for want of memory since it started, or since the container did. */
+  /** The number of OOM kills since the boot, or in a container since its start. */
   readonly outOfMemory: number;
   /** The last database session that was ended to save memory or disk, within ten minutes. */
   readonly endedSession?: { readonly resource: string; readonly user: string };

@@ -2,14 +2,14 @@ import type { Fact } from "../../../../core/cluster/fact.ts";
 import { sh } from "../../../../core/cluster/shell.ts";
 import { unreadableFactError } from "../../../../core/cluster/unreadable-fact.ts";
 
-/** One answer: status 0 means that nobody answered. */
+/** One HTTP response. Status 0 means that there was none. */
 export interface HttpAnswer {
   readonly status: number;
   readonly body: string;
 }
 
 /**
- * Asks a page several times, each over a new connection.
+ * Requests a URL several times from the node, each time over a new connection.
  * @param seconds limit for one request
  */
 export function httpGet(url: string, times: number, seconds = 10): Fact<readonly HttpAnswer[]> {

@@ -4,7 +4,10 @@ import { includeScript, sh } from "../../../../core/cluster/shell.ts";
 
 const functions = readShellFunctions("cluster/machine/programs/list_image_problems.sh");
 
-/** What a new machine lacks of network interfaces, kernel modules and installable packages, a clause each. */
+/**
+ * The network interfaces, kernel modules and installable packages that a new machine lacks, each as a clause for a
+ * message.
+ */
 export const imageProblems = (packages: readonly string[]): Fact<string[]> => ({
   name: "image problems",
   script: sh`${includeScript(functions)}

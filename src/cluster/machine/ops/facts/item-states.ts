@@ -31,7 +31,7 @@ printf '\n%s\n' "$nonet_mark"`,
           const isUnanswered = read.isUnanswered(own);
           return read.parse(own).map((state) => (isUnanswered ? ("unknown" as const) : state));
         } catch {
-          // A parser may quote a file with a password.
+          // The parser's own error is dropped, because it may quote a file that contains a password.
           throw unreadableFactError(`The answer about ${read.name} cannot be read.`);
         }
       });

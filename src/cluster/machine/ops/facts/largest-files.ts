@@ -18,8 +18,8 @@ const program = sendPython("cluster/machine/programs/find_largest.py");
 export const searchSeconds = 2;
 
 /**
- * Searches the file system that is mounted at a path; without one, it finds nothing.
- * @param whenFull only where less than a tenth is free, for monitoring
+ * Finds the largest folders and files of the file system that is mounted at `path`; nothing if that is no mount point.
+ * @param whenFull search only if less than a tenth is free, as monitoring does
  */
 export function largestFiles(path: string, whenFull = false): Fact<LargestFiles> {
   const isFull = whenFull ? sh` && [ $(($(stat -f -c '%a * 10 / %b' ${path}))) = 0 ]` : sh``;

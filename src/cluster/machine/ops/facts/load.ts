@@ -2,7 +2,10 @@ import { completeLines, unreadableFactError } from "../../../../core/cluster/unr
 import { sh } from "../../../../core/cluster/shell.ts";
 import type { Fact } from "../../../../core/cluster/fact.ts";
 
-/** The time of all processors since the boot. Work of low priority gives way to visitors, and does not count as busy. */
+/**
+ * The CPU time of all processors since the boot, in ticks. Niced work yields to page requests, so it does not count as
+ * busy.
+ */
 export interface ProcessorTicks {
   readonly busy: number;
   readonly total: number;
@@ -11,20 +14,23 @@ export interface ProcessorTicks {
 /** How busy a node is. */
 export interface NodeLoad {
   readonly ticks: ProcessorTicks | null;
-  /** Percent of the last minute in which something waited for a processor; `null` where the kernel does not count that. */
+  /**
+   * CPU pressure (PSI): the percentage of the last minute in which a task waited for a processor; `null` if the kernel
+   * does not report it.
+   */
   readonly pressure: number | null;
   readonly memoryMb: { readonly total: number; readonly available: number };
-  /** Requests that PHP computes, by the name of its socket. */
+  /** The average number of requests that PHP-FPM is processing, by the name of the pool's socket. */
   readonly busy: Readonly<Record<string, number>>;
-  /** What the processes of each site take, without the files that the kernel caches for them. */
+  /** The memory of each site's processes, without the page cache. */
   readonly usedMb: Readonly<Record<string, number>>;
-  /** By the public interface, since the boot. */
+  /** Bytes sent on the public interface since the boot. */
   readonly sentBytes: number | null;
-  /** Since MariaDB started. */
+  /** The number of slow queries since MariaDB started. */
   readonly slowQueries: number | null;
 }
 
-/** Requests come and go, so they are counted five times. */
+/** The number of PHP requests fluctuates, so it is averaged over this many samples. */
 const counts = 5;
 
 export const nodeLoad: Fact<NodeLoad> = {
@@ -44,7 +50,8 @@ echo complete`,
     };
     const [total, available] = [read(/^MemTotal: +(\d+)/m), read(/^MemAvailable: +(\d+)/m)];
     if (total === null || available === null) throw unreadableFactError("The node did not report its memory.");
-    // Of a listening socket, the state is 01. Connections that wait have 02; most are the empty ones of `php_pool.lua`.
+    // State 03 in /proc/net/unix is an accepted connection. A listening socket has 01, and a queued connection 02; most
+    // queued ones are the empty connections of `php_pool.lua`.
     const sockets = [...text.matchAll(/ 0001 03 +\d+ \/run\/sites\/(\w+)\.sock$/gm)].map(([, name = ""]) => name);
     const usedMb = new Map<string, number>();
     for (const [, site = "", bytes] of text.matchAll(/sites-(\w+)\.slice\/memory\.stat:(?:anon|shmem) (\d+)$/gm))
@@ -72,7 +79,7 @@ function parseTicks(text: string): ProcessorTicks | null {
   return { busy, total: busy + nice + idle + iowait };
 }
 
-/** Terminals on which somebody works. Nonet uses none. */
+/** The terminals on which somebody is logged in. Nonet's own SSH sessions have no terminal. */
 export const openTerminals: Fact<readonly string[]> = {
   name: "terminals",
   script: sh`ps -e -o tty= -o comm=`,

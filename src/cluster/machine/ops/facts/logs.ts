@@ -1,7 +1,7 @@
 import type { Fact } from "../../../../core/cluster/fact.ts";
 import { includeScript, sh } from "../../../../core/cluster/shell.ts";
 
-/** Lines and bytes of a journal that anybody reads in a chat. */
+/** The most lines and bytes of a journal that are fetched for display in a chat. */
 const maxLines = 200;
 const maxBytes = 60_000;
 
@@ -16,7 +16,10 @@ export function lastLogs(unit: string | undefined): Fact<readonly string[]> {
   };
 }
 
-/** What follows a word for a secret is hidden, also where Nonet does not know it: logs hold what anybody wrote. */
+/**
+ * Matches the value after a word such as “password”. Logs can hold secrets that Nonet does not know, so any such value
+ * is hidden.
+ */
 const secret =
   /\b(pass(?:word|wd|phrase)?|secret|token|api[_-]?key|authorization|IDENTIFIED BY)\b(["']?\s*[:=]?\s*)(?:Bearer\s+)?("[^"]*"|'[^']*'|[^\s,;]+)/gi;
 

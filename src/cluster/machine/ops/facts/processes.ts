@@ -6,18 +6,18 @@ import { completeLines } from "../../../../core/cluster/unreadable-fact.ts";
 /** The processes of one name in one service. Their arguments are not read, because they may hold passwords. */
 export interface Program {
   readonly name: string;
-  /** `null` for the kernel's threads and for what people have started. */
+  /** `null` for kernel threads and for processes that users have started. */
   readonly service: string | null;
   readonly count: number;
-  /** Of one processor. */
+  /** CPU usage, in percent of one processor. */
   readonly percent: number;
-  /** Resident; what they share counts for each. */
+  /** The sum of the resident set sizes, so shared memory is counted once for each process. */
   readonly bytes: number;
 }
 
 const sample = "cat /proc/uptime /proc/[0-9]*/stat 2>/dev/null";
 
-/** What ran during a quarter of a second, the busiest first. */
+/** The node's programs with their CPU usage during a quarter of a second, the busiest first. */
 export const busyPrograms: Fact<readonly Program[]> = {
   name: "programs",
   script: sh`eval ${sample}; sleep 0.25; echo @later; eval ${sample}; echo @services

@@ -2,11 +2,11 @@ import type { Fact } from "../../../../core/cluster/fact.ts";
 import { sh } from "../../../../core/cluster/shell.ts";
 import { unreadableFactError, completeLines } from "../../../../core/cluster/unreadable-fact.ts";
 
-/** What still runs as it was before an update. */
+/** The kernel and services that still run old code after an update. */
 export interface Restarts {
   /**
-   * Versions of Debian's kernel: what runs, and the newest that is installed. `null` when the kernel that runs is not
-   * Debian's, or none is installed here: a container's host or Linode chooses it.
+   * The running and the newest installed version of Debian's kernel. `null` when the running kernel is not Debian's, or
+   * none is installed, because a container's host or Linode supplies it.
    */
   readonly kernel: { readonly running: string; readonly newest: string } | null;
   /** Packages that asked for a restart of the machine (Debian Policy 9.12); empty when none did. */
@@ -16,8 +16,8 @@ export interface Restarts {
 }
 
 /**
- * What needs a restart, as needrestart would find it: the kernel by its own banner, programs by the mapped files that
- * are no longer there. Debian's kernels do not touch /run/reboot-required; packages such as dbus may.
+ * Finds what needs a restart, as needrestart does: the kernel by its version string, and processes by their mapped
+ * files that have been deleted. Debian's kernels do not touch /run/reboot-required; packages such as dbus may.
  */
 export const restarts: Fact<Restarts> = {
   name: "restarts",

@@ -2,7 +2,7 @@ import type { Fact } from "../../../../core/cluster/fact.ts";
 import { sh } from "../../../../core/cluster/shell.ts";
 
 /**
- * What short text files hold, by path; those that cannot be read are missing.
+ * The contents of short text files, by path. Unreadable files are left out.
  * @param paths without blanks or line breaks
  */
 export function smallFiles(paths: readonly string[]): Fact<Readonly<Record<string, string>>> {

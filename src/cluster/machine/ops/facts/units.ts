@@ -6,7 +6,7 @@ const states = new Set(
   "active inactive failed activating deactivating reloading refreshing maintenance unknown".split(" "),
 );
 
-/** systemd's word for each unit, in the order asked: `active`, `inactive`, `failed`, `activating` … */
+/** The state of each unit, as `systemctl is-active` prints it: `active`, `inactive`, `failed`, `activating` … */
 export function unitStates(units: readonly string[]): Fact<Readonly<Record<string, string>>> {
   return {
     name: "unit states",

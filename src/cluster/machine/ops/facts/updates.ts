@@ -9,16 +9,16 @@ export const Update = z.object({
   name: z.string(),
   installed: z.string(),
   candidate: z.string(),
-  /** From Debian's security archive, also when it is in another one by now. */
+  /** Whether the new version is in Debian's security archive, even if another archive has it too. */
   security: z.boolean(),
 });
 export type Update = Readonly<z.infer<typeof Update>>;
 
-/** Updates that wait, by the lists the node has. */
+/** The pending updates, according to the node's current package lists. */
 export interface Updates {
   /**
-   * How old the oldest list of a security archive is, in seconds by the node's clock: the time since apt last got one
-   * that had changed. `null` when it has none, so that nothing can be told of security.
+   * The age of the oldest package list of a security archive, in seconds by the node's clock: the time since apt last
+   * fetched a changed list. `null` when the node has no such list, so that security updates cannot be detected.
    */
   readonly ageSeconds: number | null;
   readonly updates: readonly Update[];
@@ -27,9 +27,9 @@ export interface Updates {
 }
 
 /**
- * Asks apt what it would upgrade; fetches and changes nothing. It works in memory, because its caches are longer than a
- * fact may write, takes no lock, and is last in line for processor and disk. Measured: 1 to 3 s of a processor and 84 MB
- * with all of Debian 12. A package on hold needs its update as much as any other.
+ * Simulates an upgrade, without fetching or changing anything. apt keeps its caches in memory, because they exceed the
+ * file size that a fact may write. It takes no lock, and runs at the lowest CPU and I/O priority. Measured: 1 to 3 s of
+ * a processor and 84 MB with all of Debian 12. Held packages are included, because they need their updates too.
  */
 export const updates: Fact<Updates> = {
   name: "updates",
@@ -50,7 +50,7 @@ echo complete`,
     if (counts.length !== 1 || upgraded === undefined)
       throw unreadableFactError("apt-get printed no summary of the upgrade.");
     const found = lines.filter((line) => line.startsWith("Inst ")).flatMap(updateOf);
-    // The count must be its own list's; one that is missing could be the one that matters.
+    // The list must match apt's own count, because a missed line could be a security update.
     if (found.length !== Number(upgraded)) {
       throw unreadableFactError(`apt-get would upgrade ${upgraded} packages but lists ${found.length}.`);
     }
@@ -62,7 +62,10 @@ echo complete`,
 const summary =
   /^(\d+) upgraded, \d+ newly installed, (?:\d+ (?:reinstalled|downgraded), )*\d+ to remove and (\d+) not upgraded\.$/;
 
-/** `Inst NAME [INSTALLED] (CANDIDATE LABEL:VERSION/SUITE, … [ARCHITECTURE])`; one that is new has no version yet. */
+/**
+ * Parses `Inst NAME [INSTALLED] (CANDIDATE LABEL:VERSION/SUITE, … [ARCHITECTURE])`. A new package has no installed
+ * version, and is skipped.
+ */
 function updateOf(line: string): Update[] {
   const [, name, installed, candidate, sources] =
     /^Inst ([a-z0-9][a-z0-9+.-]*(?::[a-z0-9]+)?) (?:\[([\w.+:~-]+)\] )?\(([\w.+:~-]+) (.+?) \[[a-z0-9-]+\]\)/.exec(
@@ -90,7 +93,7 @@ export const heldPackages: Fact<readonly string[]> = {
   parse: nonEmptyLines,
 };
 
-/** Sources of other vendors that failed when Nonet last fetched the package lists. */
+/** The third-party apt sources that failed when Nonet last fetched the package lists. */
 export const deadSources: Fact<readonly string[]> = {
   name: "dead sources",
   script: sh`cat ${deadSourcesPath} 2>/dev/null || true`,

@@ -6,9 +6,10 @@ import { toSingleLine } from "../../../../core/util/format.ts";
 import { completeLines } from "../../../../core/cluster/unreadable-fact.ts";
 
 /**
- * Where a setting is from: a `file` or a `hold` on a package, the running `corosync` or `replica`, or the `database` with its
- * accounts and schema. `invalid` is a program that refuses its files. `image` has the files as they were before the node was set up;
- * nodes of earlier versions lack it, and know only which are `untouched` since their first boot. `pair` says whether the node is active.
+ * The sources of a setting: a configuration `file`, a `hold` on a package, the running `corosync`, the `replica`
+ * status, or the `database` with its accounts and schemas. `invalid` lists the services that reject their
+ * configuration. `image` has the files as they were before the node was set up. Nodes of earlier versions lack it, and
+ * only know which files are `untouched` since their first boot. `pair` says whether the node is the active one.
  */
 const sources = ["file", "hold", "corosync", "replica", "database", "invalid", "image", "untouched", "pair"] as const;
 export type SettingSource = (typeof sources)[number];
@@ -16,7 +17,7 @@ export type SettingSource = (typeof sources)[number];
 /** Values by name, for each source that could be read. No value is the content of a file, which may be secret. */
 export type UsedSettings = Readonly<Partial<Record<SettingSource, Readonly<Record<string, string>>>>>;
 
-/** What the programs of the cluster read when they start. */
+/** The configuration files and folders that the cluster's services read when they start. */
 const watchedPaths = [
   ...[
     "nginx",
@@ -42,7 +43,9 @@ const listOwnFiles = readShellFunctions("cluster/machine/programs/list_own_files
 
 const imageFiles = "/var/lib/nonet-image-files";
 
-/** Notes what the image of a new machine has beside the files of its packages. */
+/**
+ * Records which configuration files a new machine's image has added, changed or deleted, compared with its packages.
+ */
 export const recordImageFiles: Script = sh`${includeScript(listOwnFiles)}
 list_own_files ${watchedPaths} | sed -n 's/^file /image /p' >${imageFiles}`;
 
@@ -56,7 +59,7 @@ SELECT CONCAT('database tables of ', table_schema, ' = ', COUNT(*), ', checksum 
 const corosync = sh`corosync-cmapctl 2>/dev/null | sed -nE 's/^((totem|quorum|runtime\.config)\.[^ ]*) \(.*\) =/corosync \1 =/p'`;
 const mariadb = sh`mariadb --skip-ssl --connect-timeout=3`;
 
-/** What runs, by role. A program that does not answer prints nothing. */
+/** By role, the scripts that print the settings of running services. A service that does not answer prints nothing. */
 const running: Readonly<Partial<Record<Node["role"], readonly Script[]>>> = {
   lb: [corosync, sh`[ -z "$(ip -o -4 address show dev lo scope global)" ] || echo 'pair active = yes'`],
   db: [
@@ -68,8 +71,10 @@ const running: Readonly<Partial<Record<Node["role"], readonly Script[]>>> = {
 };
 
 /**
- * All that a node uses beside what packages and Nonet have given it.
- * @param validators by program, the command that fails if it would not start
+ * Reads the settings that are compared between the nodes of a role: checksums of the configuration files that differ
+ * from their packages, package holds, and the runtime settings of Corosync and MariaDB. It also tests each service's
+ * configuration.
+ * @param validators for each service, a command that fails if its configuration is invalid
  */
 export function usedSettings(
   { role }: Node,

@@ -4,12 +4,12 @@ import { joinScripts, sh } from "../../../../core/cluster/shell.ts";
 
 const checksumFunctions = readShellFunctions("cluster/machine/programs/print_checksums.sh");
 
-/** What is to be known of a path. One with a slash at its end is that of a folder, which a link may lead to. */
+/** A query about one path. A trailing slash asks for a directory, and follows a symbolic link to it. */
 interface Question {
   readonly path: string;
   /** SHA-256 of the content it should have; `null` when that does not matter. */
   readonly sum: string | null;
-  /** Whether another content may be shown to people. */
+  /** Whether a content that differs from `sum` may be fetched and shown to users. */
   readonly shown: boolean;
 }
 
@@ -24,14 +24,14 @@ export interface PathState {
   readonly size: number;
   /** SHA-256 of its content, if asked. */
   readonly sum: string | undefined;
-  /** Its content in base64, if it is another one, short, and may be shown. */
+  /** Its content in base64, if that differs from the wanted content, is short, and may be shown. */
   readonly content: string | undefined;
 }
 
-/** Text of other files up to this size, in bytes, is shown in a plan. */
+/** The content of a differing file is shown in a plan up to this size, in bytes. */
 const shownBytes = 16_384;
 
-/** Whatever lies at paths, by one `stat` and one `sha256sum`; `undefined` is nothing. */
+/** Reads the state of many paths with one `stat` and one `sha256sum`; `undefined` for a path that does not exist. */
 export const pathReader: StateReader<Question, PathState | undefined> = {
   name: "files and folders",
   read(questions) {

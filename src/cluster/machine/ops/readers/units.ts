@@ -11,26 +11,35 @@ interface Question {
 
 /** The state of a unit, by systemd and its folders. */
 export interface UnitState {
-  /** By the names of systemd; a unit that is not there has a `LoadState` that says so. */
+  /** The properties from `systemctl show`. A unit that does not exist has the `LoadState` `not-found`. */
   readonly properties: ReadonlyMap<string, string>;
-  /** Whether a link says that it starts at boot: systemd itself knows those only after a daemon-reload. */
+  /**
+   * Whether a `.wants` or `.requires` link enables the unit. The links are read directly, because systemd sees new ones
+   * only after a daemon-reload.
+   */
   readonly starts: boolean;
-  /** Drop-ins in the folders of the administrator, read or not. */
+  /** The unit's drop-in files in `/etc/systemd/system`, whether or not systemd has loaded them. */
   readonly dropIns: readonly string[];
-  /** When what it watches last changed, in seconds since 1970; 0 where nothing is there. */
+  /** When a watched file last changed, in seconds since 1970; 0 if none exists. */
   readonly changed: number;
-  /** When Nonet last made it read that; 0 for never. */
+  /** When Nonet last started or reloaded the unit, in seconds since 1970; 0 if not since the boot. */
   readonly stamped: number;
-  /** What it watches was touched since it was read, but holds the same. */
+  /** The watched files were touched since the unit read them, but their content is the same. */
   readonly isUnchanged: boolean;
 }
 
 const folder = "/run/nonet";
 
-/** Bears the time before the last successful start or reload by Nonet; gone after a boot. */
+/**
+ * The stamp file whose mtime is the moment before Nonet last started or reloaded the unit successfully. A reboot
+ * removes it.
+ */
 export const restartStampPath = (unit: string): string => `${folder}/${unit}.stamp`;
 
-/** Makes the units that watch a file count as outdated once it is written, whatever it then holds. */
+/**
+ * Deletes the recorded checksums of the units that watch a file, so that they count as outdated once the file is
+ * written, whatever its content.
+ */
 export const forgetWatched = (path: string): Script =>
   sh`grep -lsxF -e ${path} -e ${path.slice(0, path.lastIndexOf("/"))} ${folder}/read/* | xargs -r rm -f --`;
 
@@ -79,14 +88,14 @@ export const unitReader: StateReader<Question, UnitState> = {
   },
 };
 
-/** systemd takes two milliseconds to describe a unit. */
+/** Removes duplicates, because systemd takes two milliseconds to describe each unit. */
 const distinct = (names: readonly string[]): string[] => [...new Set(names)];
 
 /** One block per unit in the order asked for, with an empty line between two. */
 const properties = (names: readonly string[]): Script =>
   sh`shown=$(LC_ALL=C systemctl show --timestamp=unix -p LoadState -p ActiveState -p UnitFileState -p InactiveExitTimestamp -p NeedDaemonReload -p DropInPaths -- ${names}); printf '%s\n' "$shown"`;
 
-/** When paths, and all that lies in those that are folders, last changed, and when the stamps were written. */
+/** Prints the ctime and mtime of the paths, of the entries of those that are directories, and of the stamp files. */
 const times = (paths: readonly string[]): Script => sh`echo @times
 set -- ${paths}
 for path do set -- "$@" "$path"/*; done

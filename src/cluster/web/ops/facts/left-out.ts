@@ -1,7 +1,10 @@
 import type { Fact } from "../../../../core/cluster/fact.ts";
 import { sh } from "../../../../core/cluster/shell.ts";
 
-/** Where a web server says why it refuses load balancers; on tmpfs, and there only while it does. */
+/**
+ * The file in which a web server gives its reason for refusing the balancers' connections. It is on tmpfs, and exists
+ * only during the refusal.
+ */
 export const leftOutReport = "/run/nonet-room/why";
 
 /** Why load balancers leave a web server out: `its disk has 12 MB left`; `null` when they use it. */
