@@ -12,7 +12,9 @@ export const Refusal = z.object({
 
 /** The result of one check before a failover; without `refusal` when it passed. */
 export const Precondition = z.object({
-  ...{ name: z.string(), title: z.string(), finding: z.string() },
+  name: z.string(),
+  title: z.string(),
+  finding: z.string(),
   refusal: Refusal.exactOptional(),
 });
 export type Precondition = Readonly<z.infer<typeof Precondition>>;

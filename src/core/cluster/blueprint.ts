@@ -205,7 +205,8 @@ const BlueprintKeys = z.strictObject({
     .meta({
       examples: [
         {
-          ...{ email: "ops@example.org", directory: "https://acme-v02.api.letsencrypt.org/directory" },
+          email: "ops@example.org",
+          directory: "https://acme-v02.api.letsencrypt.org/directory",
           file: "example-org.pem",
         },
       ],

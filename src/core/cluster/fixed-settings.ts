@@ -39,7 +39,8 @@ export const keepFixedSettings = (blueprint: Blueprint, built: Blueprint): Bluep
 /** @throws OpsError `fixed_setting` */
 export function refuseFixedSettings(configured: Blueprint, built: Blueprint): void {
   for (const { key, read, why, way } of fixedSettings) {
-    const [have, want] = [read(built), read(configured)];
+    const have = read(built);
+    const want = read(configured);
     if (have === undefined || want === undefined || have === want) continue;
     throw fixedSettingError(built.name, { key, have, want, why, way: way(built.name) });
   }

@@ -44,7 +44,7 @@ export const WantedSize = z
   .describe("2 to 20 web servers, a Linode plan such as g6-standard-4, or a storage size such as 100GB")
   .meta({
     examples: [4],
-    suggestions: [...["2", "3", "4", "6", "8"], ...sharedPlans, ...["20GB", "50GB", "100GB", "200GB"]],
+    suggestions: ["2", "3", "4", "6", "8", ...sharedPlans, "20GB", "50GB", "100GB", "200GB"],
   });
 
 /** Why a role cannot have this size; `null` if it can. */

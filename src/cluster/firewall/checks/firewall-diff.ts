@@ -52,7 +52,8 @@ export function diffRules(
   after: string,
   { when = "", format = formatChange } = {},
 ): DiffHunk {
-  const [old, current] = [listRules(before), listRules(after)];
+  const old = listRules(before);
+  const current = listRules(after);
   const changes = lineDiff(old, current);
   const shown = changes.slice(0, maxRules);
   const explain = ({ sign, line }: LineChange): string => {

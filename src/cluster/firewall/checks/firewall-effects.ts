@@ -70,7 +70,8 @@ interface FilterPair {
 }
 
 function compareAccess({ declared, real }: FilterPair, packet: Packet): AccessChange | undefined {
-  const [before, after] = [evaluatePacket(declared, packet), evaluatePacket(real, packet)];
+  const before = evaluatePacket(declared, packet);
+  const after = evaluatePacket(real, packet);
   if (before === after) return undefined;
   if (before === "unknown" || after === "unknown") return "uncertain";
   if (after === "accept") return "opened";

@@ -164,7 +164,8 @@ const noRouter = [
 
 /** A rule that refuses outgoing connections to an address for all users but root, and so for the code of sites. */
 function rootOnly(family: Cidr["family"], address: string): string {
-  const [size, refusal] = [family === "v4" ? 32 : 128, portUnreachable[family]];
+  const size = family === "v4" ? 32 : 128;
+  const refusal = portUnreachable[family];
   return `-A OUTPUT -d ${address}/${size} -m conntrack --ctstate NEW -m owner ! --uid-owner 0${comment("metadata for root only")} -j REJECT --reject-with ${refusal}`;
 }
 

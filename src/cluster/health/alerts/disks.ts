@@ -211,7 +211,8 @@ const minMs = 30 * 60_000;
  */
 export function hoursLeft(samples: readonly Sample[]): number | null {
   const series = samples.toSorted((a, b) => a.at - b.at);
-  const [first, last] = [series[0], series.at(-1)];
+  const first = series[0];
+  const last = series.at(-1);
   if (first === undefined || last === undefined) return null;
   if (series.length < minSamples || last.at - first.at < minMs) return null;
   const later = series.slice(Math.floor(series.length / 2));
@@ -223,7 +224,8 @@ export function hoursLeft(samples: readonly Sample[]): number | null {
 /** Slope of the least-squares line, per millisecond. */
 function slope(series: readonly Sample[]): number {
   const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
-  const [at, left] = [mean(series.map((one) => one.at)), mean(series.map((one) => one.left))];
+  const at = mean(series.map((one) => one.at));
+  const left = mean(series.map((one) => one.left));
   const covariance = series.reduce((sum, one) => sum + (one.at - at) * (one.left - left), 0);
   return covariance / series.reduce((sum, one) => sum + (one.at - at) ** 2, 0);
 }

@@ -23,7 +23,8 @@ export function listDrift({ node, facts: [{ query: items }], observed: [states] 
   const haves = states.value.filter((state) => state !== "unknown").map((state) => state ?? undefined);
   const read = items.filter((_, at) => states.value[at] !== "unknown");
   return compareStates(read, haves).map((difference) => {
-    const [{ item, changes }, disruption] = [difference, disruptionOf(difference)];
+    const { item, changes } = difference;
+    const disruption = disruptionOf(difference);
     return {
       node: node.name,
       operation: item.operation.name,

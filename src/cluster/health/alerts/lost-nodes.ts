@@ -49,7 +49,8 @@ export function trackLosses(
   circumstances: Circumstances,
   asked: readonly string[],
 ): NodeLosses {
-  const [{ observations }, { now, open }] = [observation, circumstances];
+  const { observations } = observation;
+  const { now, open } = circumstances;
   // If no node answers, either the bot is cut off or the whole cluster is down; neither is the loss of a single node.
   if (observations.every(({ failure }) => failure !== null)) return before;
   const losses = observations.flatMap((one): [string, NodeLoss][] => {

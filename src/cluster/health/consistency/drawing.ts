@@ -70,7 +70,8 @@ function listAssignments(observation: ClusterObservation, rows: readonly Consist
   });
   const writers = writableDatabases(observation.observations);
   const primaries = primaryDisks(observation.observations);
-  const [database, disk] = [assignmentHealth(rows, "active database"), assignmentHealth(rows, "active storage node")];
+  const database = assignmentHealth(rows, "active database");
+  const disk = assignmentHealth(rows, "active storage node");
   return [
     ...addresses,
     { role: "db", what: "active database", badge: "active", holders: writers, ...database },

@@ -42,7 +42,8 @@ function describeRoles(cluster: Cluster, { node, interfaces, database, drbd }: N
   const found = Object.values(cluster.floating)
     .filter(({ address }) => addresses.some((one) => one.address === address))
     .map(({ address }) => `has ${address}`);
-  const [db, disk] = [valueIfKnown(database), valueIfKnown(drbd)];
+  const db = valueIfKnown(database);
+  const disk = valueIfKnown(drbd);
   if (node.role === "db" && db) found.push(db.readOnly ? "standby database" : "active database");
   if (node.role === "nfs" && disk) found.push(`${disk.role}, ${disk.disk}`);
   return found;

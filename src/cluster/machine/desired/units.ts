@@ -53,7 +53,8 @@ interface ScheduledJob extends Pick<Sections, "Unit"> {
 /** A one-shot service and its timer. `files` belong in an earlier stage than `loaded` and `running`. */
 export function timerItems(name: string, job: ScheduledJob) {
   const { description, timerDescription = description, Unit = [], Service, Timer } = job;
-  const [service, timer] = [`${name}.service`, `${name}.timer`];
+  const service = `${name}.service`;
+  const timer = `${name}.timer`;
   return {
     files: [
       unitFile(service, { Unit: [`Description=${description}`, ...Unit], Service: ["Type=oneshot", ...Service] }),

@@ -89,11 +89,13 @@ export function joinOutages(parts: readonly PhaseOutage[]): Outage {
   };
 }
 
-/** The most gaps and failure reasons that a joined probe keeps; a single measurement has the same limits. */
-const [mostGaps, mostWhys] = [200, 3];
+// The most gaps and failure reasons that a joined probe keeps; a single measurement has the same limits.
+const mostGaps = 200;
+const mostWhys = 3;
 
 function joinProbes(probes: readonly Probe[]): Probe[] {
-  const [first, last] = [probes[0], probes.at(-1)];
+  const first = probes[0];
+  const last = probes.at(-1);
   if (first === undefined || last === undefined) return [];
   const sum = (of: (probe: Probe) => number) => probes.reduce((total, probe) => total + of(probe), 0);
   const longest = probes.flatMap(({ gaps }) => gaps).toSorted((a, b) => b.to - b.from - (a.to - a.from));

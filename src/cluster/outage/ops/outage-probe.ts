@@ -107,7 +107,8 @@ export function parseProbeMeasurement(output: string): ProbeMeasurement | null {
   const [heldUpMs] = fieldsOf("held")[0] ?? [];
   const [written] = fieldsOf("rows");
   if (lines.at(-1)?.[0] !== "end") throw unreadableFactError("The result of the outage probe was truncated.");
-  const [from, to] = [number(begun), number(ended)];
+  const from = number(begun);
+  const to = number(ended);
   const probes = fieldsOf("probe").map(([name = "", asked, failed, gapCount, open]): Probe => {
     const gaps = fieldsOf("gap").flatMap(([of, start, length]): OutageGap[] =>
       of === name ? [{ from: number(start), to: number(start) + number(length) }] : [],

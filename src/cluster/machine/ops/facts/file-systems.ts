@@ -41,7 +41,8 @@ const row = /^df +(\S+) +(\d+) +(\d+) +(\d+) +(\d+|-) +(\d+|-) +(\/.*)$/;
 
 function fileSystemOf(line: string, options: (kind: string, path: string) => readonly string[]): FileSystem {
   const [, device, size, used, free, inodes, freeInodes, path] = row.exec(line) ?? [];
-  const [mounted, total] = [Number(size), Number(used) + Number(free)];
+  const mounted = Number(size);
+  const total = Number(used) + Number(free);
   if (device === undefined || path === undefined || !(mounted > 0) || !(total > 0) || total > mounted) {
     throw unreadableFactError(`df printed “${line.slice(3, 120)}”.`);
   }

@@ -48,7 +48,8 @@ echo complete`,
       const [, found] = pattern.exec(text) ?? [];
       return found === undefined ? null : Number(found);
     };
-    const [total, available] = [read(/^MemTotal: +(\d+)/m), read(/^MemAvailable: +(\d+)/m)];
+    const total = read(/^MemTotal: +(\d+)/m);
+    const available = read(/^MemAvailable: +(\d+)/m);
     if (total === null || available === null) throw unreadableFactError("The node did not report its memory.");
     // State 03 in /proc/net/unix is an accepted connection. A listening socket has 01, and a queued connection 02; most
     // queued ones are the empty connections of `php_pool.lua`.

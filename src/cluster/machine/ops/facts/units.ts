@@ -2,9 +2,17 @@ import type { Fact } from "../../../../core/cluster/fact.ts";
 import { sh } from "../../../../core/cluster/shell.ts";
 import { unreadableFactError } from "../../../../core/cluster/unreadable-fact.ts";
 
-const states = new Set(
-  "active inactive failed activating deactivating reloading refreshing maintenance unknown".split(" "),
-);
+const states = new Set([
+  "active",
+  "inactive",
+  "failed",
+  "activating",
+  "deactivating",
+  "reloading",
+  "refreshing",
+  "maintenance",
+  "unknown",
+]);
 
 /** The state of each unit, as `systemctl is-active` prints it: `active`, `inactive`, `failed`, `activating` … */
 export function unitStates(units: readonly string[]): Fact<Readonly<Record<string, string>>> {

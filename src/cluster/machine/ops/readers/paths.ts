@@ -60,8 +60,13 @@ export const pathReader: StateReader<Question, PathState | undefined> = {
       const { type = "", owner = "", group = "", size } = stat;
       const mode = Number.parseInt(type, 16);
       return {
-        ...{ kind: kinds[mode >> 12] ?? "other", mode: octal(mode), owner, group, size: Number(size) },
-        ...{ sum: sums.get(path)?.["sum"], content: contents.get(path)?.["content"] },
+        kind: kinds[mode >> 12] ?? "other",
+        mode: octal(mode),
+        owner,
+        group,
+        size: Number(size),
+        sum: sums.get(path)?.["sum"],
+        content: contents.get(path)?.["content"],
       };
     });
   },
