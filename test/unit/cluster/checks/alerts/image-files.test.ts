@@ -25,7 +25,9 @@ test.each<[string, UsedSettings, UsedSettings, string[]]>([
 
 test.each([
   ["web", "lua/php_queue.lua", 0],
-  ["lb", "lua/shared_passes.lua", 0],
+  ["web", "lua/storage.lua", 0],
+  ["web", "lua/own.lua", 1],
+  ["lb", "lua/own.lua", 1],
   ["web", "conf.d/own.conf", 1],
 ] as const)("a new %s node beside an updated one that has %s makes %i alerts", (role, path, count) => {
   const readings = [{ [`/etc/nginx/${path}`]: "content 1" }, {}].map((file, at) => ({
