@@ -7,28 +7,34 @@ import type { Run, PlanContext, StepName, StepOutcome } from "../../src/core/run
 import { pluralize } from "../../src/core/util/format.ts";
 import { joinSentences } from "./join-text.ts";
 
-/** The longest action installs packages from a slow mirror. */
+/** Milliseconds for a step, unless it sets a limit. The longest action installs packages from a slow mirror. */
 const defaultDeadlineMs = 600_000;
 
 /** Names a step whose node is given separately. */
 export type StepLabel = Pick<StepName, "name" | "title">;
 
 interface ConvergeStep extends StepLabel {
-  /** Milliseconds for all of it; ten minutes when left out. */
+  /** Milliseconds for converging all stages of the step; ten minutes when left out. */
   readonly deadlineMs?: number;
-  /** Finds a stage that has to wait for a later run, and says why; asked within the same step, before anything changes. */
+  /**
+   * Finds a stage that has to wait for a later run, and says why. It is called within the step, before anything
+   * changes.
+   */
   readonly postpone?: (context: PlanContext) => Promise<PostponedStage | null>;
   /** Runs within the same step, after the node has converged. */
   readonly atEnd?: () => Promise<void>;
 }
 
-/** The name of a stage, and a sentence for the card. */
+/** A stage that has to wait for a later run: its name, and a sentence for the card that says why. */
 export interface PostponedStage {
   readonly stage: string;
   readonly sentence: string;
 }
 
-/** What a step did: the numbers of checked and changed items, the stage that it left out, and the keys of differences that stay. */
+/**
+ * What a converge step did: the numbers of checked and changed items, the stage that it postponed, and the keys of the
+ * differences that it left because the plan did not list them.
+ */
 const ConvergeOutcome = z.object({
   checked: z.int(),
   changed: z.int(),
@@ -37,7 +43,7 @@ const ConvergeOutcome = z.object({
 });
 export type ConvergeOutcome = z.infer<typeof ConvergeOutcome>;
 
-/** Brings a node to a state, as one step. */
+/** Brings a node to the desired state `wanted`, as one step. */
 export function convergeStep(
   run: Run,
   cluster: Cluster,
@@ -69,13 +75,13 @@ export function convergeStep(
   });
 }
 
-/** The sentence of a step if it has changed something, and if it had nothing to do. */
+/** The sentences that a step reports if it has changed something, and if it had nothing to do. */
 export interface ChangeSentences {
   readonly changed: string;
   readonly unchanged: string;
 }
 
-/** The outcome of a step that converges a node and says in its own words what it did. */
+/** Turns the result of converging a node into the outcome of a step, with the caller's own sentences. */
 export const toStepOutcome = ({ changed }: ConvergeResult, sentences: ChangeSentences): StepOutcome<void> => ({
   sentence: changed.length === 0 ? sentences.unchanged : sentences.changed,
   changed: changed.length,

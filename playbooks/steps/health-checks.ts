@@ -5,10 +5,10 @@ import type { Cluster, Node } from "../../src/core/cluster/cluster.ts";
 import { notObserved, type Fact, type Observed } from "../../src/core/cluster/fact.ts";
 import type { PlanContext } from "../../src/core/run/playbook.ts";
 
-/** One thing that a node does when it works. */
+/** A check that one function of a node works: a fact to read, and a judgement of its value. */
 export interface HealthCheck {
   readonly name: string;
-  /** Who is asked. */
+  /** The node on which the fact is read. It may be the peer of the node that is checked. */
   readonly from: Node;
   readonly fact: Fact<unknown>;
   /** Says what is wrong; `null` if nothing is. */
@@ -34,10 +34,16 @@ const checkUnit = (node: Node, unit: string): HealthCheck =>
 
 const timeouts: QueryTimeouts = { factSeconds: 20, deadlineMs: 120_000 };
 
-/** After a restart, each site compiles its code anew. Fifty at once on one CPU would all be late. */
+/**
+ * How many checks run on a node at once. After a restart, each site compiles its PHP code anew, and fifty sites at once
+ * on one CPU would all time out.
+ */
 const checksPerRound = 8;
 
-/** Reads the facts of a few checks at a time. A node that does not answer is not waited for again. */
+/**
+ * Reads the facts of `checksPerRound` checks at a time. Once the node fails to answer, the remaining facts count as
+ * unknown without another wait.
+ */
 async function observeInRounds(
   context: PlanContext,
   cluster: Cluster,
@@ -51,7 +57,10 @@ async function observeInRounds(
   return [...observed, ...(await observeInRounds(context, cluster, node, checks.slice(checksPerRound)))];
 }
 
-/** Checks the units of a node, and what its role adds. Returns the problems by the name of the check; a fact that cannot be read is one. */
+/**
+ * Checks that a node's required systemd units run, and runs the checks of its role. Returns the problems, keyed by the
+ * name of the check. A fact that cannot be read counts as a problem.
+ */
 export async function runHealthChecks(
   context: PlanContext,
   cluster: Cluster,
@@ -72,5 +81,8 @@ export async function runHealthChecks(
   return Object.fromEntries(problems.flat());
 }
 
-/** What a node is expected to do: the units of sites that run, and the checks that may fail. */
+/**
+ * The health that is expected of a node: `running` has the systemd units of the sites that must work, and `failing` the
+ * names of the checks that may fail.
+ */
 export type HealthBaseline = Readonly<Record<"running" | "failing", readonly string[]>>;

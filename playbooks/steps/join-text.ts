@@ -1,11 +1,11 @@
-/** What may be left out of a text: `isNew && "It is new."`. */
+/** A piece of text, or a falsy value that is left out: `isNew && "It is new."`. */
 type TextPart = string | false | null | undefined;
 
-/** The parts that are there. */
+/** Lists the parts that are not empty. */
 export const listSentences = (...parts: readonly TextPart[]): string[] => parts.flatMap((part) => part || []);
 
-/** The parts that are there, as one paragraph. */
+/** Joins the parts that are not empty into one paragraph. */
 export const joinSentences = (...parts: readonly TextPart[]): string => parts.filter(Boolean).join(" ");
 
-/** The parts that are there, a line each. */
+/** Joins the parts that are not empty, one on each line. */
 export const joinLines = (...parts: readonly TextPart[]): string => parts.filter(Boolean).join("\n");

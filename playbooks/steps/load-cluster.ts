@@ -22,7 +22,7 @@ import type { CloudNode } from "../../src/core/cluster/cloud.ts";
 import { observeValue, queryNode } from "../../src/cluster/observation/query-node.ts";
 import { findWayOut, troubleOf } from "../../src/cluster/observation/ways-out.ts";
 
-/** @throws OpsError `unknown_cluster` when `nonet.yaml` does not define it */
+/** @throws OpsError `unknown_cluster` when `nonet.yaml` does not define the cluster */
 export async function loadBlueprint({ services }: Pick<PlanContext, "services">, name: string): Promise<Blueprint> {
   const blueprint = await services.clusters.blueprint(name);
   if (blueprint !== undefined) return blueprint;
@@ -38,15 +38,22 @@ export async function loadBlueprint({ services }: Pick<PlanContext, "services">,
 export const loadCluster = async (services: Services, name: string): Promise<Cluster> =>
   (await findBuiltCluster(services, name)) ?? loadNodes(services, await loadBlueprint({ services }, name));
 
-/** The blueprint without the edits of `nonet.yaml` since the last build: only a build applies those. */
+/**
+ * Loads the blueprint as the last build applied it. Later edits of `nonet.yaml` are left out, because only a build
+ * applies them.
+ */
 export const loadAppliedBlueprint = async (services: Services, name: string): Promise<Blueprint> =>
   (await services.clusters.applied(name)) ?? loadBlueprint({ services }, name);
 
-/** The cluster for every command but a build that changes the configuration of nodes. @throws OpsError `not_built` */
+/**
+ * Loads the cluster with the blueprint of its last build. Every command that configures nodes uses this, except a
+ * build.
+ * @throws OpsError `not_built`
+ */
 export const loadAppliedCluster = async (services: Services, name: string): Promise<Cluster> =>
   loadNodes(services, await loadAppliedBlueprint(services, name));
 
-/** The cluster with this blueprint. @throws OpsError `not_built` */
+/** Joins the given blueprint with the stored inventory of its machines. @throws OpsError `not_built` */
 export async function loadNodes(services: Services, blueprint: Blueprint): Promise<Cluster> {
   const { name } = blueprint;
   const inventory = await services.clusters.inventory(name);
@@ -113,7 +120,7 @@ export async function readPowerState(context: PlanContext, cluster: Cluster, nod
   }
 }
 
-/** The command that brings a node back which does not answer, by what Linode says of its machine. */
+/** Suggests the command that brings an unreachable node back, depending on the status of its machine at Linode. */
 export async function findWayBack(context: PlanContext, cluster: Cluster, node: Node): Promise<SuggestedCommand> {
   const { name } = cluster.blueprint;
   const machines = await observeValue(context, () => context.services.cloud.listNodes(clusterTag(name), context));
@@ -126,10 +133,16 @@ export async function findWayBack(context: PlanContext, cluster: Cluster, node: 
 /** Whether the nodes of a role are a pair. */
 export const isPairRole = (role: Role): role is PairRole => (pairRoles as readonly Role[]).includes(role);
 
-/** Whether a build leaves a node as it is. A new machine is set up, also where its node is drained. */
+/**
+ * Whether a build skips a node because it is drained. A new machine, whose SSH is not on port 322 yet, is set up even
+ * if its node is drained.
+ */
 export const isLeftAlone = (node: InventoryNode): boolean => isDrained(node) && node.sshPort === 322;
 
-/** The cluster with the states that its nodes have now, which a run changes as it goes. Call it within a step or a plan. */
+/**
+ * Returns the cluster with the drains and temporary firewall rules that the inventory has now. A run changes these as
+ * it goes, so call this only within a step or a plan.
+ */
 export async function loadCurrentStates(
   { services }: Pick<PlanContext, "services">,
   cluster: Cluster,
@@ -139,7 +152,7 @@ export async function loadCurrentStates(
   return { ...cluster, nodes, temporaryRules: inventory?.temporaryRules };
 }
 
-/** The same for one node. */
+/** Returns a node with the drain that the inventory has now. Call this only within a step or a plan. */
 export const loadCurrentState = async (context: PlanContext, cluster: Cluster, { name }: Node): Promise<Node> =>
   findNode(await loadCurrentStates(context, cluster), name);
 
@@ -148,7 +161,7 @@ export async function findSilence(context: PlanContext, cluster: Cluster, node: 
   return (await queryNode(context, cluster, node, [bootId])).failure;
 }
 
-/** Those of these nodes that answer over SSH. */
+/** Selects the nodes that answer over SSH. */
 export async function listAnswering(context: PlanContext, cluster: Cluster, nodes: readonly Node[]): Promise<Node[]> {
   const silences = await Promise.all(nodes.map((node) => findSilence(context, cluster, node)));
   return nodes.filter((_, at) => silences[at] === null);

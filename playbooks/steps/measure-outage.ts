@@ -16,10 +16,13 @@ import {
 import { joinSentences } from "./join-text.ts";
 import { joinLines } from "./join-text.ts";
 
-/** Milliseconds for a node to start or stop its probes; at the end it counts its rows. */
+/** Milliseconds for a node to start or stop its outage probes, including the count of its test rows at the end. */
 const deadlineMs = 60_000;
 
-/** Nodes that can run probes, in order of preference: admin, and one web server. Never the node under maintenance. */
+/**
+ * Lists the nodes that can run outage probes: one list for the admin node, and one of web servers in order of
+ * preference. A single node of each list runs probes, and never the node under maintenance.
+ */
 function proberCandidates(run: Run, cluster: Cluster, maintained: Node | undefined): ProbeNode[][] {
   const id = `${shortId(run.id)}${maintained?.name ?? ""}`;
   const free = (role: "admin" | "web") =>
@@ -34,10 +37,10 @@ const probeStep = (name: string, title: string, maintained: Node | undefined): S
     : { name: `${name} for ${maintained.name}`, title: `${title} (${maintained.name})`, node: maintained.name };
 
 /**
- * Starts probes on admin and on a web server that measure what users notice. A probe that cannot start is reported and stops
- * nothing. Probes end after half an hour if they are not read.
+ * Starts probes on admin and on a web server that measure what users notice. A probe that cannot start is reported, but
+ * does not stop the run. Probes end after half an hour if they are not read.
  * @param maintained the node under maintenance; it runs no probes
- * @returns why probes that no other node could take on did not start
+ * @returns the reasons for which probes could not start, if no other node could run them instead
  */
 export function startOutageProbes(run: Run, cluster: Cluster, maintained?: Node): Promise<string[]> {
   // Runs of earlier versions stored no value.
@@ -93,8 +96,8 @@ async function stopProbes(context: PlanContext, cluster: Cluster, prober: ProbeN
 }
 
 /**
- * Measures a part of some work. The node under maintenance runs no probes.
- * @param steps names the steps, where a run measures the same node twice
+ * Runs `work`, and measures the outage meanwhile. The node under maintenance runs no probes.
+ * @param steps a run with other step names, for measuring the same node a second time
  */
 export type Measure = <T>(maintained: Node | undefined, work: () => Promise<T>, steps?: Run) => Promise<T>;
 
@@ -107,8 +110,9 @@ export const withOutageMeasurement = (
 ): Promise<HelpfulResult> => withOutageMeasurementPerNode(run, cluster, (measure) => measure(maintained, work));
 
 /**
- * The same for work on one node after the other: each part is measured by nodes that it does not touch. The result joins all
- * measurements, also when the work fails.
+ * Measures the outage of work that changes one node after the other. `work` wraps each part in `measure`, which probes
+ * from nodes that the part does not touch. The measurements are joined and added to the result, or to the error if the
+ * work fails.
  */
 export async function withOutageMeasurementPerNode(
   run: Run,
@@ -123,7 +127,7 @@ export async function withOutageMeasurementPerNode(
     };
     await startOutageProbes(steps, cluster, maintained);
     const done = await part().catch(async (error: unknown) => {
-      // The first error matters more than one of the measurement.
+      // The error of the work matters more than a failure to read the probes.
       if (error instanceof OpsError) await read().catch(() => undefined);
       throw error;
     });
@@ -135,7 +139,7 @@ export async function withOutageMeasurementPerNode(
     return parts.length === 0 ? result : withOutage(result, joinOutages(parts));
   } catch (error) {
     if (!(error instanceof OpsError) || parts.length === 0) throw error;
-    // All figures are in the details of the run.
+    // The error gets only a summary of the outage; all figures are in the details of the run.
     const state = joinSentences(error.state, describeDisruption(joinOutages(parts)));
     throw new OpsError({ ...toFailure(error), ...(state !== "" && { state }) });
   }

@@ -7,7 +7,7 @@ import type { PairSteps, RoleSteps } from "./role-steps.ts";
 import { storageSteps } from "./storage/role.ts";
 import { webSteps } from "./web/role.ts";
 
-/** The steps of each role, by its name. */
+/** The operations of each role, keyed by the role's name. */
 export const roleSteps: Readonly<Record<Role, RoleSteps> & Record<PairRole, PairSteps>> = {
   lb: balancerSteps,
   web: webSteps,

@@ -28,7 +28,7 @@ function parseStatusPage({ status, body }: HttpAnswer): { readonly server?: stri
   return { server, missing: `The page of ${server} lacks ${missing.join(" and ")}.` };
 }
 
-/** What replies of the status page lack, a sentence each. */
+/** Returns a sentence for each reply of the status page that is incomplete or missing. */
 export const findMissing = (answers: readonly HttpAnswer[]): string[] =>
   answers.flatMap((answer) => parseStatusPage(answer).missing ?? []);
 
@@ -44,17 +44,23 @@ function parseJson(text: string): unknown {
   }
 }
 
-/** Requests the page from admin, through the public address, over HTTP and HTTPS. */
+/**
+ * Requests the status page from the admin node, through the public address, over HTTP and HTTPS, and checks the
+ * replies.
+ */
 export async function fetchPages(context: PlanContext, cluster: Cluster): Promise<Condition> {
   const { address } = cluster.floating.lb;
-  // Round robin reaches every web server; four requests each allow for retries in between.
+  // Round robin reaches every web server; four requests for each web server allow for retries in between.
   const times = nodesWith(cluster, "web").length * 4;
   const facts = [httpGet(`http://${address}/?json`, times), httpGet(`https://${address}/?json`, 2)] as const;
   const [http, https] = await readNode(context, cluster, adminOf(cluster), facts, 120_000);
   return checkPages(context, cluster, [...http, ...https]);
 }
 
-/** Every reply must be complete, and every web server must have sent one, unless load balancers leave it out for want of room. */
+/**
+ * Checks replies of the status page. Every reply must be complete, and every web server in service must have sent a
+ * reply, unless the load balancers avoid it because its disk is full.
+ */
 export async function checkPages(
   context: PlanContext,
   cluster: Cluster,

@@ -19,8 +19,9 @@ function renameSteps(run: Run, rename: (step: Named) => Partial<Named>): Run {
 }
 
 /**
- * A run whose steps and questions carry the name of a node. What fills or synchronizes one node names its steps after what it
- * does; for both nodes of a pair in one run, these names must differ. Stored runs of a single node keep the names without it.
+ * Wraps a run so that the names of its steps and questions carry a node's name. The steps that fill or synchronize a
+ * node are named only after what they do, so their names would clash in a run that handles both nodes of a pair. Runs
+ * for a single node keep the plain names, which stored runs have.
  */
 export const stepsOfNode = (run: Run, { name: node }: Pick<Node, "name">): Run =>
   renameSteps(run, ({ name, title }) => ({
@@ -28,6 +29,9 @@ export const stepsOfNode = (run: Run, { name: node }: Pick<Node, "name">): Run =
     title: title.includes(node) ? title : `${title} (${node})`,
   }));
 
-/** A run whose steps have unique names, although the same steps come elsewhere in it. */
+/**
+ * Wraps a run so that `suffix` is added to the names of its steps. That keeps the names unique if the run has the same
+ * steps elsewhere.
+ */
 export const withStepSuffix = (run: Run, suffix: string): Run =>
   renameSteps(run, ({ name }) => ({ name: name + suffix }));

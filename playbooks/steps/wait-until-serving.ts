@@ -5,11 +5,12 @@ import { httpGet } from "../../src/cluster/machine/ops/facts/http.ts";
 import { findMissing } from "./status-page.ts";
 import { waitForCheck, type Condition } from "./wait-until-true.ts";
 
-/** A restarted web server serves within two seconds. */
+/** Milliseconds to wait for the status page. A restarted web server normally serves within two seconds. */
 const timeoutMs = 60_000;
 
 /**
- * Waits until a new web server serves the complete page to itself and to the load balancers in service, as one step.
+ * Waits, as one step, until a new web server serves the complete status page to itself and to the load balancers in
+ * service.
  * @throws OpsError `does_not_serve` after a minute
  */
 export async function waitUntilServing(run: Run, cluster: Cluster, node: Node): Promise<void> {

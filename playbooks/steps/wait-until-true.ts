@@ -8,15 +8,18 @@ export const Condition = z.object({ ok: z.boolean(), sentence: z.string() });
 export type Condition = Readonly<z.infer<typeof Condition>>;
 
 interface MeasuredCondition extends Condition {
-  /** How much is left of work that grows with the data, in any unit. The time starts anew at each new low. */
+  /**
+   * The amount of work that is left, in any unit, for work that grows with the data. The timeout restarts whenever this
+   * value reaches a new low.
+   */
   readonly left?: number;
-  /** Where that is unknown: the time starts anew whenever this changes. */
+  /** A marker of progress, for work whose remaining amount is unknown. The timeout restarts whenever it changes. */
   readonly progress?: string | undefined;
-  /** Waiting cannot help. */
+  /** Ends the wait at once, because waiting cannot help. */
   readonly isFinal?: boolean;
 }
 
-/** Pacemaker needs a minute to start everything after a first build. */
+/** The default timeout in milliseconds. After a first build, Pacemaker needs a minute to start everything. */
 const settleMs = 180_000;
 
 /**
@@ -45,8 +48,8 @@ export async function waitUntilTrue(
 
 /**
  * A step that repeats a check until it passes.
- * @param explain makes the error when it does not pass in time, from the last result
- * @throws OpsError that error
+ * @param explain builds the error from the sentence of the last check
+ * @throws OpsError the error of `explain`, if the check does not pass in time
  */
 export function waitForCheck(
   run: Run,

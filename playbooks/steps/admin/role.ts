@@ -7,7 +7,9 @@ import { queryByName, slowQueryTimeouts } from "../../../src/cluster/observation
 import { bootId } from "../../../src/cluster/machine/ops/reboot.ts";
 import { checkAdminLeave } from "../../../src/cluster/health/leave-preconditions.ts";
 
-/** admin1: Nagios, and the third quorum vote of each pair. No node stands in for it. */
+/**
+ * The admin node, admin1, which runs Nagios and has the third quorum vote of each pair. No other node stands in for it.
+ */
 export const adminSteps: RoleSteps = {
   async checkLeave(context, cluster, node) {
     const members = pairRoles.flatMap((role) => nodesWith(cluster, role));
@@ -19,7 +21,8 @@ export const adminSteps: RoleSteps = {
     return checkAdminLeave(cluster, node, views, own.failure !== null);
   },
   applyServiceState: () => Promise.resolve([]),
-  // It has nothing to catch up on, and its run must not hold the cluster while a pair waits for a command of its own.
+  // The limit is short: admin1 has no data to catch up on, and its run must not keep the cluster locked while a pair
+  // needs another command to recover.
   computeAdmissionMs: () => 300_000,
   listHealthChecks: () => [],
   healthMs: 30_000,

@@ -6,7 +6,7 @@ import type { Run } from "../../../src/core/run/playbook.ts";
 import { downtime } from "../../../src/cluster/admin/ops/downtime.ts";
 import { adminOf } from "../load-cluster.ts";
 
-/** Limits the downtime in case the bot crashes before removing it. */
+/** The length of a Nagios downtime. It expires by itself in case the bot crashes before removing it. */
 const seconds = 3600;
 
 /**
@@ -19,11 +19,11 @@ export async function withNagiosDowntime<T>(
   node: Node,
   work: () => Promise<T>,
 ): Promise<T> {
-  // Nagios runs on admin, so it cannot have a downtime there.
+  // Nagios itself runs on the admin node, so that node gets no downtime.
   if (node.role === "admin") return work();
   await setDowntime(run, cluster, node, true);
   const done = await work().catch(async (error: unknown) => {
-    // The first error matters more than one of the downtime.
+    // The error of the work matters more than a failure to end the downtime.
     await setDowntime(run, cluster, node, false).catch(() => undefined);
     throw error;
   });

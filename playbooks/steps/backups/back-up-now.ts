@@ -8,7 +8,10 @@ import { startedBackup } from "../../../src/features/backups/ops/started-backup.
 import { backupSources, findBackupRange, type BackupSource } from "./backup-range.ts";
 import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
 
-/** A job that started before the requested second may have to finish first, and then another one. */
+/**
+ * How often a backup job is started at most. A job that began before the requested time may have to finish first, and
+ * only the next job covers that time.
+ */
 const maxAttempts = 3;
 
 /**
@@ -21,7 +24,7 @@ export function backUpNow(run: Run, cluster: Cluster, source: BackupSource, want
   );
 }
 
-/** The same within a step. */
+/** Brings the backups up to the time `wanted`, like `backUpNow`, but inside a step that is already running. */
 export async function extendBackups(
   context: PlanContext,
   cluster: Cluster,
@@ -43,7 +46,10 @@ export async function extendBackups(
   }
 }
 
-/** Starts the job on both nodes, which decide by themselves whose turn it is. Returns the reasons of any failures. */
+/**
+ * Starts the backup job on both nodes of the pair, which decide by themselves which of them does the work. Returns the
+ * reasons of any failures.
+ */
 export async function runBackupJob(
   context: PlanContext,
   cluster: Cluster,

@@ -23,7 +23,10 @@ export interface BackupRange {
   readonly node: Node;
   readonly since: number | null;
   readonly until: number | null;
-  /** Periods without a gap, oldest first; missing where the nodes run programs of an earlier version. */
+  /**
+   * The periods that the backups cover without a gap, oldest first. Absent if the nodes run the backup programs of an
+   * earlier version of Nonet.
+   */
   readonly stretches?: readonly BackupStretch[] | undefined;
   /** The last failure, as a sentence. */
   readonly problem: string | null;
@@ -67,22 +70,25 @@ function noNodeError({ blueprint: { name } }: Cluster, source: BackupSource, fai
 }
 
 /**
- * Refuses a moment that no backup has, with the nearest restore points on both sides. One after the last backup is
- * accepted: a restore makes another one first.
+ * Refuses a moment that the backups do not cover, and names the nearest restore points. A moment after the last backup
+ * is accepted, because a restore first makes a new backup.
  * @throws OpsError `no_backup`
  */
 export function checkRange(
   moment: Moment,
   ranges: readonly BackupRange[],
   now: number,
-  /** The copies that the last pruning retained, as Unix time in seconds, for nodes that report no stretches. */
+  /**
+   * The times of the database copies that the last pruning retained, as Unix time in seconds. Used only if the nodes
+   * report no stretches.
+   */
   retained: readonly number[] = [],
 ): void {
   refuseFuture(moment, now);
   requireCompleteBackups(ranges);
 
   const databases = ranges.find(({ source }) => source === "databases");
-  // Files have no gaps of this kind: they come from the backups before and after the moment.
+  // Only database backups can have gaps: files are restored from the backups before and after the moment.
   const filesSince = ranges.find(({ source }) => source === "files")?.since ?? 0;
   const unclipped = databases === undefined ? [{ since: 0, until: now }] : listStretches(databases, retained);
   const stretches = clipStretches(unclipped, filesSince);
@@ -121,7 +127,10 @@ function requireCompleteBackups(ranges: readonly BackupRange[]): void {
   );
 }
 
-/** For nodes with older programs, only the newest stretch and the retained copies are known. */
+/**
+ * Lists the periods that the backups cover without a gap. For nodes with older backup programs, only the newest period
+ * and the times of the retained copies are known.
+ */
 function listStretches(
   { since, until, stretches }: BackupRange,
   retained: readonly number[],

@@ -11,7 +11,10 @@ import { findBackupRange, type BackupSource } from "./backup-range.ts";
 
 const sources: readonly BackupSource[] = ["databases", "files"];
 
-/** Not while it is being restored: its backups then have more than its nodes. */
+/**
+ * Whether a cluster has backups that may be extended. `false` while the cluster is being restored, because its backups
+ * then hold more data than its nodes.
+ */
 export async function isBackedUp({ services }: PlanContext, name: string): Promise<boolean> {
   const access = await services.vault.backups.read(name);
   return access !== null && access.restoring?.until !== null;
@@ -24,7 +27,7 @@ async function findRange(context: PlanContext, cluster: Cluster | undefined, sou
   return cluster && valueIfKnown(await observeValue(context, () => findBackupRange(context, cluster, source)));
 }
 
-/** For the plan of a run that deletes a cluster: what its backups will have. Empty without backups. */
+/** Says, for the plan of a run that deletes a cluster, how recent its backups will be. Empty if it has no backups. */
 export async function describeLastBackup(context: PlanContext, name: string): Promise<string> {
   if (!(await isBackedUp(context, name))) return "";
   const cluster = await findBuiltCluster(context.services, name);
@@ -40,7 +43,10 @@ export async function describeLastBackup(context: PlanContext, name: string): Pr
   return joinSentences(...(await Promise.all(sources.map(describe))));
 }
 
-/** Returns what the backups lack, if anything. A failure stops nothing, because broken clusters must be deleted, too. */
+/**
+ * Backs up databases and files before a cluster is deleted. Returns sentences about what the backups lack; empty if
+ * they are complete. A failed backup does not stop the run, because broken clusters must be deletable too.
+ */
 export async function makeLastBackup(run: Run, name: string): Promise<string> {
   const losses = await run.parallel(sources, (source) =>
     run.step(
@@ -60,16 +66,22 @@ export async function makeLastBackup(run: Run, name: string): Promise<string> {
   return joinSentences(...losses);
 }
 
-/** A pair must get its second copy back, also while the object storage is away. */
+/**
+ * Milliseconds that the backup of the binary logs may take. A pair must get its standby back even while the object
+ * storage is unreachable.
+ */
 const logBackupMs = 120_000;
 
-/** Before a database loses its disks: its peer may be a recent copy, whose log lacks what came before. A failure stops nothing. */
+/**
+ * Backs up the binary logs before a database node loses its disks. Its peer may have been cloned recently, and then has
+ * no logs from before the clone. A failed backup does not stop the run.
+ */
 export async function backUpBinaryLogs(context: PlanContext, cluster: Cluster, id: string): Promise<void> {
   if (!(await isBackedUp(context, cluster.blueprint.name))) return;
   const limited = { ...context, signal: AbortSignal.any([context.signal, AbortSignal.timeout(logBackupMs)]) };
   const until = Math.floor(context.services.clock.now() / 1000);
   await observeValue(context, async () => {
-    // The active database stores its log only once that of the standby has left a gap.
+    // Two rounds, because the active database uploads its binary log only after the standby's upload has left a gap.
     for (const round of [1, 2]) await runBackupJob(limited, cluster, "databases", { until, id: `${id}-${round}` });
   });
 }

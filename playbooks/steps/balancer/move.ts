@@ -13,7 +13,10 @@ import { moveRole, type RoleMove } from "../pair/move-role.ts";
 import { checkPages, fetchPages } from "../status-page.ts";
 import type { Condition } from "../wait-until-true.ts";
 
-/** Failover of the load balancer, which moves the public address. Both must have the same configuration. */
+/**
+ * The planned failover of the load balancer, which moves the public address. The standby must be configured as
+ * declared, or like the active load balancer.
+ */
 export const lbMove: RoleMove = {
   impact: "Open connections to the public address close. For a moment, new ones wait or fail.",
   checks,
@@ -57,7 +60,10 @@ async function checks(context: PlanContext, cluster: Cluster, { to }: PlannedRol
   ];
 }
 
-/** The one that takes over is configured as declared, or as the other one, from which visitors come. */
+/**
+ * Checks that the load balancer `to` is configured as declared, or differs from that only in the same way as the active
+ * load balancer, which visitors use now.
+ */
 async function compareConfiguration(context: PlanContext, cluster: Cluster, to: Node) {
   const { name } = cluster.blueprint;
   const items = balancerStages(cluster, await context.services.vault.secrets(name)).flatMap((stage) => stage.items);
@@ -68,7 +74,8 @@ async function compareConfiguration(context: PlanContext, cluster: Cluster, to: 
       const different = await findDifferences(connectNode(context, cluster, lb), items, options);
       return different.map(({ item, have }) => ({ key: item.key, have, lb: lb.name }));
     });
-    // What both lack, such as a certificate on its way or the changes of a new Nonet, makes no difference to visitors.
+    // A difference that both load balancers share, such as a pending certificate or the changes of a new Nonet version,
+    // changes nothing for visitors.
     const all = found.flat();
     const isOnBoth = ({ key, have, lb }: (typeof all)[number]): boolean =>
       all.some((other) => other.lb !== lb && other.key === key && deepEqual(other.have, have));
@@ -85,7 +92,7 @@ async function compareConfiguration(context: PlanContext, cluster: Cluster, to: 
   }
 }
 
-/** Ports 80 and 443, as clients outside of the cluster reach them. */
+/** Checks from outside the cluster that ports 80 and 443 of the public address are open. */
 async function checkPublicPorts({ services, signal }: PlanContext, cluster: Cluster): Promise<Condition> {
   const { address } = cluster.floating.lb;
   const targets = [{ address, ports: [80, 443] }];

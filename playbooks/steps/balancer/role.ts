@@ -22,7 +22,7 @@ export const balancerSteps: PairSteps = {
   },
   computeAdmissionMs: () => 900_000,
   listHealthChecks: (_cluster, node) => [checkQuorum(node), checkForwarding(node), checkBgp(node)],
-  // Linode's route servers take up to 20 s to open a session.
+  // Linode's route servers take up to 20 s to open a BGP session.
   healthMs: 40_000,
   move: lbMove,
 };
@@ -32,7 +32,10 @@ const checkBgp = (node: Node): HealthCheck =>
     count > 0 ? null : "No BGP session with a route server opens.",
   );
 
-/** Asks for no page, so that a slow database or PHP is not blamed on a load balancer's change. */
+/**
+ * Checks that a load balancer reaches a web server. The liveness path needs neither PHP nor the database, so their
+ * slowness is not blamed on a change of the load balancer.
+ */
 const checkForwarding = (node: Node): HealthCheck =>
   declareCheck("page", node, httpGet(`http://${node.privateIp}${livenessPath}`, 1, 10), ([answer]) =>
     answer?.status === 200 ? null : `It reaches no web server (status ${answer?.status ?? 0}).`,

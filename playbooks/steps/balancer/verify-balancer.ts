@@ -5,11 +5,14 @@ import { nodeStep, type Run } from "../../../src/core/run/playbook.ts";
 import { checkPages } from "../status-page.ts";
 import { waitForCheck } from "../wait-until-true.ts";
 
-/** A reload takes a second, and nginx retries a failed web server after five. */
+/**
+ * Milliseconds to wait for the load balancer. A reload of nginx takes a second, and nginx retries a failed web server
+ * after five seconds.
+ */
 const timeoutMs = 60_000;
 
 /**
- * Waits until a load balancer serves the page from exactly the web servers of this cluster.
+ * Waits until a load balancer serves the status page from every web server that is in service.
  * @param suffix makes the step's name unique in a run that does this more than once: ` without web1`
  * @throws OpsError `does_not_balance`
  */

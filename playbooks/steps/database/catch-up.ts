@@ -12,26 +12,32 @@ import { OpsError } from "../../../src/core/util/errors.ts";
 import { formatDuration } from "../../../src/core/util/format.ts";
 import { waitUntilTrue, type Condition } from "../wait-until-true.ts";
 
-/** Milliseconds without any progress after which a database counts as stuck. */
+/** Milliseconds without any progress after which replication, or the rollback of a transaction, counts as stuck. */
 export const stallMs = 300_000;
 
-/** A standby that applies a new write within so many seconds has caught up. */
+/** A standby counts as caught up if it applies the active database's latest write within this many seconds. */
 const closeSeconds = 1;
 
 interface CatchUpOutcome extends Condition {
   readonly hasWaited: boolean;
 }
 
-/** Called at each look at a standby that is still behind. */
+/** Called with the standby's open transactions at each poll that finds the standby still behind. */
 type WorkListener = (work: readonly OpenTransaction[]) => Promise<void>;
 
-/** What a standby has open, and a text that changes while it applies anything, also within one transaction. */
+/**
+ * Reads the open transactions of a standby. `progress` is a string that changes whenever its replication applier does
+ * any work, even within one long transaction.
+ */
 export async function readApplier(context: PlanContext, cluster: Cluster, node: Node, { applied }: DatabaseState) {
   const work = valueIfKnown(await queryFact(context, cluster, node, openTransactions, slowQueryTimeouts)) ?? [];
   return { work, progress: `${applied} ${markProgress(work.filter(({ isApplier }) => isApplier))}` };
 }
 
-/** Waits, for as long as it makes progress, until a database has applied what its active peer has written up to now. */
+/**
+ * Waits until a standby has applied all that the active database had written when this call began. Gives up when
+ * replication stops, or makes no progress for `stallMs`.
+ */
 export async function waitUntilApplied(
   context: PlanContext,
   cluster: Cluster,
@@ -58,8 +64,9 @@ export async function waitUntilApplied(
 }
 
 /**
- * Lets a standby come as close to the active database as it can, which under steady writes is never a lag of 0. Each round applies what
- * was written during the one before. It ends with a round that needs no wait, or when two in a row were hardly shorter.
+ * Lets a standby get as close to the active database as it can; under steady writes, its lag never reaches 0. Each
+ * round waits for the writes that were made during the previous round. The rounds end when one needs no waiting, or
+ * when two in a row were hardly shorter than earlier rounds.
  */
 export async function catchUp(
   context: PlanContext,
@@ -74,14 +81,19 @@ export async function catchUp(
     const round = await waitUntilApplied(context, cluster, node, onWork);
     if (!round.ok || !round.hasWaited) return { ...round, hasWaited: round.hasWaited || shortestMs < Infinity };
     const tookMs = clock.now() - start;
-    // After one large transaction, rounds shrink quickly without being the shortest. Mere jitter must not count as a gain.
+    // A round is a gain if it beats the shortest round by 10 %, which jitter does not, or takes under half as long as
+    // the previous round: after one large transaction, rounds shrink quickly without being the shortest.
     roundsWithoutGain = tookMs < Math.max(0.9 * shortestMs, 0.5 * lastMs) ? 0 : roundsWithoutGain + 1;
     [shortestMs, lastMs] = [Math.min(shortestMs, tookMs), tookMs];
   }
   return { ok: true, sentence: `${node.name} stays about ${formatDuration(lastMs)} behind.`, hasWaited: true };
 }
 
-/** @param state what the run has done so far @throws OpsError `not_caught_up` */
+/**
+ * Fails unless `outcome` says that the standby has caught up.
+ * @param state describes what the run has changed so far, for the error
+ * @throws OpsError `not_caught_up`
+ */
 export function requireCaughtUp({ blueprint: { name } }: Cluster, node: Node, outcome: Condition, state: string): void {
   if (outcome.ok) return;
   throw new OpsError({

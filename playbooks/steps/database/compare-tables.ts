@@ -26,9 +26,9 @@ import { findNode } from "../load-cluster.ts";
 import { isActive } from "../pair/active-nodes.ts";
 import { RejoinOutcome } from "../pair/returning-node.ts";
 
-/** Minimum milliseconds between two comparisons that people ask for. */
+/** Minimum milliseconds between two table comparisons that people ask for. */
 const minIntervalMs = 10 * 60_000;
-/** Its time says when such a comparison last made progress. */
+/** Name of the stored snapshot whose timestamp says when a requested table comparison last made progress. */
 const progressSnapshot = "checksums";
 
 interface TablesReport {
@@ -39,7 +39,10 @@ interface TablesReport {
 
 const reportFindings = (...findings: Finding[]): TablesReport => ({ findings, diff: [], next: [] });
 
-/** After a takeover, sites have used the rows of both databases, and the report says so. */
+/**
+ * Turns a table comparison into findings, a diff and suggested commands. If the active role may have moved since a
+ * difference was found, sites have used the rows of both databases, and the report warns of that.
+ */
 async function reportComparison(
   context: PlanContext,
   cluster: Cluster,
@@ -57,7 +60,7 @@ async function reportComparison(
   return { findings: [...findings, createFinding("note", doubt)], diff, next };
 }
 
-/** Empty if the last comparison found none. */
+/** Warns of the tables that differed between the databases in the last comparison; empty if none did. */
 export async function describeDifferentTables(
   { services }: PlanContext,
   { blueprint: { name } }: Cluster,
@@ -67,7 +70,10 @@ export async function describeDifferentTables(
   return `Tables differ between the databases, so a failover changes what sites read: ${nameTables(different)}. See /inspect replication ${name}.`;
 }
 
-/** For the plan of a failover: the tables that differ, and those that may. */
+/**
+ * Warns, for the plan of a failover, of tables that differ between the databases, and of new or altered tables that
+ * have not been compared yet.
+ */
 export async function describeDoubtfulTables(context: PlanContext, cluster: Cluster): Promise<string> {
   const { open = [] } = (await readChanges(context, cluster)) ?? {};
   return joinSentences(
@@ -77,13 +83,16 @@ export async function describeDoubtfulTables(context: PlanContext, cluster: Clus
   );
 }
 
-/** What the last comparison has found. */
+/** Reports the stored result of the last table comparison, without comparing again. */
 export async function recallTables(context: PlanContext, cluster: Cluster): Promise<TablesReport> {
   const last = await loadComparison(context.services, cluster.blueprint.name);
   return last === undefined ? reportFindings() : reportComparison(context, cluster, last);
 }
 
-/** Compares all rows of all tables, unless somebody has just asked for that. */
+/**
+ * Compares all rows of all tables between the two databases. If a requested comparison was at work within
+ * `minIntervalMs`, reports the last stored result instead.
+ */
 export async function compareTables(context: PlanContext, cluster: Cluster): Promise<TablesReport> {
   const { snapshots, clock } = context.services;
   const { name } = cluster.blueprint;
@@ -109,7 +118,7 @@ export async function compareTables(context: PlanContext, cluster: Cluster): Pro
   return reportComparison(context, cluster, compared);
 }
 
-/** Returns the result, or why there is none. */
+/** Compares the tables of both databases. Returns the result, or a message that says why the comparison failed. */
 function tryComparison(context: ComparisonContext, cluster: Cluster): Promise<TableComparison | string> {
   return compareDatabases(context, cluster, fullPace).catch((error: unknown) => {
     context.signal.throwIfAborted();
@@ -117,7 +126,10 @@ function tryComparison(context: ComparisonContext, cluster: Cluster): Promise<Ta
   });
 }
 
-/** Compares the tables, as one step. Those that are too busy are named, but cost the pair no second copy. */
+/**
+ * Compares the tables of both databases, as one step. Tables that are too busy to compare are reported, but do not fail
+ * the rejoin, which would leave the pair without a standby.
+ */
 export async function compareContent(run: Run, cluster: Cluster): Promise<RejoinOutcome> {
   return run.step({ name: "tables", title: "Compare the tables", value: RejoinOutcome }, async (context) => {
     const compared = await tryComparison(context, cluster);

@@ -20,10 +20,10 @@ import { convergeStep } from "../converge-step.ts";
 import { adminOf } from "../load-cluster.ts";
 import { estimateTemporaryServer } from "../../../src/cluster/health/room.ts";
 
-/** The admin node keeps no copies of the databases. */
+/** The desired state in which the admin node keeps no copies of the databases. */
 export const noCopies = desiredItem(keptCopies, { names: [] });
 
-/** Names of the copies that a cluster keeps, the oldest first. */
+/** Lists the file names of the database copies that the admin node keeps, oldest first. */
 export async function listCopies(context: PlanContext, cluster: Cluster): Promise<readonly string[]> {
   const target = connectNode(context, cluster, adminOf(cluster));
   const [found] = await target.check([noCopies], { signal: context.signal, deadlineMs: 30_000 });
@@ -31,8 +31,9 @@ export async function listCopies(context: PlanContext, cluster: Cluster): Promis
 }
 
 /**
- * Checks that databases can be copied whole: beside their data, because only their own version completes a copy, and
- * packed on the node that keeps it.
+ * Checks that there is disk space for a full copy of the databases. Each database node needs room beside its data,
+ * because only the same MariaDB version can prepare a `mariadb-backup` copy. The admin node needs room for the
+ * compressed archive.
  * @throws OpsError `no_room`
  */
 export async function checkCopyRoom(context: PlanContext, cluster: Cluster): Promise<void> {
@@ -45,7 +46,7 @@ export async function checkCopyRoom(context: PlanContext, cluster: Cluster): Pro
   );
   const keeper = adminOf(cluster);
   const { free = 0, total = 0 } = (await read(keeper, fileSystems)).find(({ path }) => path === "/")?.bytes ?? {};
-  // The packed size is an estimate, and takeovers need room on that node.
+  // A twentieth of admin1's disk stays free: the compressed size is only an estimate, and takeovers need room there.
   const packed = Math.max(...databases.map(({ need, share }) => need * share));
   const kept = { node: keeper, need: packed + total / 20, free };
   const full = [...databases, kept].find((room) => room.free < room.need);
@@ -60,8 +61,8 @@ export async function checkCopyRoom(context: PlanContext, cluster: Cluster): Pro
 }
 
 /**
- * Copies a database to the node that keeps copies, and tries what has arrived there. The copy has a name, and is kept, only
- * once MariaDB has started with it and read every table.
+ * Copies the data of the database node `from` to the admin node, and tests the archive that arrived. The archive gets
+ * its final name, and is kept, only after MariaDB has started from it and read every table.
  */
 export async function keepCopy(run: Run, cluster: Cluster, from: Node): Promise<void> {
   const keeper = adminOf(cluster);

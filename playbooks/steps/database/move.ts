@@ -24,9 +24,9 @@ import { describeDoubtfulTables, describeDifferentTables } from "./compare-table
 import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
 
 /**
- * Failover of the database. Slow checks run while writes continue. The pause is that of Pacemaker's agents: the active
- * database becomes read-only, the standby applies the last writes and opens. If it fails to, Pacemaker reopens the first one,
- * also without Nonet.
+ * The planned failover of the database. Slow checks run while writes continue. Writes pause only while Pacemaker's
+ * resource agents work: the active database becomes read-only, and the standby applies the last writes and becomes
+ * writable. If the standby fails to, Pacemaker makes the old active database writable again, even without Nonet.
  */
 export const dbMove: RoleMove = {
   impact:
@@ -39,7 +39,8 @@ export const dbMove: RoleMove = {
   move: (run, cluster, move) =>
     moveRole(run, cluster, "db", move.to, {
       prepare: (context) => prepare(context, cluster, move),
-      // The resource agent works for as long as it makes progress, and the script on the node waits for it.
+      // The resource agent works for as long as it makes progress, and the failover script on the node waits for the
+      // agent.
       limitMs: watchedDeadlineMs,
     }),
   writeTestData: writeTestRow,
@@ -57,14 +58,18 @@ async function checks(context: PlanContext, cluster: Cluster, move: PlannedRoleM
   return checkWriterMove(cluster, move, { databases: [active, standby], work: active.work });
 }
 
-/** After a wait, the checks are out of date. */
+/**
+ * Waits for long writes and for the standby. If that took any waiting, the failover's preconditions are checked again.
+ */
 async function prepare(context: PlanContext, cluster: Cluster, move: PlannedRoleMove): Promise<string> {
   const done = await prepareDatabaseMove(context, cluster, move);
   if (done !== "") await recheckMove(context, cluster, move, checks, `${done} The active role was not moved.`);
   return done;
 }
 
-/** Text of the test row; the same at every replay. */
+/**
+ * The text of the test row. It depends only on the run's id and the target node, so a resumed run gets the same text.
+ */
 const testRowText = (run: string, { to }: PlannedRoleMove): string => `${run} ${to.name}`;
 
 /**

@@ -22,7 +22,10 @@ import { joinSentences } from "../join-text.ts";
 import { waitUntilTrue } from "../wait-until-true.ts";
 import { catchUp, requireCaughtUp, stallMs } from "./catch-up.ts";
 
-/** For a plan: what a move of the database would wait for or end at this moment. Empty if there is nothing. */
+/**
+ * Says, for a plan, which transactions and replication lag a database failover would wait for right now, and which
+ * sessions it would kill. Empty if there are none.
+ */
 export async function describeMoveWaits(context: PlanContext, cluster: Cluster): Promise<string> {
   const facts = { database: databaseState, work: openTransactions };
   const replies = await queryRole(context, cluster, "db", facts, slowQueryTimeouts);
@@ -38,9 +41,10 @@ export async function describeMoveWaits(context: PlanContext, cluster: Cluster):
 }
 
 /**
- * Does the slow part of a move while sites still write: long writes finish or roll back, and the standby catches up. Returns what it did,
- * which is empty if there was nothing to wait for.
- * @throws OpsError `busy` or `not_caught_up` when there is no progress
+ * Does the slow part of a database failover while sites still write: long write transactions finish or are rolled back,
+ * and the standby catches up. Returns sentences about what was done; empty if there was nothing to wait for.
+ * @throws OpsError `busy` if a write neither advances nor can be killed, or `not_caught_up` if the standby makes no
+ *   progress
  */
 export async function prepareDatabaseMove(
   context: PlanContext,
@@ -59,7 +63,7 @@ export async function prepareDatabaseMove(
     if (outcome.hasWaited) done.add(outcome.sentence);
   };
 
-  // First, so that no client loses its work for a move that cannot happen.
+  // The standby catches up before any write is killed, so that no client loses work for a failover that cannot happen.
   await waitForStandby();
   const writes = listLongWrites(await readFact(context, cluster, from, openTransactions));
   if (writes.length === 0) return joinSentences(...done);
@@ -79,7 +83,10 @@ export async function prepareDatabaseMove(
   await waitForStandby();
   return joinSentences(...done);
 
-  /** Those that wait for a lock may go on once the others are gone, so they get another chance. Returns what is left. */
+  /**
+   * Kills write transactions, beginning with those that do not wait for a lock. The blocked transactions may then go
+   * on, so they get another chance to finish before they are killed too. Returns the transactions that are still open.
+   */
   async function endWrites(work: readonly OpenTransaction[]): Promise<readonly OpenTransaction[]> {
     const holders = work.filter(({ isBlocked }) => !isBlocked);
     await end(from, holders);
@@ -91,7 +98,10 @@ export async function prepareDatabaseMove(
 
 const mayEnd = ({ user }: OpenTransaction): boolean => !isClusterUser(user);
 
-/** Returns whether it was still in that transaction. */
+/**
+ * Kills the session of a transaction, unless that transaction has ended meanwhile. Returns whether it killed the
+ * session.
+ */
 async function endSession(
   context: PlanContext,
   cluster: Cluster,
@@ -102,7 +112,10 @@ async function endSession(
   return (await convergeNode(context, cluster, node, item, 60_000)).changed.length > 0;
 }
 
-/** Waits while any of these makes progress, and returns those that are still open. Later ones do not count, or it might never end. */
+/**
+ * Waits until the given write transactions have ended, or none of them has made progress for `patienceMs`. Returns
+ * those that are still open. Transactions that began later are ignored, or the wait might never end.
+ */
 async function waitForWrites(
   context: PlanContext,
   cluster: Cluster,

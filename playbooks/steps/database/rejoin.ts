@@ -44,7 +44,10 @@ import type { RejoinOutcome, ReturningNode } from "../pair/returning-node.ts";
 /** Milliseconds a database has to upgrade its system tables. */
 const upgradeMs = 3_600_000;
 
-/** Synchronizes a returning database with the active one; asks before it loses transactions. */
+/**
+ * Synchronizes a returning database with the active database: by replication if that can catch up, otherwise by a new
+ * copy. Asks for approval before a copy replaces its data.
+ */
 export async function rejoinDatabase(run: Run, pair: ReturningNode): Promise<RejoinOutcome> {
   const histories = await readHistories(run, pair);
   if (canCatchUp(divergence(histories.node, histories.writer)) && !histories.wasFiltered)
@@ -58,7 +61,7 @@ export async function rejoinDatabase(run: Run, pair: ReturningNode): Promise<Rej
   return review === undefined ? outcome : { ...outcome, manualStep: review };
 }
 
-/** Has Pacemaker start a returning database, and compares its transactions with those of the active one. */
+/** Has Pacemaker start MariaDB on a returning node, and compares its GTIDs with those of the active database. */
 export async function readHistories(run: Run, pair: ReturningNode): Promise<Histories> {
   await allowDatabase(run, pair, true, "at first");
   await prepareReplication(run, pair, "at first");
@@ -66,8 +69,9 @@ export async function readHistories(run: Run, pair: ReturningNode): Promise<Hist
 }
 
 /**
- * Saves the transactions that only the returning database has, and asks whether its data may be replaced. Returns why it is not
- * in sync if the answer is no, and otherwise what people have to review afterwards.
+ * Saves the transactions that only the returning database has to a file, and asks whether its data may be replaced.
+ * Without approval, returns a `refusal` that says why the node stays out of sync. With approval, `review` tells people
+ * to look at the saved transactions, if there are any.
  */
 export async function confirmDivergence(
   run: Run,
@@ -92,7 +96,7 @@ export async function confirmDivergence(
   };
 }
 
-/** Fills a new database, which Pacemaker does not run yet, with a copy of the active one. */
+/** Fills a new database node, on which Pacemaker does not run MariaDB yet, with a copy of the active database. */
 export async function seedDatabase(run: Run, pair: ReturningNode): Promise<RejoinOutcome> {
   const stopped = procedureItem(unitItem("mariadb.service", { running: false, enabled: false }));
   await convergeStep(run, pair.cluster, pair.node, nodeStep(pair.node, "idle", "Stop the new MariaDB"), stopped);
@@ -100,13 +104,19 @@ export async function seedDatabase(run: Run, pair: ReturningNode): Promise<Rejoi
   return synchronize(run, pair, "has a copy of");
 }
 
-/** @param isOlder the copy is of an older version */
+/**
+ * Replaces the data of the returning node with a copy of the active database, and starts MariaDB with it.
+ * @param isOlder the active database runs an older MariaDB version than the returning node
+ */
 async function copy(run: Run, pair: ReturningNode, isOlder: boolean): Promise<void> {
   await reseed(run, pair, { isOlder });
   await startWithCopy(run, pair, isOlder);
 }
 
-/** Waits until a server runs with its new copy, and makes it ready to replicate. */
+/**
+ * Waits until MariaDB runs with its newly copied data, and sets its replication position.
+ * @param isOlder the data comes from an older MariaDB version, so the system tables are upgraded too
+ */
 export async function startWithCopy(run: Run, pair: ReturningNode, isOlder: boolean): Promise<void> {
   await prepareReplication(run, pair, "with the copy");
   if (!isOlder) return;
@@ -114,7 +124,10 @@ export async function startWithCopy(run: Run, pair: ReturningNode, isOlder: bool
   await convergeStep(run, pair.cluster, pair.node, step, desiredItem(upgradedTables, { upgraded: true }));
 }
 
-/** Starts replication in both directions, waits until both are in sync, and compares their tables. @param how completes “db2 … db1” */
+/**
+ * Starts replication in both directions, waits until both databases are in sync, and compares their tables.
+ * @param how the words between the two node names in the result: “db2 caught up with db1”
+ */
 export async function synchronize(run: Run, pair: ReturningNode, how: string): Promise<RejoinOutcome> {
   const { cluster, node, from: active } = pair;
   const secrets = await run.services.vault.secrets(cluster.blueprint.name);
@@ -126,7 +139,8 @@ export async function synchronize(run: Run, pair: ReturningNode, how: string): P
     return convergeStep(run, cluster, database, nodeStep(database, "replicate", "Configure replication"), stages);
   };
   await replicate(node);
-  // MariaDB only sends to the active database once the other one has every transaction that the active one has received.
+  // The active database replicates from the returning node only now: MariaDB refuses to serve a replica that has
+  // already applied transactions which the source lacks.
   await waitForTransactions(run, pair, "catch up at first", [node], (own, writer) => {
     const missing = difference(positions(writer.applied), holdings(own));
     return { ok: missing.length === 0, missing, done: `No transaction is missing on ${node.name}.` };
@@ -134,7 +148,7 @@ export async function synchronize(run: Run, pair: ReturningNode, how: string): P
   await replicate(active);
   let goal: Positions | undefined;
   await waitForTransactions(run, pair, "catch up", [node, active], (own, writer) => {
-    // An active database with traffic is always ahead, so later writes do not count.
+    // An active database with traffic is always ahead, so the goal is its position at the first poll.
     goal ??= holdings(writer);
     const missing = difference(goal, holdings(own));
     const ok = [own, writer].every(isReplicating) && missing.length === 0;
@@ -150,7 +164,7 @@ export async function synchronize(run: Run, pair: ReturningNode, how: string): P
 }
 
 async function readStates(context: PlanContext, { cluster, node, from }: ReturningNode) {
-  // In this order, so that new writes do not look like transactions that the active database lacks.
+  // The returning node is read first, so that new writes do not look like transactions that the active database lacks.
   const own = await readFact(context, cluster, node, databaseState);
   return { own, writer: await readFact(context, cluster, from, databaseState) };
 }
@@ -192,7 +206,10 @@ function notReadyError({ cluster, node }: ReturningNode, why: string): OpsError 
 const Histories = z.object({
   node: ReplicaHistory,
   writer: ReplicaHistory,
-  /** Missing in runs that earlier versions stored. */
+  /**
+   * Whether clients were told of writes that only the returning node has. Runs stored by earlier versions of Nonet lack
+   * this field.
+   */
   acknowledged: LostWrites.default("unknown"),
   wasFiltered: z.boolean().default(false),
 });
@@ -230,13 +247,19 @@ function describeDivergence({ orphans, missing, forgotten }: Divergence, node: N
   return parts.length === 0 ? "Both databases have the same transactions" : parts.join("; ");
 }
 
-/** Whether a database has caught up, what it still lacks, and the sentence for when it has. */
+/**
+ * Judges from the states of both databases whether the returning node has caught up. `missing` has the GTIDs that it
+ * still lacks, and `done` is the sentence to report once it has caught up.
+ */
 type CatchUpCheck = (
   own: DatabaseState,
   writer: DatabaseState,
 ) => { readonly ok: boolean; readonly missing: readonly GtidRange[]; readonly done: string };
 
-/** @param started the servers whose replication the run has started */
+/**
+ * Waits, as one step, until `check` passes. Fails if replication stops, or makes no progress for `stallMs`.
+ * @param started the servers on which this run has started replication
+ */
 async function waitForTransactions(
   run: Run,
   pair: ReturningNode,
@@ -249,7 +272,8 @@ async function waitForTransactions(
     run,
     { name, title: `${node.name} catches up` },
     async (context) => {
-      // In this order, so that what is written between the two reads does not look missing.
+      // The active database is read first, so that writes between the two reads do not look missing on the returning
+      // node.
       const writer = await readFact(context, cluster, from, databaseState);
       const own = await readFact(context, cluster, node, databaseState);
       if (own === null || writer === null) return { ok: false, sentence: "MariaDB does not answer." };
@@ -276,7 +300,7 @@ async function waitForTransactions(
   );
 }
 
-/** A replication thread that has stopped does not start again during a run, so waiting for it cannot help. */
+/** Fails if a replication thread has stopped: nothing restarts it during a run, so waiting cannot help. */
 function assertNotStopped({ cluster }: ReturningNode, replica: Node, { source }: DatabaseState): void {
   if (source !== null && source.receives !== "No" && source.applies !== "No") return;
   const error = source?.applyError ?? source?.receiveError;

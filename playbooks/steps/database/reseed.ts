@@ -47,17 +47,19 @@ import { sh } from "../../../src/core/cluster/shell.ts";
 import type { ReturningNode } from "../pair/returning-node.ts";
 
 /**
- * How far a database has come on its way back. It is part of the names of steps that occur more than once in a run; stored runs
- * have these names, so the words must stay.
+ * The phase of a database's rejoin. It is part of the names of steps that occur more than once in a run. Stored runs
+ * have these step names, so the words must not change.
  */
 export type RejoinPhase = "at first" | "while it has no data" | "with the copy";
 
-/** Pacemaker's id of the MariaDB servers. */
+/** Pacemaker's id of the clone resource that runs MariaDB on both nodes. */
 const servers = "mariadb-clone";
 
 const banDatabase = ({ name }: Node, banned: boolean) => desiredItem(ban, { resource: servers, node: name, banned });
 
-/** Allows or bans MariaDB on a node; configured on its active peer. */
+/**
+ * Lets Pacemaker run MariaDB on the returning node, or bans it there. The constraint is set through the active peer.
+ */
 export async function allowDatabase(run: Run, pair: ReturningNode, allowed: boolean, phase: RejoinPhase) {
   const { cluster, node, from } = pair;
   const title = allowed ? `Allow MariaDB on ${node.name}` : `Stop MariaDB on ${node.name}`;
@@ -65,7 +67,7 @@ export async function allowDatabase(run: Run, pair: ReturningNode, allowed: bool
   await convergeStep(run, cluster, from, step, banDatabase(node, !allowed));
 }
 
-/** The file with transactions, and the tables that they affect. */
+/** The SQL file with the transactions that only the returning database has, and the tables that they affect. */
 const OrphansFile = z.object({ path: z.string(), touched: AffectedTables });
 
 interface SavedOrphans extends z.infer<typeof OrphansFile>, Pick<OrphanLocation, "purged"> {
@@ -74,8 +76,8 @@ interface SavedOrphans extends z.infer<typeof OrphansFile>, Pick<OrphanLocation,
 }
 
 /**
- * Saves the transactions that only one server has, on both nodes, readable by root only. Returns the path and the affected
- * tables; rows are never shown.
+ * Saves the transactions that only the returning database has to an SQL file on both nodes, readable by root only.
+ * Returns the file's path and the affected tables; the contents of rows are never shown.
  */
 export async function saveOrphans(
   run: Run,
@@ -98,7 +100,10 @@ export async function saveOrphans(
   return { ...file, count, purged };
 }
 
-/** Before a database leaves service to be rebuilt, has its peer send a small copy through the bot to itself, and backs up the log. */
+/**
+ * Before a database node leaves service to be rebuilt, tests that its peer can be copied: the peer streams a small
+ * sample through the bot back to itself. Also backs up the binary logs. Does nothing for nodes of other roles.
+ */
 export async function tryCopy(run: Run, cluster: Cluster, node: Node): Promise<void> {
   const from = peerOf(cluster, node);
   if (from?.role !== "db") return;
@@ -116,13 +121,13 @@ export async function tryCopy(run: Run, cluster: Cluster, node: Node): Promise<v
   );
 }
 
-/** Whether a version of MariaDB comes before another one: `10.11.19` before `11.8.9`. */
+/** Whether the first MariaDB version is older than the second: `10.11.19` is older than `11.8.9`. */
 const isOlderVersion = (one: string, other: string): boolean => one.localeCompare(other, "en", { numeric: true }) < 0;
 
 /**
- * Checks that a copy is possible. Returns whether the server that is copied has an older version and has to complete the copy
- * itself.
- * @throws OpsError `no_room` or `other_version` when it is not
+ * Checks, as one step, that MariaDB versions and disk space allow copying the active database to the returning node.
+ * Returns whether the active database runs an older version, and so has to prepare the `mariadb-backup` copy itself.
+ * @throws OpsError `other_version`, `no_room` or `uncopyable_table`
  */
 export async function checkDiskSpace(run: Run, pair: ReturningNode): Promise<boolean> {
   const { cluster, node, from } = pair;
@@ -149,7 +154,11 @@ export async function checkDiskSpace(run: Run, pair: ReturningNode): Promise<boo
   });
 }
 
-/** Checks that a copy can be made, and has room. @throws OpsError `no_room` or `uncopyable_table` */
+/**
+ * Checks that `mariadb-backup` can copy every table of the active database, and that both nodes have the disk space for
+ * the copy. Returns the required and the free space of the returning node.
+ * @throws OpsError `no_room` or `uncopyable_table`
+ */
 export async function checkCopy(
   context: PlanContext,
   { cluster, node, from }: ReturningNode,
@@ -197,13 +206,16 @@ export async function requireWriterAlone(context: PlanContext, { cluster, node, 
 }
 
 interface ReseedOptions {
-  /** The copy is of an older version. */
+  /** The copy comes from an older MariaDB version than the returning node runs. */
   readonly isOlder: boolean;
-  /** Where the old data stay until people delete them. */
+  /** The folder in which the node's old data stays until people delete it. */
   readonly keptIn?: string | undefined;
 }
 
-/** Stops a server, receives a copy next to its data, and starts it with the copy. */
+/**
+ * Re-clones a database: stops MariaDB on the returning node, streams a copy of the active database into a folder beside
+ * the old data, swaps the two, and lets Pacemaker start MariaDB again.
+ */
 export async function reseed(run: Run, pair: ReturningNode, { isOlder, keptIn }: ReseedOptions): Promise<void> {
   const { cluster, node, from } = pair;
   await run.step({ name: "stop database for the copy", title: `Stop MariaDB on ${node.name}` }, async (context) => {
@@ -228,7 +240,7 @@ export async function reseed(run: Run, pair: ReturningNode, { isOlder, keptIn }:
   );
   const copying = { name: `copy ${node.name}`, title: `Copy data from ${from.name} to ${node.name}`, node: node.name };
   await run.step(copying, async (context) => {
-    // The approval may be hours old.
+    // The approval may be hours old, so the checks are repeated.
     await checkReplaceable(context, pair);
     await checkCopy(context, pair, isOlder);
     const canPack = await Promise.all([from, node].map((database) => readFact(context, cluster, database, hasZstd)));
@@ -244,7 +256,7 @@ export async function reseed(run: Run, pair: ReturningNode, { isOlder, keptIn }:
   await allowDatabase(run, pair, true, "with the copy");
 }
 
-/** Asks for approval to replace the data of a server. */
+/** Asks for approval to replace all data of the returning database, and shows which transactions would be lost. */
 export async function confirmReseed(
   run: Run,
   { node, from }: ReturningNode,

@@ -44,7 +44,8 @@ async function assessLoss(
 ): Promise<DataLoss> {
   const own = await queryFact(context, cluster, node, databaseState, slowQueryTimeouts);
   const [writer, pending] = (await queryNode(context, cluster, peer, [databaseState, updates], aptTimeouts)).observed;
-  // The active role moves only once the standby has every write, and the old active node writes nothing afterwards.
+  // An active node first hands over to its peer, and loses nothing: the role moves only once the standby has every
+  // write, and the old active node writes nothing afterwards. So the peer's state stands for both.
   return assessDatabaseLoss(cluster, node, peer, { own: isActive ? writer : own, writer, updates: pending });
 }
 
@@ -53,7 +54,10 @@ const checkReplication = (node: Node): HealthCheck =>
     state?.source?.receives === "Yes" && state.source.applies === "Yes" ? null : `${node.name} does not replicate.`,
   );
 
-/** MariaDB starts without replication; it is started only when the transactions of both databases fit together. */
+/**
+ * MariaDB starts with replication stopped. This step starts replication, but only if the GTIDs of both databases show
+ * that they have not diverged.
+ */
 async function startReplication(run: Run, cluster: Cluster, node: Node): Promise<void> {
   const secrets = await run.services.vault.secrets(cluster.blueprint.name);
   const stages = [replicationStage(cluster, node, secrets)];

@@ -9,16 +9,19 @@ import { formatVerified, verifyCluster } from "./verify.ts";
 interface ClusterChange {
   /** What was done, without a full stop: `web1 was rebuilt`. */
   readonly done: string;
-  /** The cluster afterwards, where it differs. */
+  /** The cluster after the change; absent if its nodes and blueprint are as before. */
   readonly after?: Cluster;
-  /** Nodes with a new network: only connections from or to them are probed. */
+  /** The nodes whose network is new. The verification probes only connections from or to these nodes. */
   readonly fresh?: readonly Node[];
   readonly data?: Readonly<Record<string, Json>>;
-  /** What does the work that is left. */
+  /** Commands to suggest for the work that is left. */
   readonly next?: readonly SuggestedCommand[];
 }
 
-/** Why nothing was changed; `again` asks once more. */
+/**
+ * Why the cluster was not changed: there was nothing to do, or an approval was refused. The command `again` asks once
+ * more.
+ */
 type NoChange =
   | ({ readonly unchanged: string } & Pick<ClusterChange, "data" | "next">)
   | { readonly refused: string; readonly again: SuggestedCommand };

@@ -39,7 +39,7 @@ const comparison = {
   value: z.object({
     text: z.string(),
     diff: z.array(z.string()).readonly(),
-    /** What has a problem, or could not be read: `the firewall`. */
+    /** The subjects that have a problem or could not be read, such as `the firewall`. */
     doubts: z.array(z.string()).default([]),
   }),
 };
@@ -60,10 +60,13 @@ export async function inspectBefore(run: Run, blueprint: Blueprint): Promise<Ins
   });
 }
 
-/** What the last inspection of a run adds to its result; a manual step unless all is well. */
+/**
+ * The fields that the last inspection of a run adds to the run's result. `manualStep` is set unless the inspection
+ * passed.
+ */
 export type LastInspection = Required<Pick<Result, "text" | "diff">> & Pick<Result, "manualStep">;
 
-/** The verdict of a run whose own checks have passed. @param done without a full stop */
+/** Formats the verdict of a run whose own checks have passed. @param done says what the run did, without a full stop */
 export const formatChecked = (done: string, { manualStep }: LastInspection): string =>
   manualStep === undefined ? `${done}; all checks passed.` : `${done}, but its last inspection did not pass.`;
 
@@ -114,7 +117,10 @@ const formatSnapshot = ({ firewall, replication }: InspectionSnapshot): string =
 
 const listProblems = (findings: readonly Finding[]): string => summarizeFindings(findings).replace(/^\w+: /, "");
 
-/** A line where there was or is a problem. That all is well stands in the verdict, and in the step. */
+/**
+ * Returns a line about the subject `what` if it had a problem before the run, or has one now. A healthy state gets no
+ * line, because the run's verdict and the step already report it.
+ */
 function compareVerdicts(what: string, before: readonly Finding[] | undefined, after: readonly Finding[]): string[] {
   if (before === undefined) return isFine(after) ? [] : [`${what}: ${summarizeFindings(after)}.`];
   if (isFine(before) && isFine(after)) return [];

@@ -21,16 +21,16 @@ const lines = z.array(z.string()).readonly();
 export const InspectionReport = z.object({
   /** The most severe first. */
   findings: z.array(Finding).readonly(),
-  /** The verdict where nothing is wrong, for an inspection that answers a question. */
+  /** The verdict if nothing is wrong, for an inspection that answers a question. */
   answer: z.string().exactOptional(),
-  /** Whether that answer is bad news. */
+  /** Whether `answer` is bad news, so that the result is shown as a warning. */
   isBadNews: z.boolean().exactOptional(),
-  /** Where something is wrong: what the card says first, and the lines below it, instead of a list of all findings. */
+  /** If something is wrong: the card's headline and the lines below it, shown instead of a list of all findings. */
   explanation: z.object({ verdict: z.string(), lines }).exactOptional(),
   table: Table.exactOptional(),
   /** Details, a line each. */
   lines: lines.exactOptional(),
-  /** Its shape never changes, because results in the journal have it, too. */
+  /** A chart or diagram. Its type must never change, because results that are stored in the journal contain it. */
   drawing: z.custom<Drawing>().exactOptional(),
   diff: lines.exactOptional(),
   next: z.array(SuggestedCommand).readonly().exactOptional(),
@@ -47,11 +47,11 @@ export function inspection<S extends z.ZodObject<{ cluster: typeof ClusterName }
   readonly access: Access;
   readonly title: string;
   readonly input: S;
-  /** What its card says where nothing is wrong. Scripts read the verdict `consistent`. */
+  /** The text of the card if nothing is wrong. Scripts still get the verdict `consistent`. */
   readonly healthy?: (input: z.infer<S>) => string;
   readonly checkInput?: (services: Services, input: z.infer<S>) => Promise<void>;
   readonly inspect: (context: PlanContext, cluster: Cluster, input: z.infer<S>) => Promise<InspectionReport>;
-  /** Offered for problems that neither the state of the cluster nor the report has a command for: `/inspect logs CLUSTER db1`. */
+  /** The command to offer if there are problems, but no other command is suggested: `/inspect logs CLUSTER db1`. */
   readonly otherwise: (input: z.infer<S>) => string;
 }) {
   const { title, inspect, otherwise, healthy = () => "No problems found.", ...declaration } = parts;
@@ -77,10 +77,13 @@ export function inspection<S extends z.ZodObject<{ cluster: typeof ClusterName }
 /** The report of an inspection that could not find out anything. */
 export const reportUnknown = (message: string): InspectionReport => ({ findings: [{ level: "unknown", message }] });
 
-/** Commands offered for the problems of one inspection. */
+/** The most commands that are offered for the problems of one inspection. */
 const maxCommands = 4;
 
-/** The commands of a report, then those that end other problems of the cluster; none when all is well. */
+/**
+ * Lists the commands to offer: the report's own and, if it found problems, those that repair any problem of the
+ * cluster.
+ */
 async function findNext(
   context: PlanContext,
   cluster: Cluster,
@@ -92,22 +95,24 @@ async function findNext(
   return listNext([...next, ...findRepairs(observation)], otherwise);
 }
 
-/** What ends the problems of a cluster. Another inspection would send people in circles. */
+/**
+ * Lists the commands that repair the problems of a cluster. Inspections are left out, because they would send people in
+ * circles.
+ */
 export const findRepairs = (observation: ClusterObservation): SuggestedCommand[] =>
   helpfulCommands(observation).filter(({ command }) => !command.startsWith("/inspect "));
 
-/** Each command once. */
 export const uniqueCommands = (commands: readonly SuggestedCommand[]): SuggestedCommand[] => [
   ...new Map(commands.map((one) => [one.command, one])).values(),
 ];
 
-/** Each command once, and not too many; another one where there is none. */
+/** Removes duplicate commands and keeps at most `maxCommands`. If there are no commands, offers `otherwise`. */
 export function listNext(commands: readonly SuggestedCommand[], otherwise: string): readonly SuggestedCommand[] {
   const found = uniqueCommands(commands);
   return found.length === 0 ? [{ command: otherwise, label: "Investigate" }] : found.slice(0, maxCommands);
 }
 
-/** `3 problems.`, for a checklist; the verdict names them. */
+/** Counts the problems for a step's line in the checklist: `3 problems.` The verdict names them. */
 export function countFindings(findings: readonly Finding[]): string {
   const problems = findings.filter(({ level }) => level !== "note").length;
   return problems === 0 ? "No problems." : `${pluralize(problems, "problem")}.`;

@@ -2,17 +2,20 @@ import { reachabilityMismatches, type ExpectedPorts } from "../../../src/cluster
 import { sftpPort } from "../../../src/cluster/firewall/desired/flows.ts";
 import type { PortScanner } from "../../../src/core/run/services.ts";
 
-/** SSH and SFTP: open to some networks only, of which the bot's may be one. */
+/** The ports of SSH and SFTP. They are open to some networks only, and the bot's network may be among those. */
 const restrictedPorts = [322, sftpPort];
 
 interface OutsideProbes {
   /** Differences from the flow matrix that count as a fault of the cluster. */
   readonly wrong: readonly string[];
-  /** What the probes have shown otherwise, and what they could not. */
+  /** Says how many probes matched the flow matrix, or why the probes from outside prove nothing. */
   readonly sentence: string;
 }
 
-/** Probes public addresses as a stranger, or else as far as that can be done from the bot's usual address. */
+/**
+ * Probes the cluster's public addresses from an address that the firewalls do not know. If the scanner has no such
+ * address, probes what it can from the bot's usual address.
+ */
 export async function probeFromOutside(
   scanner: PortScanner,
   wanted: readonly ExpectedPorts[],
@@ -29,7 +32,8 @@ export async function probeFromOutside(
   if (own === null) return { wrong: [], sentence: "Nothing was probed from outside." };
   const allowed = wanted.map((one) => ({ ...one, opened: [...(one.opened ?? []), ...restrictedPorts] }));
   const [difference] = reachabilityMismatches("Nonet", allowed, own);
-  // Nobody has chosen this network for scans: offices block ports, and home routers answer on some themselves.
+  // A mismatch is no fault here, because the bot's network was not chosen for scans: offices block ports, and home
+  // routers answer on some ports themselves.
   const sentence =
     difference === undefined
       ? `So do ${probes} from Nonet's own address; to probe SSH and SFTP as a stranger, set NONET_SCAN_FROM.`

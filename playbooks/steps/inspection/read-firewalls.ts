@@ -28,7 +28,7 @@ export function readFirewalls(
 export function checkFirewalls(cluster: Cluster, observations: readonly FirewallObservation[]): FirewallReport {
   const reports = observations.map(({ node, observed }): FirewallReport => {
     if (observed.known) return firewallReport(cluster, node, observed.value);
-    // Unread rules may be open to everybody, so they come first.
+    // A firewall that could not be read may be open to everybody, so this finding ranks first.
     return { findings: [{ rank: 0, level: "unknown", message: `${node.name}: ${observed.why}` }] };
   });
   return {

@@ -28,7 +28,7 @@ import { findSyncProblems } from "../../../src/cluster/pair/checks/sync/problems
 
 const kind = "replication";
 
-/** What the last inspection has stored. Only this inspection writes it, so the states are taken as they are. */
+/** The snapshot that the last replication inspection stored. Nothing else writes it, so `states` is not validated. */
 const StoredSnapshot = z.object({
   writer: z.string().nullable(),
   writerSince: z.string().optional(),
@@ -53,7 +53,8 @@ export async function replicationReport(context: PlanContext, cluster: Cluster):
   const writer = writers.length === 1 ? writers[0] : undefined;
   const last = await services.snapshots.last(name, kind);
   const before = StoredSnapshot.safeParse(last?.facts).data;
-  // The role may have moved there and back between two inspections. What the standby wrote meanwhile is not errant.
+  // The active role may have moved to the standby and back between two inspections. The transactions that the standby
+  // wrote meanwhile are not errant, so the old baseline is dropped.
   const [writerSince] = observations.flatMap(({ pair }) => valueIfKnown(pair)?.writerSince ?? []);
   const isSameTerm = before?.writer === writer && before?.writerSince === writerSince;
   const baseline = isSameTerm ? before : undefined;
@@ -62,13 +63,14 @@ export async function replicationReport(context: PlanContext, cluster: Cluster):
   const findings = [
     ...findDatabaseProblems(cluster, observations, writer, baseline?.since),
     ...findSyncProblems(name, "db", observations),
-    // A database that does not answer is named already.
+    // A database that does not answer already has a finding, so its unknown settings get none.
     ...toFindings(databaseStates(observations).length === 2 ? settings : { ...settings, unknownReasons: [] }),
     ...describeMissing(observations),
     ...describeUnprotected(observations.flatMap(({ unprotected }) => valueIfKnown(unprotected) ?? [])),
     ...(writer === undefined ? [createFinding("unknown", "Pacemaker does not report the active database")] : []),
   ];
-  // One that is slow to apply what it gets has too little of something.
+  // A database that is slow to apply replicated writes is short of some resource, so its node is offered for
+  // inspection.
   const slow = observations.filter((reply) => findings.some(({ about }) => about === `lag ${reply.node.name}`));
   const changes = replicationChanges(before, now, services.clock.now() - Date.parse(last?.at ?? ""));
   const table = replicationTable(observations, writer);
@@ -84,7 +86,7 @@ export async function replicationReport(context: PlanContext, cluster: Cluster):
       ...settings.alerts.flatMap(({ next }) => next ?? []),
       ...slow.map(({ node }) => ({ command: `/inspect node ${name} ${node.name}`, label: `Inspect ${node.name}` })),
     ],
-    // The diff has both databases side by side, too.
+    // The card omits the table when there is a diff, which also shows both databases side by side.
     table: changes.length === 0 ? table : { ...table, card: { columns: [], rows: [] } },
     diff: [...changes, ...settings.alerts.flatMap(({ diff = [] }) => diff)],
   };

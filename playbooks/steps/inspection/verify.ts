@@ -25,13 +25,16 @@ import { probeFromOutside } from "./probe-from-outside.ts";
 
 export interface VerificationResult {
   readonly ok: boolean;
-  /** What shows more of each failed check, and how to mend it. */
+  /** The commands that show the details of each failed check, and how to mend it. */
   readonly next: readonly SuggestedCommand[];
   readonly failed: readonly string[];
   readonly results: Readonly<Record<string, boolean>>;
 }
 
-/** Checks in their order: later ones can only pass after earlier ones. Those in one group run in parallel. */
+/**
+ * The checks, in groups that run in order, because later checks can pass only after earlier checks have. The checks of
+ * one group run in parallel.
+ */
 const groups: readonly (readonly { name: string; title: string; verify: Verify; help: string }[])[] = [
   [{ name: "truth", title: "addresses and replication", verify: patiently(checkConsistency), help: "/cluster status" }],
   [{ name: "page", title: "the page", verify: patiently(fetchPages), help: "/cluster status" }],
@@ -48,7 +51,7 @@ function patiently(check: Verify): Verify {
   return (context, cluster, fresh) => waitUntilTrue(context.services, context, () => check(context, cluster, fresh));
 }
 
-/** What a run has done, with the result of the verification. */
+/** Formats the verdict of a run from what it has `done` and the result of the verification. */
 export const formatVerified = (done: string, { ok, failed }: VerificationResult, last: LastInspection): string =>
   ok ? formatChecked(done, last) : `${done}, but these checks failed: ${failed.join(" ")}`;
 
@@ -105,8 +108,8 @@ async function checkNagiosState(context: PlanContext, cluster: Cluster): Promise
 }
 
 /**
- * Probes all ports of the flow matrix, and all that any node listens on, between all nodes and from the internet. Without
- * `fresh` nodes at either end, connections are skipped.
+ * Probes all ports of the flow matrix, and all ports on which any node listens, between all nodes and from the
+ * internet. Connections without a `fresh` node at either end are skipped.
  */
 async function verifyFlows(context: PlanContext, whole: Cluster, fresh: readonly Node[]): Promise<Condition> {
   const cluster = { ...whole, nodes: whole.nodes.filter(isInService) };

@@ -17,22 +17,26 @@ import { isAboutLag } from "../../../src/cluster/database/checks/databases.ts";
 import type { HealthBaseline } from "../health-checks.ts";
 import { roleSteps } from "../roles.ts";
 
-/** Whether a node is back, and otherwise what leads on. Earlier versions failed the step instead, and stored nothing. */
+/**
+ * Whether a node is back in service and, if not, the commands to suggest. The default is for runs of earlier versions
+ * of Nonet, which stored no value and failed the step instead.
+ */
 const Admission = Condition.extend({ next: z.array(SuggestedCommand) }).default({ ok: true, sentence: "", next: [] });
 type Admission = z.infer<typeof Admission>;
 
 interface AdmissionOptions {
-  /** Ends a person's drain, too. */
+  /** The node is being rejoined, which also ends a drain that a person ordered. */
   readonly isRejoin?: boolean;
-  /** How well a web server worked before it was taken out; without it, it has to work as well as the others. */
+  /** The health of a web server before it was taken out. If absent, it has to work as well as the other web servers. */
   readonly baseline?: HealthBaseline | undefined;
 }
 
 const settleMs = 180_000;
 
 /**
- * The one way back into service, as a step. A web server has to work before it gets visitors; a node of a pair gets none, and its sync
- * guard decides when it may take over. Then the cluster has to use the node.
+ * Puts a node back into service, as one step; every return goes through here. A web server has to pass its health
+ * checks before it gets visitors. A node of a pair gets no visitors by being admitted, and its sync guard decides when
+ * it may take over. The step then waits until the cluster uses the node again.
  */
 export function admitNode(
   run: Run,
@@ -42,14 +46,14 @@ export function admitNode(
 ): Promise<Admission> {
   const { findBaseline, catchUp, describeDelay, computeAdmissionMs } = roleSteps[node.role];
   const name = isRejoin ? "prove" : `whole ${node.name}`;
-  // A run that is cancelled still ends a short pause.
+  // A baseline means a short pause of a web server, which even a cancelled run has to end.
   const step = { name, title: `Verify that ${node.name} is back`, node: node.name, isCleanup: baseline !== undefined };
   return run.step({ ...step, value: Admission }, async (context) => {
     if (findBaseline !== undefined) {
       const expected = baseline ?? (await findBaseline(context, cluster, node));
       const { ok, sentence } = await waitUntilHealthy(context, cluster, node, expected, settleMs);
       const logs = { command: `/inspect logs ${cluster.blueprint.name} ${node.name}`, label: "Show the log" };
-      // The cause may be on other nodes, such as a storage that does not let it in.
+      // The cause may be on other nodes, such as an NFS server that does not let this web server in.
       const repairs = (["different", "altered"] as const).map((trouble) =>
         findWayOut(trouble, cluster.blueprint.name, node.name),
       );
@@ -84,8 +88,9 @@ export function admitNode(
 }
 
 /**
- * What keeps the cluster from relying on a node, and the commands that end it.
- * @param isRejoin counts all that is wrong with the node itself; a run answers only for what its work may have disturbed
+ * Finds the problems that keep the cluster from relying on a node, and the commands that fix them.
+ * @param isRejoin counts every problem of the node itself; otherwise only those count that a run's maintenance may have
+ *   caused
  */
 export async function findNodeProblems(
   context: PlanContext,
@@ -96,7 +101,8 @@ export async function findNodeProblems(
   const { listAvoiding } = roleSteps[node.role];
   const avoiding = listAvoiding !== undefined && isInService(node) ? await listAvoiding(context, cluster, node) : [];
   const unused = avoiding.map((lb) => degraded(`${lb} does not use ${node.name}`));
-  // A rejoin ends marks and rules; only a build adds a web server that a load balancer does not know.
+  // A rejoin removes nginx's `down` marks and the firewall's drain rules; only a build adds a web server that a load
+  // balancer does not know.
   const ways =
     unused.length === 0
       ? []

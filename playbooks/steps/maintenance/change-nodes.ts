@@ -9,9 +9,9 @@ import { withNodeInMaintenance } from "./with-node-in-maintenance.ts";
 
 /** The node whose turn it is. */
 export interface NodeTurn {
-  /** The run, for the steps of this node. */
+  /** The run, with the node's name added to the names of its steps. */
   readonly run: Run;
-  /** With the nodes that were changed so far, and this one, as they are wanted. */
+  /** The cluster in which this node, and the nodes that were changed before it, have their wanted settings. */
   readonly cluster: Cluster;
   readonly node: Node;
 }
@@ -19,16 +19,16 @@ export interface NodeTurn {
 interface NodeChanges {
   readonly measure: Measure;
   readonly change: (turn: NodeTurn) => Promise<void>;
-  /** Done while the node is still in service. */
+  /** Runs before `change`, while the node is still in service. */
   readonly prepare?: (turn: NodeTurn) => Promise<void>;
   /** The command that returns a node to service after a failure, if it is not a rejoin. */
   readonly again?: string;
 }
 
 /**
- * Changes nodes one after the other, the standby node of a pair before the active one. Each is out of service meanwhile, and
- * back and in sync before the next one. Returns their names in that order.
- * @param nodes as they are wanted
+ * Changes nodes one after the other, the standby of a pair before the active node. Each node is out of service during
+ * its change, and is back and in sync before the next node leaves. Returns their names in that order.
+ * @param nodes the nodes to change, with their wanted settings
  */
 export async function changeNodes(
   run: Run,

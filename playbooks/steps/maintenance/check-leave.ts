@@ -26,7 +26,10 @@ export async function planLeave(context: PlanContext, cluster: Cluster, node: No
   return leave;
 }
 
-/** The drain of a web server, or the failover that comes first when the node is active in its pair, as part of a plan. */
+/**
+ * The entry in a plan for taking a node out: the drain of a web server, or the failover of a node that is active in its
+ * pair. Empty for other nodes.
+ */
 export function plannedRoleChange(cluster: Cluster, node: Node, { active }: LeaveAssessment): PlannedChange[] {
   if (node.role === "web") return [plannedDrain(node.name)];
   const peer = peerOf(cluster, node);
@@ -36,11 +39,11 @@ export function plannedRoleChange(cluster: Cluster, node: Node, { active }: Leav
 /** What visitors notice while a node is out of service. */
 export function describeLeaveImpact({ name, role }: Node, { active, waits }: LeaveAssessment): string {
   if (active === true && isPairRole(role)) return joinSentences("One failover.", roleSteps[role].move.impact, waits);
-  // Only called once the checks have shown that the cluster runs without it.
+  // This is only called once the checks have shown that the cluster runs without the node.
   return `No outage expected, but less redundancy while ${name} is out of service.`;
 }
 
-/** The same check as a step of a run. @throws OpsError the first check that fails */
+/** Checks, as a step of a run, that a node can be taken out of service. @throws OpsError the first check that fails */
 export async function checkLeave(run: Run, cluster: Cluster, node: Node): Promise<LeaveAssessment> {
   const title = `Check if ${node.name} can be taken down`;
   return run.step({ name: `leave ${node.name}`, title, node: node.name, value: LeaveAssessment }, async (context) => {
@@ -49,7 +52,10 @@ export async function checkLeave(run: Run, cluster: Cluster, node: Node): Promis
   });
 }
 
-/** The check for a short pause of a web server, as a step: one stand-in is enough, and a refusal is a result. */
+/**
+ * Checks, as a step, that a web server can pause briefly. A single other working web server is enough, and a refusal is
+ * returned instead of thrown.
+ */
 export function checkPause(run: Run, cluster: Cluster, web: Node): Promise<LeaveAssessment> {
   const step = { name: `leave ${web.name}`, title: `Find a stand-in for ${web.name}`, node: web.name };
   return run.step({ ...step, value: LeaveAssessment }, async (context) => {

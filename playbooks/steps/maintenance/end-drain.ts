@@ -26,14 +26,18 @@ import { setServiceState, backInService, enforceState, plannedState, resumeServi
 import { withStepSuffix } from "../steps-of-node.ts";
 import { withServicesStopped } from "./with-node-in-maintenance.ts";
 
-/** The node's own configuration. Replication starts only after the data was compared. */
+/**
+ * The stages of a node's own configuration, without Pacemaker's, which the pair shares. Replication is left out too,
+ * because it may start only after the data was compared.
+ */
 const stagesOf: StagesOf = (cluster, node, secrets) =>
   desiredState(cluster, node, secrets)
     .flatMap(({ name, stages }) => (name === "pair" ? [] : stages))
     .filter(({ items }) => items.every(({ operation }) => operation !== replication));
 
 /**
- * The plan that returns a node that is out: it gets the configuration of the last build first, unless the cluster needs it now.
+ * Plans the return of a node that is out of service. The node first gets the configuration of the last build, unless
+ * its pair needs it right now.
  * @param isOff whether its machine has to boot
  */
 export async function planDrainEnd(
@@ -51,7 +55,7 @@ export async function planDrainEnd(
     return { summary, changes: [state] };
   }
   const rollout = isOff ? undefined : await planRollout(context, { cluster, nodes: [node], stagesOf });
-  // Nothing that it does there interrupts visitors.
+  // Only this node's changes are listed: it is out of service, so none of them interrupts visitors.
   const own = rollout?.changes.filter((change) => change.node === node.name) ?? [plannedRestore(node, "off")];
   const compared =
     own.length === 0
@@ -60,23 +64,30 @@ export async function planDrainEnd(
   return { summary: joinSentences(start, compared), changes: [state, ...own] };
 }
 
-/** That a node which is out gets the configuration of the last build, with all restarts that this needs. */
+/**
+ * The entry in a plan which says that a node out of service gets the configuration of the last build, with all restarts
+ * that this needs.
+ */
 export const plannedRestore = (node: Node, have: string): PlannedChange => ({
   ...unknownNodeChange(node, have),
   disruption: "outage",
 });
 
-/** Whether it is the only node of its pair that could serve. */
+/** Whether a node is the only one of its pair that could serve, because its peer is unreachable or not active. */
 async function isNeededNow(context: PlanContext, cluster: Cluster, node: Node): Promise<boolean> {
   const peer = peerOf(cluster, node);
   if (peer === undefined) return false;
-  // Visitors may be waiting, so a silent peer does not get the time of a busy one.
+  // Visitors may be waiting, so a quick test for an unreachable peer comes before the slow query that allows for a busy
+  // peer.
   if ((await findSilence(context, cluster, peer)) !== null) return true;
   const status = await queryFact(context, cluster, peer, pairStatus, slowQueryTimeouts);
   return !status.known || currentHolder(status.value) !== peer.name;
 }
 
-/** Does what that plan says. The node stays out unless it passes all checks, or its pair needs it now. */
+/**
+ * Carries out the plan of `planDrainEnd`. The node stays out of service unless it passes all checks, or its pair needs
+ * it right now.
+ */
 export async function endDrain(
   outer: Run,
   cluster: Cluster,
@@ -98,7 +109,7 @@ export async function bringUpToDate(run: Run, cluster: Cluster, node: Node): Pro
   const isPlanned = hasPlannedChange(run, node, stages);
   const step = { ...nodeStep(node, "look", "Look at the configuration"), value: z.boolean() };
   const needsStandby = await run.step(step, async (context) => {
-    // However urgent its return is, a key that was taken away must not come back with it.
+    // However urgent the node's return is, an SSH key of root that was revoked meanwhile must not come back with it.
     await convergeNode(context, cluster, node, asProcedure([rootKeysStage(cluster)]));
     const { changes } = await planRollout(context, { cluster, nodes: isPlanned ? [node] : [], stagesOf });
     const value = isPairRole(node.role) && changes.some(({ disruption }) => disruption === "outage");
@@ -125,13 +136,19 @@ export async function bringUpToDate(run: Run, cluster: Cluster, node: Node): Pro
   });
 }
 
-/** No plan names the start of a service that ran until the standby. */
+/**
+ * Lets a stage start systemd units that the plan does not list. They still ran when the plan was made, and only
+ * Pacemaker's standby mode has stopped them.
+ */
 const allowStarts = (stage: Stage): Stage => ({
   ...stage,
   items: stage.items.map((item) => (item.operation === unit ? procedureItem(item) : item)),
 });
 
-/** Without an active peer there is nothing to compare with. The sync guard still keeps a node that lacks writes from taking over. */
+/**
+ * Ends the drain at once if the node's peer is not active, because there is then no data to compare with. The sync
+ * guard still keeps a node that lacks writes from taking over.
+ */
 function releaseIfNeeded(run: Run, cluster: Cluster, node: Node): Promise<void> {
   return run.step(
     { name: "needed", title: `Check if ${node.name} is needed now`, node: node.name },
@@ -145,7 +162,10 @@ function releaseIfNeeded(run: Run, cluster: Cluster, node: Node): Promise<void> 
   );
 }
 
-/** Leaves a node to people again after `bringUpToDate`, if it is still drained. */
+/**
+ * Applies a node's drain again after `bringUpToDate`, if it is still drained, so that Pacemaker leaves the node to
+ * people.
+ */
 export function keepState(run: Run, cluster: Cluster, node: Node): Promise<void> {
   return run.step({ ...nodeStep(node, "keep state", "Keep the state"), isCleanup: true }, async (context) => {
     await enforceState(context, cluster, node);

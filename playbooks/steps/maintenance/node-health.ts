@@ -5,8 +5,8 @@ import { runHealthChecks, type HealthBaseline } from "../health-checks.ts";
 import { roleSteps } from "../roles.ts";
 
 /**
- * What does not work on a node, by the name of the check.
- * @param running the units of sites that ran before a change
+ * Runs the health checks of a node. Returns its problems, keyed by the name of the check.
+ * @param running the systemd units of the sites that ran before a change
  */
 export const findHealthProblems = (
   context: PlanContext,
@@ -16,7 +16,7 @@ export const findHealthProblems = (
 ): Promise<Record<string, string>> =>
   runHealthChecks(context, cluster, node, roleSteps[node.role].listHealthChecks(cluster, node, running));
 
-/** Waits until every check passes that passed before. */
+/** Waits until a node passes all health checks, except those that the baseline `turn` lists as failing. */
 export function waitUntilHealthy(
   context: PlanContext,
   cluster: Cluster,

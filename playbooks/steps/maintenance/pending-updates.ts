@@ -55,8 +55,9 @@ export const hasPendingUpdates = ({ packages, restarts: { machine, services } }:
   packages.length + machine.length + services.length > 0;
 
 /**
- * Divides what is pending into what a plan has approved, and the names of the other packages. An approved version that a newer one has
- * replaced is among the others, because Debian's archives do not keep it.
+ * Divides the pending updates into those that a plan has approved (`due`), and the names of the other packages
+ * (`left`). A package whose approved version has been replaced by a newer version counts as `left`, because Debian's
+ * archives do not keep the old version.
  */
 export function selectApproved(pending: readonly PendingUpdates[], approved: readonly PlannedChange[]) {
   const isApproved = (node: string, { name, candidate }: Update) =>
@@ -80,14 +81,17 @@ function requireKnown<T>(node: Node, observed: Observed<T>): T {
   });
 }
 
-/** The nodes that an upgrade takes: neither a drained one, nor one that serves alone because of a drain. */
+/**
+ * Lists the nodes that an upgrade may take out of service: not drained nodes, and not a node that serves alone because
+ * all others of its role are drained.
+ */
 export const listUpgradable = (cluster: Cluster): Node[] =>
   cluster.nodes.filter((node) => {
     const others = nodesWith(cluster, node.role).filter((other) => other !== node);
     return !isDrained(node) && (others.length === 0 || !others.every(isDrained));
   });
 
-/** Names the other nodes; empty without any. */
+/** Says which nodes an upgrade skips because of a drain; empty if it skips none. */
 export function describeSkipped(cluster: Cluster): string {
   const taken = listUpgradable(cluster);
   const skipped = cluster.nodes.flatMap((node) => (taken.includes(node) ? [] : node.name));

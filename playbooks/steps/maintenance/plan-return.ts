@@ -19,7 +19,8 @@ export const plannedRejoin = ({ name }: Node, have: string): PlannedChange => ({
 });
 
 /**
- * Plans what has to happen before the data of a node can be compared. `null` if it runs, is in service, and Pacemaker may use it.
+ * Plans what has to happen before the data of a returning node can be compared with its peer's. Returns `null` if the
+ * node runs, is in service, and Pacemaker may use it.
  * @throws OpsError `host_down`, `does_not_answer` or `other_way` if something else must happen first
  */
 export async function planReturn(context: PlanContext, cluster: Cluster, node: Node): Promise<PlanDetails | null> {

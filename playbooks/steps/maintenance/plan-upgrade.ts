@@ -45,11 +45,12 @@ export async function planUpgrade(context: PlanContext, name: string): Promise<P
   const pending = sortForUpgrade(observation, listUpgradable(cluster)).flatMap((node) =>
     found.filter((one) => one.node === node.name && hasPendingUpdates(one)),
   );
-  // The lists change every day. A run for later keeps its plan, and installs what is left of it.
+  // The package lists change every day. A scheduled run keeps its approved plan, and installs those of its updates that
+  // are still pending.
   const approved = context.scheduledPlan?.changes;
   const due = approved === undefined ? pending : selectApproved(pending, approved).due;
   for (const { node } of due) await requireHealthyPair(context, observation, findNode(cluster, node));
-  // An upgrade that stopped at a node goes on once that one is back.
+  // If an earlier upgrade stopped and left a node out of service, this upgrade first returns that node.
   const returning = cluster.nodes.filter(
     (one) => isLeftOut(one) && due.length > 0 && due.every(({ node }) => node !== one.name),
   );
@@ -82,8 +83,8 @@ export function sortForUpgrade(observation: ClusterObservation, nodes: readonly 
 }
 
 /**
- * Checks that a node can be taken out of service, and that its pair has no problems. Allows a node in standby, because stopped
- * work on one node after the other leaves one that way and must be able to continue.
+ * Checks that a node can be taken out of service, and that its pair has no problems. A node in Pacemaker's standby mode
+ * is allowed, because an interrupted node-by-node run leaves a node in that mode, and must be able to continue.
  * @throws OpsError `not_whole`, or the first check that fails
  */
 export async function requireHealthyPair(

@@ -25,13 +25,19 @@ import type { RejoinOutcome, ReturningNode } from "../pair/returning-node.ts";
 import { roleSteps } from "../roles.ts";
 
 export interface ReturnOptions {
-  /** Whether a person's drain ends, too. */
+  /** Whether a drain that a person ordered ends, too. */
   readonly endsDrain?: boolean;
-  /** Synchronizes a standby instead of the usual rejoin, and is also called if Pacemaker could not start its service. */
+  /**
+   * Synchronizes a standby in place of the usual rejoin. It is called even if Pacemaker could not start the node's
+   * service; `hasStarted` is then `false`.
+   */
   readonly repair?: (run: Run, pair: ReturningNode, hasStarted: boolean) => Promise<RejoinOutcome>;
 }
 
-/** Boots a node that was off, has Pacemaker use it, synchronizes its data with that of its peer, and only then admits it. */
+/**
+ * Returns a node to service: boots it if it is off, lets Pacemaker use it, synchronizes its data with its peer's, and
+ * only then admits it.
+ */
 export async function returnToService(
   run: Run,
   cluster: Cluster,
@@ -62,7 +68,7 @@ export async function bootNode(run: Run, cluster: Cluster, node: Node): Promise<
     await waitForFencing(context, cluster, node);
     const status = await readPowerState(context, cluster, node);
     const isOn = status === "running";
-    // For a machine that runs, this only waits for Linode's pending jobs, so a failing API need not hold it up.
+    // For a running machine, `boot` only waits for Linode's pending jobs, so a failure of the API can be ignored.
     await services.cloud.boot(node.linodeId, context).catch((error: unknown) => {
       if (!isOn || context.signal.aborted) throw error;
     });
@@ -118,7 +124,10 @@ function findActiveNode(run: Run, cluster: Cluster, node: Node): Promise<string>
   });
 }
 
-/** What helps a peer that does not answer, without which the pair cannot become complete; `null` when it answers. */
+/**
+ * Checks, as a step, that a node's peer answers, because the pair cannot become complete without it. Returns `null` if
+ * it does, and otherwise the commands to suggest.
+ */
 function findSilentPeer(run: Run, cluster: Cluster, node: Node, peer: Node): Promise<SuggestedCommand[] | null> {
   const title = `Check that ${peer.name} answers`;
   return run.step({ name: "peer", title, value: z.array(SuggestedCommand).nullable() }, async (context) => {
@@ -132,10 +141,13 @@ function findSilentPeer(run: Run, cluster: Cluster, node: Node, peer: Node): Pro
   });
 }
 
-/** What fails again on a node, and the commands that lead on from there. */
+/** Describes a resource that failed to start again after Pacemaker's cleanup, with the commands to suggest. */
 const RepeatedFailure = z.object({ said: z.string(), next: z.array(SuggestedCommand) });
 
-/** Ends standby and maintenance of a node, and has Pacemaker forget what failed there; `null` if it can use the node now. */
+/**
+ * Ends Pacemaker's standby and maintenance modes of a node, and clears its failed actions. Returns `null` if Pacemaker
+ * can use the node now, and otherwise the failure that came back.
+ */
 function removeObstacles(
   run: Run,
   cluster: Cluster,
@@ -176,7 +188,10 @@ function removeObstacles(
   });
 }
 
-/** Returns the nodes that an earlier run left out, as far as the plan says so, and counts them. One that does not pass stays out. */
+/**
+ * Returns to service the nodes that an earlier run left out, if the plan lists them. A node that fails its checks stays
+ * out. The result is the number of nodes that were tried.
+ */
 export async function returnLeftOut(run: Run, cluster: Cluster): Promise<number> {
   const nodes = listPlannedAs(run, cluster, backInService);
   for (const node of nodes) await returnToService(withStepSuffix(run, ` to return ${node.name}`), cluster, node);

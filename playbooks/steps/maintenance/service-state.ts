@@ -9,11 +9,12 @@ import { updateInventory } from "../machines/create.ts";
 import { configurePair } from "../pair/member.ts";
 import { roleSteps } from "../roles.ts";
 
-// The inventory says whether a node is out. Load balancers and Pacemaker are made to follow it, and end a drain in time without the bot.
+// The inventory stores whether a node is out of service. Load balancers and Pacemaker are configured to match it, and
+// they end a drain at its expiry by themselves, without the bot.
 
 const stateOperation = "service state";
 
-/** A new state of a node, as part of a plan. @param want completes “web1 is …” */
+/** The entry in a plan for a node's new service state. @param want completes “web1 is …” */
 export const plannedState = (node: Node, want: string): PlannedChange => ({
   node: node.name,
   operation: stateOperation,
@@ -25,7 +26,10 @@ export const plannedState = (node: Node, want: string): PlannedChange => ({
 
 export const backInService = "back in service";
 
-/** The nodes that the plan of a run gives this state. Unlike their stored state, that is the same when the run is resumed. */
+/**
+ * Lists the nodes to which a run's plan gives the service state `want`. Unlike their stored state, the plan does not
+ * change when the run is resumed.
+ */
 export const listPlannedAs = (run: Run, { nodes }: Cluster, want: string): Node[] =>
   nodes.filter(({ name }) =>
     run.coverage?.plan?.changes.some(
@@ -34,8 +38,9 @@ export const listPlannedAs = (run: Run, { nodes }: Cluster, want: string): Node[
   );
 
 /**
- * Takes a node that is not active out or, without `drain`, returns it. It is stored as out for as long as any part of that may be in
- * place. Returns the load balancers in service that did not answer.
+ * Takes a node out of service or, if `drain` is undefined, returns it. The node must not be the active node of a pair.
+ * The inventory lists it as out for as long as any part of the drain may be in effect. Returns the load balancers in
+ * service that did not answer.
  */
 export async function setServiceState(
   context: PlanContext,
@@ -59,11 +64,17 @@ export async function setServiceState(
   return silent;
 }
 
-/** Makes the cluster follow the stored state of a node. Returns the load balancers in service that did not answer. */
+/**
+ * Configures load balancers or Pacemaker to match a node's stored service state. Returns the load balancers in service
+ * that did not answer.
+ */
 export const enforceState = async (context: PlanContext, cluster: Cluster, node: Node): Promise<string[]> =>
   applyState(context, await loadCurrentStates(context, cluster), node);
 
-/** Has Pacemaker run the services of a drained node, until its state is enforced again. It still cannot become active. */
+/**
+ * Ends Pacemaker's maintenance mode of a drained node, so that its services run until `enforceState` is called. The
+ * node still cannot become active.
+ */
 export async function resumeServices(context: PlanContext, cluster: Cluster, node: Node): Promise<void> {
   if (!isPairRole(node.role) || !isDrained(await loadCurrentState(context, cluster, node))) return;
   await configurePair(context, cluster, node, [desiredItem(drainMaintenance, { node: null, until: null })]);

@@ -51,7 +51,7 @@ export async function switchRole(run: Run, cluster: Cluster, role: PairRole, to:
 
 const arrival: RolePostcondition = { name: "address", title: "floating address", verify: verifyAddress };
 
-/** Only the active node has the floating address, and no location constraint of the move is left. */
+/** Checks that only the new active node has the floating address, and that the failover left no location constraint. */
 async function verifyAddress(context: PlanContext, cluster: Cluster, move: PlannedRoleMove): Promise<Condition> {
   const { role, from, to } = move;
   const { address } = cluster.floating[role];
@@ -72,7 +72,10 @@ async function verifyAddress(context: PlanContext, cluster: Cluster, move: Plann
   return { ok: false, sentence: `Pacemaker differs from the planned state: ${fields}.` };
 }
 
-/** For the plan of a run that moves the services of these roles on its way. Empty if there is nothing to say. */
+/**
+ * Warns, for the plan of a run that fails these roles over, of data that may differ on the standby and of work that the
+ * failovers would wait for. Empty if there is nothing to say.
+ */
 export async function describeMoves(context: PlanContext, cluster: Cluster, moved: readonly Role[]): Promise<string> {
   const sentences: (string | undefined)[] = [];
   for (const role of pairRoles.filter((one) => moved.includes(one))) {

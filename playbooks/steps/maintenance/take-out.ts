@@ -16,22 +16,23 @@ import { resumeServices, setServiceState } from "./service-state.ts";
 import type { Patience } from "../role-steps.ts";
 import { roleSteps } from "../roles.ts";
 
-/** Who takes a node out, and how patiently. */
+/** Why a node is taken out of service, and how long to wait for its last requests. */
 export interface Departure extends Patience {
-  /** A person's drain, or the reason for which the run itself needs the node. */
+  /** The drain that a person ordered or, as a string, the reason why the run itself takes the node out. */
   readonly order: Drain | string;
 }
 
 interface Departed {
-  /** Load balancers in service that did not answer, and would still use it. */
+  /** Load balancers in service that did not answer, and so may still send requests to the node. */
   readonly silent: readonly string[];
-  /** Why a web server is not idle; `null` if it is. */
+  /** Describes the connections that a web server still has; `null` if the node is idle. */
   readonly busy: string | null;
 }
 
 /**
- * The one way out of service, for people and runs: an active node hands over, its state is stored, and the cluster stops using it.
- * If that fails, or visitors do, the node is put back.
+ * Takes a node out of service; every drain by a person or a run goes through here. An active node first fails over,
+ * then the node's state is stored, and the cluster stops using it. If that fails, or sites begin to fail for visitors,
+ * the node is put back into service.
  * @throws OpsError `visitors_fail`, `not_drained`, or what a step throws
  */
 export async function takeOut(
@@ -57,7 +58,10 @@ export async function takeOut(
   }
 }
 
-/** PHP needs a moment to reach a role that has just moved. */
+/**
+ * Milliseconds for which sites may fail after a node has left: PHP needs a moment to reach a service that has just
+ * moved.
+ */
 const failoverMs = 15_000;
 
 function leaveService(run: Run, cluster: Cluster, node: Node, leave: LeaveAssessment, { order }: Departure) {
@@ -81,7 +85,10 @@ function leaveService(run: Run, cluster: Cluster, node: Node, leave: LeaveAssess
   });
 }
 
-/** Nothing was done to the node yet, so it needs no check. */
+/**
+ * Returns a node to service after taking it out has failed. No work was done on the node yet, so it needs no health
+ * check.
+ */
 function putBack(run: Run, cluster: Cluster, node: Node, { member }: LeaveAssessment): Promise<void> {
   const step = { name: `put back ${node.name}`, title: `Put ${node.name} back`, node: node.name, isCleanup: true };
   return run.step(step, async (context) => {
@@ -91,7 +98,10 @@ function putBack(run: Run, cluster: Cluster, node: Node, { member }: LeaveAssess
   });
 }
 
-/** Adds to a failure that its node stays out, and the button that ends this. @param again the command that returns the node */
+/**
+ * Extends an error with the note that the node stays out of service, and with a button that returns the node.
+ * @param again the command that returns the node
+ */
 export function toLeftOutError({ blueprint }: Cluster, node: Node, error: unknown, again = "/node rejoin"): OpsError {
   const failure = toFailure(error);
   const command = `${again} ${blueprint.name} ${node.name}`;

@@ -20,8 +20,9 @@ import type { HealthBaseline } from "../health-checks.ts";
 import { roleSteps } from "../roles.ts";
 
 /**
- * Takes a node out of service during `work`, if the cluster runs without it, and returns it afterwards. One that a person has drained
- * stays out. Returns the cluster without web servers that never served.
+ * Takes a node out of service during `work`, if the cluster runs without it, and returns it afterwards. A node that a
+ * person has drained stays out. The result is the cluster without the web servers that an interrupted scaling left
+ * unfinished.
  * @param again the command that returns the node after a failure, if a rejoin does not: `/node replace`
  * @throws OpsError the failure, with the state of the node
  */
@@ -51,10 +52,16 @@ export async function withNodeInMaintenance(
   return serving;
 }
 
-/** Load balancers keep a connection for 15 s at most. PHP lets running requests finish when it restarts, so nothing is cut off. */
+/**
+ * Milliseconds to wait for the connections of a paused web server. Load balancers keep a connection for 15 s at most.
+ * PHP lets running requests finish when it restarts, so nothing is cut off.
+ */
 const pauseWaitMs = 20_000;
 
-/** The same for a short pause of a web server. Without another one to stand in, the work is done all the same, and requests wait. */
+/**
+ * Takes a web server out of service for a short piece of `work`, and returns it afterwards. If no other web server can
+ * stand in, the work is done while it stays in service, and requests wait.
+ */
 export async function withWebPaused(
   run: Run,
   cluster: Cluster,
@@ -71,7 +78,10 @@ export async function withWebPaused(
   await requireAdmission(run, cluster, web, baseline);
 }
 
-/** Has Pacemaker stop the services of a node that is out already, so that it takes no restart for a failure. The node stays out. */
+/**
+ * Has Pacemaker stop the services of a node during `work`, so that Pacemaker does not mistake a restart for a failure.
+ * The node is already out of service, and stays out.
+ */
 export async function withServicesStopped(
   run: Run,
   cluster: Cluster,
@@ -113,7 +123,10 @@ export async function requireAdmission(
 /** Milliseconds for Pacemaker to stop all resources of a node. */
 const stopMs = 420_000;
 
-/** Waits until the peer reports that no resource runs on a node. One that does not stop is found here, not during a shutdown. */
+/**
+ * Waits until the peer reports that no Pacemaker resource runs on a node. A resource that does not stop is thus noticed
+ * here, and not during a shutdown.
+ */
 async function waitUntilStopped(run: Run, cluster: Cluster, node: Node, peer: Node): Promise<void> {
   await run.step(nodeStep(node, "empty", "Wait for resources to stop"), async (context) => {
     let fenced = false;
@@ -143,11 +156,11 @@ async function waitUntilStopped(run: Run, cluster: Cluster, node: Node, peer: No
   });
 }
 
-/** Ends the standby of a node, and has all of its services run again. */
+/** Ends Pacemaker's standby mode of a node, and has all of its services run again. */
 async function startServices(run: Run, cluster: Cluster, node: Node): Promise<void> {
   if (isPairRole(node.role)) await leaveStandby(run, cluster, node);
   await waitUntilRunning(run, cluster, node);
-  // A drained node is left to people.
+  // On a drained node, `resume` (such as starting replication) is left to people.
   if (!isDrained(node)) await roleSteps[node.role].resume?.(run, cluster, node);
 }
 

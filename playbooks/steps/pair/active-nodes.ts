@@ -25,13 +25,13 @@ export async function findActiveNode(
   const nodes = nodesWith(cluster, role);
   const found = nodes.find(({ name }) => active.has(name));
   if (found !== undefined) return found;
-  // A busy node misses the few seconds that a status gives it, which does not mean that none is active.
+  // A busy node can miss the few seconds that `observeCluster` waits, so the pair is asked again with a longer timeout.
   const answers = await Promise.all(
     nodes.map((node) => observeValue(context, () => readFact(context, cluster, node, pairStatus))),
   );
   return nodes.find(({ name }) => answers.some((answer) => activeNodeOf(answer) === name));
 }
 
-/** Whether a node reports itself as active; one that does not answer is not. */
+/** Whether a node reports itself as the active node of its pair; `false` if it does not answer. */
 export const isActive = async (context: PlanContext, cluster: Cluster, node: Node): Promise<boolean> =>
   activeNodeOf(await queryFact(context, cluster, node, pairStatus)) === node.name;

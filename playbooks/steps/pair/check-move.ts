@@ -39,17 +39,23 @@ import { activeNodeOf } from "./active-nodes.ts";
 import { syncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
 import { findCurrentRecord, isAhead, isDataRole } from "../../../src/cluster/pair/checks/sync/record.ts";
 
-/** Preconditions of a failover that only one role has. */
+/** Checks the preconditions of a failover that are specific to one role, such as DRBD's state for the storage. */
 export type RoleChecks = (
   context: PlanContext,
   cluster: Cluster,
   move: PlannedRoleMove,
 ) => Promise<readonly Precondition[]>;
 
-/** Milliseconds to wait until Pacemaker is idle. Now and then it looks at its resources for a moment; after a change, it has more to do. */
+/**
+ * Milliseconds that the checks of a failover wait for Pacemaker to become idle. A plan only has to outlast one of
+ * Pacemaker's brief periodic checks of its resources; a run may follow a change, after which Pacemaker has more to do.
+ */
 const patienceMs = { plan: 5000, run: 90_000 } as const;
 
-/** Reads everything again after Pacemaker was busy, because that may have changed it. */
+/**
+ * Evaluates all preconditions of a failover. While Pacemaker is busy, or another passing state would fail a check, it
+ * waits for up to `timeoutMs` and reads everything again, because the state may have changed meanwhile.
+ */
 async function checkAll(
   context: PlanContext,
   cluster: Cluster,
@@ -65,13 +71,13 @@ async function checkAll(
       observePair(context, cluster, move.role),
       roleChecks(context, cluster, move),
     ]);
-    // On a slow node, the first look alone may take longer than the limit.
+    // The timeout starts after the first reading, which on a slow node may alone take longer than `timeoutMs`.
     end ??= clock.now() + timeoutMs;
     const isBusy = snapshot.views.some(({ idle }) => idle.known && !idle.value);
-    // The record lists a node for some seconds after its peer has caught up.
+    // The sync record still lists the active node as ahead for some seconds after its peer has caught up.
     const record = findCurrentRecord(snapshot.views.map(({ sync }) => sync));
     const isClearing = isAhead(record, move.from.name) && ofRole.every(({ refusal }) => refusal === undefined);
-    // A load balancer leaves a web server out for some seconds after it was slow.
+    // A load balancer avoids a web server for some seconds after that server was slow.
     const isLeftOut = ofRole.some(({ refusal }) => refusal?.code === "does_not_balance");
     const isSettled = !isBusy && !isClearing && !isLeftOut;
     if (isSettled || clock.now() >= end) return [...checkMovePreconditions(cluster, move, snapshot), ...ofRole];
@@ -90,7 +96,7 @@ async function waitUntilIdle(context: PlanContext, cluster: Cluster, move: Plann
 }
 
 /**
- * Checks for a plan that a role can move.
+ * Checks the preconditions of a failover while a plan is made.
  * @throws OpsError the first check that fails
  */
 export async function planMove(
@@ -103,7 +109,7 @@ export async function planMove(
 }
 
 /**
- * The same in a run: one step that reads everything, then one for each check.
+ * Checks the preconditions of a failover during a run: one step reads the state, then one step reports each check.
  * @throws OpsError the first check that fails
  */
 export async function checkMove(
@@ -123,7 +129,10 @@ export async function checkMove(
   }
 }
 
-/** The same within a step. @param state what that step has done, for the error */
+/**
+ * Checks the preconditions of a failover again, inside a step that is already running.
+ * @param state describes what that step has changed so far, for the error
+ */
 export async function recheckMove(
   context: PlanContext,
   cluster: Cluster,
@@ -162,8 +171,7 @@ async function observePair(context: PlanContext, cluster: Cluster, role: PairRol
 }
 
 /**
- * The failover to a node or, when none is named, to the standby node.
- * @param to name of the node
+ * Finds the source and target of a failover. The target is the node named `to` or, without a name, the current standby.
  * @throws OpsError `unknown_node`, or `no_holder` when it is unknown which node is the standby
  */
 export async function findMove(
@@ -196,7 +204,7 @@ export async function findMove(
   });
 }
 
-/** The failover to a node from its peer. @throws OpsError `unknown_node` */
+/** Describes the failover to the named node from its peer. @throws OpsError `unknown_node` */
 export function moveToNode(cluster: Cluster, role: PairRole, name: string): PlannedRoleMove {
   const nodes = nodesWith(cluster, role);
   const to = nodes.find((node) => node.name === name);

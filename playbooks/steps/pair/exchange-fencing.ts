@@ -8,12 +8,13 @@ import { isFencingEnabled, ownToken } from "../../../src/cluster/pair/desired/fe
 import { newAgentTrial } from "../../../src/cluster/pair/ops/facts/fence-trial.ts";
 import type { PostponedStage } from "../converge-step.ts";
 
-/** The agent tries for 10 s. */
+/** Milliseconds for each call to the node. The fence agent itself keeps trying for 10 s. */
 const deadlineMs = 30_000;
 
 /**
- * A node that fences with a token of its own, as earlier versions set it up, keeps agent and token until the new agent could
- * fence from there: at no moment is a pair without a way to fence.
+ * Earlier versions of Nonet gave each node its own Linode token for fencing; now nodes fence through admin1. A node
+ * that still has a token keeps it, and its old fence agent, until a trial shows that the new agent works there, so that
+ * a pair is never without fencing. Returns the stage to postpone until then, or `null`.
  */
 export async function postponeFencing(
   context: PlanContext,
@@ -28,7 +29,7 @@ export async function postponeFencing(
   const [token] = (await target.check([ownToken], { signal, deadlineMs })) as [{ absent: boolean } | undefined];
   if (peer === undefined || token?.absent !== false) return null;
   const trial = await observeValue(context, async () => {
-    // The new agent proves itself by it, and the old one does not know of it.
+    // The new fence agent authenticates with this certificate. The old agent ignores it, so it is safe to install now.
     const certificate = stages.filter(({ name }) => name === "fencing certificate");
     await convergeNode(context, cluster, node, certificate, deadlineMs);
     return readFact(context, cluster, node, newAgentTrial(peer.linodeId), deadlineMs);
@@ -39,7 +40,9 @@ export async function postponeFencing(
   return { stage: "fencing", sentence };
 }
 
-/** @throws OpsError `old_fencing` when a build could not bring these nodes to fence by way of admin1 */
+/**
+ * @throws OpsError `old_fencing` if `waiting` has any nodes, which a build could not switch to fencing through admin1
+ */
 export function requireNewFencing({ blueprint }: Cluster, waiting: readonly Node[]): void {
   if (waiting.length === 0) return;
   throw new OpsError({

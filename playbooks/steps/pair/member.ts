@@ -26,8 +26,9 @@ export const checkQuorum = (node: Node): HealthCheck =>
   });
 
 /**
- * Checks through its peer whether a node may leave its pair.
- * @param relevant the facts of the peer that count for this role, beside Pacemaker and quorum
+ * Checks whether a node of a pair may be taken out of service, by what its peer reports.
+ * @param relevant the peer's facts that count for this role besides Pacemaker and quorum: its DRBD state (`disk`), and
+ *   the sync record (`sync`)
  */
 export async function checkMemberLeave(
   context: PlanContext,
@@ -50,13 +51,18 @@ export async function checkMemberLeave(
   });
 }
 
-/** The constraint that keeps the drained node of a pair from becoming active; without such a node, its absence. */
+/**
+ * The desired Pacemaker constraint that keeps a pair's drained node from becoming active. If neither node is drained,
+ * the item removes that constraint.
+ */
 export function toDrainBan(cluster: Cluster, role: PairRole): DesiredItem {
   const { resource, promoted } = movableResources[role];
   return desiredItem(drainBan, { resource, promoted, ...findDrained(cluster, role) });
 }
 
-/** Pacemaker's maintenance mode for the drained node of a pair; without such a node, its absence. */
+/**
+ * The desired Pacemaker maintenance mode of a pair's drained node. If neither node is drained, the item ends that mode.
+ */
 export const toDrainMaintenance = (cluster: Cluster, role: PairRole): DesiredItem =>
   desiredItem(drainMaintenance, findDrained(cluster, role));
 
@@ -65,7 +71,12 @@ function findDrained(cluster: Cluster, role: PairRole) {
   return { node: drained?.name ?? null, until: drained?.drain?.until ?? null };
 }
 
-/** Gives Pacemaker these items of a person's drain, and marks the node. Returns no silent load balancer, because it asks none. */
+/**
+ * Begins or ends a person's drain of a node of a pair: applies `items` to Pacemaker, and updates the file that tells
+ * the node's own programs whether it is drained. The list of unreachable load balancers that it returns is always
+ * empty, because only a web server's drain depends on them.
+ * @param wasInRun a run, and not a person, had taken the node out of service
+ */
 export async function applyPairDrain(
   context: PlanContext,
   cluster: Cluster,
@@ -73,7 +84,8 @@ export async function applyPairDrain(
   wasInRun: boolean,
   items: readonly DesiredItem[],
 ): Promise<string[]> {
-  // A run uses standby, which ends with a boot: its node must take over if the peer fails meanwhile.
+  // A run takes a node out with Pacemaker's standby mode instead, which ends at the next boot: that node must be able
+  // to take over if its peer fails meanwhile.
   if (wasInRun || node.drain?.run !== undefined) return [];
   const isAnswering = (await findSilence(context, cluster, node)) === null;
   await configurePair(context, cluster, node, items);
@@ -81,7 +93,10 @@ export async function applyPairDrain(
   return [];
 }
 
-/** Changes Pacemaker's configuration: through the peer where that works, because the node itself may be off. */
+/**
+ * Applies `items` to the Pacemaker configuration of a node's pair. Goes through the peer if Pacemaker answers there,
+ * because the node itself may be off.
+ */
 export async function configurePair(context: PlanContext, cluster: Cluster, node: Node, items: readonly DesiredItem[]) {
   const peer = peerOf(cluster, node) ?? node;
   const isAnswering = (await findSilence(context, cluster, peer)) === null;

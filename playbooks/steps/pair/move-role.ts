@@ -14,26 +14,33 @@ import type { RoleChecks } from "./check-move.ts";
 import { waitUntilTrue, type Condition } from "../wait-until-true.ts";
 import { joinSentences } from "../join-text.ts";
 
-/** A sentence for a plan about the pair as it is now; empty if there is nothing to say. */
+/**
+ * Reads the current state of a pair, and returns a remark for the plan of a failover; empty if there is nothing to say.
+ */
 type MoveRemark = (context: PlanContext, cluster: Cluster) => Promise<string>;
 
 /** How the service of a pair moves from its active node to the standby. */
 export interface RoleMove {
-  /** What visitors notice of it. */
+  /** Tells people, in a plan, what visitors notice of the failover. */
   readonly impact: string;
-  /** What the move would wait for, or end. */
+  /** Says which work in progress the failover would wait for, and which sessions it would kill. */
   readonly describeWaits?: MoveRemark;
-  /** Which data of the standby differs, or may differ. */
+  /**
+   * Says which data of the standby differs from the active node's, or may differ because it has not been compared yet.
+   */
   readonly describeDoubts?: MoveRemark;
-  /** Which data of the standby is known to differ. */
+  /** Says which data of the standby is known to differ from the active node's. */
   readonly describeDifferences?: MoveRemark;
-  /** Which settings of the two nodes differ. That stops no failover, because settings are changed that way without an outage. */
+  /**
+   * Says which settings differ between the two nodes. Such a difference does not block a failover, because a failover
+   * is how settings are changed without an outage.
+   */
   readonly describeSettings?: MoveRemark;
   readonly checks: RoleChecks;
   readonly move: (run: Run, cluster: Cluster, move: PlannedRoleMove) => Promise<void>;
-  /** Writes what the postconditions look for, as a site would. */
+  /** Writes test data after the failover, as a site would, for the postconditions to find. */
   readonly writeTestData?: (run: Run, cluster: Cluster, move: PlannedRoleMove) => Promise<void>;
-  /** Checks after the move that only this role has, in this order. */
+  /** The checks after a failover that are specific to this role. They run in this order. */
   readonly postconditions: readonly RolePostcondition[];
 }
 
@@ -44,21 +51,24 @@ export interface RolePostcondition {
   readonly verify: (context: PlanContext, cluster: Cluster, move: PlannedRoleMove, run: string) => Promise<Condition>;
 }
 
-/** Longer than the script on the node waits for the role to arrive and Pacemaker to become idle. */
+/**
+ * Milliseconds for a failover. This is longer than the script on the node waits for the role to arrive and for
+ * Pacemaker to become idle.
+ */
 const deadlineMs = 330_000;
 /** Milliseconds to wait until Pacemaker is idle after the move. */
 const idleMs = 60_000;
 
 interface MoveOptions {
-  /** Runs right before the move, and says what it did. */
+  /** Runs right before the failover, within its step, and returns sentences about what it did. */
   readonly prepare?: (context: PlanContext) => Promise<string>;
-  /** Milliseconds that the script on the node may take. */
+  /** Milliseconds that the failover script on the node may take. */
   readonly limitMs?: number;
 }
 
 /**
- * Moves the active role of a pair through Pacemaker. Returns once it has arrived and no location constraint is left. Safe to
- * repeat.
+ * Moves the active role of a pair to the node `to` through Pacemaker, as one step. Returns once that node is active and
+ * no location constraint is left. Safe to repeat.
  * @throws OpsError `moved_meanwhile` with nothing changed, or `did_not_move` with the node that is active now
  */
 export async function moveRole(
@@ -89,7 +99,7 @@ export async function moveRole(
   });
 }
 
-/** Reads a pair through its first node. */
+/** Returns functions that read and await the Pacemaker state of a pair, all through the pair's first node. */
 function watchPair(context: PlanContext, cluster: Cluster, role: PairRole) {
   const { services } = context;
   const first = firstOf(cluster, role);
@@ -98,7 +108,10 @@ function watchPair(context: PlanContext, cluster: Cluster, role: PairRole) {
   return {
     first,
     status,
-    /** The active node. Waits while there is none, for example because a crashed instance of the bot had begun a move. */
+    /**
+     * Returns the name of the active node. Waits while no node is active, for example because the bot crashed in the
+     * middle of a failover.
+     */
     async holder(): Promise<string | undefined> {
       let found: string | undefined;
       const look = async () => {
@@ -149,7 +162,7 @@ function moveError(now: PairStatus, { role, from, to }: PlannedRoleMove, output:
   });
 }
 
-/** The role active on a node, without a location constraint. */
+/** The desired state in which the node `to` has the active role, and no location constraint holds the role there. */
 export function roleItem(role: PairRole, from: Node, to: Node): DesiredItem {
   const want = { ...movableResources[role], from: from.name, node: to.name, pinned: false };
   return desiredItem(placement, want);

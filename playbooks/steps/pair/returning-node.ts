@@ -2,7 +2,10 @@ import { z } from "zod";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { SuggestedCommand } from "../../../src/core/command/action.ts";
 
-/** Whether a node is in sync with its peer. `said` explains it, without a full stop. */
+/**
+ * The result of a rejoin. `ok` says whether the node is in sync with its peer, and `said` explains that, without a full
+ * stop.
+ */
 export const RejoinOutcome = z.object({
   ok: z.boolean(),
   said: z.string(),
@@ -13,7 +16,7 @@ export const RejoinOutcome = z.object({
 });
 export type RejoinOutcome = z.infer<typeof RejoinOutcome>;
 
-/** A node that returns to its pair, and the active one from which it gets its data. */
+/** A `node` that returns to its pair, and the active peer `from` which it gets its data. */
 export interface ReturningNode {
   readonly cluster: Cluster;
   readonly node: Node;

@@ -14,7 +14,10 @@ import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { syncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
 import type { ReturningNode } from "./returning-node.ts";
 
-/** Whether the peer of a node reports that it cannot take over without it. */
+/**
+ * Whether a node may have the only up-to-date copy of its pair's data: its peer reports that it could not take over
+ * alone.
+ */
 export async function hasOnlyGoodCopy(context: PlanContext, cluster: Cluster, node: Node): Promise<boolean> {
   const peer = peerOf(cluster, node);
   if (peer === undefined || !isDataRole(node.role)) return false;
@@ -22,8 +25,10 @@ export async function hasOnlyGoodCopy(context: PlanContext, cluster: Cluster, no
 }
 
 /**
- * Checks that the data of a node may be replaced after an approval. Returns which of its own writes were acknowledged.
- * @throws OpsError `only_copy` when it went on alone, and nobody has accepted the loss of those writes
+ * Checks by the sync record that the data of a returning node may be replaced, once people approve. Returns whether
+ * clients were told of writes that only this node has, and since when.
+ * @throws OpsError `only_copy` when the node is recorded as ahead of its peer, and nobody has accepted the loss of its
+ *   writes
  */
 export async function checkReplaceable(
   context: PlanContext,
@@ -32,7 +37,8 @@ export async function checkReplaceable(
   const replies = await queryRole(context, cluster, node.role, { sync: syncState });
   const states = replies.map(({ sync }) => sync);
   const since = findLastRecord(states)?.ahead[node.name];
-  // A new admin1 lists both nodes without a time. If they have diverged, only replacing the data of one ends that.
+  // A rebuilt admin1 records both nodes as ahead, without a time. That must not block here: if the nodes have diverged,
+  // the only way out is to replace the data of either.
   if (typeof since !== "number") return findAcknowledgedWrites(findCurrentRecord(states), node.name);
   throw new OpsError({
     code: "only_copy",
@@ -44,9 +50,11 @@ export async function checkReplaceable(
 }
 
 /**
- * Beside an empty new machine, a node that waits would take over with what it has.
- * @param labels of the machines that exist
- * @throws OpsError `only_copy` when a deleted node went on alone, and nobody has accepted the loss of those writes
+ * Checks that deleted database and storage machines may be created anew. A surviving peer that lacks writes waits for
+ * the deleted node; beside an empty new machine, it would take over without those writes.
+ * @param labels the Linode labels of the machines that exist
+ * @throws OpsError `only_copy` when a deleted node is recorded as ahead of its peer, and nobody has accepted the loss
+ *   of its writes
  */
 export async function checkRecreatable(
   context: PlanContext,

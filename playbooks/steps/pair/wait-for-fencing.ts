@@ -8,10 +8,16 @@ import { syncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
 import { findProviderMachine } from "../load-cluster.ts";
 import { waitUntilTrue } from "../wait-until-true.ts";
 
-/** admin1 repeats an order after five minutes, and Linode takes up to two for a shutdown. */
+/**
+ * Milliseconds to wait for fencing to end. admin1 repeats a shutdown request after five minutes, and Linode takes up to
+ * two minutes for a shutdown.
+ */
 const fencingMs = 10 * 60_000;
 
-/** What must happen before a fenced node can rejoin, to follow “until”; `null` when nothing, or admin1 does not say. */
+/**
+ * Describes the event that a fenced node must wait for before it can rejoin, as a clause to follow “until”. Returns
+ * `null` if no fencing is pending, or admin1's sync record cannot be read.
+ */
 export async function findPendingFencing(context: PlanContext, cluster: Cluster, node: Node): Promise<string | null> {
   const peer = peerOf(cluster, node);
   if (peer === undefined || !isDataRole(node.role)) return null;
@@ -23,7 +29,10 @@ export async function findPendingFencing(context: PlanContext, cluster: Cluster,
   return status === "running" ? `${node.name} has restarted, because ${peer.name} fenced it` : null;
 }
 
-/** Waits until no late shutdown or reset can hit a node. @throws OpsError `not_settled` */
+/**
+ * Waits until the fencing of a node is complete, so that no late shutdown or reset can hit the node after it rejoins.
+ * @throws OpsError `not_settled`
+ */
 export async function waitForFencing(context: PlanContext, cluster: Cluster, node: Node): Promise<void> {
   const check = async () => {
     const pending = await findPendingFencing(context, cluster, node);

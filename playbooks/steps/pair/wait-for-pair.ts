@@ -17,7 +17,7 @@ export const waitForMembership = (run: Run, cluster: Cluster, role: PairRole): P
     pairNotReady(cluster, node, role, await readFact(context, cluster, node, pairStatus)),
   );
 
-/** The same for a node that returns: its Pacemaker is started if it does not run. */
+/** Waits until both nodes of a pair are online, and starts Pacemaker on the returning node if it does not run there. */
 export const joinPair = (run: Run, cluster: Cluster, role: PairRole, { name }: Node): Promise<void> =>
   waitForPairState(run, "members", nodesWith(cluster, role), role, "Both nodes are online", async (context, node) => {
     const status = await readFact(context, cluster, node, pairStatus).catch(async (error: unknown) => {
@@ -41,7 +41,7 @@ export const waitForPairService = (run: Run, cluster: Cluster, role: PairRole): 
     addressNotReady(await readFact(context, cluster, node, pairStatus)),
   );
 
-/** Repeats `look` on these nodes until none has a reason to wait. */
+/** Repeats `look` on these nodes, as one step, until it returns no reason to wait for any of them. */
 async function waitForPairState(
   run: Run,
   name: string,

@@ -5,14 +5,20 @@ import { cidrContains, parseCidr } from "../../../src/cluster/firewall/desired/c
 import { addressesOn } from "../../../src/cluster/firewall/desired/flows.ts";
 import { firewall } from "../../../src/cluster/firewall/ops/iptables.ts";
 
-/** Networks from which SSH is allowed; planned rules may name machines that have no address yet. */
+/**
+ * Lists the networks from which iptables rules allow SSH. Sources that are no address are skipped, because planned
+ * rules may name machines that have no address yet.
+ */
 const listSenders = (rules: string): string[] =>
   [...rules.matchAll(/^-A INPUT -s ([\da-f.:]+\/\d+) .*--dport 322 .*-j ACCEPT$/gm)].map(([, source = ""]) => source);
 
-/** Whether rules let everybody reach SSH. */
+/** Whether iptables rules allow SSH from any address. */
 const isOpen = (rules: string): boolean => /^-A INPUT -i eth0 .*--dport 322 .*-j ACCEPT$/m.test(rules);
 
-/** Notes about those for whom new firewall rules close SSH: whoever comes from there needs another way. */
+/**
+ * Warns of each node or network that loses SSH access through the planned firewall changes, because whoever connects
+ * from there will need another way in.
+ */
 export function describeClosedSsh({ nodes }: Cluster, changes: readonly PlannedChange[]): string[] {
   const nodesBySender = new Map<string, Set<string>>();
   for (const { operation, node, changes: fields } of changes) {

@@ -20,15 +20,18 @@ import { connectAndCompare } from "./connect-and-compare.ts";
 interface Totals {
   checked: number;
   changed: number;
-  /** Differences that stay. */
+  /** The differences that were not applied, because the plan did not list them. */
   readonly left: { readonly key: string; readonly node: string }[];
-  /** Nodes that still fence as an earlier version set them up. */
+  /** Nodes that still fence with their own Linode token, as an earlier version of Nonet set them up. */
   readonly waiting: Node[];
 }
 
 interface ConfigureOptions {
   readonly measure?: Measure;
-  /** Brings data to databases and storage, once they serve and before web servers do. Such a cluster has no visitors yet. */
+  /**
+   * Loads data into databases and storage, once they serve and before the web servers do. A cluster that is filled this
+   * way has no visitors yet.
+   */
   readonly fill?: () => Promise<void>;
 }
 
@@ -43,9 +46,9 @@ interface Work extends ConfigureOptions {
 type Lane = Promise<unknown>;
 
 /**
- * Brings all nodes to their desired state. Those that serve nobody are set up in parallel: the nodes of a pair wait for one another, and
- * the content of the web servers waits for database and storage. Those that serve take turns, in the order of every rollout. A node
- * without differences is read once and nothing else.
+ * Brings all nodes to their desired state. Nodes that serve nobody are set up in parallel, except that the nodes of a
+ * pair wait for each other, and the content of the web servers waits for database and storage. Nodes that serve are
+ * changed one at a time, in the same order as in every rollout. A node without differences is only read, once.
  */
 export async function configure(run: Run, cluster: Cluster, options: ConfigureOptions = {}): Promise<Totals> {
   const work = { ...startWork(run, cluster), ...options };
@@ -70,19 +73,27 @@ const startWork = (run: Run, cluster: Cluster): Work => ({
   totals: { checked: 0, changed: 0, left: [], waiting: [] },
 });
 
-/** Waits for the roles that come first. One that is broken keeps nobody from repairing others, but a change that broke it stops all. */
+/**
+ * Waits for the roles that are configured earlier, and returns whether to go on. A role that was already broken does
+ * not block the repair of other roles, but a change that broke a role stops them all.
+ */
 async function waitForTurn(earlier: readonly Lane[]): Promise<boolean> {
   const ends = await Promise.allSettled(earlier);
   return ends.every((end) => end.status === "fulfilled" || !isBrokenByChange(toFailure(end.reason)));
 }
 
-/** Those of these nodes that serve, in the order of their turns. */
+/**
+ * Selects the nodes of `old`, which were set up before this run, that serve now, in the order in which to change them.
+ */
 async function findServing({ run, cluster, fill }: Work, role: Role, old: readonly Node[]): Promise<Node[]> {
   if (old.length === 0 || fill !== undefined) return [];
   return (await listServingNodes(run, cluster, role, "build")).filter((node) => old.includes(node));
 }
 
-/** @param earlier begins with admin1, which a pair asks when it fences */
+/**
+ * Brings both nodes of a pair, and then its Pacemaker configuration, to the desired state.
+ * @param earlier the work on the roles that come first; it begins with admin1, through which a pair fences
+ */
 async function buildPair(work: Work, role: PairRole, earlier: readonly Lane[]): Promise<void> {
   const { run, cluster, totals } = work;
   const both = await run.parallel(nodesWith(cluster, role), async (node) => ({
@@ -105,18 +116,22 @@ async function buildPair(work: Work, role: PairRole, earlier: readonly Lane[]): 
   await shareSecrets(work, role, serving);
   const turns = runInSequence(serving, (node) => takeTurn(work, node, ["base", "role"]));
   await run.parallel<Lane, unknown>([...others.map((node) => applyPhase(work, node, "role")), turns], (lane) => lane);
-  // What both share waits until the drained one is back.
+  // The Pacemaker configuration, which both nodes share, is not changed until the drained node is back.
   if (nodes.length < both.length) return;
   await waitForPair(run, cluster, role);
-  // Pacemaker tries its way to fence as soon as it knows it.
+  // Pacemaker tests a fence device as soon as it is configured, so admin1 has to be ready.
   await admin;
-  // Settings of an earlier version suit both agents, but they do not know a machine that is new.
+  // While a node still has the old fence agent, Pacemaker keeps the settings of the earlier Nonet version, which suit
+  // both agents. Those settings do not know a new machine, though, so then they are replaced all the same.
   if (old.length < nodes.length || !totals.waiting.some((node) => nodes.includes(node)))
     await changeService(work, role);
   await waitForPairService(run, cluster, role);
 }
 
-/** Corosync reads its key on both nodes at once, and DRBD gives up a connection whose sides have different secrets. */
+/**
+ * Changes the shared secrets on all serving nodes of a pair together: Corosync reloads its key on both nodes at once,
+ * and DRBD drops a connection whose sides have different secrets.
+ */
 async function shareSecrets({ run, cluster, totals }: Work, role: PairRole, serving: readonly Node[]): Promise<void> {
   const secrets = await run.services.vault.secrets(cluster.blueprint.name);
   const ofDisk = role === "nfs" ? replicationStages(cluster, secrets) : [];
@@ -129,7 +144,9 @@ async function shareSecrets({ run, cluster, totals }: Work, role: PairRole, serv
   });
 }
 
-/** Configures Pacemaker, and measures what it costs where that restarts a service. */
+/**
+ * Applies the Pacemaker configuration of a pair, and measures the outage if the plan says that this disrupts a service.
+ */
 async function changeService(work: Work, role: PairRole): Promise<void> {
   const { run, cluster, measure } = work;
   const nodes = nodesWith(cluster, role);
@@ -141,7 +158,10 @@ async function changeService(work: Work, role: PairRole): Promise<void> {
   await (isCostly === true && measure ? measure(undefined, change, withStepSuffix(run, ` for ${role}`)) : change());
 }
 
-/** Web servers, or admin1. @param haveBackends without database and storage there is no content */
+/**
+ * Brings the web servers, or admin1, to their desired state.
+ * @param haveBackends whether database and storage were set up; without them, the content phase is skipped
+ */
 async function buildServers(
   work: Work,
   role: Role,
@@ -192,7 +212,7 @@ export async function setUpNodes(run: Run, cluster: Cluster, nodes: readonly Nod
 export const setUpPair = (run: Run, cluster: Cluster, role: PairRole): Promise<void> =>
   buildPair(startWork(run, cluster), role, []);
 
-/** Mounts the content on new web servers; storage and database must let them in by now. */
+/** Mounts the content on new web servers. Storage and database must already allow access from them. */
 export async function mountContent(run: Run, cluster: Cluster, webs: readonly Node[]): Promise<void> {
   await run.parallel(webs, (node) => applyPhase(startWork(run, cluster), node, "content"));
 }

@@ -14,17 +14,21 @@ import { waitForNewMachine, waitForSsh } from "../machines/wait-for-ssh.ts";
 const ReachedNode = z.object({ checked: z.int(), isOld: z.boolean(), isDrained: z.literal(true).exactOptional() });
 export type ReachedNode = z.infer<typeof ReachedNode>;
 
-/** A small machine that was just set up reads everything for the first time. */
+/**
+ * Milliseconds for reading a node's whole state. A small machine that was just set up is slow, because it reads
+ * everything for the first time.
+ */
 const readMs = 90_000;
 
 /**
- * Waits until a node answers, updates a new one, and checks one that was set up before in a single round trip. `checked` is the number of checks
- * when none of them found a difference, otherwise 0. `isOld` is stored, because the node counts as set up while this run goes on,
- * and the order of its steps must not change when it is resumed.
+ * Waits until a node answers. A new machine then gets its package updates; a node that was set up before is compared
+ * with its desired state in a single round trip. `checked` is the number of checks if none found a difference,
+ * otherwise 0. `isOld` says that the node was set up before this run. It is stored, because a new node comes to count
+ * as set up during the run, and the order of steps must not change when the run is resumed.
  */
 export function connectAndCompare(run: Run, cluster: Cluster, node: Node): Promise<ReachedNode> {
   const isSetUp = node.sshPort === 322;
-  // Earlier versions stored the number only.
+  // Earlier versions of Nonet stored only the number `checked`.
   const stored = z.union([ReachedNode, z.int().transform((checked) => ({ checked, isOld: isSetUp }))]);
   const step = { name: `reach ${node.name}`, title: `Connect to ${node.name}`, node: node.name, value: stored };
   return run.step(step, async (context) => {
@@ -44,7 +48,10 @@ export function connectAndCompare(run: Run, cluster: Cluster, node: Node): Promi
   });
 }
 
-/** The number of checks when no item differs, 0 when one does, `null` when the node could not be read. */
+/**
+ * Compares a node with its desired state. Returns the number of items if none differs, 0 if any does, and `null` if the
+ * node could not be read.
+ */
 async function countConverged(context: PlanContext, cluster: Cluster, node: Node): Promise<number | null> {
   const phases = desiredState(cluster, node, await context.services.vault.secrets(cluster.blueprint.name));
   const items = phases.flatMap(({ stages }) => stages).flatMap((stage) => stage.items);

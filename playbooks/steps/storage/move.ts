@@ -20,7 +20,10 @@ import { convergeStep } from "../converge-step.ts";
 import { moveRole, type RoleMove } from "../pair/move-role.ts";
 import type { Condition } from "../wait-until-true.ts";
 
-/** Failover of the storage. Open files on web servers block for a moment, then continue on the other node. */
+/**
+ * The planned failover of the storage. I/O on the web servers' open files blocks for a moment, then continues on the
+ * new NFS server.
+ */
 export const nfsMove: RoleMove = {
   impact:
     "Visitors get slow pages while the storage moves, which can take about half a minute; on a busy site, some get errors. Open files are kept.",
@@ -46,7 +49,10 @@ async function checks(context: PlanContext, cluster: Cluster, { from }: PlannedR
   ];
 }
 
-/** A disk that is mounted elsewhere cannot be demoted: files would stand still until its node is fenced. */
+/**
+ * Refuses the failover if the DRBD device has a mount besides Pacemaker's. DRBD could then not be demoted, and all file
+ * access would hang until the node is fenced.
+ */
 function checkHolders({ name }: Node, holders: Observed<readonly DiskHolder[]>): CheckOutcome {
   if (!holders.known)
     return blockingFinding("not_known", `The mounts of ${name} are unknown: ${holders.why}`, "Run the command again.");
@@ -60,7 +66,7 @@ function checkHolders({ name }: Node, holders: Observed<readonly DiskHolder[]>):
   );
 }
 
-/** Both nodes report connected, up-to-date disks, no resynchronization, and the expected primary. */
+/** Checks that both nodes report connected, up-to-date DRBD disks, no resynchronization, and the expected primary. */
 async function checkDisks(context: PlanContext, cluster: Cluster, primary: Node): Promise<Condition> {
   const observations = await queryRole(context, cluster, "nfs", { drbd: drbdState }, slowQueryTimeouts);
   const findings = findDiskProblems(observations, [primary.name]);
@@ -69,7 +75,10 @@ async function checkDisks(context: PlanContext, cluster: Cluster, primary: Node)
     : { ok: false, sentence: `Problem with the disks: ${summarizeFindings(findings)}.` };
 }
 
-/** Content of the test files; the same at every replay. */
+/**
+ * The content of the test files. It depends only on the run's id and the target node, so a resumed run gets the same
+ * text.
+ */
 const testFileText = (run: string, { to }: PlannedRoleMove): string => `${run} ${to.name}`;
 
 async function writeTestFiles(run: Run, cluster: Cluster, move: PlannedRoleMove): Promise<void> {
@@ -79,7 +88,10 @@ async function writeTestFiles(run: Run, cluster: Cluster, move: PlannedRoleMove)
   });
 }
 
-/** Every web server reads the new test files of all others. An NFS client may cache old content for a moment. */
+/**
+ * Checks that every web server reads the new test files of all web servers. This may fail at first, because an NFS
+ * client can cache old content for a moment.
+ */
 async function verifyTestFiles(
   context: PlanContext,
   cluster: Cluster,

@@ -22,12 +22,15 @@ import type { RejoinOutcome, ReturningNode } from "../pair/returning-node.ts";
 
 const { resource } = storage;
 
-/** Milliseconds for two disks to connect when neither has refused. */
+/** Milliseconds to wait for the two DRBD disks to connect, as long as neither has refused the connection. */
 const connectMs = 180_000;
 /** Milliseconds that the resynchronization may go without progress. */
 const syncMs = 3_600_000;
 
-/** Synchronizes a returning storage node with the active one; discards data only after two approvals. */
+/**
+ * Synchronizes the DRBD disk of a returning storage node with the active node's. After a split brain, it discards the
+ * returning node's changes, but only after two approvals.
+ */
 export async function rejoinStorage(run: Run, sides: ReturningNode): Promise<RejoinOutcome> {
   const { cluster, node, from } = sides;
   const next = await connectDisks(run, sides);
@@ -40,7 +43,8 @@ export async function rejoinStorage(run: Run, sides: ReturningNode): Promise<Rej
     await discard(run, sides);
   }
   await waitForSync(run, sides);
-  // DRBD removes this constraint after a resynchronization; without one, it stays.
+  // DRBD removes its fencing constraint only after a resynchronization. If none was needed, the constraint is still
+  // there.
   const step = { name: "disk fence", title: "Remove the DRBD fence constraint" };
   await convergeStep(run, cluster, from, step, desiredItem(fenceConstraint, { resource, present: false }));
   return { ok: true, said: "both disks are up to date" };
@@ -54,7 +58,7 @@ function readSides(context: PlanContext, { cluster, node, from }: ReturningNode)
   return Promise.all([readSide(node), readSide(from)]);
 }
 
-/** Waits until the disks are connected, or one has refused the connection. */
+/** Waits until the DRBD disks are connected, or either refuses the connection because of a split brain. */
 async function connectDisks(run: Run, sides: ReturningNode): Promise<DiskNextStep> {
   return run.step({ name: "meet", title: "Connect the disks", value: DiskNextStep }, async (context) => {
     const readNextStep = async () => nextDiskStep(await readSides(context, sides));
@@ -77,7 +81,11 @@ const compareSides = async (run: Run, sides: ReturningNode): Promise<readonly Di
     return { sentence: `The data of ${sides.node.name} can be discarded.`, value };
   });
 
-/** @throws OpsError `data_in_use` when the node's data must not be discarded */
+/**
+ * Checks that the returning node's side of a split brain may be discarded. Returns the states of both disks, the
+ * returning node's first.
+ * @throws OpsError `data_in_use` or `only_copy` when its data must not be discarded
+ */
 async function checkDiscard(context: PlanContext, sides: ReturningNode): Promise<readonly DiskSide[]> {
   const { node, from, cluster } = sides;
   const [victim, survivor] = await readSides(context, sides);
@@ -129,7 +137,7 @@ async function discard(run: Run, sides: ReturningNode): Promise<void> {
     items: [desiredItem(drbdLink, { resource, linked, discard })],
   });
   await run.step(nodeStep(node, "discard", "Discard its changes"), async (context) => {
-    // The approval may be hours old.
+    // The approval may be hours old, so the check is repeated.
     await checkDiscard(context, sides);
     await convergeNode(context, cluster, node, [stage(false, false), stage(true, true)]);
     return { sentence: `${node.name} takes over the data of ${from.name}.`, changed: 1 };
@@ -147,7 +155,7 @@ async function waitForSync(run: Run, sides: ReturningNode): Promise<void> {
       const next = nextDiskStep(disks);
       if (next.kind === "whole") return { ok: true, sentence: messages.whole };
       const sentence = `${next.kind === "wait" ? next.message : "the disks have diverged again"}.`;
-      // Before it begins, DRBD does not know yet how much differs.
+      // Until the resynchronization begins, DRBD does not know how much data is out of sync.
       const syncing = disks.find(({ state }) => state !== null && state.synced !== null)?.state;
       return { ok: false, sentence, left: syncing?.outOfSyncKib ?? Infinity };
     },

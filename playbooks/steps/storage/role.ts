@@ -16,10 +16,12 @@ import { convergeStep } from "../converge-step.ts";
 /** The storage: two nodes with one DRBD disk, whose primary serves it by NFS. */
 export const storageSteps: PairSteps = {
   checkLeave: (context, cluster, node) => checkMemberLeave(context, cluster, node, ["disk", "sync"]),
-  // No maintenance mode: DRBD's resource agent has to watch both disks, to tell which one may become primary.
+  // A drained storage node gets no Pacemaker maintenance mode: DRBD's resource agent has to monitor both disks, to tell
+  // which of them may become primary.
   applyServiceState: (context, cluster, node, wasInRun) =>
     applyPairDrain(context, cluster, node, wasInRun, [toDrainBan(cluster, "nfs")]),
-  // A disk that has grown synchronizes all of the new space; 40 ms for each MB are half of the highest speed.
+  // After a disk has grown, DRBD synchronizes all of the new space. 40 ms for each MB allow for 25 MB/s, half of the
+  // highest resynchronization rate.
   computeAdmissionMs: ({ blueprint }) => 900_000 + blueprint.storageMb * 40,
   listHealthChecks: (_cluster, node) => [checkQuorum(node), checkDrbd(node)],
   healthMs: 60_000,
@@ -43,7 +45,10 @@ const checkDrbd = (node: Node): HealthCheck =>
 /** Pacemaker's id of the storage service. */
 const storageService = "nfs";
 
-/** Allows or bans the storage service on a node; configured on its active peer. */
+/**
+ * Lets Pacemaker run the NFS service on the returning node, or bans it there. The constraint is set through the active
+ * peer.
+ */
 async function allowStorage(run: Run, { cluster, node, from }: ReturningNode, allowed: boolean): Promise<void> {
   const title = allowed ? `Allow storage on ${node.name}` : `Ban storage from ${node.name}`;
   const item = desiredItem(ban, { resource: storageService, node: node.name, banned: !allowed });

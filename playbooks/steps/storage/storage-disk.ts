@@ -10,12 +10,12 @@ import { storage } from "../../../src/cluster/storage/desired/replicated-disk.ts
 import { storageSize } from "../../../src/cluster/storage/ops/drbd.ts";
 import { findActiveNode } from "../pair/active-nodes.ts";
 
-/** A machine at Linode, with the MB of its storage disk; `null` if it has none. */
+/** A machine at Linode, with the size of its storage disk in MB; `storageMb` is `null` if it has no such disk. */
 export interface Machine extends CloudNode {
   readonly storageMb: number | null;
 }
 
-/** Lists the machines of a cluster. */
+/** Lists the machines of a cluster at Linode, with the sizes of their storage disks. */
 export async function listMachines(cloud: Cloud, cluster: string, context: CloudContext): Promise<Machine[]> {
   const machines = await cloud.listNodes(clusterTag(cluster), context);
   return Promise.all(
@@ -26,7 +26,7 @@ export async function listMachines(cloud: Cloud, cluster: string, context: Cloud
   );
 }
 
-/** MB of the largest storage disk; 0 without any. */
+/** The size in MB of the largest storage disk of these machines; 0 if none has such a disk. */
 export const largestStorageMb = (machines: readonly Machine[]): number =>
   Math.max(0, ...machines.map(({ storageMb }) => storageMb ?? 0));
 
@@ -42,8 +42,8 @@ export function requireGrowth({ name, storageMb: known }: Blueprint, machines: r
 }
 
 /**
- * Lets DRBD and the file system fill the disks of the storage, on the node that serves them. It does not interrupt anybody.
- * Returns the number of changes.
+ * Grows the DRBD device and its file system to the size of the underlying disks, through the active storage node.
+ * Clients are not interrupted. Returns the number of changes.
  */
 export async function fillStorage(run: Run, cluster: Cluster): Promise<number> {
   const { name, storageMb } = cluster.blueprint;

@@ -6,7 +6,7 @@ import { observeValue, readFact } from "../../../src/cluster/observation/query-n
 import { siteCopyNames } from "../../../src/features/hosting/sites/ops/site-copy.ts";
 
 /**
- * Reads a fact about the storage from the first web server that answers: all of them see the same.
+ * Reads a fact about the shared storage from the first web server that answers; all web servers see the same files.
  * @throws OpsError `no_web_server`
  */
 export async function askWebServer<T>(
@@ -28,7 +28,7 @@ export async function askWebServer<T>(
   });
 }
 
-/** Finds a web server that answers and sees the storage, for work that one of them does for all. */
+/** Finds a web server that answers and sees the storage, for work that a single web server does on behalf of all. */
 export const chooseWebServer = (run: Run, cluster: Cluster, site: string): Promise<Node> =>
   run.step({ name: "choose", title: "Find a web server", value: Node }, async (context) => {
     const { web } = await askWebServer(context, cluster, siteCopyNames(site));

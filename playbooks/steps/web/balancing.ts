@@ -28,10 +28,11 @@ import { listServers, findMissing } from "../status-page.ts";
 import type { StandIn } from "../../../src/cluster/health/leave-preconditions.ts";
 
 /**
- * Has the load balancers avoid exactly the web servers that are out. One that does not answer is skipped, and catches up when it is
- * rejoined. Returns those of them that are in service.
- * @param web the one whose state changes
- * @throws OpsError `unreachable` if none in service answers
+ * Makes the load balancers avoid exactly those web servers that are out of service. A load balancer that does not
+ * answer is skipped, and gets the rules when it rejoins. Returns the names of the skipped load balancers that are in
+ * service.
+ * @param web the web server whose state changes
+ * @throws OpsError `unreachable` if no load balancer in service answers
  */
 export async function updateBalancers(context: PlanContext, cluster: Cluster, web: Node): Promise<string[]> {
   const answering = await listAnswering(context, cluster, nodesWith(cluster, "lb"));
@@ -48,7 +49,10 @@ export async function updateBalancers(context: PlanContext, cluster: Cluster, we
   return listInService(cluster, "lb").flatMap((lb) => (answering.includes(lb) ? [] : lb.name));
 }
 
-/** People and earlier versions may have marked a web server as `down` in nginx. */
+/**
+ * Removes the `down` mark of a web server from nginx's upstreams, which people or earlier versions of Nonet may have
+ * set.
+ */
 async function removeDownMark(context: PlanContext, cluster: Cluster, lb: Node, web: Node): Promise<void> {
   const have = await readFact(context, cluster, lb, balancerConfText);
   const want = unmarkServer(have, web.privateIp ?? "");
@@ -60,7 +64,10 @@ async function removeDownMark(context: PlanContext, cluster: Cluster, lb: Node, 
   await convergeNode(context, cluster, lb, asProcedure(stages), 60_000);
 }
 
-/** Names the load balancers in service that answer, but do not list a web server or cannot connect to it. */
+/**
+ * Names the load balancers in service that answer, but lack this web server among their upstreams or cannot connect to
+ * it.
+ */
 export async function listAvoiding(context: PlanContext, cluster: Cluster, web: Node): Promise<string[]> {
   const facts = { listed: activeUpstreams, alive: httpGet(`http://${web.privateIp}${livenessPath}`, 1, 5) };
   const replies = await runInParallel(listInService(cluster, "lb"), (lb) =>
@@ -73,9 +80,12 @@ export async function listAvoiding(context: PlanContext, cluster: Cluster, web: 
   );
 }
 
-/** Names those that serve pages, but none from this web server: nginx avoids one for five seconds after it has refused connections. */
+/**
+ * Names the load balancers in service that serve the status page, but never from this web server. nginx avoids a web
+ * server for five seconds after it has refused connections.
+ */
 export async function listBypassing(context: PlanContext, cluster: Cluster, web: Node): Promise<string[]> {
-  // One without room on its disk refuses them on purpose.
+  // A web server whose disk is full refuses requests on purpose.
   if (valueIfKnown(await queryFact(context, cluster, web, leftOut))) return [];
   const times = nodesWith(cluster, "web").length * 4;
   const names = await runInParallel(listInService(cluster, "lb"), async (lb) => {
@@ -92,7 +102,7 @@ export async function listBypassing(context: PlanContext, cluster: Cluster, web:
   return names.flat();
 }
 
-/** The other web servers in service, each with what keeps it from standing in for this one. */
+/** Lists the other web servers in service, each with any problems that keep it from taking the requests of `node`. */
 export async function listStandIns(context: PlanContext, cluster: Cluster, node: Node): Promise<StandIn[]> {
   const query = <T>(of: Node, fact: Fact<T>) => queryFact(context, cluster, of, fact, slowQueryTimeouts);
   const balancers = await runInParallel(listInService(cluster, "lb"), (lb) => query(lb, activeUpstreams));

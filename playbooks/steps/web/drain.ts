@@ -11,7 +11,10 @@ import { waitUntilTrue, type Condition } from "../wait-until-true.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { Patience } from "../role-steps.ts";
 
-/** A load balancer times out after a minute; longer connections are large downloads. */
+/**
+ * Milliseconds to wait for a web server's connections to close. A load balancer times out after a minute; connections
+ * that last longer are large downloads.
+ */
 const timeoutMs = 120_000;
 /** Consecutive checks that must find no connection: an nginx worker that is shutting down may still begin a request. */
 const idleChecks = 3;
@@ -22,10 +25,10 @@ export interface Undrained {
   readonly why: string;
 }
 
-/** A web server, and why connections to it are open, if they are. */
+/** The result of draining a web server. `why` describes the connections that stayed open; `null` if none did. */
 const Drained = z.object({ node: z.string(), why: z.string().nullable() });
 
-/** The question when connections stay open. */
+/** The wording of the approval that is asked for when connections to a web server stay open. */
 interface DrainQuestion {
   readonly name: string;
   /** First word of the question: `Delete`. */
@@ -36,7 +39,10 @@ interface DrainQuestion {
 
 const deletion: DrainQuestion = { name: "cut", verb: "Delete", otherwise: "nothing is deleted" };
 
-/** Waits until no load balancer has a connection to these web servers. Returns those for which that takes too long, or is unknown. */
+/**
+ * Waits until no load balancer has a connection to these web servers. Returns the web servers that still have
+ * connections after `limitMs`, or whose connections cannot be read.
+ */
 export async function waitForLastRequests(
   run: Run,
   cluster: Cluster,
@@ -52,7 +58,7 @@ export async function waitForLastRequests(
   return waited.flatMap(({ node, why }) => (why === null ? [] : [{ node, why }]));
 }
 
-/** Asks for approval to go on, if connections stay open. */
+/** Asks for approval to close the connections that stayed open. Returns `true` without asking if there are none. */
 export async function mayCloseConnections(
   run: Run,
   undrained: readonly Undrained[],
@@ -73,13 +79,14 @@ export async function mayCloseConnections(
 
 async function waitUntilIdle(context: PlanContext, cluster: Cluster, node: Node, limitMs: number): Promise<Condition> {
   const balancers = new Map(nodesWith(cluster, "lb").map(({ name, privateIp }) => [privateIp ?? "", name]));
-  // No new connection reaches a node that is out.
+  // No new connection reaches a web server that is out of service, so a single idle check is enough.
   const isOut = (await loadCurrentState(context, cluster, node)).drain !== undefined;
   const checks = isOut ? 1 : idleChecks;
   let idle = 0;
   const check = async () => {
     const connected = await queryFact(context, cluster, node, connectedClients(webPorts));
-    // Visitors depend on the other web servers only as these connections close, so each look asks again.
+    // Visitors move to the other web servers only as these connections close, so each poll checks that sites still
+    // work.
     if (isOut) await watchVisitors(context, cluster);
     if (!connected.known) {
       const off = await isOff(context, cluster, node);
@@ -95,15 +102,16 @@ async function waitUntilIdle(context: PlanContext, cluster: Cluster, node: Node,
   return waitUntilTrue(context.services, context, check, limitMs);
 }
 
-/** Whether Linode reports the machine as off; `false` when it does not answer. */
+/** Whether Linode reports the machine as off; `false` when Linode's API does not answer. */
 async function isOff(context: PlanContext, cluster: Cluster, node: Node): Promise<boolean> {
   const machine = await observeValue(context, () => findProviderMachine(context, cluster, node));
   return machine.known && machine.value.status === "offline";
 }
 
 /**
- * Waits until a drained web server has no connections. Returns why it still has some, or `null`.
- * @throws OpsError `not_drained` if it must be idle, and nobody approves closing them
+ * Waits until a web server that is out of service has no connections. Returns a description of the connections that
+ * stayed open, or `null`.
+ * @throws OpsError `not_drained` if `mustBeIdle` is set, and nobody approves closing the connections
  */
 export async function finishRequests(
   run: Run,

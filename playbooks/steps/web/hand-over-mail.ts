@@ -9,12 +9,16 @@ import { minuteMs } from "../../../src/core/util/time-units.ts";
 
 const deadlineMs = 30 * minuteMs;
 
-/** Hands the mail queue of a web server that is about to lose its disk to the others, unless it is unreachable. */
+/**
+ * Moves the mail queue of a web server that is about to lose its disk to the shared storage, from where the other web
+ * servers send it. If the web server is unreachable, its queue is lost.
+ */
 export async function handOverMail(run: Run, cluster: Cluster, node: Node): Promise<void> {
   if (node.role !== "web" || cluster.blueprint.mail === undefined) return;
 
   await run.step(nodeStep(node, "mail", "Hand over the mail queue"), async (context) => {
-    // Reachability is tested apart: once the handover has begun, any failure must stop the run and save the disk.
+    // Reachability is tested separately: once the handover has begun, any failure must stop the run, so that the disk
+    // is kept.
     const probe = await unlessUnreachable(context, () => readFact(context, cluster, node, bootId));
     if (!probe.known) return { sentence: `Mails that wait there are lost, because it does not answer: ${probe.why}` };
 

@@ -16,7 +16,10 @@ const checkStatusPage = (node: Node): HealthCheck =>
 
 export const namePagesUnit = (site: string): string => `site-${site}-pages.service`;
 
-/** A site counts as broken by a server error only: many answer 401 or 404 on their first page. */
+/**
+ * One check for each running site. Only a server error or a missing answer fails it, because many sites answer 401 or
+ * 404 on their first page.
+ */
 function listSiteChecks({ blueprint }: Cluster, node: Node, running: readonly string[]): HealthCheck[] {
   const hosted = blueprint.sites.filter(({ name }) => running.includes(namePagesUnit(name)));
   return [...hosted, { ...blueprint.site, check: "/" }].flatMap(({ domains: [domain], check: path }) => {
@@ -30,7 +33,9 @@ function listSiteChecks({ blueprint }: Cluster, node: Node, running: readonly st
   });
 }
 
-/** The checks of sites that fail on every other web server in service, too, and so say nothing about this one. */
+/**
+ * Names the site checks that fail on every other web server in service, and so say nothing about the health of `web`.
+ */
 async function listBrokenSites(
   context: PlanContext,
   cluster: Cluster,
@@ -46,7 +51,9 @@ async function listBrokenSites(
   return names.filter((name) => problems.every((found) => name in found));
 }
 
-/** A web server has to serve every site that the other web servers serve. */
+/**
+ * Computes the health that is expected of a web server: it has to serve every site that any other web server serves.
+ */
 export async function compareWithOthers(context: PlanContext, cluster: Cluster, web: Node): Promise<HealthBaseline> {
   const running = cluster.blueprint.sites.map(({ name }) => namePagesUnit(name));
   return { running, failing: await listBrokenSites(context, cluster, web, running) };

@@ -10,14 +10,17 @@ import { adminOf } from "../load-cluster.ts";
 
 export const isWell = ({ status }: SiteAnswer): boolean => status >= 200 && status < 400;
 
-/** `answered with status 500: PHP Fatal error …` */
+/** Describes a site's answer, to follow its domain in a sentence: `answered with status 500: PHP Fatal error …` */
 export function describeAnswer({ status, complaint, isBusy }: SiteAnswer): string {
   if (isBusy === true) return "found no free PHP worker (status 503)";
   const outcome = status === 0 ? "did not answer in time" : `answered with status ${status}`;
   return complaint === null ? outcome : `${outcome}: ${complaint}`;
 }
 
-/** New code is not in the opcode cache yet, so its first pages may take longer than a visitor would wait. */
+/**
+ * Milliseconds for which a page is retried. New code is not in PHP's opcode cache yet, so its first pages may take
+ * longer than a visitor would wait.
+ */
 const retryPeriodMs = 90_000;
 
 type PageRequest = Parameters<typeof siteAnswer>[0];
@@ -50,7 +53,10 @@ export async function requestPage(
   }
 }
 
-/** Requests a site from outside as a visitor would. Returns `null` if the request could not be made, or overload kept turning it away. */
+/**
+ * Requests a site's check page from outside, as a visitor would. Returns `null` if the request could not be made, or if
+ * the site kept refusing it because of overload.
+ */
 export function visitSite(
   run: Run,
   cluster: Cluster,
@@ -70,7 +76,10 @@ export function visitSite(
   });
 }
 
-/** Code that hangs turns requests away, too, and must still be rolled back. */
+/**
+ * Whether a site refuses requests only because of its traffic. Code that hangs makes a site refuse requests too, but is
+ * no overload, and must still be rolled back.
+ */
 async function isOverloaded(context: PlanContext, cluster: Cluster, domain: string): Promise<boolean> {
   const probes = listMeasuredSites(cluster)
     .filter((site) => site.domain === domain)
