@@ -3,7 +3,6 @@ import { httpGet } from "../../../src/cluster/machine/ops/facts/http.ts";
 import type { Node } from "../../../src/core/cluster/cluster.ts";
 import type { PairSteps } from "../role-steps.ts";
 import { checkMemberLeave, toDrainBan, toDrainMaintenance, applyPairDrain, checkQuorum } from "../pair/member.ts";
-import { findSilence } from "../load-cluster.ts";
 import { convergeNode } from "../../../src/cluster/observation/query-node.ts";
 import { drainRulesItem } from "../../../src/cluster/firewall/desired/firewall.ts";
 import { lbMove } from "./move.ts";
@@ -13,12 +12,12 @@ import { bgpSessionCount } from "../../../src/cluster/balancer/ops/facts/bgp-ses
 /** The load balancers: a pair without data, whose floating address is the public one. */
 export const balancerSteps: PairSteps = {
   checkLeave: (context, cluster, node) => checkMemberLeave(context, cluster, node, []),
-  async applyServiceState(context, cluster, node, wasInRun) {
-    // A returning load balancer may have been off while web servers left or returned.
-    if (node.drain === undefined && (await findSilence(context, cluster, node)) === null)
-      await convergeNode(context, cluster, node, drainRulesItem(cluster), 60_000);
+  applyServiceState(context, cluster, node, wasInRun) {
     const items = [toDrainBan(cluster, "lb"), toDrainMaintenance(cluster, "lb")];
-    return applyPairDrain(context, cluster, node, wasInRun, items);
+    return applyPairDrain(context, cluster, node, wasInRun, items, async () => {
+      // A returning load balancer may have been off while web servers left or returned.
+      if (node.drain === undefined) await convergeNode(context, cluster, node, drainRulesItem(cluster), 60_000);
+    });
   },
   computeAdmissionMs: () => 900_000,
   listHealthChecks: (_cluster, node) => [checkQuorum(node), checkForwarding(node), checkBgp(node)],

@@ -76,6 +76,7 @@ function findDrained(cluster: Cluster, role: PairRole) {
  * the node's own programs whether it is drained. The list of unreachable load balancers that it returns is always
  * empty, because only a web server's drain depends on them.
  * @param wasInRun a run, and not a person, had taken the node out of service
+ * @param prepare runs first if the node answers, even when a run took the node out
  */
 export async function applyPairDrain(
   context: PlanContext,
@@ -83,11 +84,13 @@ export async function applyPairDrain(
   node: Node,
   wasInRun: boolean,
   items: readonly DesiredItem[],
+  prepare?: () => Promise<void>,
 ): Promise<string[]> {
+  const isAnswering = (await findSilence(context, cluster, node)) === null;
+  if (isAnswering) await prepare?.();
   // A run takes a node out with Pacemaker's standby mode instead, which ends at the next boot: that node must be able
   // to take over if its peer fails meanwhile.
   if (wasInRun || node.drain?.run !== undefined) return [];
-  const isAnswering = (await findSilence(context, cluster, node)) === null;
   await configurePair(context, cluster, node, items);
   if (isAnswering) await convergeNode(context, cluster, node, drainMarkItem(node.drain), 60_000);
   return [];
