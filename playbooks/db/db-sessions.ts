@@ -33,8 +33,11 @@ export const dbSessions = inspection({
         ...(one.blockers.length > 0 ? [`waits for ${nameSome(one.blockers.map(String))}`] : []),
       ].join(", ") || "–";
     const rows = shown.map((one) => [
-      ...[String(one.id), formatDuration(ageOf(one) * 1000), describeClient(cluster, one)],
-      ...[describeLocks(one), describeWork(one).slice(0, 120)],
+      String(one.id),
+      formatDuration(ageOf(one) * 1000),
+      describeClient(cluster, one),
+      describeLocks(one),
+      describeWork(one).slice(0, 120),
     ]);
     const killable = [
       ...new Set(

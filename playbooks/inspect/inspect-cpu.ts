@@ -31,7 +31,11 @@ export const inspectCpu = inspection({
     });
     const [busiest] = shown.toSorted((a, b) => b.percent - a.percent);
     const rows = shown.map(({ node, name, count, service, percent, bytes }) => [
-      ...[node, count > 1 ? `${name} ×${count}` : name, `${percent} %`, formatSize(bytes), service ?? "–"],
+      node,
+      count > 1 ? `${name} ×${count}` : name,
+      `${percent} %`,
+      formatSize(bytes),
+      service ?? "–",
     ]);
     const table = { columns: ["node", "program", "cpu", "memory", "service"], rows };
     const closer = busiest &&

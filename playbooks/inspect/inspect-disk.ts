@@ -56,7 +56,8 @@ async function inspectAll(context: PlanContext, cluster: Cluster): Promise<Inspe
   const { disks, report, repairs } = assess(cluster, replies);
   const rows = disks.map(({ node, path, bytes }) => [node, path, `${percent(bytes)} %`, formatSize(bytes.free)]);
   const closer = disks.slice(0, 1).map(({ node }) => ({
-    ...{ command: `/inspect disk ${cluster.blueprint.name} ${node}`, label: `What fills ${node}?` },
+    command: `/inspect disk ${cluster.blueprint.name} ${node}`,
+    label: `What fills ${node}?`,
     isOptional: true,
   }));
   return {

@@ -39,7 +39,8 @@ export async function waitUntilTrue(
     const measured: MeasuredCondition = await look().catch(notYet);
     const { left = least, progress = lastProgress, isFinal = false, ...condition } = measured;
     if (left < least || progress !== lastProgress) end = services.clock.now() + timeoutMs;
-    [least, lastProgress] = [Math.min(least, left), progress];
+    least = Math.min(least, left);
+    lastProgress = progress;
     if (condition.ok || isFinal || services.clock.now() > end) return condition;
     context.report(condition.sentence);
     await services.clock.sleep(2000, context.signal);

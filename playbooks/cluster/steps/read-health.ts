@@ -67,7 +67,8 @@ export type Health = z.infer<typeof Health>;
 
 /** Asks all nodes and Linode, and adds what monitoring knows. */
 export async function readHealth(context: PlanContext, cluster: Cluster): Promise<{ sentence: string; value: Health }> {
-  const [{ services }, { name }] = [context, cluster.blueprint];
+  const { services } = context;
+  const { name } = cluster.blueprint;
   const [observation, backups, proofs, booked, missing] = await Promise.all([
     observeWithSites(context, cluster, ({ role }) => ({
       disks: fileSystems,

@@ -103,7 +103,9 @@ export async function recreateWeb(run: Run, cluster: Cluster, web: Node, measure
 }
 
 async function exchangeMachine(run: Run, cluster: Cluster, web: Node): Promise<Cluster> {
-  const [{ services }, { blueprint }, { name }] = [run, cluster, web];
+  const { services } = run;
+  const { blueprint } = cluster;
+  const { name } = web;
   await handOverMail(run, cluster, web);
   await unmountContent(run, cluster, web);
   await run.step({ name: `delete ${name}`, title: `Delete ${name}`, node: name }, async (context) => {

@@ -40,7 +40,8 @@ function formatSettings(name: string, missing: readonly MissingSafeguard[]): str
     const bySize = entries.toSorted(([, one], [, other]) => JSON.stringify(one).length - JSON.stringify(other).length);
     return Object.fromEntries(bySize);
   };
-  const [top, cluster] = [collect("top"), collect("cluster")];
+  const top = collect("top");
+  const cluster = collect("cluster");
   const all = { ...top, ...(Object.keys(cluster).length > 0 && { clusters: [{ name, ...cluster }] }) };
   return Object.keys(all).length === 0 ? null : formatYaml(all);
 }

@@ -23,7 +23,8 @@ export function ruleRemoval<S extends z.ZodObject<{ cluster: typeof ClusterName 
   const { find, findOverlaps, ...declaration } = parts;
   const load = (services: Services, input: z.infer<S>) => loadAppliedCluster(services, String(input["cluster"]));
   const checkInput = async (services: Services, input: z.infer<S>): Promise<void> => {
-    const [{ blueprint, temporaryRules = [] }, { removes, rule }] = [await load(services, input), find(input)];
+    const { blueprint, temporaryRules = [] } = await load(services, input);
+    const { removes, rule } = find(input);
     if (temporaryRules.some((one) => removes(one) && !hasEnded(one, services.clock.now()))) return;
     throw new OpsError({
       code: "no_such_rule",
@@ -40,7 +41,8 @@ export function ruleRemoval<S extends z.ZodObject<{ cluster: typeof ClusterName 
     checkInput,
     async plan(context, input) {
       await checkInput(context.services, input);
-      const [cluster, change] = [await load(context.services, input), find(input)];
+      const cluster = await load(context.services, input);
+      const change = find(input);
       const overlaps = findOverlaps(cluster, input, context.services.clock.now());
       const { changes, note } = await planRules(context, cluster, change);
       return {
@@ -49,7 +51,8 @@ export function ruleRemoval<S extends z.ZodObject<{ cluster: typeof ClusterName 
       };
     },
     async run(run, input) {
-      const [cluster, change] = [await load(run.services, input), find(input)];
+      const cluster = await load(run.services, input);
+      const change = find(input);
       const lacking = await applyRules(run, cluster, change);
       const overlaps = findOverlaps(cluster, input, run.services.clock.now());
       return reportRules(cluster, { done: `The ${change.rule} has ended`, lacking, overlaps });

@@ -3,8 +3,10 @@ import { metrics, stateMetrics, type StateSample } from "../../../src/core/monit
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import type { InspectionReport } from "../../steps/inspection/inspection.ts";
 
-/** Milliseconds: how far the lag chart goes back, and the distance between two of its points. */
-const [shownMs, everyMs] = [6 * 3_600_000, 2 * 60_000];
+/** Milliseconds that the lag chart goes back. */
+const shownMs = 6 * 3_600_000;
+/** Milliseconds between two points of the lag chart. */
+const everyMs = 2 * 60_000;
 
 /** Recent replication lag of both databases, as monitoring recorded it. */
 export async function drawLag({ services }: PlanContext, name: string): Promise<Pick<InspectionReport, "drawing">> {
@@ -35,7 +37,8 @@ type Dated = StateSample & { readonly at: number };
 function stoppedSamples(states: readonly Dated[], from: number, to: number): LagSample[] {
   return states.flatMap(({ text, at }, index) => {
     if (text !== "stopped") return [];
-    const [begin, end] = [Math.max(at, from), states[index + 1]?.at ?? to];
+    const begin = Math.max(at, from);
+    const end = states[index + 1]?.at ?? to;
     const count = Math.max(1, Math.ceil((end - begin) / everyMs));
     return Array.from({ length: count }, (_, step): LagSample => [begin + step * everyMs, "stopped"]);
   });

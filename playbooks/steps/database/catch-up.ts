@@ -75,7 +75,9 @@ export async function catchUp(
   onWork?: WorkListener,
 ): Promise<CatchUpOutcome> {
   const { clock } = context.services;
-  let [shortestMs, lastMs, roundsWithoutGain] = [Infinity, 0, 0];
+  let shortestMs = Infinity;
+  let lastMs = 0;
+  let roundsWithoutGain = 0;
   while (roundsWithoutGain < 2) {
     const start = clock.now();
     const round = await waitUntilApplied(context, cluster, node, onWork);
@@ -84,7 +86,8 @@ export async function catchUp(
     // A round is a gain if it beats the shortest round by 10 %, which jitter does not, or takes under half as long as
     // the previous round: after one large transaction, rounds shrink quickly without being the shortest.
     roundsWithoutGain = tookMs < Math.max(0.9 * shortestMs, 0.5 * lastMs) ? 0 : roundsWithoutGain + 1;
-    [shortestMs, lastMs] = [Math.min(shortestMs, tookMs), tookMs];
+    shortestMs = Math.min(shortestMs, tookMs);
+    lastMs = tookMs;
   }
   return { ok: true, sentence: `${node.name} stays about ${formatDuration(lastMs)} behind.`, hasWaited: true };
 }

@@ -30,7 +30,8 @@ export async function describeMoveWaits(context: PlanContext, cluster: Cluster):
   const facts = { database: databaseState, work: openTransactions };
   const replies = await queryRole(context, cluster, "db", facts, slowQueryTimeouts);
   const sentences = replies.flatMap(({ node, database, work }) => {
-    const [state, open = []] = [valueIfKnown(database), valueIfKnown(work)];
+    const state = valueIfKnown(database);
+    const open = valueIfKnown(work) ?? [];
     if (!state) return [];
     if (!state.readOnly) return describeLongWork(open);
     const blockers = listBlockers(open).filter(mayEnd);

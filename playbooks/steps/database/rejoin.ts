@@ -238,7 +238,9 @@ async function compare(run: Run, pair: ReturningNode): Promise<Histories> {
 }
 
 function describeDivergence({ orphans, missing, forgotten }: Divergence, node: Node, active: Node): string {
-  const [extra, lacking, unlogged] = [orphans, missing, forgotten].map(countTransactions);
+  const extra = countTransactions(orphans);
+  const lacking = countTransactions(missing);
+  const unlogged = countTransactions(forgotten);
   const parts = [
     extra !== 0n && `${node.name} has ${extra} transactions that ${active.name} lacks (${formatGtidRange(orphans)})`,
     lacking !== 0n && `${node.name} lacks ${lacking} transactions of ${active.name} (${formatGtidRange(missing)})`,

@@ -88,7 +88,8 @@ export async function saveOrphans(
   const { cluster, node, from } = pair;
   const path = `/var/lib/nonet/orphans/${node.name}-${run.id}.sql`;
   const count = Number(countTransactions(orphans) - countTransactions(purged));
-  const [decode, write] = [decodeBinlog(start, domains), writePrivateFile(path)];
+  const decode = decodeBinlog(start, domains);
+  const write = writePrivateFile(path);
   const step = { ...nodeStep(node, "save", "Save its own transactions"), value: OrphansFile };
   const file = await run.step(step, async (context) => {
     await pipeNodes(uninterruptible(context), cluster, [node, decode], [from, write]);
@@ -134,9 +135,10 @@ export async function checkDiskSpace(run: Run, pair: ReturningNode): Promise<boo
   return run.step({ ...nodeStep(node, "room", "Check free disk space"), value: z.boolean() }, async (context) => {
     const source = await readFact(context, cluster, from, databaseSize, 120_000);
     const destination = await readFact(context, cluster, node, databaseSize, 120_000);
-    const [server = "", tool = "", other = ""] = [source.server, source.tool, destination.tool].map(
-      (version) => version.split("-")[0],
-    );
+    const withoutSuffix = (version: string) => version.split("-")[0] ?? "";
+    const server = withoutSuffix(source.server);
+    const tool = withoutSuffix(source.tool);
+    const other = withoutSuffix(destination.tool);
     const isOlder = isOlderVersion(server, other);
     if (server !== tool || (server !== other && !isOlder)) {
       throw new OpsError({

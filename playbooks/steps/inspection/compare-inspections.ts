@@ -124,7 +124,8 @@ const listProblems = (findings: readonly Finding[]): string => summarizeFindings
 function compareVerdicts(what: string, before: readonly Finding[] | undefined, after: readonly Finding[]): string[] {
   if (before === undefined) return isFine(after) ? [] : [`${what}: ${summarizeFindings(after)}.`];
   if (isFine(before) && isFine(after)) return [];
-  const [then, now] = [listProblems(before), listProblems(after)];
+  const then = listProblems(before);
+  const now = listProblems(after);
   if (then === now) return [`${what} has the same problem as before: ${now}.`];
   if (isFine(after)) return [`${what} is in order again. Before this run: ${then}.`];
   return [
@@ -133,7 +134,8 @@ function compareVerdicts(what: string, before: readonly Finding[] | undefined, a
 }
 
 function compareRules(cluster: Cluster, node: Node, before: InspectionSnapshot, after: InspectionSnapshot): DiffHunk[] {
-  const [old, fresh] = [before.rules[node.name], after.rules[node.name]];
+  const old = before.rules[node.name];
+  const fresh = after.rules[node.name];
   if (!old || !fresh) return [];
   return ipFamilies.map((family) => diffRules({ cluster, node, family }, old[family], fresh[family]));
 }

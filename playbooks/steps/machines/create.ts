@@ -161,7 +161,8 @@ async function saveNode(context: PlanContext, blueprint: Blueprint, plan: NodeTo
 
 /** Gives a load balancer the public floating address. @throws OpsError `cloud_quota` with the text of a support ticket */
 async function allocateAddress(context: PlanContext, blueprint: Blueprint, holder: NodePlan) {
-  const [{ services }, { name }] = [context, blueprint];
+  const { services } = context;
+  const { name } = blueprint;
   const node = (await services.clusters.inventory(name))?.nodes[holder.name];
   if (node === undefined) throw new Error(`${holder.name} is not in the inventory`);
   const known = await readKnownAddresses(services, name, node.linodeId);

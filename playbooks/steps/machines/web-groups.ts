@@ -58,7 +58,8 @@ export function chooseWebGroups(blueprint: Blueprint, facts: GroupFacts): WebGro
   });
 
   return webs.map((web) => {
-    const [node, machine] = [web.name, findMachine(web)];
+    const node = web.name;
+    const machine = findMachine(web);
     const current = machine && groups.find(({ members }) => members.includes(machine.id));
     if (current !== undefined) return { node, group: current.label };
     const { type } = machine ?? web;

@@ -15,10 +15,8 @@ export async function describePendingEdits(
   afterwards?: Blueprint,
 ): Promise<string> {
   const { name } = cluster.blueprint;
-  const [applied, newest] = [
-    afterwards ?? (await loadAppliedBlueprint(services, name)),
-    await loadBlueprint({ services }, name),
-  ];
+  const applied = afterwards ?? (await loadAppliedBlueprint(services, name));
+  const newest = await loadBlueprint({ services }, name);
   const keys = Object.keys({ ...applied, ...newest }) as (keyof Blueprint)[];
   const edited = keys.filter((key) => !deepEqual(applied[key], newest[key]));
   if (edited.length === 0) return "";

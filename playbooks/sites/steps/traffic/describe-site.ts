@@ -124,7 +124,8 @@ async function describeQuotaUse(context: PlanContext, cluster: Cluster, name: st
   const share = values.flat().find(({ site }) => site === name);
   if (share === undefined) return "Storage: unknown, because no storage node reported it in time.";
 
-  const [used, capacity] = [share.usedMb, cluster.blueprint.storageMb].map((mb) => formatSize(mb * 2 ** 20));
+  const used = formatSize(share.usedMb * 2 ** 20);
+  const capacity = formatSize(cluster.blueprint.storageMb * 2 ** 20);
   return `Storage: ${used} of the cluster's ${capacity}, without releases and safety copies.`;
 }
 
