@@ -4,6 +4,7 @@ import { extname, join, relative } from "node:path";
 import { commitFile, readCommit } from "../src/bot/version.ts";
 import { bundle } from "./bundle.ts";
 import { readLicense } from "./read-license.ts";
+import unbundled from "./unbundled-libraries.json" with { type: "json" };
 
 /**
  * Makes `dist`, which is what the package holds: the bundle, the files that it reads in the folders of the checkout, types for
@@ -44,14 +45,26 @@ interface Locked {
   readonly name?: string;
   readonly version: string;
   readonly integrity?: string;
-  readonly dev?: true;
+  readonly dependencies?: Record<string, string>;
+  readonly optionalDependencies?: Record<string, string>;
+}
+
+/** The folders of what npm installs beside the package: Node.js, the libraries that are not bundled, and what those need. */
+function listInstalled(packages: Record<string, Locked>): string[] {
+  const names = new Set(Object.keys({ ...unbundled, ...packages[""]?.optionalDependencies }));
+  for (const name of names) {
+    const { dependencies, optionalDependencies } = packages[`node_modules/${name}`] ?? {};
+    for (const needed of Object.keys({ ...dependencies, ...optionalDependencies })) names.add(needed);
+  }
+  return [...names].map((name) => `node_modules/${name}`);
 }
 
 /** The software bill of materials (CycloneDX): every library in the bundle or installed beside it, with version and checksum. */
 function listParts(bundled: readonly string[]): object {
   const { packages }: { packages: Record<string, Locked> } = JSON.parse(readFileSync("package-lock.json", "utf8"));
-  const components = Object.entries(packages).flatMap(([folder, { name: alias, version, integrity, dev }]) => {
-    if (integrity === undefined || (dev && !bundled.includes(folder))) return [];
+  const parts = new Set([...bundled, ...listInstalled(packages)]);
+  const components = Object.entries(packages).flatMap(([folder, { name: alias, version, integrity }]) => {
+    if (integrity === undefined || !parts.has(folder)) return [];
     const name = alias ?? folder.replace(/^.*node_modules\//, "");
     const content = Buffer.from(integrity.replace("sha512-", ""), "base64").toString("hex");
     const purl = `pkg:npm/${name.replace("@", "%40")}@${version}`;

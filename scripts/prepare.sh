@@ -15,7 +15,7 @@ if [ ! -e node_modules/.bin/node ]; then
   echo "Nonet's own Node.js is missing: run npm ci first, without --omit=optional." >&2
   exit 1
 fi
-# The package bundles its libraries, so they are devDependencies; a clone runs from source, and needs them even with --omit=dev.
+# The build needs its tools even after an installation with --omit=dev.
 [ -e node_modules/rolldown ] || npm install --no-save --include=dev --ignore-scripts --no-audit --no-fund
 node scripts/install-optional-packages.ts
 link_node

@@ -4,8 +4,8 @@ import { once } from "node:events";
 import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import packageJson from "../../../package.json" with { type: "json" };
 import { freePort } from "../../../packages/fake-authority/src/free-port.ts";
+import unbundled from "../../../scripts/unbundled-libraries.json" with { type: "json" };
 import { freshDir } from "../../harness/engine.ts";
 import { noPty, openPty } from "../../harness/terminal.ts";
 import { openTeam, teamEnvironment, teamFile } from "../../harness/two-chats/people.ts";
@@ -22,7 +22,7 @@ const listed = execFileSync("npm", [...words, "--foreground-scripts=false"], { c
 const [{ files }] = JSON.parse(listed);
 const paths: string[] = files.map(({ path }: { path: string }) => path);
 for (const path of paths) cpSync(join(repository, path), join(root, path));
-for (const name of [...Object.keys(packageJson.dependencies), "node"]) {
+for (const name of [...Object.keys(unbundled), "node"]) {
   mkdirSync(dirname(join(root, "node_modules", name)), { recursive: true });
   symlinkSync(join(repository, "node_modules", name), join(root, "node_modules", name));
 }

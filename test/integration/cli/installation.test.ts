@@ -12,7 +12,7 @@ const repository = join(import.meta.dirname, "../../..");
 function createClone() {
   const home = freshDir();
   const clone = join(home, "my nonet");
-  for (const file of ["bin/nonet", "scripts/install.sh", "scripts/pack.sh"]) {
+  for (const file of ["bin/nonet", "scripts/install.sh", "scripts/pack.sh", "scripts/unbundled-libraries.json"]) {
     cpSync(join(repository, file), join(clone, file));
   }
   const write = (file: string, text: string) => writeFileSync(join(clone, file), text);
@@ -80,6 +80,23 @@ test("the package has no script of which npm warns when it installs it, and the 
   const packed = JSON.parse(run("npm pack >/dev/null && tar -xOf nonet-1.0.0.tgz package/package.json").stdout);
   expect(Object.keys(packed.scripts).filter((name) => /^(prepare|(pre|post)?install)$/.test(name))).toEqual([]);
   expect(readFileSync(join(clone, "package.json"), "utf8")).toBe(before);
+});
+
+test.each([
+  ["npm pack", "npm pack >/dev/null && tar -xOf nonet-1.0.0.tgz package/package.json"],
+  [
+    "npm's clone of a git URL",
+    "_PACOTE_NO_PREPARE_=git+file:///nonet.git sh scripts/pack.sh prepare && cat package.json",
+  ],
+])("the package from %s depends on no library that it bundles", (_, command) => {
+  const { run, write } = createClone();
+  write("package.json", JSON.stringify({ ...packageJson, version: "1.0.0" }, null, 2));
+  const packed = JSON.parse(run(command).stdout);
+  expect(Object.keys(packed.dependencies)).toEqual(["@resvg/resvg-js", "zod"]);
+  expect(packed.optionalDependencies).toEqual(packageJson.optionalDependencies);
+  // The build of a git URL comes afterwards, and needs them all.
+  const { dependencies, devDependencies } = packageJson;
+  expect({ ...packed.dependencies, ...packed.devDependencies }).toEqual({ ...dependencies, ...devDependencies });
 });
 
 test("npm install --global from a git URL fails with the reason and a command that works", { tags: "full" }, () => {

@@ -2,6 +2,8 @@
 import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import packageJson from "../../../package.json" with { type: "json" };
+import unbundled from "../../../scripts/unbundled-libraries.json" with { type: "json" };
 import { startLab, type RunningLab } from "../../../packages/lab/src/daemon.ts";
 import { runInside } from "../../../packages/lab/src/guest.ts";
 import { findLabObstacle, probeAbilities } from "../../../packages/lab/src/host-check.ts";
@@ -23,11 +25,10 @@ const repository = resolve(import.meta.dirname, "../../..");
 async function installPackage(folder: string): Promise<void> {
   const modules = join(folder, "node_modules");
   await mkdir(join(modules, "nonet"), { recursive: true });
-  const inRepository = ["--prefix", repository];
-  const listed = await host("npm", "ls", ...inRepository, "--omit=dev", "--all", "--parseable").catch(
-    (error: { stdout: string }) => error.stdout,
-  );
-  const dependencies = listed.split("\n").filter((path) => path.startsWith(join(repository, "node_modules/")));
+  const installed = Object.keys({ ...unbundled, ...packageJson.optionalDependencies });
+  const selector = installed.map((name) => `:path(node_modules/${name})`).join(", ");
+  const listed = await host("npm", "query", "--prefix", repository, `${selector}, :is(${selector}) *`);
+  const dependencies = (JSON.parse(listed) as { path: string }[]).map(({ path }) => path);
   for (const path of [...dependencies, join(repository, "node_modules/.bin/node")]) {
     await cp(path, join(modules, relative(join(repository, "node_modules"), path)), {
       recursive: true,

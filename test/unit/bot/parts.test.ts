@@ -18,3 +18,13 @@ it("lists its parts with their checksums in the package", () => {
   const hashed = new Set(components.filter(({ hashes }) => hashes !== undefined).map(({ name }) => name));
   expect(Object.keys(read("package.json").dependencies).filter((name) => !hashed.has(name))).toEqual([]);
 });
+
+it("bundles no library that npm audit --omit=dev would leave out", () => {
+  const lock: { packages: Record<string, { name?: string; version: string; dev?: true }> } = read("package-lock.json");
+  const audited = Object.entries(lock.packages)
+    .filter(([, { dev }]) => dev !== true)
+    .map(([folder, { name, version }]) => `${name ?? folder.replace(/^.*node_modules\//, "")}@${version}`);
+  const { components }: { components: { name: string; version: string }[] } = read("dist/sbom.cdx.json");
+  const parts = components.map(({ name, version }) => `${name}@${version}`);
+  expect(parts.filter((part) => !audited.includes(part))).toEqual([]);
+});
