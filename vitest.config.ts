@@ -1,7 +1,7 @@
 import { defineConfig } from "vitest/config";
 import { selectTests } from "./scripts/test-files.ts";
 import { TotalsReporter } from "./scripts/totals-reporter.ts";
-import { compileCache } from "./test/harness/compile-cache.ts";
+import { compileCache } from "./test/harness/test-run/compile-cache.ts";
 
 // Workers and all that they start inherit it.
 Object.assign(process.env, compileCache);
@@ -83,9 +83,9 @@ export default defineConfig(({ mode }) => ({
       "--min-semi-space-size=64",
       "--initial-old-space-size=512",
       // Once for each worker; `setupFiles` run again for each file.
-      `--import=${new URL("test/harness/quick-rsa-keys.ts", import.meta.url).href}`,
+      `--import=${new URL("test/harness/test-run/quick-rsa-keys.ts", import.meta.url).href}`,
     ],
-    globalSetup: ["test/harness/own-settings.ts", "test/harness/temporary-folder.ts"],
+    globalSetup: ["test/harness/test-run/own-settings.ts", "test/harness/test-run/temporary-folder.ts"],
     reporters: [["minimal", { summary: true }], new TotalsReporter(mode)],
     projects: [shared, { test: { ...withServers, name: "isolated", include: isolated } }, chaos, lab],
   },

@@ -2,7 +2,7 @@ import type { RunEventBody } from "../src/core/run/run-events.ts";
 import { openJournal } from "../src/engine/journal/journal.ts";
 import type { StorageLocation } from "../src/store/state.ts";
 import { eventOf, freshDir, openTestEngine, testPlaybook } from "../test/harness/engine.ts";
-import { noPostgres, postgresServer, stopPostgres } from "../test/harness/postgres.ts";
+import { noPostgres, postgresServer, stopPostgres } from "../test/harness/store/postgres.ts";
 
 const rounds = 500;
 

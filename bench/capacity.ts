@@ -1,8 +1,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openQuickEnvironment } from "../test/harness/quick-environment.ts";
-import { openBotIn, type SimulatedBot } from "../test/harness/simulated-bot.ts";
+import { openQuickEnvironment } from "../test/harness/bot/quick-environment.ts";
+import { openBotIn, type SimulatedBot } from "../test/harness/bot/simulated-bot.ts";
 import { addSampleHistory } from "../packages/demo/src/sample-history.ts";
 import { createMachines, simulateNodes } from "../packages/demo/src/simulated-access.ts";
 import type { Capacity } from "../src/core/monitoring/capacity.ts";

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { promisify } from "node:util";
 import { aCluster } from "../test/harness/fixtures/cluster.ts";
-import { startPair, type Pair } from "../test/harness/mariadb-pair.ts";
+import { startPair, type Pair } from "../test/harness/database/mariadb-pair.ts";
 import { present, renderedFiles } from "../test/harness/rendered-files.ts";
 import { findPercentile, roundTo } from "./serve/figures.ts";
 

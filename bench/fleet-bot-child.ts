@@ -9,7 +9,7 @@ import { openMetrics } from "../src/telemetry/metrics.ts";
 import { createMonitorMetrics } from "../src/telemetry/monitor-metrics.ts";
 import { Monitor } from "../src/monitor/monitor.ts";
 import { never, openTestEngine } from "../test/harness/engine.ts";
-import { watchedNodes } from "../test/harness/monitored-nodes.ts";
+import { watchedNodes } from "../test/harness/bot/monitored-nodes.ts";
 import { recordedCluster } from "../test/harness/fixtures/recorded.ts";
 import { features } from "../src/bot/features.ts";
 

@@ -6,7 +6,7 @@ import { newKeyPair } from "../src/store/login-keys.ts";
 import { listPeriodicChecks } from "../src/monitor/periodic-checks.ts";
 import { repository } from "./results.ts";
 import { freshDir } from "../test/harness/engine.ts";
-import { noPostgres, postgresServer, stopPostgres } from "../test/harness/postgres.ts";
+import { noPostgres, postgresServer, stopPostgres } from "../test/harness/store/postgres.ts";
 import type { BotRound, BotSettings } from "./fleet-bot-child.ts";
 import type { NodeSettings } from "./fleet-nodes-child.ts";
 import { features } from "../src/bot/features.ts";

@@ -6,9 +6,9 @@ import type { Span } from "../src/core/monitoring/availability.ts";
 import { dayMs, minuteMs } from "../src/core/util/time-units.ts";
 import type { AvailabilityReport } from "../src/features/hosting/availability/report.ts";
 import { openState } from "../src/store/state.ts";
-import { openQuickEnvironment } from "../test/harness/quick-environment.ts";
-import { openBotIn, type SimulatedBot } from "../test/harness/simulated-bot.ts";
-import { ageStore } from "../test/harness/aged-store.ts";
+import { openQuickEnvironment } from "../test/harness/bot/quick-environment.ts";
+import { openBotIn, type SimulatedBot } from "../test/harness/bot/simulated-bot.ts";
+import { ageStore } from "../test/harness/store/aged-store.ts";
 import { timeInTurns } from "./timed.ts";
 
 const days = 365;

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import type { StorageLocation } from "../src/store/state.ts";
 import { secondInstance, freshDir, never, openTestEngine, testPlaybook } from "../test/harness/engine.ts";
-import { noPostgres, postgresServer, stopPostgres } from "../test/harness/postgres.ts";
+import { noPostgres, postgresServer, stopPostgres } from "../test/harness/store/postgres.ts";
 
 const runs = 5;
 const steps = 300;

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { throwawayPem } from "../../test/harness/rendered-files.ts";
-import { freePort } from "../../test/harness/sshd.ts";
+import { freePort } from "../../test/harness/nodes/sshd.ts";
 import { pollUntil } from "../../test/harness/poll-until.ts";
 import { askContender, domain, webNames, type OpenContender } from "./contender.ts";
 import { openDaemon } from "./daemon.ts";

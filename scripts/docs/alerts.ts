@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { faults, playScene } from "../../test/harness/alerts/scenes.ts";
 import { start } from "../../test/harness/alerts/stage.ts";
-import { openCardCamera } from "../../test/harness/card-camera.ts";
+import { openCardCamera } from "../../test/harness/chat/card-camera.ts";
 import { noticeCard } from "../../src/core/cards/notice-card.ts";
 import { openSqlite } from "../../src/store/sql/sqlite.ts";
 

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { chromium, type Locator } from "playwright-core";
 import { startDemo } from "../../test/harness/demo/process.ts";
 import { visit } from "../../test/harness/demo/visitor.ts";
-import { browserPath } from "../../test/harness/screenshots.ts";
+import { browserPath } from "../../test/harness/chat/screenshots.ts";
 import { joinFrames, type Frame } from "./animation.ts";
 import { repository } from "./page-files.ts";
 

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { openDemoEnvironment } from "../../packages/demo/src/environment.ts";
-import { openCamera, phone, type Camera } from "../../test/harness/screenshots.ts";
+import { openCamera, phone, type Camera } from "../../test/harness/chat/screenshots.ts";
 import { breakIt, buildIt, useIt } from "../../test/harness/two-chats/session.ts";
 import { openHarness, type Harness } from "../../test/harness/two-chats/harness.ts";
 import { openHarness as openWebStage } from "../../test/harness/web/harness.ts";

@@ -11,7 +11,7 @@ import { playbook, type Playbook } from "../../src/core/run/playbook.ts";
 import type { Clock, Services } from "../../src/core/run/services.ts";
 import { openEngine, type Engine, type EngineOptions } from "../../src/engine/engine.ts";
 import { openState, type StorageLocation, type State } from "../../src/store/state.ts";
-import { ensureStore } from "./empty-store.ts";
+import { ensureStore } from "./store/empty-store.ts";
 
 /** Throws at every call. */
 const noCloud = new Proxy({} as Cloud, {

@@ -1,7 +1,7 @@
 import { parseArgs } from "node:util";
 import { z } from "zod";
 import { playSeed } from "../harness/accounts/play-seed.ts";
-import { inMemory } from "../harness/memory-folder.ts";
+import { inMemory } from "../harness/test-run/memory-folder.ts";
 
 /**
  * `npm run trial -- accounts [--seeds 200] [--seed N]`: builds, scales, replaces, backs up and destroys a cluster on simulated

@@ -2,8 +2,8 @@ import { cpSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { activatePair, comparePair, waitForStandby } from "../harness/compared-pair.ts";
-import { openPair, type Pair } from "../harness/mariadb-pair.ts";
+import { activatePair, comparePair, waitForStandby } from "../harness/database/compared-pair.ts";
+import { openPair, type Pair } from "../harness/database/mariadb-pair.ts";
 import {
   fullPace,
   gentlePace,

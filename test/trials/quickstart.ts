@@ -8,7 +8,7 @@ import { startAuthority } from "../../packages/fake-authority/src/authority.ts";
 import { openFakeSlack } from "../../packages/fake-slack/src/open.ts";
 import { installFrom } from "../../packages/fake-slack/src/setup.ts";
 import { createAppLink } from "../../src/cli/init/slack.ts";
-import { openPty } from "../harness/terminal.ts";
+import { openPty } from "../harness/cli/terminal.ts";
 import { report } from "../harness/lab/open-lab.ts";
 import { createSlackChannel } from "../harness/first-day/channel.ts";
 import { playFirstDay } from "./quickstart/first-day.ts";

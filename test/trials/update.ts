@@ -2,7 +2,7 @@ import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { removeAtExit } from "../../packages/demo/src/remove-at-exit.ts";
-import { inMemory } from "../harness/memory-folder.ts";
+import { inMemory } from "../harness/test-run/memory-folder.ts";
 import { inLanes } from "../harness/update/crash-points.ts";
 import { ageValues } from "../harness/update/age.ts";
 import {

@@ -7,8 +7,8 @@ import type { Inventory } from "../../../src/core/cluster/cluster.ts";
 import { withTimeout } from "../../../src/core/util/with-timeout.ts";
 import type { NodeAccess } from "../../../src/bot/bot.ts";
 import type { State } from "../../../src/store/state.ts";
-import { openQuickEnvironment } from "../quick-environment.ts";
-import { openBotIn, type SimulatedBot } from "../simulated-bot.ts";
+import { openQuickEnvironment } from "../bot/quick-environment.ts";
+import { openBotIn, type SimulatedBot } from "../bot/simulated-bot.ts";
 import { Account } from "./account.ts";
 
 /** A command that hangs must not hold up the other seeds. */

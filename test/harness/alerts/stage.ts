@@ -15,7 +15,7 @@ import { initialMonitorState, type CheckRoundContext, type MonitorState } from "
 import { createProviderCache } from "../../../src/monitor/provider-cache.ts";
 import type { Sql } from "../../../src/store/sql/store.ts";
 import { aCluster, aSite } from "../fixtures/cluster.ts";
-import { watchedNodes } from "../monitored-nodes.ts";
+import { watchedNodes } from "../bot/monitored-nodes.ts";
 
 export const cluster = aCluster({ name: "prod", sites: [aSite("shop")] });
 export const start = Date.parse("2027-01-04T03:00:00Z");

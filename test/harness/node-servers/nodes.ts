@@ -12,7 +12,7 @@ import { simulatedTarget } from "../../../src/sim/target.ts";
 import { startApi } from "../../../packages/lab/src/api/server.ts";
 import { simulatedHypervisor } from "../../../packages/lab/src/simulated.ts";
 import { readUserData } from "../../../packages/lab/src/userdata.ts";
-import { inMemory } from "../memory-folder.ts";
+import { inMemory } from "../test-run/memory-folder.ts";
 import { toPlainJson, type NodeCall } from "./access.ts";
 
 /** A change that a bot requested. */

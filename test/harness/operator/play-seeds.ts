@@ -1,4 +1,4 @@
-import { runInVirtualTime } from "../virtual-time.ts";
+import { runInVirtualTime } from "./virtual-time.ts";
 import type { ChatName } from "./chat.ts";
 import { formatBlow, type Blow } from "./draw.ts";
 import { openSimulatedStage } from "./simulated-stage.ts";

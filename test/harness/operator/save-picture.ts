@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { openCamera } from "../screenshots.ts";
-import { holdVirtualTime } from "../virtual-time.ts";
+import { openCamera } from "../chat/screenshots.ts";
+import { holdVirtualTime } from "./virtual-time.ts";
 import type { Chat } from "./chat.ts";
 import type { Offer } from "./player.ts";
 import type { Truth } from "./simulated-world.ts";

@@ -9,7 +9,7 @@ import { activeNodeOf, statesOf, type SimulatedCluster } from "../../../src/sim/
 import { placeRoles } from "../../../src/sim/faults.ts";
 import { requestPages } from "../../../src/sim/requests.ts";
 import { usualSites } from "../lab/in-use/sites.ts";
-import { inMemory } from "../memory-folder.ts";
+import { inMemory } from "../test-run/memory-folder.ts";
 import { checkOut, loadVersion } from "../update/old-version.ts";
 import { copySite, createSite, openSite, removeSite } from "../update/site.ts";
 import { createFaultInjector } from "./fault-injector.ts";

@@ -8,11 +8,11 @@ import type { ClusterSecrets } from "../../../src/core/cluster/secrets.ts";
 import { releaseCheckEndpoint } from "../../../src/features/hosting/sites/ops/site-release.ts";
 import { ownFiles, siteDisk } from "../../../src/features/hosting/sites/ops/site-folders.ts";
 import { generateSecrets } from "../../../src/store/generate.ts";
-import { startBalancer } from "../balancer.ts";
-import { loadLuaModules } from "../debian-13-nginx.ts";
+import { startBalancer } from "./balancer.ts";
+import { loadLuaModules } from "./debian-13-nginx.ts";
 import { secrets as sample } from "../fixtures/cluster.ts";
 import { renderedFiles } from "../rendered-files.ts";
-import { freePort } from "../sshd.ts";
+import { freePort } from "../nodes/sshd.ts";
 import { pollUntil } from "../poll-until.ts";
 
 /** Sends a signal to a program and its workers. */

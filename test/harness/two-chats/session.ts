@@ -1,6 +1,6 @@
 import { ids } from "../../../packages/fake-discord/src/sample.ts";
 import type { FakeMessage } from "../../../packages/fake-slack/src/workspace.ts";
-import type { Camera } from "../screenshots.ts";
+import type { Camera } from "../chat/screenshots.ts";
 import type { DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
 import type { Harness } from "./harness.ts";
 import type { Team } from "./people.ts";

@@ -1,4 +1,4 @@
-import type { StoreKind } from "../stores.ts";
+import type { StoreKind } from "../store/stores.ts";
 import type { Moment } from "./crash-moments.ts";
 
 /**

@@ -1,5 +1,5 @@
 import { chromium, type Browser, type Page } from "playwright-core";
-import { browserPath } from "../screenshots.ts";
+import { browserPath } from "../chat/screenshots.ts";
 import type { Harness } from "./harness.ts";
 
 /** Checks or photographs a page under a name. */

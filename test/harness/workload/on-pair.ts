@@ -3,11 +3,11 @@ import { once } from "node:events";
 import { mkdtempSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import type { Index, Pair } from "../mariadb-pair.ts";
+import type { Index, Pair } from "../database/mariadb-pair.ts";
 import { findAnomalies } from "./checker.ts";
 import { parseHistory, type Kind } from "./history.ts";
 import { formatSnapshotQuery, parseSnapshot } from "./snapshot.ts";
-import { pythonPath } from "../installed-programs.ts";
+import { pythonPath } from "../nodes/installed-programs.ts";
 
 /** Makes the database and the account that the workload needs on a pair. */
 export const workloadAccount = "CREATE DATABASE site; GRANT ALL ON site.* TO site@'127.%' IDENTIFIED BY 'secret-s'";

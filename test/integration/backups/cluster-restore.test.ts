@@ -5,10 +5,10 @@ import type { Result } from "../../../src/core/run/playbook.ts";
 import { sitePassword } from "../../../src/core/cluster/secrets.ts";
 import { machineOwner } from "../../../src/config/state-dir.ts";
 import { openState } from "../../../src/store/state.ts";
-import { storeBackups } from "../../harness/backed-up-cluster.ts";
+import { storeBackups } from "../../harness/backups/backed-up-cluster.ts";
 import { freshDir } from "../../harness/engine.ts";
-import { openQuickEnvironment } from "../../harness/quick-environment.ts";
-import { openBotIn } from "../../harness/simulated-bot.ts";
+import { openQuickEnvironment } from "../../harness/bot/quick-environment.ts";
+import { openBotIn } from "../../harness/bot/simulated-bot.ts";
 
 const sites = [{ name: "shop", domains: ["shop.example.org"], app: "php" }];
 

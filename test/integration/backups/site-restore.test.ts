@@ -4,7 +4,7 @@ import { Blueprint } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { formatMoment, ownZone } from "../../../src/core/util/moment.ts";
 import { restoredData } from "../../../src/features/backups/ops/restored-databases.ts";
-import { aBackupAccess } from "../../harness/backup-access.ts";
+import { aBackupAccess } from "../../harness/backups/backup-access.ts";
 import { builtStage, titles } from "../main/cluster-harness.ts";
 
 const blog = { name: "blog", domains: ["blog.example.org"], app: "wordpress" };

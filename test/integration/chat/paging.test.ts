@@ -4,7 +4,7 @@ import { z } from "zod";
 import { NotifyConfig } from "../../../src/chat/notification-routes.ts";
 import { pagerDutyCheck } from "../../../src/chat/pagerduty/doctor.ts";
 import { Secret } from "../../../src/core/util/secret.ts";
-import { FakePagerDuty } from "../../harness/fake-pagerduty.ts";
+import { FakePagerDuty } from "./fake-pagerduty.ts";
 import { openOnCall, type OnCallTeam } from "../../harness/two-chats/on-call.ts";
 
 const minute = 60_000;

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { openDemoEnvironment, type DemoEnvironment } from "../../../packages/demo/src/environment.ts";
-import { browserPath, openCamera, phone } from "../../harness/screenshots.ts";
+import { browserPath, openCamera, phone } from "../../harness/chat/screenshots.ts";
 import { breakIt, buildIt } from "../../harness/two-chats/session.ts";
 import { openHarness, type Harness } from "../../harness/two-chats/harness.ts";
 

@@ -11,9 +11,16 @@ import { openFakeSlack } from "../../../packages/fake-slack/src/open.ts";
 import { faultApi } from "../../../packages/lab/src/faults.ts";
 import { openBot } from "../../../src/bot/bot.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { compileCache } from "../../harness/compile-cache.ts";
+import { compileCache } from "../../harness/test-run/compile-cache.ts";
 import { freshDir } from "../../harness/engine.ts";
-import { type Bench, benchConfig, builderToken, fenceToken, openBench, type } from "../../harness/linode-process.ts";
+import {
+  type Bench,
+  benchConfig,
+  builderToken,
+  fenceToken,
+  openBench,
+  type,
+} from "../../harness/bot/linode-process.ts";
 
 /** Starting Nonet takes long on a busy machine. */
 const timeout = 180_000;

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { expect, test, type TestContext } from "vitest";
 import { createDiscordChannel, createSlackChannel } from "../../harness/first-day/channel.ts";
 import { createTeam, strayRule } from "../../harness/first-day/team.ts";
-import { openNewMachine, tokens } from "../../harness/set-up.ts";
+import { openNewMachine, tokens } from "./set-up.ts";
 import { createMachines, findSimulatedCluster, simulateNodes } from "../../../packages/demo/src/simulated-access.ts";
 import { ids } from "../../../packages/fake-discord/src/sample.ts";
 import { openBot } from "../../../src/bot/bot.ts";

@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { freePort } from "../../../packages/fake-authority/src/free-port.ts";
 import unbundled from "../../../scripts/unbundled-libraries.json" with { type: "json" };
 import { freshDir } from "../../harness/engine.ts";
-import { noPty, openPty } from "../../harness/terminal.ts";
+import { noPty, openPty } from "../../harness/cli/terminal.ts";
 import { openTeam, teamEnvironment, teamFile } from "../../harness/two-chats/people.ts";
 
 const repository = join(import.meta.dirname, "../../..");

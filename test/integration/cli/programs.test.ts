@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import packageJson from "../../../package.json" with { type: "json" };
 import { commands } from "../../../src/config/registry/registry.ts";
-import { compileCache } from "../../harness/compile-cache.ts";
+import { compileCache } from "../../harness/test-run/compile-cache.ts";
 import { programs } from "../../../src/cli/programs.ts";
 import { openState } from "../../../src/store/state.ts";
 

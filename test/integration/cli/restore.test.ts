@@ -12,10 +12,10 @@ import { packBot } from "../../../src/bot/pack-bot.ts";
 import { createMachines, simulateNodes } from "../../../packages/demo/src/simulated-access.ts";
 import { machineOwner } from "../../../src/config/state-dir.ts";
 import { openState } from "../../../src/store/state.ts";
-import { storeBackups } from "../../harness/backed-up-cluster.ts";
+import { storeBackups } from "../../harness/backups/backed-up-cluster.ts";
 import { freshDir } from "../../harness/engine.ts";
-import { openQuickEnvironment } from "../../harness/quick-environment.ts";
-import { openBotIn } from "../../harness/simulated-bot.ts";
+import { openQuickEnvironment } from "../../harness/bot/quick-environment.ts";
+import { openBotIn } from "../../harness/bot/simulated-bot.ts";
 
 const program = resolve(import.meta.dirname, "../../../src/main.ts");
 

@@ -2,8 +2,8 @@
 import { readdirSync } from "node:fs";
 import { expect, it, onTestFinished } from "vitest";
 import { freshDir } from "../../harness/engine.ts";
-import { openBotOnSimulatedNodes } from "../../harness/simulated-bot.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { openBotOnSimulatedNodes } from "../../harness/bot/simulated-bot.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 import { listSafeguards } from "../../../src/cli/list-safeguards.ts";
 import { readConfig } from "../../../src/config/config.ts";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";

@@ -4,7 +4,7 @@ import { beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { checkService } from "../../../src/cli/service/check.ts";
 import { installService } from "../../../src/cli/service/service.ts";
 import { freshDir } from "../../harness/engine.ts";
-import { createFakeHost, type FakeHost, openUsedFolder } from "../../harness/service-host.ts";
+import { createFakeHost, type FakeHost, openUsedFolder } from "../../harness/cli/service-host.ts";
 
 let root: string;
 let host: FakeHost;

@@ -19,7 +19,7 @@ import {
   settings,
   unit,
   writeInstallation,
-} from "../../harness/service-host.ts";
+} from "../../harness/cli/service-host.ts";
 
 let root: string;
 let host: FakeHost;

@@ -7,8 +7,8 @@ import { OpsError } from "../../../src/core/util/errors.ts";
 import { openBot, type Bot } from "../../../src/bot/bot.ts";
 import { machineOwner, socketPath } from "../../../src/config/state-dir.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { quickAccess } from "../../harness/quick-environment.ts";
-import { benchConfig, openBench, type, type Bench } from "../../harness/linode-process.ts";
+import { quickAccess } from "../../harness/bot/quick-environment.ts";
+import { benchConfig, openBench, type, type Bench } from "../../harness/bot/linode-process.ts";
 
 let bench: Bench;
 let bot: Bot;

@@ -4,9 +4,9 @@ import { submit } from "../../../src/chat/console/client.ts";
 import type { Card } from "../../../src/core/cards/card.ts";
 import { openBot, type Bot } from "../../../src/bot/bot.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { quickAccess } from "../../harness/quick-environment.ts";
+import { quickAccess } from "../../harness/bot/quick-environment.ts";
 import { machineOwner, socketPath } from "../../../src/config/state-dir.ts";
-import { benchConfig, openBench, type Bench } from "../../harness/linode-process.ts";
+import { benchConfig, openBench, type Bench } from "../../harness/bot/linode-process.ts";
 
 let bench: Bench;
 let bot: Bot;

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { startPair, type Pair } from "../../harness/mariadb-pair.ts";
+import { startPair, type Pair } from "../../harness/database/mariadb-pair.ts";
 import { watchProgress } from "../../../src/cluster/machine/ops/watch-progress.ts";
 import { sh, type Script } from "../../../src/core/cluster/shell.ts";
 

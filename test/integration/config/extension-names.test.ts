@@ -10,7 +10,7 @@ import { consoleCaller } from "../../../src/core/command/caller.ts";
 import { separateFirstWords } from "../../../src/config/registry/extension-names.ts";
 import { openRegistry } from "../../../src/config/registry/registry.ts";
 import { machineOwner } from "../../../src/config/state-dir.ts";
-import { openBotOnSimulatedNodes } from "../../harness/simulated-bot.ts";
+import { openBotOnSimulatedNodes } from "../../harness/bot/simulated-bot.ts";
 
 const files = {
   commands: `import { command, findReservedNames, respond, z } from "nonet";

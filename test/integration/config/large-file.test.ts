@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { compileCache } from "../../harness/compile-cache.ts";
+import { compileCache } from "../../harness/test-run/compile-cache.ts";
 import { freshDir } from "../../harness/engine.ts";
 import { readConfig } from "../../../src/config/config.ts";
 

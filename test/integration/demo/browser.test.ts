@@ -5,7 +5,7 @@ import { chromium, type Locator } from "playwright-core";
 import { expect, test } from "vitest";
 import { startDemo } from "../../harness/demo/process.ts";
 import { visit, type Chat, type Visitor } from "../../harness/demo/visitor.ts";
-import { browserPath } from "../../harness/screenshots.ts";
+import { browserPath } from "../../harness/chat/screenshots.ts";
 
 const readme = readFileSync(new URL("../../../docs/README.md", import.meta.url), "utf8");
 const listCommands = (text: string) => [...text.matchAll(/`(\/[^`]+)`/g)].map(([, line = ""]) => line);

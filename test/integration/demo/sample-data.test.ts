@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, assert, expect, test } from "vitest";
-import { openQuickEnvironment } from "../../harness/quick-environment.ts";
+import { openQuickEnvironment } from "../../harness/bot/quick-environment.ts";
 import { ensurePast, recordPastAlerts } from "../../../packages/demo/src/browser/past.ts";
 import { demoConfigFor } from "../../../packages/demo/src/environment.ts";
 import { createMachines, findSimulatedCluster, simulateNodes } from "../../../packages/demo/src/simulated-access.ts";

@@ -20,7 +20,7 @@ import { machineOwner } from "../../../src/config/state-dir.ts";
 import { loadConfig } from "../../../src/config/config.ts";
 import type { DemoEnvironment } from "../../../packages/demo/src/environment.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { openQuickEnvironment } from "../../harness/quick-environment.ts";
+import { openQuickEnvironment } from "../../harness/bot/quick-environment.ts";
 import { unitItem } from "../../../src/cluster/machine/ops/systemd.ts";
 import { repository, writePage } from "../../../scripts/docs/page-files.ts";
 

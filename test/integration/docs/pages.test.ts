@@ -10,7 +10,7 @@ import { schemaText } from "../../../src/config/schema-text.ts";
 import { openRegistry } from "../../../src/config/registry/registry.ts";
 import { flowTable } from "../../../scripts/docs/flows-page.ts";
 import { altText } from "../../../src/render/pictures/draw.ts";
-import { drawings } from "../../harness/sample-pictures.ts";
+import { drawings } from "../../harness/chat/sample-pictures.ts";
 import { repository } from "../../../scripts/docs/page-files.ts";
 import { leadsSomewhere, linksIn, readPages } from "../../../scripts/docs/pages.ts";
 

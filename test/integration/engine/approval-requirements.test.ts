@@ -12,8 +12,8 @@ import {
   testPlaybook,
   type TestEngine,
 } from "../../harness/engine.ts";
-import { onBothStores, type StoreKind } from "../../harness/stores.ts";
-import { FakeNotifier } from "../../harness/fake-notifier.ts";
+import { onBothStores, type StoreKind } from "../../harness/store/stores.ts";
+import { FakeNotifier } from "../../harness/bot/fake-notifier.ts";
 
 const opened: TestEngine[] = [];
 afterEach(async () => {

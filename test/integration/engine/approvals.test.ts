@@ -4,7 +4,7 @@ import { runCard } from "../../../src/core/cards/run-card.ts";
 import type { Risk } from "../../../src/core/run/plan.ts";
 import { approvalTimeoutMs } from "../../../src/engine/approvals/approvals.ts";
 import { eventOf, never, openTestEngine, testPlan, testPlaybook, type TestEngine } from "../../harness/engine.ts";
-import { onBothStores, type StoreKind } from "../../harness/stores.ts";
+import { onBothStores, type StoreKind } from "../../harness/store/stores.ts";
 
 const opened: TestEngine[] = [];
 afterEach(async () => {

@@ -8,8 +8,8 @@ import type { AuditRecord } from "../../../src/core/run/audit.ts";
 import { canonicalJson, type Json } from "../../../src/core/util/json.ts";
 import { runCard } from "../../../src/core/cards/run-card.ts";
 import { freshDir, secondInstance, never, openTestEngine, testPlan, testPlaybook } from "../../harness/engine.ts";
-import { dropTriggers, literal, openSecondConnection } from "../../harness/second-connection.ts";
-import { onBothStores, onPostgres } from "../../harness/stores.ts";
+import { dropTriggers, literal, openSecondConnection } from "../../harness/store/second-connection.ts";
+import { onBothStores, onPostgres } from "../../harness/store/stores.ts";
 
 const demo = { cluster: "demo" };
 const twoSteps = testPlaybook({

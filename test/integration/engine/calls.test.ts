@@ -3,7 +3,7 @@ import { alertNoticeKey } from "../../../src/core/monitoring/monitoring.ts";
 import type { NoticeInput } from "../../../src/core/monitoring/notice.ts";
 import { secondInstance } from "../../harness/engine.ts";
 import { lag, open, routing } from "./notice-routes.ts";
-import { onBothStores, onPostgres } from "../../harness/stores.ts";
+import { onBothStores, onPostgres } from "../../harness/store/stores.ts";
 
 const minute = 60_000;
 const onCall = {

@@ -15,8 +15,8 @@ import {
   testPlaybook,
   type TestEngine,
 } from "../../harness/engine.ts";
-import { postgresServer } from "../../harness/postgres.ts";
-import { onBothStores, onPostgres } from "../../harness/stores.ts";
+import { postgresServer } from "../../harness/store/postgres.ts";
+import { onBothStores, onPostgres } from "../../harness/store/stores.ts";
 
 const children: ChildProcess[] = [];
 const opened: TestEngine[] = [];

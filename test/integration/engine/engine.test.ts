@@ -4,8 +4,8 @@ import { afterEach, expect, test } from "vitest";
 import type { Playbook } from "../../../src/core/run/playbook.ts";
 import type { TypicalDurations } from "../../../src/core/run/run-events.ts";
 import { never, openTestEngine, testPlaybook, type Input, type TestEngine } from "../../harness/engine.ts";
-import { held } from "../../harness/queued-runs.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { held } from "../../harness/bot/queued-runs.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 
 const opened: TestEngine[] = [];
 afterEach(async () => {

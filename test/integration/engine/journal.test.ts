@@ -5,7 +5,7 @@ import { secondInstance, eventOf, key, never, openTestEngine, testPlaybook } fro
 import { LeaseLostError, openJournal, type Journal } from "../../../src/engine/journal/journal.ts";
 import type { Store } from "../../../src/store/sql/store.ts";
 import { openState } from "../../../src/store/state.ts";
-import { onBothStores, onPostgres } from "../../harness/stores.ts";
+import { onBothStores, onPostgres } from "../../harness/store/stores.ts";
 
 const demo = { cluster: "demo" };
 const waiting = testPlaybook({

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { AccessConfig } from "../../../src/auth/access-config.ts";
 import { NotifyConfig, routesFor } from "../../../src/chat/notification-routes.ts";
 import type { NoticeInput } from "../../../src/core/monitoring/notice.ts";
-import { FakeNotifier } from "../../harness/fake-notifier.ts";
+import { FakeNotifier } from "../../harness/bot/fake-notifier.ts";
 import { openTestEngine } from "../../harness/engine.ts";
 
 const accessConfig = AccessConfig.parse({

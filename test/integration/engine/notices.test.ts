@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Risk } from "../../../src/core/run/plan.ts";
 import { eventOf, never, testPlan, testPlaybook, type TestEngine } from "../../harness/engine.ts";
 import { everything, factOf, lag, last, open, routing, type Playbooks } from "./notice-routes.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 
 const minute = 60_000;
 const demo = { cluster: "demo" };

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { RateLimitedError } from "../../../src/core/run/notifier.ts";
 import type { ChatFailure } from "../../../src/engine/outbox/outbox-options.ts";
-import { openSecondConnection } from "../../harness/second-connection.ts";
-import { FakeNotifier } from "../../harness/fake-notifier.ts";
+import { openSecondConnection } from "../../harness/store/second-connection.ts";
+import { FakeNotifier } from "../../harness/bot/fake-notifier.ts";
 import {
   secondInstance,
   eventOf,
@@ -15,7 +15,7 @@ import {
   testPlaybook,
   type TestEngine,
 } from "../../harness/engine.ts";
-import { onBothStores, onPostgres } from "../../harness/stores.ts";
+import { onBothStores, onPostgres } from "../../harness/store/stores.ts";
 
 const demo = { cluster: "demo" };
 const minute = 60_000;

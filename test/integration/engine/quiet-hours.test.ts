@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { secondInstance } from "../../harness/engine.ts";
 import { everything, factOf, lag, last, open, routing } from "./notice-routes.ts";
-import { onBothStores, onPostgres } from "../../harness/stores.ts";
+import { onBothStores, onPostgres } from "../../harness/store/stores.ts";
 
 const minute = 60_000;
 const night = { from: "22:00", to: "07:00", timezone: "Europe/Berlin" };

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Card } from "../../../src/core/cards/card.ts";
 import { RateLimitedError, PartialDeliveryError, type Delivery } from "../../../src/core/run/notifier.ts";
-import { FakeNotifier } from "../../harness/fake-notifier.ts";
+import { FakeNotifier } from "../../harness/bot/fake-notifier.ts";
 import { eventOf, freshDir, never, openTestEngine, testPlan, testPlaybook } from "../../harness/engine.ts";
 
 const demo = { cluster: "demo" };

@@ -3,7 +3,7 @@ import { afterEach, expect, test } from "vitest";
 import type { Playbook, Run } from "../../../src/core/run/playbook.ts";
 import type { Engine } from "../../../src/engine/engine.ts";
 import { eventOf, never, openTestEngine, testPlaybook, type Input, type TestEngine } from "../../harness/engine.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 
 const opened: TestEngine[] = [];
 const world = async (...parts: Parameters<typeof openTestEngine>) => {

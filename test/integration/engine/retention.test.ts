@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { openJournal } from "../../../src/engine/journal/journal.ts";
 import { reportStoreSize } from "../../../src/engine/journal/store-size.ts";
 import type { Store } from "../../../src/store/sql/store.ts";
-import { FakeNotifier } from "../../harness/fake-notifier.ts";
+import { FakeNotifier } from "../../harness/bot/fake-notifier.ts";
 import { eventOf, routeTopics, never, openTestEngine, testPlan, testPlaybook } from "../../harness/engine.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 
 const day = 24 * 3600 * 1000;
 const playbook = testPlaybook({

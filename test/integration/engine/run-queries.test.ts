@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { never, openTestEngine, testPlaybook } from "../../harness/engine.ts";
-import { demo, ok, quick } from "../../harness/queued-runs.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { demo, ok, quick } from "../../harness/bot/queued-runs.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 
 const changing = testPlaybook({
   name: "changing",

@@ -10,8 +10,8 @@ import {
   type Input,
   type TestEngine,
 } from "../../harness/engine.ts";
-import { demo, held, ok, quick, describeTurn } from "../../harness/queued-runs.ts";
-import { onBothStores, onPostgres } from "../../harness/stores.ts";
+import { demo, held, ok, quick, describeTurn } from "../../harness/bot/queued-runs.ts";
+import { onBothStores, onPostgres } from "../../harness/store/stores.ts";
 
 const opened: TestEngine[] = [];
 afterEach(async () => {

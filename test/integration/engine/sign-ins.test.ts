@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { SessionOwner } from "../../../src/core/command/sign-in.ts";
 import { openTestEngine } from "../../harness/engine.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 
 const minute = 60_000;
 const alice: SessionOwner = { actor: "alice", identity: { via: "slack", id: "U1" } };

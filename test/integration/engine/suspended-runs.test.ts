@@ -21,7 +21,7 @@ import {
   type TestEngine,
   workflowTable,
 } from "../../harness/engine.ts";
-import { onBothStores, onPostgres } from "../../harness/stores.ts";
+import { onBothStores, onPostgres } from "../../harness/store/stores.ts";
 
 const opened: TestEngine[] = [];
 afterEach(async () => {

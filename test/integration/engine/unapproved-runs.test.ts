@@ -10,9 +10,9 @@ import {
   type Input,
   type TestEngine,
 } from "../../harness/engine.ts";
-import { FakeNotifier } from "../../harness/fake-notifier.ts";
-import { demo, held, ok, quick, describeTurn } from "../../harness/queued-runs.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { FakeNotifier } from "../../harness/bot/fake-notifier.ts";
+import { demo, held, ok, quick, describeTurn } from "../../harness/bot/queued-runs.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 
 const minute = 60_000;
 const opened: TestEngine[] = [];

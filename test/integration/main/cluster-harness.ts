@@ -19,7 +19,7 @@ import { machineOwner } from "../../../src/config/state-dir.ts";
 import { demoConfigFor } from "../../../packages/demo/src/environment.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { openQuickEnvironment } from "../../harness/quick-environment.ts";
+import { openQuickEnvironment } from "../../harness/bot/quick-environment.ts";
 import { httpGet } from "../../../src/cluster/machine/ops/facts/http.ts";
 import { outageProbe } from "../../../src/cluster/outage/ops/outage-probe.ts";
 import { programPath } from "../../../src/cluster/outage/desired/outage-probe.ts";

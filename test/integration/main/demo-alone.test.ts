@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { chromium } from "playwright-core";
 import { expect, test } from "vitest";
-import { compileCache } from "../../harness/compile-cache.ts";
+import { compileCache } from "../../harness/test-run/compile-cache.ts";
 import { visit } from "../../harness/demo/visitor.ts";
-import { browserPath } from "../../harness/screenshots.ts";
-import { noPty, openPty, type Pty } from "../../harness/terminal.ts";
+import { browserPath } from "../../harness/chat/screenshots.ts";
+import { noPty, openPty, type Pty } from "../../harness/cli/terminal.ts";
 
 const main = join(import.meta.dirname, "../../../src/main.ts");
 

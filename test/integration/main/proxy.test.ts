@@ -11,10 +11,10 @@ import { ids } from "../../../packages/fake-discord/src/sample.ts";
 import { openFakeSlack } from "../../../packages/fake-slack/src/open.ts";
 import type { FakeSlack } from "../../../packages/fake-slack/src/slack.ts";
 import { createAuthority } from "../../../src/store/pki.ts";
-import { compileCache } from "../../harness/compile-cache.ts";
+import { compileCache } from "../../harness/test-run/compile-cache.ts";
 import { freshDir } from "../../harness/engine.ts";
-import { openForwardProxy, serveWithTls } from "../../harness/forward-proxy.ts";
-import { type Bench, openBench } from "../../harness/linode-process.ts";
+import { openForwardProxy, serveWithTls } from "./forward-proxy.ts";
+import { type Bench, openBench } from "../../harness/bot/linode-process.ts";
 
 type Front = Awaited<ReturnType<typeof serveWithTls>>;
 

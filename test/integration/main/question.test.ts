@@ -7,8 +7,8 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { receive, Request, send } from "../../../src/chat/console/protocol.ts";
 import type { Card } from "../../../src/core/cards/card.ts";
 import type { Failure } from "../../../src/core/util/errors.ts";
-import { noPty, openPty, type Pty } from "../../harness/terminal.ts";
-import { sampleQuestion } from "../../harness/cards.ts";
+import { noPty, openPty, type Pty } from "../../harness/cli/terminal.ts";
+import { sampleQuestion } from "../../harness/chat/cards.ts";
 
 const runId = "run";
 const card = (change: Partial<Card>): Card => ({
@@ -74,7 +74,7 @@ afterEach(async () => {
 
 /** Opens a prompt on a terminal this wide. */
 async function openPrompt(width: number): Promise<void> {
-  const child = join(import.meta.dirname, "../../harness/console-child.ts");
+  const child = join(import.meta.dirname, "./console-child.ts");
   pty = openPty([process.execPath, child, join(folder, "socket"), "alice", join(folder, "history")], width);
   await pty.until(([first]) => first === "nonet>");
 }

@@ -16,7 +16,7 @@ import { type DemoEnvironment, demoConfigFor } from "../../../packages/demo/src/
 import { commands } from "../../../src/config/registry/registry.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
 import { toJson } from "../../../src/cli/run-command.ts";
-import { openQuickEnvironment } from "../../harness/quick-environment.ts";
+import { openQuickEnvironment } from "../../harness/bot/quick-environment.ts";
 import { cardLines } from "../../../src/render/terminal.ts";
 
 let environment: DemoEnvironment;

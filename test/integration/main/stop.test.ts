@@ -7,9 +7,9 @@ import type { Hypervisor } from "../../../packages/lab/src/hypervisor.ts";
 import { simulatedHypervisor } from "../../../packages/lab/src/simulated.ts";
 import { openBot } from "../../../src/bot/bot.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { quickAccess } from "../../harness/quick-environment.ts";
-import { benchConfig, logOf, openBench, type, type Bench } from "../../harness/linode-process.ts";
-import { maskEnvFile } from "../../harness/own-settings.ts";
+import { quickAccess } from "../../harness/bot/quick-environment.ts";
+import { benchConfig, logOf, openBench, type, type Bench } from "../../harness/bot/linode-process.ts";
+import { maskEnvFile } from "../../harness/test-run/own-settings.ts";
 
 let bench: Bench;
 let child: ChildProcess | undefined;

@@ -1,8 +1,8 @@
 // @module-tag ci
 import { expect, test } from "vitest";
 import { freshDir, never } from "../../harness/engine.ts";
-import { FakeNotifier } from "../../harness/fake-notifier.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { FakeNotifier } from "../../harness/bot/fake-notifier.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 import type { DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
 import type { FirewallState } from "../../../src/cluster/firewall/ops/facts/firewall.ts";
 import type { Card } from "../../../src/core/cards/card.ts";

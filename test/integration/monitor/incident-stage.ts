@@ -1,6 +1,6 @@
 import { freshDir } from "../../harness/engine.ts";
 import { aloneSince, createReport } from "../../harness/fixtures/sync-state.ts";
-import type { WatchedNodes } from "../../harness/monitored-nodes.ts";
+import type { WatchedNodes } from "../../harness/bot/monitored-nodes.ts";
 import type { DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
 import type { FileSystem } from "../../../src/cluster/machine/ops/facts/file-systems.ts";
 import { fileSystems } from "../../../src/cluster/machine/ops/facts/file-systems.ts";

@@ -1,6 +1,6 @@
 // @module-tag ci
 import { expect, test } from "vitest";
-import { onBothStores } from "../../harness/stores.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 import { type PairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { alice } from "./monitored-bot.ts";
 import { never } from "../../harness/engine.ts";

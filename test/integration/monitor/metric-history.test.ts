@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { deleteOldMetrics } from "../../../src/store/metric-history.ts";
 import type { DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 import { failOver, openWatched } from "./monitored-bot.ts";
 
 onBothStores((store) => {

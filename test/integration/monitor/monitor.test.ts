@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
 import { secondInstance, eventOf, never } from "../../harness/engine.ts";
-import { onBothStores, onPostgres } from "../../harness/stores.ts";
+import { onBothStores, onPostgres } from "../../harness/store/stores.ts";
 import { alice, carol, failOver, openWatched } from "./monitored-bot.ts";
 
 type Watched = Awaited<ReturnType<typeof openWatched>>;

@@ -12,10 +12,10 @@ import type { StorageLocation } from "../../../src/store/state.ts";
 import type { DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
 import type { PairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { Monitor } from "../../../src/monitor/monitor.ts";
-import { slack } from "../../harness/people.ts";
+import { slack } from "../../harness/bot/people.ts";
 import { routeTopics, never, openTestEngine, testPlaybook } from "../../harness/engine.ts";
-import { FakeNotifier } from "../../harness/fake-notifier.ts";
-import { watchedNodes, type WatchedNodes } from "../../harness/monitored-nodes.ts";
+import { FakeNotifier } from "../../harness/bot/fake-notifier.ts";
+import { watchedNodes, type WatchedNodes } from "../../harness/bot/monitored-nodes.ts";
 import { secrets, aCluster } from "../../harness/fixtures/cluster.ts";
 import { features } from "../../../src/bot/features.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { eventOf, freshDir, never, openTestEngine, testPlan, testPlaybook } from "../../harness/engine.ts";
-import { demo, ok } from "../../harness/queued-runs.ts";
+import { demo, ok } from "../../harness/bot/queued-runs.ts";
 import type { DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
 import type { FileSystem } from "../../../src/cluster/machine/ops/facts/file-systems.ts";
 import { noticeCard } from "../../../src/core/cards/notice-card.ts";

@@ -1,6 +1,6 @@
 import { expect } from "vitest";
 import { eventOf } from "../../harness/engine.ts";
-import { slack } from "../../harness/people.ts";
+import { slack } from "../../harness/bot/people.ts";
 import { runCard } from "../../../src/core/cards/run-card.ts";
 import { alice, type Stage } from "./stage.ts";
 

@@ -14,7 +14,7 @@ import { Monitor } from "../../../src/monitor/monitor.ts";
 import { createNightJob } from "../../../src/background/nights/job.ts";
 import { openState } from "../../../src/store/state.ts";
 import { key } from "../../harness/engine.ts";
-import type { FakeNotifier } from "../../harness/fake-notifier.ts";
+import type { FakeNotifier } from "../../harness/bot/fake-notifier.ts";
 import { simulateCloud } from "./cloud.ts";
 import { connectTo, rememberClusters } from "./nodes.ts";
 import type { World } from "./world.ts";

@@ -23,7 +23,7 @@ import { machineOwner } from "../../../src/config/state-dir.ts";
 import { demoConfigFor } from "../../../packages/demo/src/environment.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { openMeasuredEnvironment } from "../../harness/quick-environment.ts";
+import { openMeasuredEnvironment } from "../../harness/bot/quick-environment.ts";
 import type { ArpReplies } from "../../../src/cluster/pair/ops/facts/arp.ts";
 import type { BatchQuery } from "../../../src/core/cluster/batch-facts.ts";
 

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll } from "vitest";
-import { inMemory } from "../../harness/memory-folder.ts";
+import { inMemory } from "../../harness/test-run/memory-folder.ts";
 import { checkOut, loadVersion, type Version } from "../../harness/update/old-version.ts";
 import {
   breakMachines,

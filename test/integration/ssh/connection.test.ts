@@ -9,7 +9,7 @@ import type { RoundTrip } from "../../../src/ssh/connection.ts";
 import { createFleet, type Fleet, type FleetOptions } from "../../../src/ssh/fleet.ts";
 import { anyText } from "../../harness/fixtures/text.ts";
 import { failure } from "./helpers.ts";
-import { createSshd, freePort, noSshd, type Sshd } from "../../harness/sshd.ts";
+import { createSshd, freePort, noSshd, type Sshd } from "../../harness/nodes/sshd.ts";
 
 const signal = new AbortController().signal;
 const quick = { connectMs: 5000, keepTryingMs: 300, pauseMs: 20, pauseMaxMs: 100 };

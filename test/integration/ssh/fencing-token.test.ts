@@ -8,7 +8,7 @@ import type { RoundTrip } from "../../../src/ssh/connection.ts";
 import { createFleet } from "../../../src/ssh/fleet.ts";
 import type { SshTarget } from "../../../src/ssh/target.ts";
 import { doing, failure, fencingToken } from "./helpers.ts";
-import { createSshd, noSshd, type Sshd } from "../../harness/sshd.ts";
+import { createSshd, noSshd, type Sshd } from "../../harness/nodes/sshd.ts";
 
 const { signal } = new AbortController();
 const nothing = doing(runScript(sh`true`));

@@ -10,7 +10,7 @@ import type { RoundTrip } from "../../../src/ssh/connection.ts";
 import { createFleet, type Fleet } from "../../../src/ssh/fleet.ts";
 import type { SshTarget } from "../../../src/ssh/target.ts";
 import { doing, failure, fencingToken } from "./helpers.ts";
-import { createSshd, freePort, noSshd, type Sshd } from "../../harness/sshd.ts";
+import { createSshd, freePort, noSshd, type Sshd } from "../../harness/nodes/sshd.ts";
 
 const signal = new AbortController().signal;
 const group = execFileSync("id", ["-gn"], { encoding: "utf8" }).trim();

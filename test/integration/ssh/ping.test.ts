@@ -6,7 +6,7 @@ import { PersistentConnection } from "../../../src/ssh/connection.ts";
 import { createFleet } from "../../../src/ssh/fleet.ts";
 import { cableTo } from "./proxy.ts";
 import { failure } from "./helpers.ts";
-import { createSshd, freePort, noSshd, type Sshd } from "../../harness/sshd.ts";
+import { createSshd, freePort, noSshd, type Sshd } from "../../harness/nodes/sshd.ts";
 
 const { signal } = new AbortController();
 const reading = (script: ReturnType<typeof sh>) => [{ name: "it", script, parse: (output: string) => output.trim() }];

@@ -6,7 +6,7 @@ import { sh, type Script } from "../../../src/core/cluster/shell.ts";
 import { createFleet } from "../../../src/ssh/fleet.ts";
 import type { SshTarget } from "../../../src/ssh/target.ts";
 import { failure } from "./helpers.ts";
-import { createSshd, noSshd, type Sshd } from "../../harness/sshd.ts";
+import { createSshd, noSshd, type Sshd } from "../../harness/nodes/sshd.ts";
 
 const { signal } = new AbortController();
 

@@ -9,7 +9,7 @@ import { sh } from "../../../src/core/cluster/shell.ts";
 import { createFleet, type Fleet } from "../../../src/ssh/fleet.ts";
 import type { SshTarget } from "../../../src/ssh/target.ts";
 import { failure, fencingToken } from "./helpers.ts";
-import { freePort, createSshd, noSshd, type Sshd } from "../../harness/sshd.ts";
+import { freePort, createSshd, noSshd, type Sshd } from "../../harness/nodes/sshd.ts";
 
 const { signal } = new AbortController();
 const options = { signal, deadlineMs: 60_000 };

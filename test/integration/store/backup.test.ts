@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { appendToChain, openAuditChain } from "../../../src/engine/journal/audit-chain.ts";
 import { openState } from "../../../src/store/state.ts";
 import { freshDir, key } from "../../harness/engine.ts";
-import { maskEnvFile } from "../../harness/own-settings.ts";
+import { maskEnvFile } from "../../harness/test-run/own-settings.ts";
 
 const repository = resolve(import.meta.dirname, "../../..");
 

@@ -7,8 +7,8 @@ import { pendingMigrations, toPostgres } from "../../../src/store/sql/migrations
 import { upgradeSqlite } from "../../../src/store/sql/upgrade-sqlite.ts";
 import { openState, type StorageLocation } from "../../../src/store/state.ts";
 import { key } from "../../harness/engine.ts";
-import { literal, openSecondConnection } from "../../harness/second-connection.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { literal, openSecondConnection } from "../../harness/store/second-connection.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 
 const env = { NONET_KEY: key };
 

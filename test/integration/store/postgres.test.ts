@@ -12,9 +12,9 @@ import { describePostgres, openPostgres } from "../../../src/store/sql/postgres.
 import { openState } from "../../../src/store/state.ts";
 import { eventOf, freshDir, openTestEngine, testPlaybook } from "../../harness/engine.ts";
 import { throwawayPem } from "../../harness/rendered-files.ts";
-import { freePort } from "../../harness/sshd.ts";
-import { postgresServer } from "../../harness/postgres.ts";
-import { onPostgres } from "../../harness/stores.ts";
+import { freePort } from "../../harness/nodes/sshd.ts";
+import { postgresServer } from "../../harness/store/postgres.ts";
+import { onPostgres } from "../../harness/store/stores.ts";
 
 onPostgres((kind) => {
   test("the doctor tells whether the way is encrypted, and the certificate checked", async () => {

@@ -7,7 +7,7 @@ import { parseKey } from "../../../src/store/key.ts";
 import { openRecoveryCopy, packRecoveryCopy } from "../../../src/store/recovery-copy.ts";
 import { openState } from "../../../src/store/state.ts";
 import { freshDir, key } from "../../harness/engine.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 
 const password = new Secret("correct horse battery staple");
 

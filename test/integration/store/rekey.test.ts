@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { rekeyStore } from "../../../src/store/rekey.ts";
 import { openState, openStoreAt, type StorageLocation } from "../../../src/store/state.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 
 const quiet = () => undefined;
 const [oldKey, newKey] = ["ab".repeat(32), "cd".repeat(32)];

@@ -10,9 +10,9 @@ import { openBot, type NodeAccess } from "../../../src/bot/bot.ts";
 import { demoConfigFor, type DemoEnvironment } from "../../../packages/demo/src/environment.ts";
 import { loadConfig } from "../../../src/config/config.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { openQuickEnvironment } from "../../harness/quick-environment.ts";
+import { openQuickEnvironment } from "../../harness/bot/quick-environment.ts";
 import type { State } from "../../../src/store/state.ts";
-import { openSecondConnection } from "../../harness/second-connection.ts";
+import { openSecondConnection } from "../../harness/store/second-connection.ts";
 import { copyRelease } from "./releases.ts";
 
 /** People of the configuration. */

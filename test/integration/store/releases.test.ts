@@ -17,7 +17,7 @@ import { cardLines } from "../../../src/render/terminal.ts";
 import { readMasterKey } from "../../../src/store/key.ts";
 import { openSecretRows } from "../../../src/store/secret-rows.ts";
 import { openState } from "../../../src/store/state.ts";
-import { openSecondConnection } from "../../harness/second-connection.ts";
+import { openSecondConnection } from "../../harness/store/second-connection.ts";
 import { release as lastRelease } from "../../harness/update/old-version.ts";
 import { copyRelease, noReleases, readPromises, releases } from "./releases.ts";
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { createAccountKey, thumbprintOf } from "../../../src/certificates/acme/account-key.ts";
 import { createAuthority } from "../../../src/store/pki.ts";
 import { openState } from "../../../src/store/state.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 
 const createAccount = () => {
   const key = createAccountKey();

@@ -8,8 +8,8 @@ import { Secret } from "../../../src/core/util/secret.ts";
 import { openState } from "../../../src/store/state.ts";
 import { openBot } from "../../../src/bot/bot.ts";
 import { liveConfig } from "../../../src/config/reload.ts";
-import { quickAccess } from "../../harness/quick-environment.ts";
-import { benchConfig, fenceToken, logOf, openBench, type, type Bench } from "../../harness/linode-process.ts";
+import { quickAccess } from "../../harness/bot/quick-environment.ts";
+import { benchConfig, fenceToken, logOf, openBench, type, type Bench } from "../../harness/bot/linode-process.ts";
 
 let bench: Bench;
 let metrics: Response;

@@ -8,7 +8,7 @@ import { credentials } from "../../../src/config/config-schema.ts";
 import type { HealthReport } from "../../../src/telemetry/health.ts";
 import { openLog } from "../../../src/telemetry/log.ts";
 import { createServiceManager } from "../../../src/telemetry/systemd.ts";
-import { compileCache } from "../../harness/compile-cache.ts";
+import { compileCache } from "../../harness/test-run/compile-cache.ts";
 import { freshDir } from "../../harness/engine.ts";
 
 const missing = (program: string) =>

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { eventOf, FakeClock, never, openTestEngine, testPlan, testPlaybook } from "../../harness/engine.ts";
-import { demo, ok, quick } from "../../harness/queued-runs.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { demo, ok, quick } from "../../harness/bot/queued-runs.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 import { runCard } from "../../../src/core/cards/run-card.ts";
 import type { CheckRound } from "../../../src/core/monitoring/monitoring.ts";
 import type { RunView } from "../../../src/core/run/run-events.ts";

@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import { z } from "zod";
 import type { Card } from "../../../src/core/cards/card.ts";
 import type { Result } from "../../../src/core/run/playbook.ts";
-import { compileCache } from "../../harness/compile-cache.ts";
+import { compileCache } from "../../harness/test-run/compile-cache.ts";
 import { key } from "../../harness/engine.ts";
 import type { BotOptions } from "./bot.ts";
 import type { Moment } from "../../harness/update/crash-moments.ts";

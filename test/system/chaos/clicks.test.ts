@@ -8,7 +8,7 @@ import {
   testPlaybook,
   type TestEngine,
 } from "../../harness/engine.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 
 const opened: TestEngine[] = [];
 afterEach(async () => {

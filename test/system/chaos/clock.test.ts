@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from "vitest";
 import { approvalTimeoutMs } from "../../../src/engine/approvals/approvals.ts";
 import { eventOf, never, openTestEngine, testPlan, testPlaybook, type TestEngine } from "../../harness/engine.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 
 const opened: TestEngine[] = [];
 afterEach(async () => {

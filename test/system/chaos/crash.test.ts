@@ -1,6 +1,6 @@
 // @module-tag full
 import { expect, test } from "vitest";
-import { onBothStores } from "../../harness/stores.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 import { buildOnce, buildThrough } from "./build.ts";
 import { findProblems } from "./assertions.ts";
 import { prepareStores } from "./prepared-stores.ts";

@@ -3,7 +3,7 @@ import { afterAll, describe, expect, test } from "vitest";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { StorageLocation } from "../../../src/store/state.ts";
 import { eventOf, freshDir, never, openTestEngine, testPlaybook } from "../../harness/engine.ts";
-import { noPostgres, postgresServer, stopPostgres } from "../../harness/postgres.ts";
+import { noPostgres, postgresServer, stopPostgres } from "../../harness/store/postgres.ts";
 import { noSmallDisk, openSmallDisk, type SmallDisk } from "./small-disk.ts";
 
 const changed = { sentence: "Changed.", changed: 1 };

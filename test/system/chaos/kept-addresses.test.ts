@@ -6,7 +6,7 @@ import { afterAll, expect, test } from "vitest";
 import { compareIpv4 } from "../../../packages/lab/src/api/network.ts";
 import { Variation } from "../../../packages/lab/src/api/variation/variation.ts";
 import { Inventory } from "../../../src/core/cluster/cluster.ts";
-import { inMemory } from "../../harness/memory-folder.ts";
+import { inMemory } from "../../harness/test-run/memory-folder.ts";
 import { checkOut, hasCommit, loadVersion } from "../../harness/update/old-version.ts";
 import { createSite, openSite, type SavedSite } from "../../harness/update/site.ts";
 

@@ -3,9 +3,9 @@ import { join } from "node:path";
 import { plannedNodes } from "../../../src/core/cluster/cluster.ts";
 import { openState, type StorageLocation } from "../../../src/store/state.ts";
 import { key } from "../../harness/engine.ts";
-import { postgresServer } from "../../harness/postgres.ts";
-import type { StoreKind } from "../../harness/stores.ts";
-import { inMemory } from "../../harness/memory-folder.ts";
+import { postgresServer } from "../../harness/store/postgres.ts";
+import type { StoreKind } from "../../harness/store/stores.ts";
+import { inMemory } from "../../harness/test-run/memory-folder.ts";
 import { blueprint } from "./blueprint.ts";
 
 /** Stores with the same cluster and secrets, so that builds with them can be compared. */

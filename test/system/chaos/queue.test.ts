@@ -7,7 +7,7 @@ import { afterEach, expect, test } from "vitest";
 import type { Playbook } from "../../../src/core/run/playbook.ts";
 import type { StorageLocation } from "../../../src/store/state.ts";
 import { freshDir, never, openTestEngine, testPlaybook, type Input, type TestEngine } from "../../harness/engine.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 import { listed } from "./queue-child.ts";
 
 const count = process.env["NONET_CHAOS"] === "all" ? 1000 : 50;

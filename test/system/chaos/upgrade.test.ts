@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { build } from "../../../playbooks/cluster/cluster-build.ts";
 import type { Playbook } from "../../../src/core/run/playbook.ts";
 import { never, openTestEngine, type Input } from "../../harness/engine.ts";
-import { onBothStores } from "../../harness/stores.ts";
+import { onBothStores } from "../../harness/store/stores.ts";
 import { buildOnce, collectBuild, withSite, type BuildRecord } from "./build.ts";
 import { statesOfNodes } from "./assertions.ts";
 import { prepareStores, type PreparedStores } from "./prepared-stores.ts";

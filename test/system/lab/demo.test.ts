@@ -15,7 +15,7 @@ import { findLabObstacle } from "../../../packages/lab/src/host-check.ts";
 import { buildIt } from "../../harness/two-chats/session.ts";
 import { openTeam, teamEnvironment, teamFile, type Team } from "../../harness/two-chats/people.ts";
 import { host } from "../../harness/lab/own-lab.ts";
-import { maskEnvFile } from "../../harness/own-settings.ts";
+import { maskEnvFile } from "../../harness/test-run/own-settings.ts";
 
 const reason = await findLabObstacle();
 if (reason !== null) console.log(`lab tests are skipped: ${reason}`);

@@ -1,7 +1,7 @@
 // @module-tag ci
 import { beforeAll, describe, expect, it } from "vitest";
 import { openRealStorage, type RealStorage } from "../../harness/lab/real-storage.ts";
-import { scriptOf, statesIn } from "../../harness/read-state.ts";
+import { scriptOf, statesIn } from "../../harness/nodes/read-state.ts";
 import { findLabObstacle } from "../../../packages/lab/src/host-check.ts";
 import { mountStage } from "../../../src/cluster/storage/desired/content.ts";
 import { mountOptions } from "../../../src/cluster/machine/ops/mount-options.ts";

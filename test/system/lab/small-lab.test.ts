@@ -9,7 +9,7 @@ import { onNode } from "../../harness/lab/on-nodes.ts";
 import { openLabInUse, type LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
 import { openSmallLab } from "../../harness/lab/small-lab.ts";
 import { startWriters } from "../../harness/lab/writers.ts";
-import { scriptOf, statesIn } from "../../harness/read-state.ts";
+import { scriptOf, statesIn } from "../../harness/nodes/read-state.ts";
 import { findLabObstacle } from "../../../packages/lab/src/host-check.ts";
 import { folderInView } from "../../../src/features/hosting/sites/ops/folder-in-view.ts";
 

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { parseArgs } from "node:util";
-import { describeHardware } from "../../harness/hardware.ts";
+import { describeHardware } from "../../harness/test-run/hardware.ts";
 import { report } from "../../harness/lab/open-lab.ts";
 import { findLabObstacle } from "../../../packages/lab/src/host-check.ts";
 import { minuteMs } from "../../../src/core/util/time-units.ts";

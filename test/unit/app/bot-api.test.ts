@@ -20,7 +20,7 @@ import { command } from "../../../src/core/command/command.ts";
 import type { BotApi } from "../../../src/core/command/bot-api.ts";
 import { playbook } from "../../../src/core/run/playbook.ts";
 import type { Engine } from "../../../src/engine/engine.ts";
-import { console, slack } from "../../harness/people.ts";
+import { console, slack } from "../../harness/bot/people.ts";
 import { freshDir, eventOf, never, openTestEngine, testPlan, type TestEngine } from "../../harness/engine.ts";
 
 const scale = playbook({

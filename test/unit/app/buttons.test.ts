@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { formatActionId } from "../../../src/core/command/action.ts";
-import { slack } from "../../harness/people.ts";
+import { slack } from "../../harness/bot/people.ts";
 import { never } from "../../harness/engine.ts";
 import { asked, button, cardOf, api, discord, inDiscord, inSlack, world, withTwoChats } from "./two-chats.ts";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { typeLine } from "../../harness/typed-commands.ts";
+import { typeLine } from "../../harness/bot/typed-commands.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
 import { aliasesOf } from "../../../src/core/command/aliases.ts";
 import { examplesOf } from "../../../src/core/command/examples.ts";

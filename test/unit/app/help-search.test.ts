@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { z } from "zod";
-import { typeLine } from "../../harness/typed-commands.ts";
+import { typeLine } from "../../harness/bot/typed-commands.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
 import { command, respond } from "../../../src/core/command/command.ts";
 

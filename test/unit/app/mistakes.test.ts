@@ -7,7 +7,7 @@ import { findCommand } from "../../../src/core/command/parser.ts";
 import { command, respond } from "../../../src/core/command/command.ts";
 import { addExtension } from "../../../src/config/registry/extension-names.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
-import { typeLine } from "../../harness/typed-commands.ts";
+import { typeLine } from "../../harness/bot/typed-commands.ts";
 
 const demo = { clusters: { demo: ["shop", "blog"] } };
 

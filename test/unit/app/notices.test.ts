@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { noticeCard } from "../../../src/core/cards/notice-card.ts";
 import type { NoticeInput } from "../../../src/core/monitoring/notice.ts";
-import { console, slack } from "../../harness/people.ts";
+import { console, slack } from "../../harness/bot/people.ts";
 import { eventOf, never } from "../../harness/engine.ts";
 import { asked, button, cardOf, api, discord, inSlack, world, withTwoChats } from "./two-chats.ts";
 

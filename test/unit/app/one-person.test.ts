@@ -14,7 +14,7 @@ import { runCard } from "../../../src/core/cards/run-card.ts";
 import { consoleCaller, type Caller, type Identity } from "../../../src/core/command/caller.ts";
 import { command } from "../../../src/core/command/command.ts";
 import { eventOf, freshDir, never, openTestEngine, restartPlaybook, type TestEngine } from "../../harness/engine.ts";
-import { slack } from "../../harness/people.ts";
+import { slack } from "../../harness/bot/people.ts";
 
 const commands = [
   command({ name: "cluster restart", summary: "", access: "operator", playbook: restartPlaybook }),

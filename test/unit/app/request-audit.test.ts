@@ -16,8 +16,8 @@ import { command } from "../../../src/core/command/command.ts";
 import type { BotApi } from "../../../src/core/command/bot-api.ts";
 import { openLog } from "../../../src/telemetry/log.ts";
 import { createRequestLog } from "../../../src/telemetry/request-log.ts";
-import { console, slack } from "../../harness/people.ts";
-import { FakeNotifier } from "../../harness/fake-notifier.ts";
+import { console, slack } from "../../harness/bot/people.ts";
+import { FakeNotifier } from "../../harness/bot/fake-notifier.ts";
 import {
   eventOf,
   freshDir,

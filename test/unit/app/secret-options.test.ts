@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { z } from "zod";
 import { ClusterName } from "../../../src/core/cluster/cluster.ts";
 import { command } from "../../../src/core/command/command.ts";
-import { typeLine } from "../../harness/typed-commands.ts";
+import { typeLine } from "../../harness/bot/typed-commands.ts";
 
 it.each([
   "/site import prod shop https://old.example.org/shop.zip?key=1",

@@ -19,9 +19,9 @@ import { command } from "../../../src/core/command/command.ts";
 import type { BotApi, MessageRef } from "../../../src/core/command/bot-api.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { playbook } from "../../../src/core/run/playbook.ts";
-import { slack } from "../../harness/people.ts";
+import { slack } from "../../harness/bot/people.ts";
 import { freshDir, routeTopics, openTestEngine, testPlan, type TestEngine } from "../../harness/engine.ts";
-import { FakeNotifier } from "../../harness/fake-notifier.ts";
+import { FakeNotifier } from "../../harness/bot/fake-notifier.ts";
 
 const long = Array.from({ length: 40 }, (_, at) => `/etc/file${at}`);
 const input = z.object({ name: ClusterName, size: z.coerce.number().int().max(9).optional() });

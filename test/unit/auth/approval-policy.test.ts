@@ -4,7 +4,7 @@ import { openAuthorizer } from "../../../src/auth/authorize.ts";
 import type { Command } from "../../../src/core/command/command.ts";
 import type { Caller } from "../../../src/core/command/caller.ts";
 import type { Risk } from "../../../src/core/run/plan.ts";
-import { asked, authorizerFor, console, slack, team, use } from "../../harness/people.ts";
+import { asked, authorizerFor, console, slack, team, use } from "../../harness/bot/people.ts";
 
 const { authorize } = authorizerFor(team);
 /** Whether anybody but the requester could approve it. */

@@ -4,7 +4,7 @@ import { openAuthorizer } from "../../../src/auth/authorize.ts";
 import { AccessConfig } from "../../../src/auth/access-config.ts";
 import { webCaller, type Caller } from "../../../src/core/command/caller.ts";
 import type { Risk } from "../../../src/core/run/plan.ts";
-import { asked, authorizerFor, commands, console, slack, team, use } from "../../harness/people.ts";
+import { asked, authorizerFor, commands, console, slack, team, use } from "../../harness/bot/people.ts";
 
 const { authorize } = authorizerFor(team);
 const may = (caller: Caller, action: Parameters<typeof authorize>[0]["action"]) => authorize({ caller, action }).may;

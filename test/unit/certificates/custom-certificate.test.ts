@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { Secret } from "../../../src/core/util/secret.ts";
 import { createAuthority } from "../../../src/store/pki.ts";
 import { aCluster } from "../../harness/fixtures/cluster.ts";
-import { aCertificateJob } from "../../harness/certificate-job.ts";
+import { aCertificateJob } from "../../harness/serving/certificate-job.ts";
 
 const domains = ["shop.example.org", "www.shop.example.org"];
 const day = 86_400_000;

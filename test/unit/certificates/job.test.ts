@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { CertificateRefused } from "../../../src/certificates/acme/session.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { aCluster } from "../../harness/fixtures/cluster.ts";
-import { account, aCertificateJob, refusing } from "../../harness/certificate-job.ts";
+import { account, aCertificateJob, refusing } from "../../harness/serving/certificate-job.ts";
 
 const domains = ["shop.example.org", "www.shop.example.org"];
 const minute = 60_000;

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from "vitest";
 import { aCluster, aSite } from "../../harness/fixtures/cluster.ts";
-import { account, aCertificateJob, refusing } from "../../harness/certificate-job.ts";
+import { account, aCertificateJob, refusing } from "../../harness/serving/certificate-job.ts";
 
 const hour = 3_600_000;
 const day = 86_400_000;

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { readConfig } from "../../../src/config/config.ts";
-import { runInEmptyFolder } from "../../harness/empty-folder.ts";
+import { runInEmptyFolder } from "../../harness/test-run/empty-folder.ts";
 
 runInEmptyFolder();
 

@@ -8,7 +8,7 @@ import { parse } from "yaml";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { readConfig } from "../../../src/config/config.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
-import { text } from "../../harness/hostile-cards.ts";
+import { text } from "../../harness/chat/hostile-cards.ts";
 
 type Path = readonly (string | number)[];
 const hidden = /[\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}\u2028\u2029]/u;

@@ -5,7 +5,7 @@ import { beforeEach, expect, it } from "vitest";
 import { readConfig } from "../../../src/config/config.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
 import { liveConfig, reload } from "../../../src/config/reload.ts";
-import { runInEmptyFolder } from "../../harness/empty-folder.ts";
+import { runInEmptyFolder } from "../../harness/test-run/empty-folder.ts";
 
 runInEmptyFolder();
 

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import { toFailure } from "../../../src/core/util/errors.ts";
 import { readConfig } from "../../../src/config/config.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
-import { runInEmptyFolder } from "../../harness/empty-folder.ts";
+import { runInEmptyFolder } from "../../harness/test-run/empty-folder.ts";
 
 runInEmptyFolder();
 

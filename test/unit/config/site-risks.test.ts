@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { readConfig } from "../../../src/config/config.ts";
 import { commands } from "../../../src/config/registry/registry.ts";
-import { runInEmptyFolder } from "../../harness/empty-folder.ts";
+import { runInEmptyFolder } from "../../harness/test-run/empty-folder.ts";
 
 runInEmptyFolder();
 

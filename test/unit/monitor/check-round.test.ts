@@ -6,7 +6,7 @@ import { listPeriodicChecks } from "../../../src/monitor/periodic-checks.ts";
 import { createProviderCache } from "../../../src/monitor/provider-cache.ts";
 import { initialMonitorState, type MonitorState } from "../../../src/monitor/monitor-state.ts";
 import { runCheckRound } from "../../../src/monitor/check-round.ts";
-import { watchedNodes } from "../../harness/monitored-nodes.ts";
+import { watchedNodes } from "../../harness/bot/monitored-nodes.ts";
 import { aCluster } from "../../harness/fixtures/cluster.ts";
 import type { FirewallState } from "../../../src/cluster/firewall/ops/facts/firewall.ts";
 import { features } from "../../../src/bot/features.ts";

@@ -4,7 +4,7 @@ import type { Json } from "../../../src/core/util/json.ts";
 import type { Clock, Services } from "../../../src/core/run/services.ts";
 import type { CheckRoundRecord, MonitorStore } from "../../../src/core/monitoring/monitoring.ts";
 import { startMonitorLoop, type MonitorOptions } from "../../../src/monitor/monitor.ts";
-import { watchedNodes } from "../../harness/monitored-nodes.ts";
+import { watchedNodes } from "../../harness/bot/monitored-nodes.ts";
 import { aCluster } from "../../harness/fixtures/cluster.ts";
 import { features } from "../../../src/bot/features.ts";
 

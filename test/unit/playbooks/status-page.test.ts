@@ -4,7 +4,7 @@ import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import type { HttpAnswer } from "../../../src/cluster/machine/ops/facts/http.ts";
 import { leftOut } from "../../../src/cluster/web/ops/facts/left-out.ts";
 import { aCluster } from "../../harness/fixtures/cluster.ts";
-import { watchedNodes } from "../../harness/monitored-nodes.ts";
+import { watchedNodes } from "../../harness/bot/monitored-nodes.ts";
 
 const page = (server: string): HttpAnswer => ({
   status: 200,

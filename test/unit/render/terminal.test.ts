@@ -8,7 +8,7 @@ import { liveCard } from "../../../src/chat/console/live-card.ts";
 import { terminalSvg } from "../../../src/render/terminal-svg.ts";
 import { cardLines, tableLines } from "../../../src/render/terminal.ts";
 import { displayWidth, truncateToWidth } from "../../../src/render/text-width.ts";
-import { sampleQuestion } from "../../harness/cards.ts";
+import { sampleQuestion } from "../../harness/chat/cards.ts";
 
 const card = (change: Partial<Card>): Card => ({
   title: "/cluster status demo",

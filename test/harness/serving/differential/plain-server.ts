@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pollUntil } from "../../poll-until.ts";
 import { throwawayPem } from "../../rendered-files.ts";
-import { freePort } from "../../sshd.ts";
+import { freePort } from "../../nodes/sshd.ts";
 import { allWorkers, domain, writeSite, type OpenComparedServer } from "./server.ts";
 
 /** The usual front controller, with Nonet's limits for uploads and for the headers of an answer. */

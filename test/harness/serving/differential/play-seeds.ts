@@ -1,5 +1,5 @@
 import { delimiter } from "node:path";
-import { debian13NginxPath } from "../../debian-13-nginx.ts";
+import { debian13NginxPath } from "../debian-13-nginx.ts";
 import { listDifferingCodes, type ServingDifference } from "./compare.ts";
 import { openDirector } from "./director.ts";
 import { createDrawer } from "./draw.ts";

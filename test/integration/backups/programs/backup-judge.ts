@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { StoredSnapshot } from "../../../../src/features/backups/retention.ts";
-import { pythonPath } from "../../../harness/installed-programs.ts";
+import { pythonPath } from "../../../harness/nodes/installed-programs.ts";
 
 interface Question {
   readonly snapshots: readonly StoredSnapshot[];

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { applyRetention, type StoredSnapshot } from "../../../../src/features/backups/retention.ts";
-import { openBackupRepository } from "../../../harness/backup-repository.ts";
+import { openBackupRepository } from "../../../harness/backups/backup-repository.ts";
 import { present } from "../../../harness/rendered-files.ts";
 
 const monday = new Date("2026-12-21T02:00:00Z");

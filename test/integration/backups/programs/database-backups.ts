@@ -12,12 +12,12 @@ import {
   type RestoredDatabases,
 } from "../../../../src/features/backups/ops/restored-databases.ts";
 import { expect, onTestFinished } from "vitest";
-import { openBackupRepository } from "../../../harness/backup-repository.ts";
-import { scriptOf, statesIn } from "../../../harness/read-state.ts";
+import { openBackupRepository } from "../../../harness/backups/backup-repository.ts";
+import { scriptOf, statesIn } from "../../../harness/nodes/read-state.ts";
 import { present } from "../../../harness/rendered-files.ts";
-import { startPair, type Index } from "../../../harness/mariadb-pair.ts";
+import { startPair, type Index } from "../../../harness/database/mariadb-pair.ts";
 import { exactDumpFolder } from "../../../../src/features/hosting/sites/ops/exact-dump.ts";
-import { installedBackupPrograms as programs } from "../../../harness/installed-programs.ts";
+import { installedBackupPrograms as programs } from "../../../harness/nodes/installed-programs.ts";
 
 export const hasDatabasePrograms = ["restic", "mariadbd", "mariadb-backup", "mbstream"].every((name) => present(name));
 

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { applyRetention } from "../../../../src/features/backups/retention.ts";
 import { storedSnapshots } from "../../../../src/features/backups/ops/backup-cleaning.ts";
-import type { Index } from "../../../harness/mariadb-pair.ts";
+import type { Index } from "../../../harness/database/mariadb-pair.ts";
 import {
   hasDatabasePrograms,
   openDatabaseBackups,

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { recloneStandby } from "../../../harness/compared-pair.ts";
+import { recloneStandby } from "../../../harness/database/compared-pair.ts";
 import { dumpRestoredDatabase } from "../../../../src/features/backups/ops/restored-databases.ts";
 import {
   hasDatabasePrograms,

@@ -16,9 +16,9 @@ import { backupSettings, backupTools } from "../../../../src/features/backups/op
 import { BackupNote } from "../../../../src/features/backups/ops/facts/backup-notes.ts";
 import { aCluster, aSite } from "../../../harness/fixtures/cluster.ts";
 import { present } from "../../../harness/rendered-files.ts";
-import { scriptOf, statesIn } from "../../../harness/read-state.ts";
-import { createRepository } from "../../../harness/restic-repository.ts";
-import { installedBackupPrograms as programs } from "../../../harness/installed-programs.ts";
+import { scriptOf, statesIn } from "../../../harness/nodes/read-state.ts";
+import { createRepository } from "../../../harness/backups/restic-repository.ts";
+import { installedBackupPrograms as programs } from "../../../harness/nodes/installed-programs.ts";
 
 const run = promisify(execFile);
 const bucket = "prod-files";

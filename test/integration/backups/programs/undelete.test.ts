@@ -5,7 +5,7 @@ import { S3Storage } from "../../../../src/cloud/object-storage.ts";
 import type { BackupAccess } from "../../../../src/core/cluster/backup-access.ts";
 import type { PlanContext } from "../../../../src/core/run/playbook.ts";
 import { Secret } from "../../../../src/core/util/secret.ts";
-import { addLockedBucket, openBackupRepository } from "../../../harness/backup-repository.ts";
+import { addLockedBucket, openBackupRepository } from "../../../harness/backups/backup-repository.ts";
 import { present } from "../../../harness/rendered-files.ts";
 
 const yesterday = new Date("2026-12-21T02:00:00Z");

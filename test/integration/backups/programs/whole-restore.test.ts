@@ -9,9 +9,9 @@ import { newestBackups } from "../../../../src/features/backups/ops/facts/newest
 import { loadedDatabases } from "../../../../src/features/backups/ops/loaded-databases.ts";
 import { restoredStorage } from "../../../../src/features/backups/ops/restored-files.ts";
 import { aCluster } from "../../../harness/fixtures/cluster.ts";
-import { scriptOf, statesIn } from "../../../harness/read-state.ts";
+import { scriptOf, statesIn } from "../../../harness/nodes/read-state.ts";
 import { present } from "../../../harness/rendered-files.ts";
-import { startPools, startWeb } from "../../../harness/web-server.ts";
+import { startPools, startWeb } from "../../../harness/serving/web-server.ts";
 import { hasDatabasePrograms, openDatabaseBackups, startReplicatingPair } from "./database-backups.ts";
 import { blog, canStore, StorageNode } from "./files-harness.ts";
 

@@ -10,7 +10,7 @@ import { receiveDump } from "../../../../src/features/backups/ops/received-dump.
 import { copyPath } from "../../../../src/features/hosting/sites/ops/site-copy.ts";
 import { siteCopies } from "../../../../src/features/hosting/sites/ops/site-folders.ts";
 import type { openDatabaseBackups, ReplicatingPair } from "../programs/database-backups.ts";
-import type { Index } from "../../../harness/mariadb-pair.ts";
+import type { Index } from "../../../harness/database/mariadb-pair.ts";
 import { programs } from "../../hosting/import/programs/programs.ts";
 import { readContents, type Contents } from "./read-contents.ts";
 import { createClient, type Client } from "./sql.ts";

@@ -12,7 +12,7 @@ import {
   listQuestionParts,
   text,
   invisible,
-} from "../../../harness/hostile-cards.ts";
+} from "../../../harness/chat/hostile-cards.ts";
 import { faultsOf, isCode, markupIn, read, textOf } from "./assertions.ts";
 
 const now = 50_000;

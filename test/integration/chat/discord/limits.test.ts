@@ -1,5 +1,5 @@
 // @module-tag ci
-import { clusters } from "../../../harness/sample-pictures.ts";
+import { clusters } from "../../../harness/chat/sample-pictures.ts";
 import { createRequire } from "node:module";
 import { expect, it, onTestFinished } from "vitest";
 import { DiscordRateBudget } from "../../../../src/chat/discord/rate-budget.ts";

@@ -1,7 +1,7 @@
 import { expect, onTestFinished } from "vitest";
-import { openSlackHarness, type Harness, type HarnessOptions } from "../../../harness/slack-harness.ts";
+import { openSlackHarness, type Harness, type HarnessOptions } from "../../../harness/chat/slack-harness.ts";
 
-export { privately, shows, signingSecret, type Harness } from "../../../harness/slack-harness.ts";
+export { privately, shows, signingSecret, type Harness } from "../../../harness/chat/slack-harness.ts";
 
 /** Opens a harness and closes it after the test. */
 export async function openHarness(options: HarnessOptions = {}): Promise<Harness> {

@@ -6,8 +6,8 @@ import { applyRunEvent } from "../../../../src/core/run/run-events.ts";
 import { requirementFor } from "../../../../src/core/run/approval-requirement.ts";
 import type { Option } from "../../../../src/core/command/option.ts";
 import { wrongInView } from "../../../../packages/fake-slack/src/blocks/check.ts";
-import { cards } from "../../../harness/cards.ts";
-import { hugeCards } from "../../../harness/hostile-cards.ts";
+import { cards } from "../../../harness/chat/cards.ts";
+import { hugeCards } from "../../../harness/chat/hostile-cards.ts";
 import { textsIn } from "./assertions.ts";
 
 const approve: CardAction = {

@@ -7,7 +7,7 @@ import { toSlackTextMessage } from "../../../../src/chat/slack/text-message.ts";
 import { sanitizeLine } from "../../../../src/render/message/text.ts";
 import type { Card } from "../../../../src/core/cards/card.ts";
 import { wrongInView } from "../../../../packages/fake-slack/src/blocks/check.ts";
-import { hostileCard, hugeCards, isTruncated, listQuestionParts, text } from "../../../harness/hostile-cards.ts";
+import { hostileCard, hugeCards, isTruncated, listQuestionParts, text } from "../../../harness/chat/hostile-cards.ts";
 import { faultsOf, faultsOfFallback, textsIn } from "./assertions.ts";
 
 const now = 50_000;

@@ -6,7 +6,7 @@ import { Secret } from "../../../../src/core/util/secret.ts";
 import { TestClock } from "../../../../packages/fake-slack/src/clock.ts";
 import { openFakeSlack } from "../../../../packages/fake-slack/src/open.ts";
 import type { FakeSlack } from "../../../../packages/fake-slack/src/slack.ts";
-import { clusters, timeline } from "../../../harness/sample-pictures.ts";
+import { clusters, timeline } from "../../../harness/chat/sample-pictures.ts";
 import { shows } from "./fixture.ts";
 import { card, delivery, ended } from "./sample-cards.ts";
 

@@ -4,8 +4,8 @@ import fc from "fast-check";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { webCaller } from "../../../../src/core/command/caller.ts";
-import { hostileCard } from "../../../harness/hostile-cards.ts";
-import { browserPath } from "../../../harness/screenshots.ts";
+import { hostileCard } from "../../../harness/chat/hostile-cards.ts";
+import { browserPath } from "../../../harness/chat/screenshots.ts";
 import { openHarness, type Harness } from "../../../harness/web/harness.ts";
 import { buildByKeyboard, visitPages, openBrowsing, tabTo, type Browsing } from "../../../harness/web/walkthrough.ts";
 

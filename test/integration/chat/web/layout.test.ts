@@ -1,6 +1,6 @@
 // @module-tag full
 import { expect, onTestFinished, test } from "vitest";
-import { browserPath } from "../../../harness/screenshots.ts";
+import { browserPath } from "../../../harness/chat/screenshots.ts";
 import { openHarness } from "../../../harness/web/harness.ts";
 import { openBrowsing } from "../../../harness/web/walkthrough.ts";
 

@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { freshDir } from "../../../harness/engine.ts";
-import { address, openPair } from "../../../harness/mariadb-pair.ts";
+import { address, openPair } from "../../../harness/database/mariadb-pair.ts";
 import { present } from "../../../harness/rendered-files.ts";
 import { endedSession } from "../../../../src/cluster/database/ops/ended-session.ts";
 import { databaseSessions } from "../../../../src/cluster/database/ops/facts/database-sessions.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { reveal } from "../../../../src/core/util/secret.ts";
 import { databaseMemory } from "../../../../src/cluster/machine/ops/memory-settings.ts";
-import { scriptOf, statesIn } from "../../../harness/read-state.ts";
+import { scriptOf, statesIn } from "../../../harness/nodes/read-state.ts";
 import { present, validate } from "../../../harness/rendered-files.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "nonet-memory-"));

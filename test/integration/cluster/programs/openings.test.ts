@@ -7,7 +7,7 @@ import { firewallRules } from "../../../../src/cluster/firewall/desired/firewall
 import { normalizeRules } from "../../../../src/cluster/firewall/ops/facts/firewall.ts";
 import type { TemporaryRule } from "../../../../src/core/cluster/temporary-rules.ts";
 
-const probe = join(import.meta.dirname, "../../../harness/connection_probe.py");
+const probe = join(import.meta.dirname, "../../../harness/nodes/connection_probe.py");
 const cluster = aCluster();
 const isPossible = spawnSync("unshare", ["-n", "iptables-save"]).status === 0;
 

@@ -10,7 +10,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { phpWorkers } from "../../../../src/cluster/machine/ops/memory-settings.ts";
 import { reveal } from "../../../../src/core/util/secret.ts";
 import { aCluster, aSite } from "../../../harness/fixtures/cluster.ts";
-import { scriptOf, statesIn } from "../../../harness/read-state.ts";
+import { scriptOf, statesIn } from "../../../harness/nodes/read-state.ts";
 import { readPool, present, renderedFiles, validate } from "../../../harness/rendered-files.ts";
 
 const folder = "/etc/php/8.2/fpm";

@@ -21,7 +21,7 @@ import {
   throwawayPem,
   validate,
 } from "../../../harness/rendered-files.ts";
-import { scriptOf, statesIn } from "../../../harness/read-state.ts";
+import { scriptOf, statesIn } from "../../../harness/nodes/read-state.ts";
 
 const cluster = aCluster({ site: { domains: ["example.org"] }, sites: [aSite("shop")] });
 const folder = mkdtempSync(join(tmpdir(), "nonet-policy-"));

@@ -5,7 +5,7 @@ import { firstTimeZones, timeZones } from "../../../../src/cluster/database/ops/
 import { listZoneChecks } from "../../../../src/cluster/database/desired/default-time-zone.ts";
 import { aCluster } from "../../../harness/fixtures/cluster.ts";
 import { present, serviceStages, validate } from "../../../harness/rendered-files.ts";
-import { openPair, type Pair } from "../../../harness/mariadb-pair.ts";
+import { openPair, type Pair } from "../../../harness/database/mariadb-pair.ts";
 
 describe.runIf(["mariadbd", "mariadb-tzinfo-to-sql"].every(present))("a database", () => {
   let pair: Pair;

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { aCluster, theNode } from "../../../harness/fixtures/cluster.ts";
-import { scriptOf, statesIn } from "../../../harness/read-state.ts";
+import { scriptOf, statesIn } from "../../../harness/nodes/read-state.ts";
 import { present } from "../../../harness/rendered-files.ts";
 import { aptConf } from "../../../../src/cluster/machine/ops/apt.ts";
 import { usedSettings } from "../../../../src/cluster/machine/ops/facts/used-settings.ts";

@@ -10,8 +10,8 @@ import { contentStages } from "../../../../src/roles/web.ts";
 import { releaseCheckEndpoint } from "../../../../src/features/hosting/sites/ops/site-release.ts";
 import { aCluster, aSite, secrets, theNode } from "../../../harness/fixtures/cluster.ts";
 import { present, renderedFiles } from "../../../harness/rendered-files.ts";
-import { freePort } from "../../../harness/sshd.ts";
-import { startFpm, startWeb } from "../../../harness/web-server.ts";
+import { freePort } from "../../../harness/nodes/sshd.ts";
+import { startFpm, startWeb } from "../../../harness/serving/web-server.ts";
 
 const run = promisify(execFile);
 const cluster = aCluster({

@@ -12,8 +12,8 @@ import { readNodeProgram } from "../../../../src/core/cluster/node-program.ts";
 import { firewallRules } from "../../../../src/cluster/firewall/desired/firewall.ts";
 import { createWebCertificate, generateSecrets } from "../../../../src/store/generate.ts";
 import { aCluster, theNode } from "../../../harness/fixtures/cluster.ts";
-import { startBalancer } from "../../../harness/balancer.ts";
-import { layVlan } from "../../../harness/vlan.ts";
+import { startBalancer } from "../../../harness/serving/balancer.ts";
+import { layVlan } from "../../../harness/nodes/vlan.ts";
 import { present } from "../../../harness/rendered-files.ts";
 
 const run = promisify(execFile);

@@ -13,9 +13,9 @@ import { commands } from "../../../../src/config/registry/registry.ts";
 import { Secret } from "../../../../src/core/util/secret.ts";
 import { databaseSessions } from "../../../../src/cluster/database/ops/facts/database-sessions.ts";
 import { queuedMails } from "../../../../src/features/hosting/mail/ops/mail.ts";
-import { storeBackups } from "../../../harness/backed-up-cluster.ts";
-import { openMeasuredEnvironment } from "../../../harness/quick-environment.ts";
-import { openBotIn } from "../../../harness/simulated-bot.ts";
+import { storeBackups } from "../../../harness/backups/backed-up-cluster.ts";
+import { openMeasuredEnvironment } from "../../../harness/bot/quick-environment.ts";
+import { openBotIn } from "../../../harness/bot/simulated-bot.ts";
 import { faultyAccess, noFaults, type NodeFaults } from "../../../harness/two-chats/faults.ts";
 
 /** A bot with all features on simulated nodes, used by the admins alice and bob. */

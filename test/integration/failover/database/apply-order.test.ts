@@ -1,6 +1,6 @@
 // @module-tag ci
 import { expect, onTestFinished, test } from "vitest";
-import { openPair } from "../../../harness/mariadb-pair.ts";
+import { openPair } from "../../../harness/database/mariadb-pair.ts";
 import { present } from "../../../harness/rendered-files.ts";
 import { hasApplied } from "../../../../src/cluster/database/ops/facts/applied-position.ts";
 

@@ -1,8 +1,8 @@
 // @module-tag full
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { aCluster, theNode } from "../../../harness/fixtures/cluster.ts";
-import { openPair, type Pair } from "../../../harness/mariadb-pair.ts";
-import { scriptOf, statesIn } from "../../../harness/read-state.ts";
+import { openPair, type Pair } from "../../../harness/database/mariadb-pair.ts";
+import { scriptOf, statesIn } from "../../../harness/nodes/read-state.ts";
 import { present } from "../../../harness/rendered-files.ts";
 import { describeMoveWaits, prepareDatabaseMove } from "../../../../playbooks/steps/database/prepare-move.ts";
 import { listLongWrites } from "../../../../src/cluster/database/checks/open-work.ts";

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
-import { activatePair, comparePair, waitForStandby } from "../../../harness/compared-pair.ts";
-import { openPair, type Pair } from "../../../harness/mariadb-pair.ts";
+import { activatePair, comparePair, waitForStandby } from "../../../harness/database/compared-pair.ts";
+import { openPair, type Pair } from "../../../harness/database/mariadb-pair.ts";
 import { diffTables } from "../../../../src/cluster/database/checks/tables/comparison-report.ts";
 import type { ComparedTable } from "../../../../src/cluster/database/checks/tables/comparison.ts";
 import { pieceSums, type Piece, type SumRequest } from "../../../../src/cluster/database/ops/facts/table-sums.ts";

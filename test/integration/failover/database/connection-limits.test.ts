@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { accountStage } from "../../../../src/cluster/database/desired/db-accounts.ts";
 import { sitePassword } from "../../../../src/core/cluster/secrets.ts";
 import { aCluster, aSite, secrets } from "../../../harness/fixtures/cluster.ts";
-import { address, startPair } from "../../../harness/mariadb-pair.ts";
+import { address, startPair } from "../../../harness/database/mariadb-pair.ts";
 import { present } from "../../../harness/rendered-files.ts";
 
 test.runIf(["mariadbd", "php"].every(present))(

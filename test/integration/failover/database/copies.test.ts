@@ -13,7 +13,7 @@ import {
 import { copyPosition } from "../../../../src/cluster/database/ops/facts/database-size.ts";
 import { keptCopies, receiveUntried, sendUntried, tryCopy } from "../../../../src/cluster/database/ops/kept-copies.ts";
 import { present } from "../../../harness/rendered-files.ts";
-import { openPair, type Pair } from "../../../harness/mariadb-pair.ts";
+import { openPair, type Pair } from "../../../harness/database/mariadb-pair.ts";
 
 const here = ["mariadbd", "mariadb-install-db", "mariadb-backup", "mariadb-upgrade"].every(present);
 

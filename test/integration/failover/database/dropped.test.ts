@@ -7,7 +7,7 @@ import { droppedDatabase } from "../../../../src/cluster/database/ops/dropped-da
 import { remainingDatabases } from "../../../../src/features/hosting/sites/ops/facts/site-databases.ts";
 import { aCluster, aSite, secrets } from "../../../harness/fixtures/cluster.ts";
 import { present } from "../../../harness/rendered-files.ts";
-import { address, openPair, type Pair } from "../../../harness/mariadb-pair.ts";
+import { address, openPair, type Pair } from "../../../harness/database/mariadb-pair.ts";
 
 describe.runIf(["mariadbd", "mariadb-install-db"].every(present))("the database of a site that was removed", () => {
   let pair: Pair;

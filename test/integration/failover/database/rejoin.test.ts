@@ -28,7 +28,7 @@ import {
 } from "../../../../src/cluster/database/ops/database-copy.ts";
 import { divergence, locateOrphans, type ReplicaHistory } from "../../../../src/cluster/database/checks/divergence.ts";
 import { present } from "../../../harness/rendered-files.ts";
-import { openPair, type Pair } from "../../../harness/mariadb-pair.ts";
+import { openPair, type Pair } from "../../../harness/database/mariadb-pair.ts";
 
 const here = present("mariadbd") && present("mariadb-install-db");
 const copies = present("mariadb-backup") && present("mbstream");

@@ -12,7 +12,7 @@ import { decodeBinlog, writePrivateFile } from "../../../../src/cluster/database
 import { formatGtidRange } from "../../../../src/cluster/database/ops/gtid.ts";
 import { watchProgress } from "../../../../src/cluster/machine/ops/watch-progress.ts";
 import { present } from "../../../harness/rendered-files.ts";
-import { openPair, type Pair } from "../../../harness/mariadb-pair.ts";
+import { openPair, type Pair } from "../../../harness/database/mariadb-pair.ts";
 
 let pair: Pair;
 

@@ -11,9 +11,9 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { startPair, type Pair } from "../../../harness/mariadb-pair.ts";
+import { startPair, type Pair } from "../../../harness/database/mariadb-pair.ts";
 import { present } from "../../../harness/rendered-files.ts";
-import { addSite, type SiteOnPair } from "../../../harness/site-on-pair.ts";
+import { addSite, type SiteOnPair } from "../../../harness/database/site-on-pair.ts";
 import { sendCompleteCopy, sendCopy } from "../../../../src/cluster/database/ops/database-copy.ts";
 import { databaseFiles, packedShare } from "../../../../src/cluster/database/ops/facts/database-files.ts";
 import { siteDumps } from "../../../../src/cluster/database/ops/facts/site-dumps.ts";

@@ -1,11 +1,11 @@
 import { setTimeout } from "node:timers/promises";
 import { expect, onTestFinished } from "vitest";
 import { z } from "zod";
-import { activatePair } from "../../../harness/compared-pair.ts";
+import { activatePair } from "../../../harness/database/compared-pair.ts";
 import { FakeClock, freshDir, never } from "../../../harness/engine.ts";
 import { aCluster } from "../../../harness/fixtures/cluster.ts";
-import { openPair } from "../../../harness/mariadb-pair.ts";
-import { placePairInCluster } from "../../../harness/pair-in-cluster.ts";
+import { openPair } from "../../../harness/database/mariadb-pair.ts";
+import { placePairInCluster } from "./pair-in-cluster.ts";
 import { pollUntil } from "../../../harness/poll-until.ts";
 import { dumpSites, playSteps, siteAccount, type WayStep } from "../../../harness/ways-to-differ/way.ts";
 import { createMigrationJob } from "../../../../src/background/comparison/migration-job.ts";

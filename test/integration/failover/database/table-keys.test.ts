@@ -1,6 +1,6 @@
 // @module-tag ci
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { openPair, type Pair } from "../../../harness/mariadb-pair.ts";
+import { openPair, type Pair } from "../../../harness/database/mariadb-pair.ts";
 import { present } from "../../../harness/rendered-files.ts";
 import { hasApplied } from "../../../../src/cluster/database/ops/facts/applied-position.ts";
 import { tableRisks } from "../../../../src/cluster/database/ops/facts/table-risks.ts";

@@ -8,7 +8,7 @@ import { vi } from "vitest";
 import { readNodeProgram } from "../../../../src/core/cluster/node-program.ts";
 import { withKey } from "../../../../src/core/cluster/secrets.ts";
 import { generateSecrets } from "../../../../src/store/generate.ts";
-import { freePort } from "../../../harness/sshd.ts";
+import { freePort } from "../../../harness/nodes/sshd.ts";
 import { listens } from "../../cluster/programs/fencing/agent.ts";
 
 type Index = 1 | 2;

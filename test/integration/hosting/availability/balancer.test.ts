@@ -12,8 +12,8 @@ import type { Script } from "../../../../src/core/cluster/shell.ts";
 import { flagNames } from "../../../../src/features/hosting/traffic/ops/flag-files.ts";
 import { createWebCertificate, generateSecrets } from "../../../../src/store/generate.ts";
 import { aCluster, aSite } from "../../../harness/fixtures/cluster.ts";
-import { startBalancer } from "../../../harness/balancer.ts";
-import { freePort } from "../../../harness/sshd.ts";
+import { startBalancer } from "../../../harness/serving/balancer.ts";
+import { freePort } from "../../../harness/nodes/sshd.ts";
 import { createAdminNode } from "./admin-node.ts";
 
 test("checks pass the page cache of the real nginx, see a pause, and are no visits of the site", async () => {

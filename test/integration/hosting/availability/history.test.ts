@@ -16,7 +16,7 @@ import { deleteOldMetrics, writeStateSamples } from "../../../../src/store/metri
 import type { StorageLocation } from "../../../../src/store/state.ts";
 import { aCluster, aSite } from "../../../harness/fixtures/cluster.ts";
 import { FakeClock, never, openTestEngine, secondInstance, testPlaybook } from "../../../harness/engine.ts";
-import { onBothStores, onPostgres } from "../../../harness/stores.ts";
+import { onBothStores, onPostgres } from "../../../harness/store/stores.ts";
 
 const cluster = aCluster({ sites: [aSite("shop"), aSite("fresh")] });
 const { name } = cluster.blueprint;

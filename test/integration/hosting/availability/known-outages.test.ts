@@ -12,9 +12,9 @@ import type { AvailabilityReport } from "../../../../src/features/hosting/availa
 import type { NodeAccess } from "../../../../src/bot/bot.ts";
 import { aCluster, aSite } from "../../../harness/fixtures/cluster.ts";
 import { freshDir } from "../../../harness/engine.ts";
-import { openQuickEnvironment } from "../../../harness/quick-environment.ts";
+import { openQuickEnvironment } from "../../../harness/bot/quick-environment.ts";
 import { throwawayPem } from "../../../harness/rendered-files.ts";
-import { openBotIn, type SimulatedBot } from "../../../harness/simulated-bot.ts";
+import { openBotIn, type SimulatedBot } from "../../../harness/bot/simulated-bot.ts";
 import { createAdminNode, type AdminNode } from "./admin-node.ts";
 
 // The real program checks a real HTTPS server at its real interval, on a virtual clock. A whole bot reads its files.

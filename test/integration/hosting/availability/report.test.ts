@@ -3,8 +3,8 @@ import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { DemoEnvironment } from "../../../../packages/demo/src/environment.ts";
 import type { AvailabilityReport } from "../../../../src/features/hosting/availability/report.ts";
 import { freshDir } from "../../../harness/engine.ts";
-import { openMeasuredEnvironment } from "../../../harness/quick-environment.ts";
-import { openBotIn, type SimulatedBot } from "../../../harness/simulated-bot.ts";
+import { openMeasuredEnvironment } from "../../../harness/bot/quick-environment.ts";
+import { openBotIn, type SimulatedBot } from "../../../harness/bot/simulated-bot.ts";
 import { faultyAccess, noFaults } from "../../../harness/two-chats/faults.ts";
 
 const faults = noFaults();

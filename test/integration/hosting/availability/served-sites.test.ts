@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { FakeClock, freshDir, never, openTestEngine, testPlan, testPlaybook } from "../../../harness/engine.ts";
 import { aCluster, aSite } from "../../../harness/fixtures/cluster.ts";
-import { watchedNodes, type WatchedNodes } from "../../../harness/monitored-nodes.ts";
+import { watchedNodes, type WatchedNodes } from "../../../harness/bot/monitored-nodes.ts";
 import type { PlanContext } from "../../../../src/core/run/playbook.ts";
 import { servedSitesGuard, watchVisitors } from "../../../../src/features/hosting/availability/served-sites.ts";
 import { siteProgress } from "../../../../src/features/hosting/availability/ops/facts/visitor-errors.ts";

@@ -4,7 +4,7 @@ import { freshDir, never } from "../../../harness/engine.ts";
 import { aSite } from "../../../harness/fixtures/cluster.ts";
 import { parseAlertKey, findScope } from "../../../../src/core/monitoring/alert-kinds.ts";
 import { checkSiteHealth } from "../../../../src/features/hosting/availability/checks/site-alerts.ts";
-import type { WatchedNodes } from "../../../harness/monitored-nodes.ts";
+import type { WatchedNodes } from "../../../harness/bot/monitored-nodes.ts";
 import type { NodeLoad } from "../../../../src/cluster/machine/ops/facts/load.ts";
 import type { NagiosState } from "../../../../src/cluster/admin/ops/facts/nagios.ts";
 import { confirmedEjections } from "../../../../src/features/hosting/availability/ops/facts/ejections.ts";

@@ -1,8 +1,8 @@
 // @module-tag ci
 import { afterAll, assert, beforeAll, expect, test } from "vitest";
 import { freshDir } from "../../../harness/engine.ts";
-import { openQuickEnvironment } from "../../../harness/quick-environment.ts";
-import { openBotIn, type SimulatedBot } from "../../../harness/simulated-bot.ts";
+import { openQuickEnvironment } from "../../../harness/bot/quick-environment.ts";
+import { openBotIn, type SimulatedBot } from "../../../harness/bot/simulated-bot.ts";
 import { ensurePast } from "../../../../packages/demo/src/browser/past.ts";
 import { addSampleHistory } from "../../../../packages/demo/src/sample-history.ts";
 import { createMachines, findSimulatedCluster, simulateNodes } from "../../../../packages/demo/src/simulated-access.ts";

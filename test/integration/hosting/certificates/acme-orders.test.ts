@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createAccountKey } from "../../../../src/certificates/acme/account-key.ts";
 import { deactivateAccount } from "../../../../src/certificates/acme/deactivation.ts";
 import { findRenewal } from "../../../../src/certificates/acme/renewal.ts";
-import { startAcmeClient } from "../../../harness/acme-client.ts";
+import { startAcmeClient } from "./acme-client.ts";
 import { createProblem } from "../../../../packages/fake-authority/src/refusals.ts";
 import { present } from "../../../harness/rendered-files.ts";
 

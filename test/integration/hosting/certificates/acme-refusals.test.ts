@@ -1,7 +1,7 @@
 // @module-tag ci
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { usualRules } from "../../../../packages/fake-authority/src/rules.ts";
-import { startAcmeClient } from "../../../harness/acme-client.ts";
+import { startAcmeClient } from "./acme-client.ts";
 import { present } from "../../../harness/rendered-files.ts";
 
 describe.runIf(present("pebble"))("an order is refused", () => {

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { consoleCaller } from "../../../../src/core/command/caller.ts";
 import { ClusterName } from "../../../../src/core/cluster/cluster.ts";
 import { machineOwner } from "../../../../src/config/state-dir.ts";
-import { openBotOnSimulatedNodes, type SimulatedBot } from "../../../harness/simulated-bot.ts";
+import { openBotOnSimulatedNodes, type SimulatedBot } from "../../../harness/bot/simulated-bot.ts";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

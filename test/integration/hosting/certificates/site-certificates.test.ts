@@ -19,8 +19,8 @@ import { createWebCertificate, generateSecrets } from "../../../../src/store/gen
 import { createCertificateRequest, readSignedCertificate } from "../../../../src/store/pki.ts";
 import { aCluster, aSite } from "../../../harness/fixtures/cluster.ts";
 import { startAuthority, type Authority } from "../../../../packages/fake-authority/src/authority.ts";
-import { startBalancer, type Balancer } from "../../../harness/balancer.ts";
-import { openMemory } from "../../../harness/certificate-memory.ts";
+import { startBalancer, type Balancer } from "../../../harness/serving/balancer.ts";
+import { openMemory } from "../../../harness/serving/certificate-memory.ts";
 import { present } from "../../../harness/rendered-files.ts";
 
 /** Sites of a cluster, the nginx of its balancer, and a real ACME authority whose certificates last twelve seconds. */

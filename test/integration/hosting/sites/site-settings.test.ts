@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { consoleCaller } from "../../../../src/core/command/caller.ts";
 import { machineOwner } from "../../../../src/config/state-dir.ts";
 import { openState } from "../../../../src/store/state.ts";
-import { openBotOnSimulatedNodes, type SimulatedBot } from "../../../harness/simulated-bot.ts";
+import { openBotOnSimulatedNodes, type SimulatedBot } from "../../../harness/bot/simulated-bot.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "nonet-push-"));
 const git = "https://git.example.org/shop.git";

@@ -10,7 +10,7 @@ import { runInParallel, type Result, type Run } from "../../../../src/core/run/p
 import type { Services } from "../../../../src/core/run/services.ts";
 import { hasApplied } from "../../../../src/cluster/database/ops/facts/applied-position.ts";
 import { aCluster } from "../../../harness/fixtures/cluster.ts";
-import { openPair, type Pair } from "../../../harness/mariadb-pair.ts";
+import { openPair, type Pair } from "../../../harness/database/mariadb-pair.ts";
 import { openWebMachine, readTree, type SmallDisk, type WebMachine } from "./web-machine.ts";
 
 const site = HostedSite.parse({ name: "blog", domains: ["blog.example.org"] });

@@ -19,7 +19,7 @@ import { OpsError } from "../../../../src/core/util/errors.ts";
 import { siteUser } from "../../../../src/core/settings/hosted-site.ts";
 import type { Script } from "../../../../src/core/cluster/shell.ts";
 import type { FactValues, Target } from "../../../../src/core/cluster/target.ts";
-import { scriptOf, statesIn } from "../../../harness/read-state.ts";
+import { scriptOf, statesIn } from "../../../harness/nodes/read-state.ts";
 import { siteProgramItems } from "../../../../src/features/hosting/sites/desired/site-programs.ts";
 import { File } from "../../../../src/cluster/machine/ops/file.ts";
 import { reveal } from "../../../../src/core/util/secret.ts";

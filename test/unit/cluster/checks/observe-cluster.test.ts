@@ -5,7 +5,7 @@ import type { StepContext } from "../../../../src/core/run/playbook.ts";
 import type { Services } from "../../../../src/core/run/services.ts";
 import { pairStatus } from "../../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { aCluster } from "../../../harness/fixtures/cluster.ts";
-import { watchedNodes } from "../../../harness/monitored-nodes.ts";
+import { watchedNodes } from "../../../harness/bot/monitored-nodes.ts";
 
 const context = { signal: new AbortController().signal } as StepContext;
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { aCluster } from "../../../harness/fixtures/cluster.ts";
-import { statesIn } from "../../../harness/read-state.ts";
+import { statesIn } from "../../../harness/nodes/read-state.ts";
 import { redoLogFileItem, redoLogStage } from "../../../../src/cluster/database/desired/redo-log.ts";
 import { redoLog } from "../../../../src/cluster/database/ops/redo-log.ts";
 

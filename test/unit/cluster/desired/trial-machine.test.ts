@@ -6,7 +6,7 @@ import { trialCluster, trialNode, trialRules, trialStages } from "../../../../sr
 import { servedContentStages } from "../../../../src/roles/web.ts";
 import { backupSettings } from "../../../../src/features/backups/ops/backup-files.ts";
 import { aCluster, aSite, secrets, theNode } from "../../../harness/fixtures/cluster.ts";
-import { aBackupAccess } from "../../../harness/backup-access.ts";
+import { aBackupAccess } from "../../../harness/backups/backup-access.ts";
 
 const living = aCluster({ sites: [aSite("shop")] });
 const node = trialNode(living.blueprint, theNode(living, "admin1"));

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { quote } from "../../../../src/core/cluster/shell.ts";
 import { apt } from "../../../../src/cluster/machine/ops/apt.ts";
-import { scriptOf, statesIn } from "../../../harness/read-state.ts";
+import { scriptOf, statesIn } from "../../../harness/nodes/read-state.ts";
 
 const want = { packages: ["nginx", "libc6"] };
 /** Files of dpkg that nobody else sees. */

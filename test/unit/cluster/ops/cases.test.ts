@@ -6,7 +6,7 @@ import { desiredItem, type Change, type Operation } from "../../../../src/core/c
 import { reveal, Secret } from "../../../../src/core/util/secret.ts";
 import type { Action } from "../../../../src/core/cluster/shell.ts";
 import { operations } from "./operations.ts";
-import { statesIn } from "../../../harness/read-state.ts";
+import { statesIn } from "../../../harness/nodes/read-state.ts";
 
 /**
  * One line of behaviour. `output` is what the read script printed, or `have` the state itself (absent: nothing there).

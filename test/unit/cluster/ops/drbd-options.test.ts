@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { scriptOf, statesIn } from "../../../harness/read-state.ts";
+import { scriptOf, statesIn } from "../../../harness/nodes/read-state.ts";
 import { optionsStage } from "../../../../src/cluster/storage/desired/replicated-disk.ts";
 import { drbdOptions } from "../../../../src/cluster/storage/ops/drbd-options.ts";
 

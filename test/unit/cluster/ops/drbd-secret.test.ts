@@ -7,7 +7,7 @@ import { Secret } from "../../../../src/core/util/secret.ts";
 import { drbdSecret } from "../../../../src/cluster/storage/ops/drbd-secret.ts";
 import { aCluster } from "../../../harness/fixtures/cluster.ts";
 import { present, renderedFiles, validate } from "../../../harness/rendered-files.ts";
-import { scriptOf, statesIn } from "../../../harness/read-state.ts";
+import { scriptOf, statesIn } from "../../../harness/nodes/read-state.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "nonet-drbd-"));
 afterAll(() => rmSync(folder, { recursive: true }));

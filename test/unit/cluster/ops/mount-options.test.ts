@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { statesIn } from "../../../harness/read-state.ts";
+import { statesIn } from "../../../harness/nodes/read-state.ts";
 import { mountStage } from "../../../../src/cluster/storage/desired/content.ts";
 import { mountOptions } from "../../../../src/cluster/machine/ops/mount-options.ts";
 

@@ -8,7 +8,7 @@ import type { Certificate } from "../../../../src/core/cluster/certificate.ts";
 import { generateSecrets } from "../../../../src/store/generate.ts";
 import { nssDatabase, qdeviceDatabase, qnetdDatabase, type NssDatabase } from "../../../../src/cluster/pair/ops/nss.ts";
 import { present, validate } from "../../../harness/rendered-files.ts";
-import { scriptOf, statesIn } from "../../../harness/read-state.ts";
+import { scriptOf, statesIn } from "../../../harness/nodes/read-state.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "nonet-nss-"));
 // Answers about databases that are gone.

@@ -8,7 +8,7 @@ import { hostname } from "../../../../src/cluster/machine/ops/hostname.ts";
 import { file, type File } from "../../../../src/cluster/machine/ops/file.ts";
 import { absent, directory } from "../../../../src/cluster/machine/ops/paths.ts";
 import { unit, type Unit } from "../../../../src/cluster/machine/ops/systemd.ts";
-import { scriptOf, statesIn } from "../../../harness/read-state.ts";
+import { scriptOf, statesIn } from "../../../harness/nodes/read-state.ts";
 
 /** The read scripts in a real shell. */
 let folder = "";

@@ -7,7 +7,7 @@ import type { Command } from "../../../../src/core/command/command.ts";
 import { toFailure } from "../../../../src/core/util/errors.ts";
 import { optionsOf } from "../../../../src/core/command/option.ts";
 import { commands } from "../../../../src/config/registry/registry.ts";
-import { text } from "../../../harness/hostile-cards.ts";
+import { text } from "../../../harness/chat/hostile-cards.ts";
 
 const options = commands.flatMap((command) => optionsOf(command).map((option) => ({ command, option })));
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { typeLine } from "../../../harness/typed-commands.ts";
+import { typeLine } from "../../../harness/bot/typed-commands.ts";
 import { parseSince } from "../../../../src/core/command/since.ts";
 
 const mondayEvening = Date.parse("2027-01-11T19:00Z");

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
-import { runInEmptyFolder } from "../../../harness/empty-folder.ts";
+import { runInEmptyFolder } from "../../../harness/test-run/empty-folder.ts";
 import { findMissingSafeguards } from "../../../../playbooks/cluster/steps/missing-safeguards.ts";
 import { describeMissingSafeguards } from "../../../../playbooks/cluster/steps/safeguard-advice.ts";
 import { findBotSafeguards } from "../../../../src/config/bot-safeguards.ts";

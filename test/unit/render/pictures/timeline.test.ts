@@ -10,7 +10,7 @@ import {
 import { layoutTimeline } from "../../../../src/render/pictures/timeline-layout.ts";
 import { longestPath } from "../../../../src/render/pictures/timeline-path.ts";
 import { timelineAltText } from "../../../../src/render/pictures/timeline-alt-text.ts";
-import { timeline } from "../../../harness/sample-pictures.ts";
+import { timeline } from "../../../harness/chat/sample-pictures.ts";
 
 const step = (title: string, from: number, to: number): TimelineStep => ({
   title,

@@ -12,7 +12,7 @@ import { database, databaseUser } from "../../../../../src/cluster/database/ops/
 import { replication } from "../../../../../src/cluster/database/ops/replication.ts";
 import { present } from "../../../../harness/rendered-files.ts";
 import { startGuardedPair, type GuardedPair } from "./guarded-pair.ts";
-import type { Index } from "../../../../harness/mariadb-pair.ts";
+import type { Index } from "../../../../harness/database/mariadb-pair.ts";
 
 const here = ["mariadbd", "mariadb-install-db", "crm_attribute", "cibadmin"].every((program) => present(program));
 

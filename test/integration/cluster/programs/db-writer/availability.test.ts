@@ -2,7 +2,7 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { Index } from "../../../../harness/mariadb-pair.ts";
+import type { Index } from "../../../../harness/database/mariadb-pair.ts";
 import { present } from "../../../../harness/rendered-files.ts";
 import { unprotectedTables } from "../../../../../src/cluster/database/ops/facts/unprotected-tables.ts";
 import { eventually } from "../../../failover/takeover/guards.ts";

@@ -3,10 +3,10 @@ import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { present } from "../../../../harness/rendered-files.ts";
-import { describeEvents, parseStatuses, selectStatuses } from "../../../../harness/scheduled-events.ts";
+import { describeEvents, parseStatuses, selectStatuses } from "../../../../harness/database/scheduled-events.ts";
 import { eventually } from "../../../failover/takeover/guards.ts";
 import { startGuardedPair, type GuardedPair } from "./guarded-pair.ts";
-import type { Index } from "../../../../harness/mariadb-pair.ts";
+import type { Index } from "../../../../harness/database/mariadb-pair.ts";
 
 const here = ["mariadbd", "mariadb-install-db", "crm_attribute", "cibadmin"].every((program) => present(program));
 

@@ -3,7 +3,7 @@ import { expect } from "vitest";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
 import { databaseState } from "../../../../../src/cluster/database/ops/facts/database.ts";
 import { eventually, startGuards } from "../../../failover/takeover/guards.ts";
-import { startPair, type Index } from "../../../../harness/mariadb-pair.ts";
+import { startPair, type Index } from "../../../../harness/database/mariadb-pair.ts";
 import { validate } from "../../../../harness/rendered-files.ts";
 
 export type GuardedPair = Awaited<ReturnType<typeof startGuardedPair>>;

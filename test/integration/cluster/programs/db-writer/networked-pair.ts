@@ -9,8 +9,8 @@ import { firewallRules } from "../../../../../src/cluster/firewall/desired/firew
 import { floatingAddressAgent } from "../../../../../src/cluster/pair/desired/floating.ts";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
 import { aCluster, theNode } from "../../../../harness/fixtures/cluster.ts";
-import { startPair, type Index } from "../../../../harness/mariadb-pair.ts";
-import { layVlan } from "../../../../harness/vlan.ts";
+import { startPair, type Index } from "../../../../harness/database/mariadb-pair.ts";
+import { layVlan } from "../../../../harness/nodes/vlan.ts";
 
 const cluster = aCluster();
 const web = theNode(cluster, "web1");

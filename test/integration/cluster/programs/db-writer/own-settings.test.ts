@@ -1,7 +1,7 @@
 // @module-tag ci
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { present } from "../../../../harness/rendered-files.ts";
-import { programs } from "../../../../harness/web-server.ts";
+import { programs } from "../../../../harness/serving/web-server.ts";
 import { settingsPhp } from "../../../../../src/cluster/web/desired/status-page.ts";
 import { receiveSample, sendSample } from "../../../../../src/cluster/database/ops/database-copy.ts";
 import { endedSession } from "../../../../../src/cluster/database/ops/ended-session.ts";

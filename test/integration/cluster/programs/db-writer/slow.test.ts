@@ -7,7 +7,7 @@ import { pipeline } from "node:stream/promises";
 import { setTimeout } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { present } from "../../../../harness/rendered-files.ts";
-import { freePort } from "../../../../harness/sshd.ts";
+import { freePort } from "../../../../harness/nodes/sshd.ts";
 import { endedSessionNote, hostState } from "../../../../../src/cluster/machine/ops/facts/host.ts";
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
 import { eventually } from "../../../failover/takeover/guards.ts";

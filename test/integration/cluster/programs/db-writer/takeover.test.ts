@@ -8,7 +8,7 @@ import { canAcknowledge, sampleQuery, samplesIn } from "../../../../harness/lab/
 import { present } from "../../../../harness/rendered-files.ts";
 import { eventually } from "../../../failover/takeover/guards.ts";
 import { startGuardedPair, type GuardedPair } from "./guarded-pair.ts";
-import type { Index } from "../../../../harness/mariadb-pair.ts";
+import type { Index } from "../../../../harness/database/mariadb-pair.ts";
 
 const here = ["mariadbd", "mariadb-install-db", "crm_attribute", "cibadmin"].every((program) => present(program));
 

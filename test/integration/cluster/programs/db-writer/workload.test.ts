@@ -1,6 +1,6 @@
 // @module-tag ci
 import { describe, expect, onTestFinished, test } from "vitest";
-import type { Index } from "../../../../harness/mariadb-pair.ts";
+import type { Index } from "../../../../harness/database/mariadb-pair.ts";
 import { pollUntil } from "../../../../harness/poll-until.ts";
 import { present } from "../../../../harness/rendered-files.ts";
 import { Kind } from "../../../../harness/workload/history.ts";

@@ -9,7 +9,7 @@ import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts
 import type { Certificate } from "../../../../../src/core/cluster/certificate.ts";
 import type { GeneratedSecrets } from "../../../../../src/core/cluster/secrets.ts";
 import { generateSecrets } from "../../../../../src/store/generate.ts";
-import { freePort } from "../../../../harness/sshd.ts";
+import { freePort } from "../../../../harness/nodes/sshd.ts";
 import { at, deployBody, idOf, until, type Bench } from "../../../../../packages/lab/test/api/harness.ts";
 
 /** How the agent ended, and what it could be seen to have been started with. */

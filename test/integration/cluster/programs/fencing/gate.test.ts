@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Machine } from "../../../../../packages/lab/src/hypervisor.ts";
 import { paths, writeMachine } from "../../../../../packages/lab/src/lab.ts";
 import { startBench, token, until, type Bench } from "../../../../../packages/lab/test/api/harness.ts";
-import { freePort } from "../../../../harness/sshd.ts";
+import { freePort } from "../../../../harness/nodes/sshd.ts";
 import { aLinode, installAgent, listens } from "./agent.ts";
 
 const stateDir = mkdtempSync(join(tmpdir(), "nonet-gate-"));

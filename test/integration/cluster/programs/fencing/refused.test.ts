@@ -4,8 +4,8 @@ import { Secret } from "../../../../../src/core/util/secret.ts";
 import type { FencingAccess } from "../../../../../src/core/cluster/secrets.ts";
 import { openBot } from "../../../../../src/bot/bot.ts";
 import { liveConfig } from "../../../../../src/config/reload.ts";
-import { quickAccess } from "../../../../harness/quick-environment.ts";
-import { benchConfig, openBench, type, type Bench } from "../../../../harness/linode-process.ts";
+import { quickAccess } from "../../../../harness/bot/quick-environment.ts";
+import { benchConfig, openBench, type, type Bench } from "../../../../harness/bot/linode-process.ts";
 
 let bench: Bench;
 beforeAll(async () => {

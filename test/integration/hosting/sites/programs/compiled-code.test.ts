@@ -9,7 +9,7 @@ import { compiledCode, compilerPath } from "../../../../../src/features/hosting/
 import { previewCookie, versionFolder } from "../../../../../src/features/hosting/sites/ops/site-version.ts";
 import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
 import { present } from "../../../../harness/rendered-files.ts";
-import { startPools, startWeb } from "../../../../harness/web-server.ts";
+import { startPools, startWeb } from "../../../../harness/serving/web-server.ts";
 
 const { source: _, ...blog } = aSite("blog");
 const host = "blog.example.org";

@@ -16,9 +16,9 @@ import {
   siteCopyNames,
   type SiteExport,
 } from "../../../../../src/features/hosting/sites/ops/site-copy.ts";
-import { startPair, type Pair } from "../../../../harness/mariadb-pair.ts";
+import { startPair, type Pair } from "../../../../harness/database/mariadb-pair.ts";
 import { present } from "../../../../harness/rendered-files.ts";
-import { addSite, type SiteOnPair } from "../../../../harness/site-on-pair.ts";
+import { addSite, type SiteOnPair } from "../../../../harness/database/site-on-pair.ts";
 
 const safetyCopy = "before-2026-12-21-083112.sql.gz";
 const further = [

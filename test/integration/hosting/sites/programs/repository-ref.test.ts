@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { present } from "../../../../harness/rendered-files.ts";
-import { createSshd, noSshd, type Sshd } from "../../../../harness/sshd.ts";
+import { createSshd, noSshd, type Sshd } from "../../../../harness/nodes/sshd.ts";
 import { joinScripts, sh, type Script } from "../../../../../src/core/cluster/shell.ts";
 import { repositoryRef } from "../../../../../src/features/hosting/sites/ops/facts/repository-ref.ts";
 import { createFleet, type Fleet } from "../../../../../src/ssh/fleet.ts";

@@ -9,7 +9,7 @@ import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts
 import { sftpProxy, sftpStages } from "../../../../../src/features/hosting/sites/desired/sftp.ts";
 import { aCluster, aSite, secrets, theNode } from "../../../../harness/fixtures/cluster.ts";
 import { present } from "../../../../harness/rendered-files.ts";
-import { freePort } from "../../../../harness/sshd.ts";
+import { freePort } from "../../../../harness/nodes/sshd.ts";
 
 const run = (program: string, args: readonly string[], input = "") =>
   spawnSync(program, args, { encoding: "utf8", input, timeout: 20_000 });

@@ -9,7 +9,7 @@ import { completeSite } from "../../../../../src/core/settings/site-app.ts";
 import { builtRelease } from "../../../../../src/features/hosting/sites/ops/site-release.ts";
 import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
 import { present } from "../../../../harness/rendered-files.ts";
-import { programs, startPools, startWeb } from "../../../../harness/web-server.ts";
+import { programs, startPools, startWeb } from "../../../../harness/serving/web-server.ts";
 import { code, commit, git, repository, root, runProgram, serve, setUpReleases, storage } from "./release-host.ts";
 import { cleanUp, portOfDatabase, setUp } from "../../import/programs/old-host.ts";
 

@@ -4,9 +4,9 @@ import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { freshDir } from "../../../../harness/engine.ts";
-import { startPair } from "../../../../harness/mariadb-pair.ts";
+import { startPair } from "../../../../harness/database/mariadb-pair.ts";
 import { present } from "../../../../harness/rendered-files.ts";
-import { addSite } from "../../../../harness/site-on-pair.ts";
+import { addSite } from "../../../../harness/database/site-on-pair.ts";
 import { filledDatabases, storedContent } from "../../../../../src/features/hosting/sites/ops/facts/site-content.ts";
 
 const empty = { hasRelease: false, hasFiles: false, versions: [] };

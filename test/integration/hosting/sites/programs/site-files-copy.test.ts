@@ -19,7 +19,7 @@ import { siteUser } from "../../../../../src/core/settings/hosted-site.ts";
 import { desiredItem, type DesiredItem } from "../../../../../src/core/cluster/operation.ts";
 import { copiedFiles } from "../../../../../src/features/hosting/sites/ops/site-files-copy.ts";
 import { preparedVersion } from "../../../../../src/features/hosting/sites/ops/site-version.ts";
-import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
+import { scriptOf, statesIn } from "../../../../harness/nodes/read-state.ts";
 
 const { number } = siteUser({ name: "shop" });
 const site = { site: "shop", link: "shared" } as const;

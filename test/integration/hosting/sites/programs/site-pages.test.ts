@@ -7,7 +7,7 @@ import type { HostedSite } from "../../../../../src/core/settings/hosted-site.ts
 import { readNodeProgram } from "../../../../../src/core/cluster/node-program.ts";
 import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
 import { present } from "../../../../harness/rendered-files.ts";
-import { programs, startFpm, startWeb } from "../../../../harness/web-server.ts";
+import { programs, startFpm, startWeb } from "../../../../harness/serving/web-server.ts";
 
 const canServe = present("nginx") && present("php-fpm8.2");
 const say = (name: string) =>

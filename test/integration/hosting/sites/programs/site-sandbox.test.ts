@@ -6,8 +6,8 @@ import { nodesWith } from "../../../../../src/core/cluster/cluster.ts";
 import { siteUser } from "../../../../../src/core/settings/hosted-site.ts";
 import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
 import { present, renderedFiles } from "../../../../harness/rendered-files.ts";
-import { freePort } from "../../../../harness/sshd.ts";
-import { startWeb } from "../../../../harness/web-server.ts";
+import { freePort } from "../../../../harness/nodes/sshd.ts";
+import { startWeb } from "../../../../harness/serving/web-server.ts";
 
 /** A site with its files on the storage, and one with releases. */
 const { source: _, ...blog } = aSite("blog");

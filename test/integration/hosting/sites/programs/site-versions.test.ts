@@ -31,9 +31,9 @@ import {
   siteVersions,
 } from "../../../../../src/features/hosting/sites/ops/site-version.ts";
 import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
-import { scriptOf, statesIn } from "../../../../harness/read-state.ts";
+import { scriptOf, statesIn } from "../../../../harness/nodes/read-state.ts";
 import { present } from "../../../../harness/rendered-files.ts";
-import { startPools, startWeb } from "../../../../harness/web-server.ts";
+import { startPools, startWeb } from "../../../../harness/serving/web-server.ts";
 
 const { source: _, ...blog } = aSite("blog");
 const shop = { ...aSite("shop"), shared: ["storage"] };

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { aCluster, aSite } from "../../../../harness/fixtures/cluster.ts";
 import { present } from "../../../../harness/rendered-files.ts";
-import { startFpm, startWeb } from "../../../../harness/web-server.ts";
+import { startFpm, startWeb } from "../../../../harness/serving/web-server.ts";
 import { startSites, type Sites } from "./balancer/visits.ts";
 
 const page = `<?php foreach ($_GET['lines'] ?? [] as $line) header($line, false);

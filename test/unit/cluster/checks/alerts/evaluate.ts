@@ -7,7 +7,7 @@ import type { QuorumState } from "../../../../../src/cluster/pair/ops/facts/quor
 import { mergeResults, type CheckResult } from "../../../../../src/cluster/observation/alert.ts";
 import { checkRoleMoves, type RoleLocations } from "../../../../../src/cluster/health/alerts/role-locations.ts";
 import { checkConsistency } from "../../../../../src/cluster/health/alerts/consistency.ts";
-import { watchedNodes, type WatchedNodes } from "../../../../harness/monitored-nodes.ts";
+import { watchedNodes, type WatchedNodes } from "../../../../harness/bot/monitored-nodes.ts";
 import { aCluster } from "../../../../harness/fixtures/cluster.ts";
 
 export const cluster = aCluster();

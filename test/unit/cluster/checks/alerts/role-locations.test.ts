@@ -8,7 +8,7 @@ import {
   type RoleLocations,
 } from "../../../../../src/cluster/health/alerts/role-locations.ts";
 import { checkConsistency } from "../../../../../src/cluster/health/alerts/consistency.ts";
-import { watchedNodes, type WatchedNodes } from "../../../../harness/monitored-nodes.ts";
+import { watchedNodes, type WatchedNodes } from "../../../../harness/bot/monitored-nodes.ts";
 
 import { cluster, faults, homes, now, seenAt } from "./evaluate.ts";
 

@@ -7,7 +7,7 @@ import type { Cleaning } from "../../../../../src/features/backups/care/deletion
 import { CareMemory } from "../../../../../src/features/backups/care/memory.ts";
 import { S3Storage } from "../../../../../src/cloud/object-storage.ts";
 import { Secret } from "../../../../../src/core/util/secret.ts";
-import { addLockedBucket } from "../../../../harness/backup-repository.ts";
+import { addLockedBucket } from "../../../../harness/backups/backup-repository.ts";
 import { testContext } from "../../../cloud/cloud.ts";
 
 export const dayMs = 86_400_000;

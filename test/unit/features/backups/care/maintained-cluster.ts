@@ -8,7 +8,7 @@ import { BackupCare, backupCareSnapshot, type BackupAccess } from "../../../../.
 import { backupCleaningSnapshot } from "../../../../../src/features/backups/cleaning-record.ts";
 import type { Json } from "../../../../../src/core/util/json.ts";
 import { Secret } from "../../../../../src/core/util/secret.ts";
-import { addLockedBucket } from "../../../../harness/backup-repository.ts";
+import { addLockedBucket } from "../../../../harness/backups/backup-repository.ts";
 
 const hourMs = 3_600_000;
 export const fine: CleaningOutcome = { problem: null, damage: { databases: null, files: null } };

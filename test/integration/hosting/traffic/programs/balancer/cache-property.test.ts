@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { debian13NginxPath, hasDebian13Nginx } from "../../../../../harness/debian-13-nginx.ts";
+import { debian13NginxPath, hasDebian13Nginx } from "../../../../../harness/serving/debian-13-nginx.ts";
 import { present } from "../../../../../harness/rendered-files.ts";
 import { playScenario } from "./cache-playback.ts";
 import { anyScenario, generateCacheableScenario, listSmallestScenarios } from "./cache-scenarios.ts";

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import type { ServerResponse } from "node:http";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
-import { debian13NginxPath, hasDebian13Nginx } from "../../../../../harness/debian-13-nginx.ts";
+import { debian13NginxPath, hasDebian13Nginx } from "../../../../../harness/serving/debian-13-nginx.ts";
 import { present } from "../../../../../harness/rendered-files.ts";
 import { pollUntil } from "../../../../../harness/poll-until.ts";
 import { requestsPerSite } from "../../../../../../src/cluster/nginx/desired/nginx.ts";

@@ -11,9 +11,9 @@ import { expect, onTestFinished, test } from "vitest";
 import { aCluster, aSite } from "../../../../../harness/fixtures/cluster.ts";
 import { generateSecrets, createWebCertificate } from "../../../../../../src/store/generate.ts";
 import { openAuthority } from "../../../../../../src/store/pki.ts";
-import { startBalancer } from "../../../../../harness/balancer.ts";
+import { startBalancer } from "../../../../../harness/serving/balancer.ts";
 import { present } from "../../../../../harness/rendered-files.ts";
-import { freePort } from "../../../../../harness/sshd.ts";
+import { freePort } from "../../../../../harness/nodes/sshd.ts";
 
 const cluster = aCluster();
 const { authority } = await generateSecrets("demo", [], Date.now());

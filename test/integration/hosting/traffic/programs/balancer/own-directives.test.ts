@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { aCluster, aSite } from "../../../../../harness/fixtures/cluster.ts";
 import { present } from "../../../../../harness/rendered-files.ts";
-import { startFpm, startWeb } from "../../../../../harness/web-server.ts";
+import { startFpm, startWeb } from "../../../../../harness/serving/web-server.ts";
 import { nodeAddress, startSites, type Sites } from "./visits.ts";
 
 describe.runIf(present("nginx"))("a balancer with own directives", { timeout: 60_000 }, () => {

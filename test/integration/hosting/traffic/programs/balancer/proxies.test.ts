@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { flagNames } from "../../../../../../src/features/hosting/traffic/ops/flag-files.ts";
 import { firstOf } from "../../../../../../playbooks/steps/load-cluster.ts";
 import { aCluster } from "../../../../../harness/fixtures/cluster.ts";
-import { cloudflareAddress } from "../../../../../harness/balancer.ts";
+import { cloudflareAddress } from "../../../../../harness/serving/balancer.ts";
 import { present } from "../../../../../harness/rendered-files.ts";
 import { nodeAddress, startSites, type RequestOptions, type Sites } from "./visits.ts";
 

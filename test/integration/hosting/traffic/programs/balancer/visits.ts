@@ -15,8 +15,8 @@ import { text } from "node:stream/consumers";
 import { createWebCertificate, generateSecrets } from "../../../../../../src/store/generate.ts";
 import type { NginxSettings } from "../../../../../../src/core/settings/own-settings.ts";
 import { aCluster, aSite } from "../../../../../harness/fixtures/cluster.ts";
-import { startBalancer } from "../../../../../harness/balancer.ts";
-import { freePort } from "../../../../../harness/sshd.ts";
+import { startBalancer } from "../../../../../harness/serving/balancer.ts";
+import { freePort } from "../../../../../harness/nodes/sshd.ts";
 
 /** Who comes from this address is a node of the cluster. */
 export const nodeAddress = "127.0.0.99";

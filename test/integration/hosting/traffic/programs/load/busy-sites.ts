@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { delimiter } from "node:path";
 import { afterAll, expect, vi } from "vitest";
-import { debian13NginxPath, hasDebian13Nginx } from "../../../../../harness/debian-13-nginx.ts";
+import { debian13NginxPath, hasDebian13Nginx } from "../../../../../harness/serving/debian-13-nginx.ts";
 import { aCluster } from "../../../../../harness/fixtures/cluster.ts";
 import { present, renderedFiles } from "../../../../../harness/rendered-files.ts";
 import { askPage, type Question } from "../../../../../harness/serving/load.ts";

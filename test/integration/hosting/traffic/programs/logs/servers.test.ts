@@ -9,7 +9,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { phpLog, slowQueries } from "../../../../../../src/features/hosting/traffic/ops/facts/site-logs.ts";
 import { slowQueryFile } from "../../../../../../src/cluster/database/ops/mariadb.ts";
 import { present } from "../../../../../harness/rendered-files.ts";
-import { freePort } from "../../../../../harness/sshd.ts";
+import { freePort } from "../../../../../harness/nodes/sshd.ts";
 import { makeFolder, readFact } from "./programs.ts";
 
 const run = promisify(execFile);

@@ -1,0 +1,65 @@
+import { Blueprint } from "../../../src/core/cluster/cluster.ts";
+import { consoleCaller } from "../../../src/core/command/caller.ts";
+import type { Result } from "../../../src/core/run/playbook.ts";
+import { openBot, type Bot } from "../../../src/bot/bot.ts";
+import { readConfig, type Config } from "../../../src/config/config.ts";
+import { demoConfigFor, type DemoEnvironment } from "../../../packages/demo/src/environment.ts";
+import { commands } from "../../../src/config/registry/registry.ts";
+import { liveConfig } from "../../../src/config/reload.ts";
+import { openQuickEnvironment } from "./quick-environment.ts";
+import { machineOwner } from "../../../src/config/state-dir.ts";
+
+export interface SimulatedBot {
+  readonly bot: Bot;
+  /** Types a command at the console, approves what it asks, and returns its result. */
+  readonly type: (text: string) => Promise<Result>;
+  readonly close: () => Promise<void>;
+}
+
+/**
+ * A complete bot with its store in `stateDir`, and simulated nodes for the cluster `demo`, which is configured with `more`.
+ * `settings` are other parts of the configuration.
+ */
+export async function openBotOnSimulatedNodes(
+  stateDir: string,
+  more: object = {},
+  settings: Partial<Config> = {},
+): Promise<SimulatedBot> {
+  const environment = await openQuickEnvironment();
+  const bot = await openBotIn(environment, stateDir, more, settings);
+  return { ...bot, close: () => bot.close().then(() => environment.remove()) };
+}
+
+/** The same in an environment that outlives it. */
+export async function openBotIn(
+  environment: DemoEnvironment,
+  stateDir: string,
+  more: object = {},
+  settings: Partial<Config> = {},
+): Promise<SimulatedBot> {
+  const rest = await readConfig({ NONET_CONFIG: "/dev/null" }, commands);
+  const demo = demoConfigFor(environment);
+  const clusters = demo.clusters.map((cluster) => Blueprint.parse({ ...cluster, ...more }));
+  const config = { ...rest, stateDir, ...demo, clusters, ...settings };
+  const bot = await openBot(await liveConfig(() => Promise.resolve(config)), environment.access);
+  let closed: Promise<void> | undefined;
+  return {
+    bot,
+    type: async (text) => {
+      const caller = consoleCaller(machineOwner);
+      const submitted = await bot.api.submit(text, caller);
+      if (submitted.kind === "answer") return submitted.result;
+      const { runId } = submitted;
+      const end = Promise.withResolvers<Result>();
+      let answered = false;
+      bot.api.follow(runId, ({ card, result }) => {
+        if (result !== null) end.resolve(result);
+        if (card.question === null || answered) return;
+        answered = true;
+        bot.api.answer(runId, caller, card.question.approveWith).catch(end.reject);
+      });
+      return end.promise;
+    },
+    close: () => (closed ??= bot.close()),
+  };
+}

@@ -1,5 +1,0 @@
-import { openPrompt } from "../../src/chat/console/prompt.ts";
-
-// The prompt of a bot that runs already: `node console-child.ts SOCKET USER HISTORY`.
-const [socket = "", user = "", history = ""] = process.argv.slice(2);
-await (await openPrompt({ socket, user, history })).run();
