@@ -25,7 +25,7 @@ const withServers = {
  * tests of the lab's API reconfigure the one HTTP client that Linode's package has.
  */
 const isolated = [
-  "test/integration/{cluster,hosting/*}/programs/**/*.test.ts",
+  "test/integration/{cluster,cluster/*,hosting/*}/programs/**/*.test.ts",
   "packages/lab/test/api/{openapi,recordings}.test.ts",
 ];
 

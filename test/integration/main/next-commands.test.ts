@@ -6,7 +6,7 @@ import type { Updates } from "../../../src/cluster/machine/ops/facts/updates.ts"
 import { openRegistry } from "../../../src/config/registry/registry.ts";
 import { freshDir } from "../../harness/engine.ts";
 import type { WatchedNodes } from "../../harness/bot/monitored-nodes.ts";
-import { faults } from "../../unit/cluster/checks/alerts/evaluate.ts";
+import { faults } from "../../unit/cluster/health/alerts/evaluate.ts";
 import { openWatched } from "../monitor/monitored-bot.ts";
 
 const { commands } = await openRegistry(null);

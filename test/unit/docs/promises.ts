@@ -96,7 +96,9 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
   "Text from chat, files or APIs cannot become syntax": [
     "unit/core/cluster/shell.test.ts text is no script to the compiler",
   ],
-  "SQL quotes text in one function": ["unit/cluster/ops/sql.test.ts text in SQL is read as it is, and never as syntax"],
+  "SQL quotes text in one function": [
+    "unit/cluster/database/ops/sql.test.ts text in SQL is read as it is, and never as syntax",
+  ],
   "Text for a terminal loses its control characters": [
     "unit/render/terminal.test.ts shows control characters and direction marks of no field",
     "unit/cli/print-json.test.ts no control character or direction mark reaches the terminal, and none is lost",
@@ -135,32 +137,32 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
     "integration/ssh/connection.test.ts a host with another key than the pinned one is refused and says what to do",
   ],
   "Root logs in with keys only": [
-    "unit/cluster/desired/base.test.ts wanted state of %s",
-    "unit/cluster/desired/firewall.test.ts operators may write networks as they like; rules are spelled as the kernel does",
+    "unit/cluster/machine/desired/base.test.ts wanted state of %s",
+    "unit/cluster/firewall/desired/firewall.test.ts operators may write networks as they like; rules are spelled as the kernel does",
   ],
   "A new machine installs pending updates": [
     "integration/cluster/new-machines.test.ts %s updates and restarts %s before it is set up, and no other node",
   ],
   "cloud-init creates no default user": [
-    "unit/cluster/desired/base.test.ts the image's default user gets no key, and loses one that it has in a rotation",
+    "unit/cluster/machine/desired/base.test.ts the image's default user gets no key, and loses one that it has in a rotation",
   ],
   "When a `/firewall open` ends": [
-    "integration/cluster/programs/openings.test.ts when the time of its opening is over",
-    "integration/cluster/programs/openings.test.ts when its opening is closed",
+    "integration/cluster/firewall/programs/openings.test.ts when the time of its opening is over",
+    "integration/cluster/firewall/programs/openings.test.ts when its opening is closed",
   ],
   "Balancers pass requests on by TLS": [
     "integration/hosting/traffic/programs/balancer/nginx.test.ts no request goes to a server that is not one of the cluster's",
   ],
   "Balancers may do so only": [
-    "unit/cluster/desired/rollout.test.ts admin1 lets balancers power each other off only if they fence: %s",
+    "unit/cluster/rollout.test.ts admin1 lets balancers power each other off only if they fence: %s",
   ],
   "Nodes of pairs fence each other": [
-    "integration/cluster/programs/fencing/service.test.ts a node can switch off its own peer, and no other machine",
-    "integration/cluster/programs/fencing/service.test.ts who is no node of a pair can switch nothing off, nor can another pair",
+    "integration/cluster/pair/programs/fencing/service.test.ts a node can switch off its own peer, and no other machine",
+    "integration/cluster/pair/programs/fencing/service.test.ts who is no node of a pair can switch nothing off, nor can another pair",
     "integration/cluster/programs/services.test.ts the fencing token is on admin1 alone",
   ],
   "Nodes filter their own traffic": [
-    "unit/cluster/desired/firewall.test.ts an empty matrix lets nobody begin anything",
+    "unit/cluster/firewall/desired/firewall.test.ts an empty matrix lets nobody begin anything",
   ],
   "Linode's Cloud Firewall is not used": [
     "unit/playbooks/create.test.ts creates a machine without the account's default firewall",
@@ -170,10 +172,10 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
     "integration/monitor/root-keys.test.ts a key that somebody leaves in root's file is told as soon as it is read",
   ],
   "Only root reads Linode's metadata service": [
-    "unit/cluster/desired/firewall.test.ts only root reads the metadata, over every address they have",
+    "unit/cluster/firewall/desired/firewall.test.ts only root reads the metadata, over every address they have",
   ],
   "Files on the shared storage": [
-    "integration/cluster/programs/web-content.test.ts nothing on the shared content gives rights on a web server, and a mount in use takes its options up",
+    "integration/cluster/web/programs/web-content.test.ts nothing on the shared content gives rights on a web server, and a mount in use takes its options up",
   ],
   "Each site runs as a Linux user of its own in": [
     "integration/hosting/sites/programs/site-sandbox.test.ts visitors get nothing by a link that leads from one site to files of another",
@@ -181,7 +183,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
     "integration/hosting/sites/programs/site-sandbox.test.ts what runs for a site sees neither temporary files, memory and processes of others, nor their folders",
     "integration/failover/database/dropped.test.ts is one of several, one for each version: its account makes no others, and leaves room for those of others",
     "unit/features/hosting/sites/desired/hosted-sites.test.ts a hosted site cannot look into the folders of others",
-    "integration/cluster/programs/php.test.ts each hosted site has PHP of its own, with its database's password",
+    "integration/cluster/web/programs/php.test.ts each hosted site has PHP of its own, with its database's password",
   ],
   "Builds, jobs and commands of a site run in the same sandbox": [
     "unit/features/hosting/sites/desired/hosted-sites.test.ts what runs for a site has limits, and the site's own rights",
@@ -192,7 +194,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
   ],
   "SFTP users of a site": [
     "integration/hosting/sites/programs/sftp.test.ts people bring files of their site, and get nothing else; the log says which",
-    "unit/cluster/desired/firewall.test.ts SFTP is closed where nobody may bring files, and open to their networks only",
+    "unit/cluster/firewall/desired/firewall.test.ts SFTP is closed where nobody may bring files, and open to their networks only",
   ],
   "What they change is logged": [
     "integration/hosting/sites/programs/sftp.test.ts people bring files of their site, and get nothing else; the log says which",
@@ -202,7 +204,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
     "unit/config/reload-config.test.ts says who still gets in by SFTP, and the command that ends it",
   ],
   "New firewall rules are reverted": [
-    "unit/cluster/ops/firewall.test.ts rules that nobody proves are taken back by the node, and were never saved",
+    "unit/cluster/firewall/ops/firewall.test.ts rules that nobody proves are taken back by the node, and were never saved",
   ],
   "sshd opens its new port": [
     "integration/ssh/files.test.ts a new port that does not work leaves what follows undone and the old way in",
@@ -216,7 +218,7 @@ export const promises: Readonly<Record<string, readonly string[]>> = {
     "integration/main/simulated.test.ts destroys a cluster only after its name was typed, and leaves only what others created",
   ],
   "It creates file systems only on empty disks": [
-    "unit/cluster/ops/empty-disk.test.ts %s becomes a replicated one only if it is empty",
+    "unit/cluster/storage/ops/empty-disk.test.ts %s becomes a replicated one only if it is empty",
   ],
   "Every command (denied and failed ones too)": [
     "unit/app/request-audit.test.ts records each command with its options and the person",

@@ -9,7 +9,7 @@ import { readNodeProgram } from "../../../../src/core/cluster/node-program.ts";
 import { withKey } from "../../../../src/core/cluster/secrets.ts";
 import { generateSecrets } from "../../../../src/store/generate.ts";
 import { freePort } from "../../../harness/nodes/sshd.ts";
-import { listens } from "../../cluster/programs/fencing/agent.ts";
+import { listens } from "../../cluster/pair/programs/fencing/agent.ts";
 
 type Index = 1 | 2;
 const both = [1, 2] as const;

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { startBench, token, type Bench } from "../../../../packages/lab/test/api/harness.ts";
-import { aLinode, statusOf } from "../../cluster/programs/fencing/agent.ts";
+import { aLinode, statusOf } from "../../cluster/pair/programs/fencing/agent.ts";
 import { eventually, startGuards, type Guards } from "./guards.ts";
 
 vi.setConfig({ testTimeout: 90_000, hookTimeout: 90_000 });

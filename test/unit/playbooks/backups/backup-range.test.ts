@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { checkRange, type BackupRange } from "../../../../playbooks/steps/backups/backup-range.ts";
-import { nodeNamed, sampleCluster } from "../../cluster/desired/sample.ts";
+import { nodeNamed, sampleCluster } from "../../cluster/sample.ts";
 
 const [day, now] = [86_400_000, Date.parse("2026-12-22T12:00:00Z")];
 const node = nodeNamed(sampleCluster(), "db2");
