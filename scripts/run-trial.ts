@@ -9,7 +9,20 @@ const scripts = new Map(
     .filter((file) => parse(file).ext !== "")
     .map((file) => [parse(file).name, file]),
 );
-const [name = "", ...args] = process.argv.slice(2);
+
+/** The names that earlier releases had for scripts, and for options of a script. */
+const scriptAliases = new Map([
+  ["update", "update-during-runs"],
+  ["upgrade", "debian-upgrade"],
+]);
+const optionAliases = new Map([
+  ["reported-faults --further", "--caches-and-disks"],
+  ["reported-faults --third", "--sessions-and-services"],
+]);
+
+const [typedName = "", ...typedArgs] = process.argv.slice(2);
+const name = scriptAliases.get(typedName) ?? typedName;
+const args = typedArgs.map((arg) => optionAliases.get(`${name} ${arg}`) ?? arg);
 const script = scripts.get(name);
 if (script !== undefined) {
   const program = script.endsWith(".ts") ? process.execPath : "sh";

@@ -7,12 +7,14 @@ import { askPage, sendLoadFor, type Answer } from "../harness/serving/load.ts";
 import { startStack } from "../harness/serving/stack.ts";
 import { ownFiles } from "../../src/features/hosting/sites/ops/site-folders.ts";
 import { reportedFaults, type ReportedFault } from "./reported-faults/faults.ts";
-import { furtherFaults } from "./reported-faults/further-faults.ts";
-import { thirdFaults } from "./reported-faults/third-faults.ts";
+import { cacheAndDiskFaults } from "./reported-faults/cache-and-disk-faults.ts";
+import { sessionAndServiceFaults } from "./reported-faults/session-and-service-faults.ts";
 
 /**
- * `npm run trial -- reported-faults [--further | --third] [NAME…]`: ten ways for one web server or one site to go bad, all at once and each on a site of its own.
- * Eight must pass: a wrong page with the usual status goes unnoticed. Each option plays another ten. It needs root, nginx and PHP, but no lab.
+ * `npm run trial -- reported-faults [--caches-and-disks | --sessions-and-services] [NAME…]`: ten ways for one web server or one site
+ * to go bad, all at once and each on a site of its own.
+ * Eight must pass: a wrong page with the usual status goes unnoticed. Each option plays another ten, mostly of that subject.
+ * It needs root, nginx and PHP, but no lab.
  *
  * `--differential [--seeds 200] [--seed N] [--release COMMIT] [--patience SECONDS]` instead compares Nonet with one plain nginx.
  * `--release plain` compares that with another plain one, which tests the comparison.
@@ -20,8 +22,8 @@ import { thirdFaults } from "./reported-faults/third-faults.ts";
 const { values, positionals: named } = parseArgs({
   allowPositionals: true,
   options: {
-    further: { type: "boolean" },
-    third: { type: "boolean" },
+    "caches-and-disks": { type: "boolean" },
+    "sessions-and-services": { type: "boolean" },
     differential: { type: "boolean" },
     seeds: { type: "string" },
     seed: { type: "string" },
@@ -31,8 +33,8 @@ const { values, positionals: named } = parseArgs({
 });
 if (values.differential === true) process.exit((await runDifferentialTrial(values)) ? 0 : 1);
 let known = reportedFaults;
-if (values.further === true) known = furtherFaults;
-if (values.third === true) known = thirdFaults;
+if (values["caches-and-disks"] === true) known = cacheAndDiskFaults;
+if (values["sessions-and-services"] === true) known = sessionAndServiceFaults;
 const faults = known.filter(({ name }) => named.length === 0 || named.includes(name));
 if (faults.length < named.length) throw new Error(`The faults are ${known.map(({ name }) => name).join(", ")}.`);
 const perSecond = 40;

@@ -9,7 +9,7 @@ import { playbookOf, scenarios } from "../../harness/update/scenarios.ts";
 import { builtInFiles } from "../../../src/config/registry/built-in.ts";
 
 const root = join(import.meta.dirname, "../../..");
-const trial = join(root, "test/trials/update.ts");
+const trial = join(root, "test/trials/update-during-runs.ts");
 const obstacle = hasCommit(release) ? "" : `: the history of this clone does not have ${release}`;
 
 /** They need what its cluster lacks: object storage, mail, traffic, database sessions, full disks or nights. */

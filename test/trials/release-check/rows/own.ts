@@ -38,7 +38,7 @@ export const own: Section = {
       happens: "a cluster moves from Debian 12 to 13",
       holds: "no write is lost",
       minutes: 20,
-      play: ["upgrade"],
+      play: ["debian-upgrade"],
       isOnRequest: true,
     },
     {

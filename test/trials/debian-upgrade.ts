@@ -15,7 +15,7 @@ import { report } from "../harness/lab/open-lab.ts";
 import { machineOwner, socketPath } from "../../src/config/state-dir.ts";
 
 /**
- * `npm run trial -- upgrade`: builds the demo on Debian 12 in the lab, upgrades it to Debian 13 while people visit the site
+ * `npm run trial -- debian-upgrade`: builds the demo on Debian 12 in the lab, upgrades it to Debian 13 while people visit the site
  * and write to its database, and says in a line of JSON what they noticed. Where a lab runs, it goes on with the demo there.
  */
 const lab = await openLabInUse({ keys: { os: "debian12" } });
@@ -75,7 +75,7 @@ async function upgrade(harness: Harness): Promise<object> {
   await endPreference();
   if (typeof outcome === "string" || written?.lost !== 0) process.exitCode = 1;
   return {
-    trial: "upgrade",
+    trial: "debian-upgrade",
     gaps_ms: { page: pages.longestGapMs, php: visits.longestGapMs, write: written?.longestGapMs ?? null },
     acknowledged: written?.acknowledged ?? null,
     lost: written?.lost ?? null,

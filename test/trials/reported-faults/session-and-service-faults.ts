@@ -2,7 +2,7 @@ import type { ReportedFault } from "./faults.ts";
 
 // Written by a model that had not seen the product, from search excerpts of public issue threads and vendors' pages.
 // The selection, scopes and code are the model's own, as are the delays, rates and statuses that a report does not give.
-export const thirdFaults: readonly ReportedFault[] = [
+export const sessionAndServiceFaults: readonly ReportedFault[] = [
   {
     name: "sessperm",
     what: "After a PHP update the session folder is not writable, so each page has a warning above it and a fatal error below it, with status 200.",

@@ -3,7 +3,7 @@ import type { ReportedFault } from "./faults.ts";
 // Written by a model that had not seen the product, from search excerpts of the
 // reports, and not run by it. Each report gives the symptom. The scope, shares,
 // sizes and delays are the model's choices.
-export const furtherFaults: readonly ReportedFault[] = [
+export const cacheAndDiskFaults: readonly ReportedFault[] = [
   {
     name: "opcache",
     what: "A corrupt opcode cache loses a class, so the pages that need it, here the product pages, end in a fatal error.",

@@ -16,7 +16,7 @@ import { cluster, playbookOf, scenarios } from "../harness/update/scenarios.ts";
 import { copySite, createSite, type OpenSite, type SavedSite } from "../harness/update/site.ts";
 
 /**
- * `npm run trial -- update [--from COMMIT] [--steps STEP,…] [SCENARIO…]`: lets a released version do each run that changes something, saves everything
+ * `npm run trial -- update-during-runs [--from COMMIT] [--steps STEP,…] [SCENARIO…]`: lets a released version do each run that changes something, saves everything
  * after each step as `kill -9` would leave it, and continues from there with the version of today. Prints a line for each scenario,
  * and ends with 1 when a run ended neither well nor by asking for its command again. A part of a scenario's name is enough.
  */
