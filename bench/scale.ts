@@ -4,7 +4,7 @@ import { livenessPath } from "../src/cluster/nginx/desired/nginx.ts";
 import { machineOwner, socketPath } from "../src/config/state-dir.ts";
 import { inventoryOf, runningDemo } from "../test/harness/lab/demo.ts";
 import { prefer, switchChecks } from "../test/harness/lab/prefer.ts";
-import { visit } from "../test/harness/lab/visitors.ts";
+import { startVisitors } from "../test/harness/lab/visitors.ts";
 
 /** What visitors ask for in turn: one in twenty for the page, which costs a translated web server 50 ms of computing. */
 const asked = (address: string): string[] =>
@@ -29,7 +29,7 @@ export async function* scale(): AsyncGenerator<object> {
   // The run waits until Nagios has checked the new servers.
   await switchChecks(stateDir, "START");
   for (const count of [4, 2]) {
-    const end = visit(asked(address), 100);
+    const end = startVisitors(asked(address), 100);
     const start = performance.now();
     const { result } = await submit(socketPath(demo), `/cluster scale demo web ${count}`, machineOwner, {
       card: () => undefined,

@@ -2,7 +2,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { chromium, type Locator } from "playwright-core";
 import { startDemo } from "../../test/harness/demo/process.ts";
-import { visit } from "../../test/harness/demo/visitor.ts";
+import { openDemoPage } from "../../test/harness/demo/visitor.ts";
 import { browserPath } from "../../test/harness/chat/screenshots.ts";
 import { joinFrames, type Frame } from "./animation.ts";
 import { repository } from "./page-files.ts";
@@ -14,7 +14,7 @@ const viewport = { width: 1120, height: 720 };
 await mkdir(folder, { recursive: true });
 await using demo = await startDemo();
 await using browser = await chromium.launch({ executablePath: browserPath, args: ["--no-sandbox"] });
-const visitor = await visit(browser, demo.url, viewport);
+const visitor = await openDemoPage(browser, demo.url, viewport);
 const { page, chat } = visitor;
 // Playwright itself saves no WebP.
 const devtools = await page.context().newCDPSession(page);

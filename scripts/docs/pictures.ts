@@ -2,8 +2,8 @@ import { join } from "node:path";
 import { openDemoEnvironment } from "../../packages/demo/src/environment.ts";
 import { openCamera, phone, type Camera } from "../../test/harness/chat/screenshots.ts";
 import { breakIt, buildIt, useIt } from "../../test/harness/two-chats/session.ts";
-import { openHarness, type Harness } from "../../test/harness/two-chats/harness.ts";
-import { openHarness as openWebStage } from "../../test/harness/web/harness.ts";
+import { openTwoChatsHarness, type TwoChatsHarness } from "../../test/harness/two-chats/harness.ts";
+import { openWebHarness } from "../../test/harness/web/harness.ts";
 import { removeUnusedPictures } from "./pages.ts";
 import { buildByKeyboard, visitPages, openBrowsing, type PageHandler } from "../../test/harness/web/walkthrough.ts";
 
@@ -14,11 +14,11 @@ const [only = "all", given, target] = process.argv.slice(2);
 const folder = (name: string) => join(import.meta.dirname, "../../docs", name);
 
 async function photographChats(
-  use: (harness: Harness, screenshots: Camera) => Promise<void>,
+  use: (harness: TwoChatsHarness, screenshots: Camera) => Promise<void>,
   width: number,
 ): Promise<void> {
   const environment = await openDemoEnvironment(true, console.log);
-  const harness = await openHarness(environment);
+  const harness = await openTwoChatsHarness(environment);
   const screenshots = await openCamera(harness, target ?? folder("chat"), Number(given ?? width));
   try {
     await buildIt(harness, screenshots);
@@ -38,7 +38,7 @@ if (only !== "web") {
 }
 
 if (only !== "chat") {
-  const harness = await openWebStage();
+  const harness = await openWebHarness();
   const browsing = await openBrowsing();
   const onPage: PageHandler = async (page, name) => {
     const colorScheme = name === "wall" || name === "phone" ? "dark" : "light";

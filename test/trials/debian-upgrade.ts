@@ -3,7 +3,7 @@ import { inventoryOf } from "../harness/lab/demo.ts";
 import type { Harness } from "../harness/lab/cluster.ts";
 import { startWriters } from "../harness/lab/writers.ts";
 import { prefer } from "../harness/lab/prefer.ts";
-import { countFailed, visit } from "../harness/lab/visitors.ts";
+import { countFailed, startVisitors } from "../harness/lab/visitors.ts";
 import { submit } from "../../src/chat/console/client.ts";
 import type { Card } from "../../src/core/cards/card.ts";
 import { toFailure } from "../../src/core/util/errors.ts";
@@ -62,8 +62,8 @@ async function upgrade(harness: Harness): Promise<object> {
     ...names("lb"),
     ...names("nfs"),
   ]);
-  const endPages = visit([`http://${address}${livenessPath}`], 20);
-  const endVisits = visit([`http://${address}/`, `https://${address}/`], 2);
+  const endPages = startVisitors([`http://${address}${livenessPath}`], 20);
+  const endVisits = startVisitors([`http://${address}/`, `https://${address}/`], 2);
   const ended = new AbortController();
   const writers = writeAfterWebs(harness, ended.signal);
   const begun = performance.now();

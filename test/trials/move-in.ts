@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { onNode } from "../harness/lab/on-nodes.ts";
 import { prefer } from "../harness/lab/prefer.ts";
-import { countFailed, visit } from "../harness/lab/visitors.ts";
+import { countFailed, startVisitors } from "../harness/lab/visitors.ts";
 import { toFailure } from "../../src/core/util/errors.ts";
 import { ownFiles } from "../../src/features/hosting/sites/ops/site-folders.ts";
 import { waysOut } from "./old-site/exports.ts";
@@ -95,7 +95,7 @@ async function moveIn(way: keyof typeof waysOut, act: (command: string) => Promi
   await old.publish(edition);
   await pack(old, join(server.root, archive), mkdtempSync(join(lab.folder, "export-")));
   const urls = pages.map((path) => `${address}${path}`);
-  const stop = visit(urls, perSecond);
+  const stop = startVisitors(urls, perSecond);
   const begun = performance.now();
   const more = await act(`/site import demo holm ${server.url}/${archive}`).catch(noteError(way));
   const seconds = Math.round((performance.now() - begun) / 1000);

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { onNode } from "../harness/lab/on-nodes.ts";
 import { prefer } from "../harness/lab/prefer.ts";
-import { countFailed, visit, type Visits } from "../harness/lab/visitors.ts";
+import { countFailed, startVisitors, type Visits } from "../harness/lab/visitors.ts";
 import { ownFiles } from "../../src/features/hosting/sites/ops/site-folders.ts";
 import { openLabInUse } from "../harness/lab/in-use/lab-in-use.ts";
 import { report } from "../harness/lab/open-lab.ts";
@@ -84,7 +84,7 @@ await onNode(stateDir, webs[0] ?? "", [
 const restore = await prefer(stateDir, ["lb1", "lb2", ...webs]);
 const urls = [`https://${address}/`];
 const measure = async (): Promise<Visits> => {
-  const stop = visit(urls, perSecond, { host: "calm.example.org" });
+  const stop = startVisitors(urls, perSecond, { host: "calm.example.org" });
   await setTimeout(turnMs);
   return stop();
 };
@@ -93,7 +93,7 @@ const quiet: Visits[] = [];
 const crowded: Visits[] = [];
 for (let turn = 0; turn < turns; turn += 1) {
   quiet.push(await measure());
-  const stop = visit(urls, 3, { host: "greedy.example.org" });
+  const stop = startVisitors(urls, 3, { host: "greedy.example.org" });
   // Until all that it can get is taken.
   await setTimeout(5000);
   crowded.push(await measure());

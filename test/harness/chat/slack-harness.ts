@@ -110,7 +110,7 @@ const accessConfig = AccessConfig.parse({
 });
 
 /** A bot with a real engine on SQLite, connected to the Slack stand-in. */
-export interface Harness {
+export interface SlackHarness {
   readonly slack: FakeSlack;
   readonly adapter: SlackAdapter;
   readonly world: TestEngine;
@@ -122,7 +122,7 @@ export interface Harness {
   readonly close: () => Promise<void>;
 }
 
-export interface HarnessOptions {
+export interface SlackHarnessOptions {
   readonly slack?: FakeSlackOptions;
   readonly options?: Partial<SlackOptions>;
   /** Called before the bot starts. */
@@ -139,7 +139,7 @@ export async function openSlackHarness({
   options = {},
   prepare,
   wrapApi = (api) => api,
-}: HarnessOptions = {}): Promise<Harness> {
+}: SlackHarnessOptions = {}): Promise<SlackHarness> {
   const slack = await openFakeSlack({ commands: slashCommands, ...fake });
   await prepare?.(slack);
   const logged: string[] = [];

@@ -94,7 +94,7 @@ export class Visitor {
 const titleOf = (line: string): string =>
   line === "/nonet help" ? "/?(nonet )?[Hh]elp" : line.split(" ", 2).join(" ");
 
-export async function visit(
+export async function openDemoPage(
   browser: Browser,
   url: string,
   viewport: { width: number; height: number },

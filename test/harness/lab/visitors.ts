@@ -29,7 +29,7 @@ export const countFailed = ({ failures }: Pick<Visits, "failures">): number =>
  * @param headers of each request
  * @returns ends the visits; resolves once all who came were answered or gave up
  */
-export function visit(
+export function startVisitors(
   urls: readonly string[],
   perSecond: number,
   headers: OutgoingHttpHeaders = {},

@@ -10,13 +10,13 @@ import { faultyAccess, noFaults, type NodeFaults } from "./faults.ts";
 import { openTeam, teamEnvironment, teamFile, type Team } from "./people.ts";
 
 /** A complete bot with demo nodes, connected to both stand-ins. */
-export interface Harness extends Team {
+export interface TwoChatsHarness extends Team {
   readonly bot: Bot;
   /** What is wrong with the nodes; nothing at first. */
   readonly faults: NodeFaults;
 }
 
-export async function openHarness(environment: DemoEnvironment): Promise<Harness> {
+export async function openTwoChatsHarness(environment: DemoEnvironment): Promise<TwoChatsHarness> {
   const team = await openTeam();
   const stateDir = await mkdtemp(join(tmpdir(), "nonet-chats-"));
   const file = join(stateDir, "nonet.yaml");

@@ -2,7 +2,7 @@ import { ids } from "../../../packages/fake-discord/src/sample.ts";
 import type { FakeMessage } from "../../../packages/fake-slack/src/workspace.ts";
 import type { Camera } from "../chat/screenshots.ts";
 import type { DatabaseState } from "../../../src/cluster/database/ops/facts/database.ts";
-import type { Harness } from "./harness.ts";
+import type { TwoChatsHarness } from "./harness.ts";
 import type { Team } from "./people.ts";
 
 type Screenshots = Pick<Camera, "slack" | "discord" | "screen">;
@@ -103,7 +103,7 @@ export async function useIt(harness: Team, screenshots: Screenshots = noScreensh
 }
 
 /** Shows a degraded status, notices and a failed run. */
-export async function breakIt(harness: Harness, screenshots: Screenshots = noScreenshots): Promise<void> {
+export async function breakIt(harness: TwoChatsHarness, screenshots: Screenshots = noScreenshots): Promise<void> {
   const { slack, faults } = harness;
   const alice = slack.as("U0ALICE").in("C0OPS");
   faults.unreachable.add("web2");

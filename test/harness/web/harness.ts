@@ -29,7 +29,7 @@ const shop = {
 };
 
 /** A complete bot with simulated nodes and a web console. */
-export interface Harness {
+export interface WebHarness {
   bot: Bot;
   readonly url: string;
   readonly stateDir: string;
@@ -43,7 +43,7 @@ export interface Harness {
   close(): Promise<void>;
 }
 
-export async function openHarness(): Promise<Harness> {
+export async function openWebHarness(): Promise<WebHarness> {
   const environment: DemoEnvironment = await openDemoEnvironment(true, () => undefined);
   const stateDir = await mkdtemp(join(tmpdir(), "nonet-web-"));
   const demo = demoConfigFor(environment);
@@ -59,7 +59,7 @@ export async function openHarness(): Promise<Harness> {
   const bot = await start();
   const url = bot.webUrl ?? "";
   config = { ...config, web: { url: null, host: "127.0.0.1", port: Number(new URL(url).port), channel: null } };
-  const harness: Harness = {
+  const harness: WebHarness = {
     bot,
     url,
     stateDir,

@@ -1,6 +1,6 @@
 import { chromium, type Browser, type Page } from "playwright-core";
 import { browserPath } from "../chat/screenshots.ts";
-import type { Harness } from "./harness.ts";
+import type { WebHarness } from "./harness.ts";
 
 /** Checks or photographs a page under a name. */
 export type PageHandler = (page: Page, name: string) => Promise<void>;
@@ -79,7 +79,7 @@ export async function buildByKeyboard(page: Page, onPage: PageHandler): Promise<
 }
 
 /** Visits the overview, an answer, a form, a phone, the wall and the audit log. */
-export async function visitPages({ url }: Harness, page: Page, phone: Page, onPage: PageHandler): Promise<void> {
+export async function visitPages({ url }: WebHarness, page: Page, phone: Page, onPage: PageHandler): Promise<void> {
   await page.goto(url);
   await page.getByRole("button", { name: "Check demo now" }).click();
   await page.getByText("consistent").first().waitFor();

@@ -1,7 +1,7 @@
 // @module-tag full
 import { expect, onTestFinished, test } from "vitest";
 import { Blueprint } from "../../../src/core/cluster/cluster.ts";
-import { builtStage, openHarness, titles } from "../main/cluster-harness.ts";
+import { builtStage, openClusterHarness, titles } from "../main/cluster-harness.ts";
 
 const harness = await builtStage();
 const read = () => harness.vault().backups.read("demo");
@@ -67,7 +67,7 @@ test("a destroy names the buckets that it keeps, also after backups were switche
 });
 
 test("the first plan names the machines first, the object storage apart, and the same total as later plans", async () => {
-  const fresh = await openHarness(null, withKey);
+  const fresh = await openClusterHarness(null, withKey);
   onTestFinished(() => fresh.remove());
   const listPrices = (text = "") => text.match(/\$\d+\.\d\d/g);
   const [plan] = (await fresh.type("/cluster build demo")).asked;

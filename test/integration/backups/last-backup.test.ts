@@ -1,10 +1,10 @@
 // @module-tag ci
 import { expect, onTestFinished, test } from "vitest";
 import { clockState } from "../../../src/cluster/machine/ops/facts/clock.ts";
-import { openHarness, titles } from "../main/cluster-harness.ts";
+import { openClusterHarness, titles } from "../main/cluster-harness.ts";
 
 test("disks are backed up before they are deleted, and a destroy says what a restore will lack", async () => {
-  const harness = await openHarness();
+  const harness = await openClusterHarness();
   onTestFinished(() => harness.remove());
   await harness.type("/cluster build demo");
   await harness.type("/backup enable demo");

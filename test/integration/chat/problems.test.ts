@@ -6,14 +6,14 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { openDemoEnvironment, type DemoEnvironment } from "../../../packages/demo/src/environment.ts";
 import { browserPath, openCamera, phone } from "../../harness/chat/screenshots.ts";
 import { breakIt, buildIt } from "../../harness/two-chats/session.ts";
-import { openHarness, type Harness } from "../../harness/two-chats/harness.ts";
+import { openTwoChatsHarness, type TwoChatsHarness } from "../../harness/two-chats/harness.ts";
 
 let environment: DemoEnvironment;
-let harness: Harness;
+let harness: TwoChatsHarness;
 
 beforeAll(async () => {
   environment = await openDemoEnvironment(true, () => undefined);
-  harness = await openHarness(environment);
+  harness = await openTwoChatsHarness(environment);
 });
 afterAll(async () => {
   await harness.close();

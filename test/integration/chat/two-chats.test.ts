@@ -6,14 +6,14 @@ import { ids } from "../../../packages/fake-discord/src/sample.ts";
 import { openDemoEnvironment, type DemoEnvironment } from "../../../packages/demo/src/environment.ts";
 import { browserPath, openCamera, phone } from "../../harness/chat/screenshots.ts";
 import { buildIt, failOver, useIt } from "../../harness/two-chats/session.ts";
-import { openHarness, type Harness } from "../../harness/two-chats/harness.ts";
+import { openTwoChatsHarness, type TwoChatsHarness } from "../../harness/two-chats/harness.ts";
 
 let environment: DemoEnvironment;
-let harness: Harness;
+let harness: TwoChatsHarness;
 
 beforeAll(async () => {
   environment = await openDemoEnvironment(true, () => undefined);
-  harness = await openHarness(environment);
+  harness = await openTwoChatsHarness(environment);
 });
 afterAll(async () => {
   await harness.close();
@@ -21,7 +21,7 @@ afterAll(async () => {
 });
 
 it("names who can no longer answer and a channel that others read, in the chat where that is safe", async () => {
-  const team = await openHarness(environment);
+  const team = await openTwoChatsHarness(environment);
   onTestFinished(() => team.close());
   const { bot, slack, discord } = team;
   const ops = slack.workspace.channels.get("C0OPS");
@@ -48,7 +48,7 @@ it("names who can no longer answer and a channel that others read, in the chat w
 });
 
 it("says in other channels that one takes no alarms, and delivers them once it is open again", async () => {
-  const team = await openHarness(environment);
+  const team = await openTwoChatsHarness(environment);
   onTestFinished(() => team.close());
   const { slack, discord } = team;
   const ops = slack.workspace.channels.get("C0OPS");

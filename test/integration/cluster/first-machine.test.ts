@@ -1,10 +1,10 @@
 // @module-tag ci
 import { expect, it, onTestFinished } from "vitest";
 import { OpsError } from "../../../src/core/util/errors.ts";
-import { openHarness } from "../main/cluster-harness.ts";
+import { openClusterHarness } from "../main/cluster-harness.ts";
 
 it("a build buys nothing more while its first machine is unsuitable, and goes on once it is not", async () => {
-  const harness = await openHarness();
+  const harness = await openClusterHarness();
   onTestFinished(() => harness.remove());
   harness.script().facts = { "image problems": ["its kernel has no module drbd"] };
   for (const attempt of ["first", "second"]) {
@@ -18,7 +18,7 @@ it("a build buys nothing more while its first machine is unsuitable, and goes on
 });
 
 it("destroy deletes a machine whose creation failed, once it is not locked, and spares a group that others use", async () => {
-  const harness = await openHarness();
+  const harness = await openClusterHarness();
   onTestFinished(() => harness.remove());
   harness.script().afterCreation = () =>
     Promise.reject(new OpsError({ code: "cloud_job_failed", message: "No boot." }));
@@ -35,7 +35,7 @@ it("destroy deletes a machine whose creation failed, once it is not locked, and 
 });
 
 it("a build buys no more than the balancers where Linode does not share their address", async () => {
-  const harness = await openHarness();
+  const harness = await openClusterHarness();
   onTestFinished(() => harness.remove());
   harness.script().refused = { label: "sharing", code: "cloud_refused" };
   expect((await harness.type("/cluster build demo")).result.verdict).toContain("No sharing.");

@@ -1,7 +1,7 @@
 import { afterAll, expect, it } from "vitest";
-import { openHarness } from "../main/cluster-harness.ts";
+import { openClusterHarness } from "../main/cluster-harness.ts";
 
-const harness = await openHarness();
+const harness = await openClusterHarness();
 afterAll(() => harness.remove());
 
 it("continues a build that was killed while its web servers were slower than its load balancers", async () => {

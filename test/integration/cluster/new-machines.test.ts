@@ -2,9 +2,9 @@
 import { afterAll, beforeEach, expect, test } from "vitest";
 import { firstUpdatesNote } from "../../../playbooks/steps/machines/update-new-machine.ts";
 import { firstUpdateState } from "../../../src/cluster/machine/ops/first-updates.ts";
-import { openHarness } from "../main/cluster-harness.ts";
+import { openClusterHarness } from "../main/cluster-harness.ts";
 
-const harness = await openHarness();
+const harness = await openClusterHarness();
 afterAll(() => harness.remove());
 beforeEach(() => void harness.resetScript());
 

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { machineOwner } from "../../../src/config/state-dir.ts";
-import { openHarness, titles } from "../main/cluster-harness.ts";
+import { openClusterHarness, titles } from "../main/cluster-harness.ts";
 
-let harness: Awaited<ReturnType<typeof openHarness>>;
+let harness: Awaited<ReturnType<typeof openClusterHarness>>;
 
 beforeAll(async () => {
-  harness = await openHarness();
+  harness = await openClusterHarness();
 }, 120_000);
 
 beforeEach(() => void harness.resetScript());

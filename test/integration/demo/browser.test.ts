@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { chromium, type Locator } from "playwright-core";
 import { expect, test } from "vitest";
 import { startDemo } from "../../harness/demo/process.ts";
-import { visit, type Chat, type Visitor } from "../../harness/demo/visitor.ts";
+import { openDemoPage, type Chat, type Visitor } from "../../harness/demo/visitor.ts";
 import { browserPath } from "../../harness/chat/screenshots.ts";
 
 const readme = readFileSync(new URL("../../../docs/README.md", import.meta.url), "utf8");
@@ -116,7 +116,7 @@ test.skipIf(browserPath === undefined).concurrent.for(walks)(
     expect(commands.length).toBeGreaterThan(6);
     await using demo = await startDemo();
     await using browser = await chromium.launch({ executablePath: browserPath ?? "", args: ["--no-sandbox"] });
-    const visitor = await visit(browser, demo.url, viewport);
+    const visitor = await openDemoPage(browser, demo.url, viewport);
     const { page } = visitor;
     let turn = viewport.width > 400 ? 0 : 1;
     const takeTurns = () => visitor.switchTo((["Slack", "Discord"] satisfies Chat[])[turn++ % 2] ?? "Slack");

@@ -38,7 +38,10 @@ interface FinishedRun {
  * @param extensions a folder with commands of its own
  * @param usual the configuration, unless a test changes it
  */
-export async function openHarness(extensions: string | null = null, usual = (blueprint: Blueprint) => blueprint) {
+export async function openClusterHarness(
+  extensions: string | null = null,
+  usual = (blueprint: Blueprint) => blueprint,
+) {
   const stateDir = await mkdtemp(join(tmpdir(), "nonet-scale-"));
   const environment = await openQuickEnvironment();
   let script = defaultScript();
@@ -291,8 +294,8 @@ export const titles = ({ card }: FinishedRun) =>
   card.checklist.filter(({ state }) => state === "done").map(({ title }) => title);
 
 /** The same, with the cluster built, for all tests of a file: calm before each of them, and gone after the last. */
-export async function builtStage(...given: Parameters<typeof openHarness>) {
-  const harness = await openHarness(...given);
+export async function builtStage(...given: Parameters<typeof openClusterHarness>) {
+  const harness = await openClusterHarness(...given);
   afterAll(() => harness.remove());
   beforeEach(() => void harness.resetScript());
   const built = await harness.type("/cluster build demo");

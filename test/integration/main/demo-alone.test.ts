@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { chromium } from "playwright-core";
 import { expect, test } from "vitest";
 import { compileCache } from "../../harness/test-run/compile-cache.ts";
-import { visit } from "../../harness/demo/visitor.ts";
+import { openDemoPage } from "../../harness/demo/visitor.ts";
 import { browserPath } from "../../harness/chat/screenshots.ts";
 import { noPty, openPty, type Pty } from "../../harness/cli/terminal.ts";
 
@@ -48,7 +48,7 @@ test.skipIf(browserPath === undefined || noPty !== null)(
       return screen.some((line) => line.startsWith("nonet>"));
     });
     await using browser = await chromium.launch({ executablePath: browserPath ?? "", args: ["--no-sandbox"] });
-    const visitor = await visit(browser, url, { width: 280, height: 640 });
+    const visitor = await openDemoPage(browser, url, { width: 280, height: 640 });
     expect(await (await visitor.run("/cluster build")).innerText()).toContain("✓");
     await failOverAtPrompt(prompt, "db2");
   },

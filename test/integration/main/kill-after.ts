@@ -1,9 +1,9 @@
-import type { openHarness } from "./cluster-harness.ts";
+import type { openClusterHarness } from "./cluster-harness.ts";
 
 /** Runs a command whose bot dies right after the provider has resized or rebuilt `node`; the next bot ends it. */
 export async function killAfter(
   moment: "afterResize" | "afterRebuild",
-  { harness, text, node }: { harness: Awaited<ReturnType<typeof openHarness>>; text: string; node: string },
+  { harness, text, node }: { harness: Awaited<ReturnType<typeof openClusterHarness>>; text: string; node: string },
 ) {
   const crashed = Promise.withResolvers<void>();
   harness.script()[moment] = (changed) => {

@@ -1,7 +1,7 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, it } from "vitest";
-import { countFailed, visit } from "../../harness/lab/visitors.ts";
+import { countFailed, startVisitors } from "../../harness/lab/visitors.ts";
 
 it("visitors come at a steady rate, over new connections, and count incomplete pages", async () => {
   const enough = Promise.withResolvers<void>();
@@ -16,7 +16,7 @@ it("visitors come at a steady rate, over new connections, and count incomplete p
   server.on("connection", () => (connections += 1));
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as AddressInfo;
-  const end = visit([`http://127.0.0.1:${port}/`], 200);
+  const end = startVisitors([`http://127.0.0.1:${port}/`], 200);
   await enough.promise;
   const visits = await end();
   server.close();
@@ -37,7 +37,7 @@ it("a gap lasts until the next whole page, or until the end", async () => {
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as AddressInfo;
   const begun = performance.now();
-  const end = visit([`http://127.0.0.1:${port}/`], 200);
+  const end = startVisitors([`http://127.0.0.1:${port}/`], 200);
   await broken.promise;
   const repaired = performance.now();
   isBroken = false;

@@ -4,7 +4,7 @@ import { uplink } from "../../../packages/lab/src/network.ts";
 import { ownFiles } from "../../../src/features/hosting/sites/ops/site-folders.ts";
 import { onNode } from "../../harness/lab/on-nodes.ts";
 import { formatUtcTime } from "../../../src/core/util/format.ts";
-import { visit, countFailed } from "../../harness/lab/visitors.ts";
+import { startVisitors, countFailed } from "../../harness/lab/visitors.ts";
 import { fetchPage } from "./pages.ts";
 import { type TrialLab, report, waitUntil, healNode } from "../../harness/lab/open-lab.ts";
 import { setTimeout } from "node:timers/promises";
@@ -30,12 +30,12 @@ export async function tryFailovers(lab: TrialLab) {
   const results = [];
   for (const [name, fail] of Object.entries(failures)) {
     for (const path of pathsSeen) await fetchPage(lab, "shop", path);
-    const pages = visit(
+    const pages = startVisitors(
       pathsSeen.map((path) => `https://${address}${path}`),
       50,
       shop,
     );
-    const own = visit([`http://${address}/.well-known/acme-challenge/own`], 10, shop);
+    const own = startVisitors([`http://${address}/.well-known/acme-challenge/own`], 10, shop);
     const done = await fail();
     const [visits, floor] = await Promise.all([pages(), own()]);
     const [failed, ok] = [
@@ -73,7 +73,7 @@ export async function tryCarts(lab: TrialLab) {
 
 /** A page becomes slow while others are asked for more often, and one fails. */
 export async function trySlowPage(lab: TrialLab) {
-  const others = visit(
+  const others = startVisitors(
     pathsSeen.map((path) => `https://${lab.address}${path}`),
     3,
     { host: "blog.example.org" },
@@ -106,7 +106,7 @@ export async function trySlowPage(lab: TrialLab) {
 /** One address guesses 60 passwords a second for a minute. Others read pages that PHP computes, and twenty behind one address log in. */
 async function floodLogins(lab: TrialLab) {
   const read = async (during: () => Promise<unknown>) => {
-    const visitors = visit([`https://${lab.address}/about.php`], 4, { host: "blog.example.org" });
+    const visitors = startVisitors([`https://${lab.address}/about.php`], 4, { host: "blog.example.org" });
     await during();
     return visitors();
   };

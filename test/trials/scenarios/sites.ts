@@ -2,7 +2,7 @@ import { mkdtemp } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
-import { countFailed, visit } from "../../harness/lab/visitors.ts";
+import { countFailed, startVisitors } from "../../harness/lab/visitors.ts";
 import { startRelay } from "../../../packages/fake-relay/src/relay.ts";
 import { Secret } from "../../../src/core/util/secret.ts";
 import { ownFiles } from "../../../src/features/hosting/sites/ops/site-folders.ts";
@@ -72,7 +72,7 @@ export async function deployAndRollBack(lab: LabInUse) {
   await lab.harness.type(`/site add demo app ${domain} php ${sources.url}/app.git`);
   const added = await shows(domain, "release 1", 180);
   await sources.commit("app", createRelease(2));
-  const endVisits = visit([`https://${domain}/`], 30);
+  const endVisits = startVisitors([`https://${domain}/`], 30);
   const deployed = (await succeeds("/site deploy demo app")) && (await shows(domain, "release 2"));
   const rolledBack = (await succeeds("/site rollback demo app")) && (await shows(domain, "release 1"));
   const visits = await endVisits();

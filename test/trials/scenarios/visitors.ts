@@ -28,7 +28,12 @@ export const withSlowPage =
 export const agent = new Agent({ keepAlive: true, timeout: 3000 });
 
 /** A visitor who waits five seconds. */
-export const visit = ({ address }: LabInUse, site: string, path: string, question: Question = {}): Promise<Answer> =>
+export const requestPage = (
+  { address }: LabInUse,
+  site: string,
+  path: string,
+  question: Question = {},
+): Promise<Answer> =>
   askPage(`https://${address}${path}`, {
     agent,
     patienceMs: 5000,
@@ -38,7 +43,7 @@ export const visit = ({ address }: LabInUse, site: string, path: string, questio
 
 export async function placeOrder(lab: LabInUse): Promise<Answer> {
   const name = randomBytes(8).toString("hex");
-  const answer = await visit(lab, "store", `/?order=${name}`, { method: "POST", patienceMs: 90_000 });
+  const answer = await requestPage(lab, "store", `/?order=${name}`, { method: "POST", patienceMs: 90_000 });
   if (answer.status === 200) lab.orders.get("store")?.push(name);
   return answer;
 }

@@ -4,10 +4,10 @@ import { botScopes } from "../../../../src/chat/slack/doctor.ts";
 import { formatActionId } from "../../../../src/core/command/action.ts";
 import { Refusal } from "../../../../packages/fake-slack/src/refusal.ts";
 import type { Shape } from "../../../../packages/fake-slack/src/shape.ts";
-import { openHarness, privately, shows, type Harness } from "./fixture.ts";
+import { openSlackForTest, privately, shows, type SlackHarness } from "./fixture.ts";
 
 /** A card with a question, and the payload of a click on its button. */
-async function pressed(harness: Harness, user = "U0ALICE") {
+async function pressed(harness: SlackHarness, user = "U0ALICE") {
   const { slack, card } = harness;
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
   const asking = await card("Approver");
@@ -25,7 +25,7 @@ type Payload = Shape & {
   actions: Shape[];
 };
 
-const unanswered = async ({ world }: Harness) => {
+const unanswered = async ({ world }: SlackHarness) => {
   const [run] = (await world.engine.latest(null)).runs;
   return run?.state;
 };
@@ -35,7 +35,7 @@ it.each([
   ["U0ROBOT", "Bots cannot use Nonet."],
   ["U0GONE", "deactivated"],
 ])("rejects %s, whatever the configuration allows: %s", async (user, words) => {
-  const { slack, world } = await openHarness();
+  const { slack, world } = await openSlackForTest();
   await slack.as(user).in("C0OPS").types("/cluster restart prod");
   expect(await privately(slack, user)).toContain(words);
   expect((await world.engine.latest(null)).runs).toEqual([]);
@@ -44,7 +44,7 @@ it.each([
 });
 
 it("rejects requests from other workspaces and apps", async () => {
-  const harness = await openHarness();
+  const harness = await openSlackForTest();
   const { slack, world, logged } = harness;
   await slack.as("U0STRANGER").in("C0SHARED").types("/cluster restart prod");
   const command = slack.deliveries.at(-1)?.payload ?? {};
@@ -56,7 +56,7 @@ it("rejects requests from other workspaces and apps", async () => {
 });
 
 it("allows no changes from channels shared with other organisations", async () => {
-  const { slack, world } = await openHarness();
+  const { slack, world } = await openSlackForTest();
   await slack.as("U0ALICE").in("C0SHARED").types("/cluster restart prod");
   await slack.until(() => slack.ephemeral("U0ALICE").length > 0);
   expect((await world.engine.latest(null)).runs).toEqual([]);
@@ -64,7 +64,7 @@ it("allows no changes from channels shared with other organisations", async () =
 
 it("shows nothing of a run in a channel that was shared with another organisation", async () => {
   const shared: string[] = [];
-  const { slack, api, world } = await openHarness({ options: { onShared: (channel) => shared.push(channel) } });
+  const { slack, api, world } = await openSlackForTest({ options: { onShared: (channel) => shared.push(channel) } });
   const submitted = await api.submit("/cluster restart prod", { via: "slack", id: "U0ALICE", channel: "C0OPS" });
   if (submitted.kind !== "run") throw new Error("it started nothing");
   await world.engine.placements.show(submitted.runId, "slack:C0SHARED");
@@ -76,7 +76,7 @@ it("shows nothing of a run in a channel that was shared with another organisatio
 });
 
 it("explains that it cannot see a private channel, and works there once it is invited", async () => {
-  const { slack, card } = await openHarness();
+  const { slack, card } = await openSlackForTest();
   const members = slack.workspace.channels.get("C0PRIVATE")?.members;
   members?.delete("U0NONET");
   const alice = slack.as("U0ALICE").in("C0PRIVATE");
@@ -90,14 +90,14 @@ it("explains that it cannot see a private channel, and works there once it is in
 });
 
 it("explains that it does not work in group messages", async () => {
-  const { slack } = await openHarness({ slack: { scopes: botScopes } });
+  const { slack } = await openSlackForTest({ slack: { scopes: botScopes } });
   await slack.as("U0ALICE").in("C0GROUP").types("/runs list");
   expect(await privately(slack, "U0ALICE")).toContain("Nonet does not work in group messages");
 });
 
 it("notices within a minute that a person became a guest", async () => {
   let now = Date.now();
-  const { slack, adapter } = await openHarness({ options: { now: () => now } });
+  const { slack, adapter } = await openSlackForTest({ options: { now: () => now } });
   await slack.as("U0ALICE").in("C0OPS").types("/runs list");
   await privately(slack, "U0ALICE");
   expect(await adapter.isMember("U0ALICE")).toBe(true);
@@ -109,7 +109,7 @@ it("notices within a minute that a person became a guest", async () => {
 });
 
 it("does nothing while Slack does not confirm the account", async () => {
-  const { slack, world } = await openHarness();
+  const { slack, world } = await openSlackForTest();
   slack.faults.fail(1, 503, ["users.info"]);
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
   expect(await privately(slack, "U0ALICE")).toContain("Nonet could not check your account with Slack");
@@ -117,7 +117,7 @@ it("does nothing while Slack does not confirm the account", async () => {
 });
 
 it("rejects forged buttons, and real ones under another message, channel or run", async () => {
-  const harness = await openHarness();
+  const harness = await openSlackForTest();
   const { slack } = harness;
   const { payload, asking } = await pressed(harness);
   const other = slack.workspace.post({ channel: "C0OPS", user: "U0NONET", botId: "B0NONET", text: "another card" });
@@ -153,7 +153,7 @@ it("rejects forged buttons, and real ones under another message, channel or run"
 });
 
 it("ignores clicks older than ten minutes", async () => {
-  const harness = await openHarness();
+  const harness = await openSlackForTest();
   const { payload } = await pressed(harness);
   const late = { ...payload.actions[0], action_ts: String(Date.now() / 1000 - 601) };
   const forged = { ...payload, trigger_id: randomUUID(), user: { id: "U0BOB" }, actions: [late] };
@@ -164,7 +164,7 @@ it("ignores clicks older than ten minutes", async () => {
 
 it("handles a request once that Slack sends twice", async () => {
   const submitted: string[] = [];
-  const { slack, card } = await openHarness({
+  const { slack, card } = await openSlackForTest({
     wrapApi: (api) => ({
       ...api,
       submit: (text, caller) => {
@@ -183,7 +183,7 @@ it("handles a request once that Slack sends twice", async () => {
 });
 
 it("makes one decision from a hundred clicks of several people", async () => {
-  const harness = await openHarness();
+  const harness = await openSlackForTest();
   const { slack, card, world } = harness;
   const { asking } = await pressed(harness);
   const clicks = Array.from({ length: 100 }, (_, click) =>
@@ -201,7 +201,7 @@ it("makes one decision from a hundred clicks of several people", async () => {
 });
 
 it("reports a form that Slack did not open in time", async () => {
-  const { slack } = await openHarness();
+  const { slack } = await openSlackForTest();
   slack.links.exchange = () => {
     throw new Refusal("expired_trigger_id");
   };

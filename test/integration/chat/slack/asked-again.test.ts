@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { openHarness, privately, shows } from "./fixture.ts";
+import { openSlackForTest, privately, shows } from "./fixture.ts";
 
 it("tells whoever asks for the same who asked before, what it waits for, and where its card is", async () => {
-  const { slack, card } = await openHarness();
+  const { slack, card } = await openSlackForTest();
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
   const asking = await card("Approver");
   await slack.as("U0BOB").in("C0OPS").types("/cluster restart prod");
@@ -16,7 +16,7 @@ it("tells whoever asks for the same who asked before, what it waits for, and whe
 });
 
 it("posts a card again that somebody has deleted, when anybody asks for it", async () => {
-  const { slack, card } = await openHarness();
+  const { slack, card } = await openSlackForTest();
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
   const deleted = await card("Approver");
   const [, runId = ""] = /([0-9a-f]{8})-[0-9a-f]{4}-/.exec(JSON.stringify(deleted.blocks)) ?? [];
@@ -30,7 +30,7 @@ it("posts a card again that somebody has deleted, when anybody asks for it", asy
 });
 
 it("shows the card in another channel, too, and says there how the run stands", async () => {
-  const { slack, card } = await openHarness();
+  const { slack, card } = await openSlackForTest();
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
   await card("Approver");
   await slack.as("U0BOB").in("C0PRIVATE").types("/cluster restart prod");

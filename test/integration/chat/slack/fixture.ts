@@ -1,10 +1,10 @@
 import { expect, onTestFinished } from "vitest";
-import { openSlackHarness, type Harness, type HarnessOptions } from "../../../harness/chat/slack-harness.ts";
+import { openSlackHarness, type SlackHarness, type SlackHarnessOptions } from "../../../harness/chat/slack-harness.ts";
 
-export { privately, shows, signingSecret, type Harness } from "../../../harness/chat/slack-harness.ts";
+export { privately, shows, signingSecret, type SlackHarness } from "../../../harness/chat/slack-harness.ts";
 
 /** Opens a harness and closes it after the test. */
-export async function openHarness(options: HarnessOptions = {}): Promise<Harness> {
+export async function openSlackForTest(options: SlackHarnessOptions = {}): Promise<SlackHarness> {
   const harness = await openSlackHarness(options);
   onTestFinished(async () => {
     await harness.close();

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { openHarness } from "./fixture.ts";
+import { openSlackForTest } from "./fixture.ts";
 
 it("updates the home tab of people who have opened it", async () => {
-  const { slack, card } = await openHarness();
+  const { slack, card } = await openSlackForTest();
   const alice = slack.as("U0ALICE");
   await alice.opensHome();
   await slack.until(() => alice.home !== null);
@@ -15,7 +15,7 @@ it("updates the home tab of people who have opened it", async () => {
 });
 
 it("runs the usual commands from the home tab, and shows their results in a modal", async () => {
-  const { slack } = await openHarness();
+  const { slack } = await openSlackForTest();
   const alice = slack.as("U0ALICE");
   await alice.opensHome();
   await slack.until(() => alice.home !== null);
@@ -29,7 +29,7 @@ it("runs the usual commands from the home tab, and shows their results in a moda
 });
 
 it("starts a change from the home tab, and links to its card there and for those who approve it", async () => {
-  const { slack, card } = await openHarness();
+  const { slack, card } = await openSlackForTest();
   const [alice, bob] = [slack.as("U0ALICE"), slack.as("U0BOB")];
   const homeOf = async (person: typeof alice) => {
     await person.opensHome();
@@ -48,7 +48,7 @@ it("starts a change from the home tab, and links to its card there and for those
 });
 
 it("offers in the home tab only what the person may do", async () => {
-  const { slack, world } = await openHarness({
+  const { slack, world } = await openSlackForTest({
     prepare: ({ workspace }) => {
       for (const channel of ["C0OPS", "C0PRIVATE"]) workspace.channels.get(channel)?.members.delete("U0BOB");
     },

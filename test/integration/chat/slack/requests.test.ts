@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net";
 import { getRequestListener } from "@hono/node-server";
 import { expect, it, onTestFinished } from "vitest";
 import { Secret } from "../../../../src/core/util/secret.ts";
-import { openHarness, privately, signingSecret } from "./fixture.ts";
+import { openSlackForTest, privately, signingSecret } from "./fixture.ts";
 
 /** A bot that receives HTTP requests instead of using Socket Mode. */
 async function openHttpHarness() {
@@ -13,7 +13,7 @@ async function openHttpHarness() {
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/slack`;
   onTestFinished(() => void server.close());
-  const harness = await openHarness({
+  const harness = await openSlackForTest({
     slack: { requestUrl: { url, signingSecret } },
     options: { inbound: { kind: "http", signingSecret: new Secret(signingSecret) } },
   });

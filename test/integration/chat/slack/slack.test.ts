@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
 import { shortcutId } from "../../../../src/chat/slack/listeners.ts";
-import { openHarness, privately, shows } from "./fixture.ts";
+import { openSlackForTest, privately, shows } from "./fixture.ts";
 import { card } from "./sample-cards.ts";
 
 it("runs a command after a second person has approved it", async () => {
-  const { slack, card } = await openHarness();
+  const { slack, card } = await openSlackForTest();
   const outcome = await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
   expect(outcome.trouble).toBeNull();
   const asking = await card("Approver");
@@ -15,7 +15,7 @@ it("runs a command after a second person has approved it", async () => {
 });
 
 it("changes the ids of blocks with every update", async () => {
-  const { slack, card } = await openHarness();
+  const { slack, card } = await openSlackForTest();
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
   const asking = await card("Approver");
   await slack.as("U0BOB").in("C0OPS").clicks(asking, "Approve");
@@ -26,7 +26,7 @@ it("changes the ids of blocks with every update", async () => {
 });
 
 it("posts details to the thread and mentions possible approvers", async () => {
-  const { slack, card } = await openHarness();
+  const { slack, card } = await openSlackForTest();
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
   const asking = await card("Approver");
   await slack.until(() => slack.workspace.pings.length > 0);
@@ -35,7 +35,7 @@ it("posts details to the thread and mentions possible approvers", async () => {
 });
 
 it("accepts every command as /nonet, also with typographic quotes and dashes", async () => {
-  const { slack, card } = await openHarness();
+  const { slack, card } = await openSlackForTest();
   await slack
     .as("U0ALICE")
     .in("C0OPS")
@@ -46,7 +46,7 @@ it("accepts every command as /nonet, also with typographic quotes and dashes", a
 });
 
 it("suggests a command for a misspelled one", async () => {
-  const { slack } = await openHarness();
+  const { slack } = await openSlackForTest();
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restrat prod");
   expect(await privately(slack, "U0ALICE")).toContain("Did you mean /cluster restart prod?");
   await slack.as("U0ALICE").in("C0OPS").types("/cluster");
@@ -55,7 +55,7 @@ it("suggests a command for a misspelled one", async () => {
 });
 
 it("answers queries privately and shows changes to the channel", async () => {
-  const { slack } = await openHarness();
+  const { slack } = await openSlackForTest();
   await slack.as("U0ALICE").in("C0OPS").types("/runs list");
   expect(await privately(slack, "U0ALICE")).toContain("No unfinished runs");
   expect(slack.messages("C0OPS")).toEqual([]);
@@ -64,7 +64,7 @@ it("answers queries privately and shows changes to the channel", async () => {
 });
 
 it("opens a form for missing options and shows errors in it", async () => {
-  const { slack, card } = await openHarness();
+  const { slack, card } = await openSlackForTest();
   const alice = slack.as("U0ALICE");
   const form = async (command: string) => {
     await alice.in("C0OPS").types(command);
@@ -81,7 +81,7 @@ it("opens a form for missing options and shows errors in it", async () => {
 });
 
 it("asks which cluster is meant with buttons that run the command", async () => {
-  const { slack, card } = await openHarness();
+  const { slack, card } = await openSlackForTest();
   const alice = slack.as("U0ALICE").in("C0OPS");
   const typed = await alice.types("/cluster restart");
   await slack.until(() => typed.answers.length > 0);
@@ -94,7 +94,7 @@ it("asks which cluster is meant with buttons that run the command", async () => 
 });
 
 it("asks for the name of the cluster before data is deleted", async () => {
-  const { slack, card } = await openHarness();
+  const { slack, card } = await openSlackForTest();
   const [alice, bob] = [slack.as("U0ALICE"), slack.as("U0BOB")];
   await alice.in("C0OPS").types("/cluster wipe prod");
   const asking = await card("Approve");
@@ -117,7 +117,7 @@ it("asks for the name of the cluster before data is deleted", async () => {
 });
 
 it("runs a command from a thread through the message menu", async () => {
-  const { slack, card } = await openHarness();
+  const { slack, card } = await openSlackForTest();
   const alice = slack.as("U0ALICE");
   const thread = slack.workspace.post({ channel: "C0OPS", user: "U0BOB", text: "it is slow again" });
   const reply = slack.workspace.post({ channel: "C0OPS", user: "U0BOB", text: "restart?", threadTs: thread.ts });
@@ -147,7 +147,7 @@ it("runs a command from a thread through the message menu", async () => {
 });
 
 it("opens a modal for a plan that does not fit into a message", async () => {
-  const { slack, card } = await openHarness();
+  const { slack, card } = await openSlackForTest();
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restart long");
   const asking = await card("Approver");
   const bob = slack.as("U0BOB");
@@ -162,7 +162,7 @@ it.each([
   ["C0OTHER", "/invite @nonet"],
   ["D0PEOPLE", "when it has ended."],
 ])("shows the result of a run to the caller in %s, where the bot cannot post its card", async (channel, words) => {
-  const { slack, world, card } = await openHarness();
+  const { slack, world, card } = await openSlackForTest();
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
   const asking = await card("Approver");
   const [run] = (await world.engine.latest(null)).runs;
@@ -179,7 +179,7 @@ it("opens a long answer with a table as a modal", async () => {
   const answer = card({ title: "Inventory", state: "done", table: { columns: ["node", "note"], rows } });
   const submit = () =>
     Promise.resolve({ kind: "answer", card: answer, result: { ok: true, verdict: "" }, shared: false } as const);
-  const { slack } = await openHarness({ wrapApi: (api) => ({ ...api, submit }) });
+  const { slack } = await openSlackForTest({ wrapApi: (api) => ({ ...api, submit }) });
   const alice = slack.as("U0ALICE");
   await alice.in("C0OPS").types("/runs list");
   await slack.until(() => alice.modal !== null);

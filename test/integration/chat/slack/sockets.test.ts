@@ -8,7 +8,7 @@ import { TestClock } from "../../../../packages/fake-slack/src/clock.ts";
 import type { FakeSlack } from "../../../../packages/fake-slack/src/slack.ts";
 import { never } from "../../../harness/engine.ts";
 import { Secret } from "../../../../src/core/util/secret.ts";
-import { openHarness, privately, shows } from "./fixture.ts";
+import { openSlackForTest, privately, shows } from "./fixture.ts";
 
 /** Counts from now on the lowest number of open connections, and the newly opened ones. */
 function countConnections(slack: FakeSlack): { least: number; opened: number } {
@@ -36,7 +36,7 @@ async function connect(slack: FakeSlack): Promise<WebSocket> {
 }
 
 it("connects as soon as Slack can be reached, if it was away at the start", async () => {
-  const { slack, adapter } = await openHarness({ prepare: (fake) => fake.down() });
+  const { slack, adapter } = await openSlackForTest({ prepare: (fake) => fake.down() });
   expect(problemOf(adapter)).toContain("No connection to Slack is open");
   slack.up();
   await both(slack);
@@ -44,14 +44,14 @@ it("connects as soon as Slack can be reached, if it was away at the start", asyn
 });
 
 it("starts with a wrong bot token, and says that it is wrong", async () => {
-  const { slack, adapter } = await openHarness({ options: { botToken: new Secret("wrong") } });
+  const { slack, adapter } = await openSlackForTest({ options: { botToken: new Secret("wrong") } });
   await slack.as("U0ALICE").in("C0OPS").types("/runs list");
   expect(await privately(slack, "U0ALICE")).toContain("could not check");
   expect(problemOf(adapter)).toContain("Slack rejected the bot token (invalid_auth)");
 });
 
 it("acknowledges what it has no use for", async () => {
-  const { slack } = await openHarness();
+  const { slack } = await openSlackForTest();
   const alice = slack.as("U0ALICE");
   const { delivery } = await alice.usesShortcut("unknown");
   const event = { api_app_id: "A0NONET", team_id: "T0ACME", event_id: "Ev1", event: { type: "team_rename" } };
@@ -62,7 +62,7 @@ it("acknowledges what it has no use for", async () => {
 
 it("says that other clients have taken all connections, and connects when one leaves", async () => {
   const others: WebSocket[] = [];
-  const { slack, adapter } = await openHarness({
+  const { slack, adapter } = await openSlackForTest({
     prepare: async (fake) => {
       for (let count = 0; count < 10; count += 1) others.push(await connect(fake));
     },
@@ -73,7 +73,7 @@ it("says that other clients have taken all connections, and connects when one le
 });
 
 it("answers over the other connection while one reconnects", async () => {
-  const { slack } = await openHarness();
+  const { slack } = await openSlackForTest();
   await both(slack);
   slack.sockets.cut(1);
   await slack.until(() => slack.sockets.connections === 1);
@@ -82,7 +82,7 @@ it("answers over the other connection while one reconnects", async () => {
 });
 
 it("opens the next connection before Slack closes the old one", async () => {
-  const { slack } = await openHarness();
+  const { slack } = await openSlackForTest();
   await both(slack);
   const counts = countConnections(slack);
   slack.sockets.disconnect("warning");
@@ -96,7 +96,7 @@ it("opens the next connection before Slack closes the old one", async () => {
 
 it("handles a command once when its acknowledgement was lost", async () => {
   const clock = new TestClock();
-  const { slack, card, world } = await openHarness({ slack: { clock } });
+  const { slack, card, world } = await openSlackForTest({ slack: { clock } });
   await both(slack);
   slack.sockets.cutAcks = 1;
   const typing = slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
@@ -113,7 +113,7 @@ it("handles a command once when its acknowledgement was lost", async () => {
 });
 
 it("reports an outage and its end", async () => {
-  const { slack, adapter, logged } = await openHarness();
+  const { slack, adapter, logged } = await openSlackForTest();
   await both(slack);
   expect(() => adapter.check()).not.toThrow();
   slack.down();
@@ -126,7 +126,7 @@ it("reports an outage and its end", async () => {
 });
 
 it("reports that Socket Mode was turned off", async () => {
-  const { slack, logged } = await openHarness();
+  const { slack, logged } = await openSlackForTest();
   await both(slack);
   slack.sockets.disconnect("link_disabled");
   await expect.poll(() => logged.join("\n")).toContain("Socket Mode was turned off");
@@ -134,7 +134,7 @@ it("reports that Socket Mode was turned off", async () => {
 });
 
 it("reports a wrong app-level token", async () => {
-  const { slack, adapter } = await openHarness();
+  const { slack, adapter } = await openSlackForTest();
   await both(slack);
   slack.tokens.revoke("app");
   slack.sockets.cut();
@@ -142,7 +142,7 @@ it("reports a wrong app-level token", async () => {
 });
 
 it("warns when another client uses the app token", async () => {
-  const { slack, logged } = await openHarness();
+  const { slack, logged } = await openSlackForTest();
   await both(slack);
   const other = await connect(slack);
   slack.sockets.cut(1);
@@ -154,7 +154,7 @@ it("acknowledges five hundred simultaneous commands", async () => {
   // With a stopped clock: the benchmark measures how long this takes.
   const clock = new TestClock();
   const wrapApi = (api: BotApi): BotApi => ({ ...api, submit: () => Promise.reject(new Error("done")) });
-  const { slack } = await openHarness({ slack: { clock }, wrapApi });
+  const { slack } = await openSlackForTest({ slack: { clock }, wrapApi });
   await both(slack);
   const people = ["U0ALICE", "U0BOB", "U0CAROL"];
   const typed = Array.from({ length: 500 }, (_, at) =>
@@ -170,7 +170,7 @@ it("acknowledges five hundred simultaneous commands", async () => {
 });
 
 it("updates a card after an outage of an hour", async () => {
-  const { slack, card, world, api } = await openHarness();
+  const { slack, card, world, api } = await openSlackForTest();
   await slack.as("U0ALICE").in("C0OPS").types("/cluster restart prod");
   const asking = await card("Approver");
   slack.down();
@@ -190,7 +190,7 @@ it("updates a card after an outage of an hour", async () => {
 });
 
 it("handles nothing after it was closed", async () => {
-  const { slack, adapter } = await openHarness();
+  const { slack, adapter } = await openSlackForTest();
   await both(slack);
   await adapter.close();
   await slack.until(() => slack.sockets.connections === 0);

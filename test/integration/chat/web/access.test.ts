@@ -2,12 +2,12 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { consoleCaller, webCaller } from "../../../../src/core/command/caller.ts";
-import { inSlack, openHarness, type Harness } from "../../../harness/web/harness.ts";
+import { inSlack, openWebHarness, type WebHarness } from "../../../harness/web/harness.ts";
 import { Visitor } from "../../../harness/web/client.ts";
 
-let harness: Harness;
+let harness: WebHarness;
 beforeAll(async () => {
-  harness = await openHarness();
+  harness = await openWebHarness();
 });
 afterAll(() => harness.close());
 

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { webCaller } from "../../../../src/core/command/caller.ts";
 import { hostileCard } from "../../../harness/chat/hostile-cards.ts";
 import { browserPath } from "../../../harness/chat/screenshots.ts";
-import { openHarness, type Harness } from "../../../harness/web/harness.ts";
+import { openWebHarness, type WebHarness } from "../../../harness/web/harness.ts";
 import { buildByKeyboard, visitPages, openBrowsing, tabTo, type Browsing } from "../../../harness/web/walkthrough.ts";
 
 const why = browserPath === undefined ? ": there is no Chromium on this machine" : "";
@@ -21,10 +21,10 @@ function isOrdinary(card: object): boolean {
 }
 
 describe.skipIf(browserPath === undefined)(`in a browser${why}`, () => {
-  let harness: Harness;
+  let harness: WebHarness;
   let browsing: Browsing;
   beforeAll(async () => {
-    harness = await openHarness();
+    harness = await openWebHarness();
     browsing = await openBrowsing();
   });
   afterAll(async () => {
@@ -61,7 +61,7 @@ describe.skipIf(browserPath === undefined)(`in a browser${why}`, () => {
   });
 
   it("begins with the sites, and gives one from chat its options", { timeout: 240_000 }, async () => {
-    const own = await openHarness();
+    const own = await openWebHarness();
     onTestFinished(() => own.close());
     const page = await browsing.open(await own.linkFor("U0ALICE"));
     await page.getByRole("button", { name: "Sign in" }).click();

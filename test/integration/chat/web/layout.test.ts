@@ -1,7 +1,7 @@
 // @module-tag full
 import { expect, onTestFinished, test } from "vitest";
 import { browserPath } from "../../../harness/chat/screenshots.ts";
-import { openHarness } from "../../../harness/web/harness.ts";
+import { openWebHarness } from "../../../harness/web/harness.ts";
 import { openBrowsing } from "../../../harness/web/walkthrough.ts";
 
 const viewport = { width: 390, height: 664 };
@@ -15,7 +15,7 @@ test.skipIf(browserPath === undefined)(
   "a phone shows the bold verdict of a plan together with its buttons, and the status of a site on its page",
   { timeout: 240_000 },
   async () => {
-    const harness = await openHarness();
+    const harness = await openWebHarness();
     onTestFinished(() => harness.close());
     const browsing = await openBrowsing();
     onTestFinished(() => browsing.close());

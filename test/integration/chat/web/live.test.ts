@@ -2,12 +2,12 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { consoleCaller } from "../../../../src/core/command/caller.ts";
 import type { ActionResult, RunSummary, PageState } from "../../../../src/core/command/web-protocol.ts";
-import { openHarness, type Harness } from "../../../harness/web/harness.ts";
+import { openWebHarness, type WebHarness } from "../../../harness/web/harness.ts";
 import { Visitor, type Answer } from "../../../harness/web/client.ts";
 
-let harness: Harness;
+let harness: WebHarness;
 beforeAll(async () => {
-  harness = await openHarness();
+  harness = await openWebHarness();
 });
 afterAll(() => harness.close());
 
