@@ -1,7 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { setTimeout } from "node:timers/promises";
 import { onNode } from "../test/harness/lab/on-nodes.ts";
-import { openTrialLab, waitUntil } from "../test/harness/lab/open-lab.ts";
+import { openTrialLab } from "../test/harness/lab/open-lab.ts";
+import { measureWait } from "../test/harness/poll-until.ts";
 import { mountPoint } from "../src/cluster/storage/desired/replicated-disk.ts";
 import { ClusterName } from "../src/core/cluster/blueprint.ts";
 
@@ -70,7 +71,7 @@ export async function* workingDay(): AsyncGenerator<object> {
 systemd-run --quiet --collect --unit nonet-bench-sessions -p LimitNOFILE=9000 python3 /run/open_sessions.py 2000`,
     );
     const count = "mariadb -Ne \"SELECT COUNT(*) FROM information_schema.processlist WHERE user = 'bench'\"";
-    if ((await waitUntil(60, async () => Number(await run(db, count)) >= 2000)) === null)
+    if ((await measureWait(60, async () => Number(await run(db, count)) >= 2000)) === null)
       throw new Error(`MariaDB has only ${await run(db, count)} of the 2,000 sessions`);
     yield await compare("/db sessions demo", "2,000 sessions");
     await run(db, "systemctl stop nonet-bench-sessions");

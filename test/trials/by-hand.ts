@@ -10,7 +10,8 @@ import { z } from "zod";
 import { NoticeList } from "../harness/lab/cluster.ts";
 import { onNode } from "../harness/lab/on-nodes.ts";
 import { openLabInUse } from "../harness/lab/in-use/lab-in-use.ts";
-import { healNode, report, runParts, waitUntil } from "../harness/lab/open-lab.ts";
+import { healNode, report, runParts } from "../harness/lab/open-lab.ts";
+import { measureWait } from "../harness/poll-until.ts";
 import { startWriters } from "../harness/lab/writers.ts";
 import { pairRoles, roles } from "../../src/core/cluster/cluster.ts";
 
@@ -82,7 +83,8 @@ async function awaitLooks(isOver: (count: number) => boolean) {
   for (let look = 0; look < 2 && !isOver((await listOpen()).length); look += 1) {
     const moment = Date.now();
     const isDone = async () => isOver((await listOpen()).length) || (await hasLookedSince(moment));
-    if ((await waitUntil(900, isDone)) === null) throw new Error("monitoring has not looked for changes in 15 minutes");
+    if ((await measureWait(900, isDone)) === null)
+      throw new Error("monitoring has not looked for changes in 15 minutes");
   }
   return listOpen();
 }
@@ -104,7 +106,7 @@ async function followCards(): Promise<{ readonly commands: string[]; readonly is
   ) {
     const titles = open.map(({ title }) => title);
     // A card that is still open from an earlier change is rewritten within a minute.
-    await waitUntil(90, async () => (await listOffers(titles)).length > 0);
+    await measureWait(90, async () => (await listOffers(titles)).length > 0);
     const offered = await listOffers(titles);
     const command = [...followUps, ...offered].find(
       (one) => !/^\/(notices|cluster status) /.test(one) && !commands.includes(one),
@@ -116,7 +118,7 @@ async function followCards(): Promise<{ readonly commands: string[]; readonly is
     followUps = ok ? [] : next.map((one) => one.command);
   }
   // Nagios takes a minute to see that something is over.
-  return { commands, isRepaired: (await waitUntil(100, async () => (await listOpen()).length === 0)) !== null };
+  return { commands, isRepaired: (await measureWait(100, async () => (await listOpen()).length === 0)) !== null };
 }
 
 /** Cuts the power of the active node of the role, and restarts the others, under writers. */

@@ -5,7 +5,8 @@ import { trustRelay, tryCopySite, tryFlood, tryAlarm, tryOutage } from "./daily-
 import { startRelay } from "../../packages/fake-relay/src/relay.ts";
 import { Secret } from "../../src/core/util/secret.ts";
 import { openLabInUse } from "../harness/lab/in-use/lab-in-use.ts";
-import { waitUntil, runParts } from "../harness/lab/open-lab.ts";
+import { runParts } from "../harness/lab/open-lab.ts";
+import { measureWait } from "../harness/poll-until.ts";
 import { readSettings } from "../../packages/lab/src/settings.ts";
 import { uplink } from "../../packages/lab/src/network.ts";
 
@@ -28,7 +29,7 @@ const domains = ["example.org", ...sites.flatMap((site) => site.domains)];
 const relay = await startRelay({ host: operator, port: 2525, user, password, domains });
 await trustRelay(lab, relay, [...lab.webs, "admin1"]);
 for (const { name } of sites) await putPages(lab, name);
-await waitUntil(120, async () => (await fetchPage(lab, "blog", "/pay.php?host=&port=1")).status === 200);
+await measureWait(120, async () => (await fetchPage(lab, "blog", "/pay.php?host=&port=1")).status === 200);
 
 /** Nagios would take a third of a processor from a part that measures times. The others need its checks. */
 async function runQuietly<T>(nodes: readonly string[], part: () => Promise<T>): Promise<T> {

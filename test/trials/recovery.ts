@@ -18,6 +18,7 @@ import { openState } from "../../src/store/state.ts";
 import { openInstallation } from "./shared/installation.ts";
 import { report } from "../harness/lab/open-lab.ts";
 import { ordersPage } from "./shared/pages.ts";
+import { pollUntil } from "../harness/poll-until.ts";
 
 /**
  * `npm run trial -- recovery`: the worst days of backups, in a new lab and with the program as people use it. The bot is killed in
@@ -42,12 +43,8 @@ const first = await openInstallation(environment, {
   ".env": `LINODE_FENCE_URL=${environment.fencing.url}\nLINODE_FENCE_TOKEN=${environment.fencing.token.reveal()}\n`,
 });
 
-async function waitFor(what: string, isReached: () => Promise<boolean>): Promise<void> {
-  const limit = Date.now() + 30 * 60_000;
-  while (!(await isReached())) {
-    if (Date.now() > limit) throw new Error(`Half an hour was not enough for: ${what}`);
-    await setTimeout(3000);
-  }
+async function waitAndReport(what: string, isReached: () => Promise<boolean>): Promise<void> {
+  await pollUntil(`“${what}”`, isReached, 30 * 60, 3000);
   report(what);
 }
 
@@ -72,14 +69,14 @@ async function backUp(): Promise<void> {
   const wanted = Date.now() + 1000;
   await setTimeout(2000);
   for (const node of ["nfs1", "nfs2"]) await onNode(lab, node, ["touch", "/var/lib/nonet/backup/files.wanted"]);
-  await waitFor("The backups have all orders.", async () => (await readRecoveryPoint()) >= wanted);
+  await waitAndReport("The backups have all orders.", async () => (await readRecoveryPoint()) >= wanted);
 }
 
 await first.start();
 if (!(await first.type("/cluster build demo")).ok) process.exit(1);
 const publish = `cd ${ownFiles({ name: "shop" })}; cat >index.php; chown site-shop: index.php`;
 await onNode(lab, "web1", ["sh", "-euc", publish], ordersPage);
-await waitFor("The shop has 20 orders.", async () => (await order(first)) && orders.length >= 20);
+await waitAndReport("The shop has 20 orders.", async () => (await order(first)) && orders.length >= 20);
 await backUp();
 const sheet = join(first.folder, "sheet.txt");
 report(await first.run("recovery-sheet", "demo", "--file", sheet));
@@ -99,7 +96,7 @@ async function killInWeeklyTrial() {
     ["The weekly trial has made its machine.", async () => (await countMachines()) > 0],
     ["It fetches the backups.", hasRestic],
   ] as const) {
-    await waitFor(moment, isThere);
+    await waitAndReport(moment, isThere);
     await first.kill();
     await first.start();
   }
@@ -108,7 +105,7 @@ async function killInWeeklyTrial() {
     Runs.parse(JSON.parse(await first.run("run", "/runs list", "--json")))
       .runs.filter(({ playbook }) => playbook === "weekly backup test")
       .map((run) => run.state);
-  await waitFor("It has ended.", async () => !(await listTrials()).includes("running"));
+  await waitAndReport("It has ended.", async () => !(await listTrials()).includes("running"));
   const isProven = (await first.type("/backup status demo"))["proven"] !== null;
   return { runs: await listTrials(), isProven, machinesLeft: await countMachines() };
 }
@@ -161,9 +158,9 @@ async function deleteEverything() {
 const deleted = await deleteEverything();
 
 async function loseEverything() {
-  await waitFor("The shop has 40 orders.", async () => (await order(first)) && orders.length >= 40);
+  await waitAndReport("The shop has 40 orders.", async () => (await order(first)) && orders.length >= 40);
   await backUp();
-  await waitFor("It has 50.", async () => (await order(first)) && orders.length >= 50);
+  await waitAndReport("It has 50.", async () => (await order(first)) && orders.length >= 50);
   const recoveryPoint = await readRecoveryPoint();
   const kept = { "sheet.txt": await readFile(sheet, "utf8") };
   await first.kill();

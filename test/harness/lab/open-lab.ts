@@ -24,6 +24,7 @@ import { startAuthority } from "../../../packages/fake-authority/src/authority.t
 import { serveZones } from "./zones.ts";
 import { installAuthority, resolveAllTo } from "../../../packages/demo/src/hosting.ts";
 import { openInstallation } from "./installation.ts";
+import { measureWait } from "../poll-until.ts";
 
 /** A command, and how it ended. */
 interface Typed {
@@ -220,19 +221,6 @@ export async function openTrialLab({
 
 export type TrialLab = Awaited<ReturnType<typeof openTrialLab>>;
 
-/** Waits for something to happen. Returns after how many seconds it did; `null` if it did not within so many. */
-export async function waitUntil(
-  seconds: number,
-  hasHappened: () => boolean | Promise<boolean>,
-): Promise<number | null> {
-  const begun = performance.now();
-  while (!(await hasHappened())) {
-    if (performance.now() - begun > seconds * 1000) return null;
-    await setTimeout(500);
-  }
-  return Math.round((performance.now() - begun) / 100) / 10;
-}
-
 /** Runs the parts of a trial that are named, or all. Each prints a line of JSON; one that is not `ok` fails the trial. */
 export async function runParts(
   trial: string,
@@ -257,5 +245,5 @@ export async function healNode({ harness }: TrialLab, node: Node): Promise<void>
         () => true,
         () => false,
       );
-  if ((await waitUntil(150, isWell)) === null) await harness.type(`/node rejoin demo ${node.name}`);
+  if ((await measureWait(150, isWell)) === null) await harness.type(`/node rejoin demo ${node.name}`);
 }

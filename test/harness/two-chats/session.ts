@@ -10,7 +10,7 @@ const skip = () => Promise.resolve();
 const noScreenshots: Screenshots = { slack: skip, discord: skip, screen: skip };
 
 /** What never comes fails here, with what the chats have instead. */
-async function waitFor(team: Team, chat: "slack" | "discord", isThere: () => boolean): Promise<void> {
+async function waitForChat(team: Team, chat: "slack" | "discord", isThere: () => boolean): Promise<void> {
   const late = new Error("The chat does not show it.");
   // Without faults of its own, the team has the machines of the lab.
   const patienceMs = "faults" in team ? 90_000 : 1_100_000;
@@ -25,8 +25,8 @@ async function waitFor(team: Team, chat: "slack" | "discord", isThere: () => boo
 
 /** Waits until the cards in both chats show a text. */
 async function waitForBoth(harness: Team, screenshots: Screenshots, name: string, text: string): Promise<void> {
-  await waitFor(harness, "slack", () => harness.slackCard(text) !== undefined);
-  await waitFor(harness, "discord", () => harness.discordCard(text) !== undefined);
+  await waitForChat(harness, "slack", () => harness.slackCard(text) !== undefined);
+  await waitForChat(harness, "discord", () => harness.discordCard(text) !== undefined);
   await screenshots.slack(name, harness.slackCard(text), text);
   await screenshots.discord(name, harness.discordCard(text), text);
 }
@@ -66,37 +66,37 @@ export async function useIt(harness: Team, screenshots: Screenshots = noScreensh
   const { slack, discord } = harness;
   const alice = slack.as("U0ALICE").in("C0OPS");
   await alice.types("/cluster status demo");
-  await waitFor(harness, "slack", () => hasPicture(harness.slackCard("all 9 nodes are up")));
+  await waitForChat(harness, "slack", () => hasPicture(harness.slackCard("all 9 nodes are up")));
   await screenshots.slack("status", harness.slackCard("/cluster status demo"), "all 9 nodes are up");
   const inDiscord = discord.as(ids.alice).in(ids.ops);
   inDiscord.types("cluster status");
-  await waitFor(harness, "discord", () => harness.discordCard("all 9 nodes are up") !== undefined);
+  await waitForChat(harness, "discord", () => harness.discordCard("all 9 nodes are up") !== undefined);
   await screenshots.discord("status", harness.discordCard("/cluster status demo"), "all 9 nodes are up");
   const helpReply = inDiscord.types("help");
-  await waitFor(harness, "discord", () => helpReply.original?.loading === false);
+  await waitForChat(harness, "discord", () => helpReply.original?.loading === false);
   await screenshots.discord("answer", helpReply.original ?? undefined, "cluster status");
   const helped = await alice.types("/nonet help");
-  await waitFor(harness, "slack", () => helped.answers.length > 0);
+  await waitForChat(harness, "slack", () => helped.answers.length > 0);
   await screenshots.slack("answer", helped.answers[0], "/cluster status");
   const denied = await slack.as("U0CAROL").in("C0OPS").types("/cluster destroy demo");
-  await waitFor(harness, "slack", () => denied.answers.length > 0);
+  await waitForChat(harness, "slack", () => denied.answers.length > 0);
   await screenshots.screen("denied", "U0CAROL", "C0OPS", "needs the role admin");
   await alice.types("/cluster destroy demo");
   await waitForBoth(harness, screenshots, "dataloss", "Break-glass approval");
   const asked = harness.slackCard("Break-glass approval");
   if (asked === undefined) throw new Error("nothing is asked in Slack");
   await alice.clicks(asked, "Approve");
-  await waitFor(harness, "slack", () => slack.as("U0ALICE").modal !== null);
+  await waitForChat(harness, "slack", () => slack.as("U0ALICE").modal !== null);
   await screenshots.screen("typed", "U0ALICE", "C0OPS", "Type demo to approve");
   const { modal } = slack.as("U0ALICE");
   if (modal !== null) await slack.as("U0ALICE").closes(modal);
   await slack.as("U0ALICE").opensHome();
-  await waitFor(harness, "slack", () => slack.as("U0ALICE").home !== null);
+  await waitForChat(harness, "slack", () => slack.as("U0ALICE").home !== null);
   await screenshots.screen("home", "U0ALICE", "home", "/cluster destroy demo");
   const card = harness.discordCard("Break-glass approval");
   if (card === undefined) throw new Error("nothing is asked in Discord");
   const broken = inDiscord.clicks(card, "Break-glass approval");
-  await waitFor(harness, "discord", () => broken.modal !== null);
+  await waitForChat(harness, "discord", () => broken.modal !== null);
   inDiscord.submits(broken, { reason: "the provider asks for it" });
   await waitForBoth(harness, screenshots, "destroyed", "BREAK-GLASS");
   await waitForBoth(harness, screenshots, "notice", "Acknowledge");

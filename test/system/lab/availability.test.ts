@@ -2,7 +2,8 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { recover } from "../../harness/lab/faults/recover.ts";
 import { onNode } from "../../harness/lab/on-nodes.ts";
-import { openTrialLab, waitUntil, type TrialLab } from "../../harness/lab/open-lab.ts";
+import { openTrialLab, type TrialLab } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 import { openSmallLab } from "../../harness/lab/small-lab.ts";
 import { findPageFailure } from "../../harness/lab/visitors.ts";
 import { startWriters } from "../../harness/lab/writers.ts";
@@ -23,7 +24,7 @@ describe.skipIf((await findLabObstacle()) !== null)("where a healthy copy exists
   const run = (node: string, script: string) => onNode(lab.stateDir, node, ["sh", "-c", script]);
   const untilTrueOn = async (node: string, script: string) =>
     expect(
-      await waitUntil(120, async () => (await run(node, `${script} && echo yes || true`)) === "yes\n"),
+      await measureWait(120, async () => (await run(node, `${script} && echo yes || true`)) === "yes\n"),
       script,
     ).not.toBeNull();
   const hasNoQuorum = "corosync-quorumtool -s | grep -q '^Quorate: *No'";
@@ -65,7 +66,7 @@ describe.skipIf((await findLabObstacle()) !== null)("where a healthy copy exists
     await Promise.all(["lb1", "lb2"].map((node) => untilTrueOn(node, hasNoQuorum)));
     await healLink();
     expect(
-      await waitUntil(120, async () => (await findPageFailure(`http://${harness.address}/`)) === null),
+      await measureWait(120, async () => (await findPageFailure(`http://${harness.address}/`)) === null),
     ).not.toBeNull();
     await healAdmin();
     await run("admin1", "iptables -I INPUT -j DROP; ip6tables -I INPUT -j DROP");

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from "vitest";
 import type { Harness } from "../../harness/lab/cluster.ts";
 import { recover } from "../../harness/lab/faults/recover.ts";
 import { onNode } from "../../harness/lab/on-nodes.ts";
-import { waitUntil } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 import { shareProcessor } from "../../harness/lab/stage.ts";
 import { startWriters } from "../../harness/lab/writers.ts";
 
@@ -30,10 +30,10 @@ export function testStorageFaults(open: () => Promise<Harness>): void {
     const isAhead = async () =>
       (await run("admin1", "cat /var/lib/nonet-fencing/demo-nfs.json")).includes(`"ahead": {"${active.name}"`);
     const isAlone = async () => (await run(active.name, "cat /proc/drbd")).includes("ro:Primary/Unknown");
-    expect(await waitUntil(120, async () => (await isAhead()) && (await isAlone()))).not.toBeNull();
+    expect(await measureWait(120, async () => (await isAhead()) && (await isAlone()))).not.toBeNull();
     expect(await writers.waitForWrites(60)).toBe(true);
     await heal();
-    expect(await waitUntil(180, async () => !(await isAhead()))).not.toBeNull();
+    expect(await measureWait(180, async () => !(await isAhead()))).not.toBeNull();
     expect(await harness.active("nfs")).toEqual(active);
     expect(await writers.count()).toMatchObject({ lost: { rows: 0, files: 0 } });
     await writers.stop();

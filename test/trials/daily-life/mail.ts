@@ -2,7 +2,8 @@ import { z } from "zod";
 import { fetchPage } from "./pages.ts";
 import { onNode } from "../../harness/lab/on-nodes.ts";
 import type { Relay } from "../../../packages/fake-relay/src/relay.ts";
-import { type TrialLab, waitUntil, report, healNode } from "../../harness/lab/open-lab.ts";
+import { type TrialLab, report, healNode } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { setTimeout } from "node:timers/promises";
@@ -44,7 +45,7 @@ export async function tryOutage(lab: TrialLab, relay: Relay, password: string) {
   await trustRelay(lab, relay, ["web3"]);
   await relay.setMode("off");
   const begun = performance.now();
-  const notice = waitUntil(900, () => setTimeout(5000).then(() => hasNotice(lab, "of blog not sent")));
+  const notice = measureWait(900, () => setTimeout(5000).then(() => hasNotice(lab, "of blog not sent")));
   const before = await sendMany(lab, "blog", "outage-a", 60);
   const runs = [grown, await lab.type("/node reboot demo web1"), await lab.type("/cluster scale demo web 2")];
   await setTimeout(Math.max(0, 600_000 - (performance.now() - begun)));
@@ -55,7 +56,7 @@ export async function tryOutage(lab: TrialLab, relay: Relay, password: string) {
   await setTimeout(900_000 - (performance.now() - begun));
   const early = subjectsOf(relay, "outage").length;
   relay.setPassword(password);
-  const allAfter = await waitUntil(400, () => subjectsOf(relay, "outage").length >= 100);
+  const allAfter = await measureWait(400, () => subjectsOf(relay, "outage").length >= 100);
   const queue = await lab.type("/mail list demo blog");
   const [arrived, noticeAfter] = [subjectsOf(relay, "outage"), await notice];
   const twice = arrived.length - new Set(arrived).size;
@@ -85,14 +86,14 @@ export async function tryFlood(lab: TrialLab, relay: Relay) {
   // What an earlier trial has sent would count.
   await onNode(lab.stateDir, "web1", ["rm", "-f", "/srv/www/.mail/sent.shop"]);
   const flood = Promise.all(["a", "b"].map(sendHalf));
-  await waitUntil(300, () => subjectsOf(relay, "flood").length >= 50);
+  await measureWait(300, () => subjectsOf(relay, "flood").length >= 50);
   const [, otherAfter] = await Promise.all([
     send(lab, "blog", "other", 1),
-    waitUntil(60, () => subjectsOf(relay, "other").length > 0),
+    measureWait(60, () => subjectsOf(relay, "other").length > 0),
   ]);
   const taken = (await flood).reduce((sum, count) => sum + count);
-  await waitUntil(300, () => subjectsOf(relay, "flood").length >= 200);
-  const noticeAfter = await waitUntil(180, () => hasNotice(lab, "of shop held"));
+  await measureWait(300, () => subjectsOf(relay, "flood").length >= 200);
+  const noticeAfter = await measureWait(180, () => hasNotice(lab, "of shop held"));
   const { said } = await lab.type("/mail list demo shop");
   const deleted = await lab.type("/mail delete demo shop");
   const arrived = subjectsOf(relay, "flood").length;
@@ -109,9 +110,9 @@ export async function tryAlarm(lab: TrialLab, relay: Relay) {
   let mailAfter = null as number | null;
   await lab.restart(async () => {
     await lab.harness.inject(`${database.name}:host-down`);
-    mailAfter = await waitUntil(420, () => subjectsOf(relay, "demo").some(isNamed));
+    mailAfter = await measureWait(420, () => subjectsOf(relay, "demo").some(isNamed));
   });
-  const backAfter = await waitUntil(120, () => subjectsOf(relay, "demo: Nonet is back").length > 0);
+  const backAfter = await measureWait(120, () => subjectsOf(relay, "demo: Nonet is back").length > 0);
   await healNode(lab, database);
   const ok = (mailAfter ?? 420) <= 360 && backAfter !== null;
   return { ok, mail_after_s: mailAfter, subjects: subjectsOf(relay, "demo") };

@@ -6,7 +6,8 @@ import { onNode } from "../../harness/lab/on-nodes.ts";
 import { formatUtcTime } from "../../../src/core/util/format.ts";
 import { startVisitors, countFailed } from "../../harness/lab/visitors.ts";
 import { fetchPage } from "./pages.ts";
-import { type TrialLab, report, waitUntil, healNode } from "../../harness/lab/open-lab.ts";
+import { type TrialLab, report, healNode } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 import { setTimeout } from "node:timers/promises";
 
 const shop = { host: "shop.example.org" };
@@ -135,7 +136,7 @@ async function floodLogins(lab: TrialLab) {
 /** Without the bot: each of its checks holds an emulated web server for a second, which would decide the p95. */
 export async function tryLogins(lab: TrialLab) {
   // Every fifth minute, jobs hold an emulated web server for seconds. They would fall into only one of the two minutes.
-  await waitUntil(300, () => Date.now() % 300_000 > 20_000 && Date.now() % 300_000 < 170_000);
+  await measureWait(300, () => Date.now() % 300_000 > 20_000 && Date.now() % 300_000 < 170_000);
   let result = { ok: false };
   await lab.restart(async () => void (result = await floodLogins(lab)));
   return result;
@@ -149,7 +150,7 @@ export async function tryPause(lab: TrialLab) {
   const page = await fetchPage(lab, "shop", "/");
   const cookie = (await fetchPage(lab, "shop", new URL(address).pathname)).headers["set-cookie"]?.[0]?.split(";")[0];
   const [team, other] = [await fetchPage(lab, "shop", "/", { headers: { cookie } }), await fetchPage(lab, "blog", "/")];
-  const endedAfter = await waitUntil(70, async () => (await fetchPage(lab, "shop", "/")).status === 200);
+  const endedAfter = await measureWait(70, async () => (await fetchPage(lab, "shop", "/")).status === 200);
   const isPaused =
     page.status === 503 && page.text.includes("New &#60;b&#62;shelves") && page.headers["retry-after"] !== undefined;
   const ok = isPaused && team.status === 200 && other.status === 200 && (endedAfter ?? 0) > 45;

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { waitUntil } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 import type { MonitorState } from "../../../src/monitor/monitor-state.ts";
 
 function readStore(demoDir: string, statement: string, ...values: number[]) {
@@ -26,7 +26,7 @@ const allClearSeconds = 600;
 
 /** Waits for the all-clear, and lists the warnings and critical cards that monitoring has posted since then. */
 export async function countCards(demoDir: string, since: number) {
-  const calm = (await waitUntil(allClearSeconds, async () => isCalm(demoDir, since))) !== null;
+  const calm = (await measureWait(allClearSeconds, async () => isCalm(demoDir, since))) !== null;
   const posted =
     "select title, resolved_at from notices where topic = 'watch' and severity <> 'info' and first_at >= ?";
   const rows = readStore(demoDir, posted, since);

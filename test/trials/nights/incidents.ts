@@ -4,7 +4,8 @@ import { onNode } from "../../harness/lab/on-nodes.ts";
 import type { Node } from "../../../src/core/cluster/cluster.ts";
 import type { Role } from "../../../src/core/cluster/blueprint.ts";
 import type { MovedClock } from "./moved-clock.ts";
-import { type TrialLab, report, waitUntil } from "../../harness/lab/open-lab.ts";
+import { type TrialLab, report } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 import { type Night, beginNight, cutForGood, judgeNight } from "./night.ts";
 import { setTimeout } from "node:timers/promises";
 
@@ -45,7 +46,7 @@ async function tryNoTakeover(lab: TrialLab, night: Night) {
   const [active, standby] = [await harness.active("db"), await harness.standby("db")];
   await onNode(stateDir, standby.name, ["sh", "-c", "systemctl mask --runtime mariadb && pkill -KILL mariadbd"]);
   const [ringsAfter] = await Promise.all([
-    waitUntil(180, async () => (await night.listCalls()).length > 0),
+    measureWait(180, async () => (await night.listCalls()).length > 0),
     cutForGood(lab, active, false),
   ]);
   await night.hurry(18);

@@ -7,7 +7,8 @@ import { uplink } from "../../../packages/lab/src/network.ts";
 import type { NightLog } from "../../../src/features/nights/records.ts";
 import { ownFiles } from "../../../src/features/hosting/sites/ops/site-folders.ts";
 import { fetchPage } from "../daily-life/pages.ts";
-import { type TrialLab, waitUntil } from "../../harness/lab/open-lab.ts";
+import { type TrialLab } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 import type { MovedClock } from "./moved-clock.ts";
 import { beginNight, judgeNight } from "./night.ts";
 
@@ -52,7 +53,7 @@ export async function tryFullSite(lab: TrialLab, clock: MovedClock, record: Lab)
     return notices.find(({ title }) => title.includes("workers of shop"))?.next ?? [];
   };
   const waitForOffer = (seconds: number, command: RegExp) =>
-    waitUntil(seconds, () => setTimeout(3000).then(async () => command.test((await listOffers()).join())));
+    measureWait(seconds, () => setTimeout(3000).then(async () => command.test((await listOffers()).join())));
   const endVisits = await fillSite(lab, record);
   const noticeAfter = await waitForOffer(780, /cluster grow|site workers/);
   const offers = await listOffers();
@@ -92,7 +93,7 @@ async function passQuietly(clock: MovedClock, ms: number): Promise<void> {
   const readLoad = async () => (await monitor.round("demo"))?.load;
   // Ends right after a check, so that none overwrites what follows.
   const isQuiet = () => clock.pass(10_000).then(async () => (await readLoad())?.quietSince != null);
-  if ((await waitUntil(240, isQuiet)) === null)
+  if ((await measureWait(240, isQuiet)) === null)
     throw new Error("monitoring has not found the cluster quiet in four minutes");
   await store.run("update watches set memory = json_set(memory, '$.schedules.sites.keep.load.at', ?)", [
     clock.now() + ms,

@@ -1,4 +1,4 @@
-import { waitUntil } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 import type { NodeAccess } from "../../../src/bot/bot.ts";
 import { systemClock } from "../../../src/engine/clock.ts";
 import type { Clock } from "../../../src/core/run/services.ts";
@@ -105,7 +105,7 @@ export function createMovedClock(file: string) {
     offset += ms;
     writeFileSync(file, String(offset));
     const moved = now();
-    await waitUntil(60, async () => {
+    await measureWait(60, async () => {
       const { at = 0, tookMs = 0 } = (await getState().monitor.round("demo")) ?? {};
       return at - tookMs >= moved;
     });

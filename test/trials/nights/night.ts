@@ -3,7 +3,8 @@ import type { Node } from "../../../src/core/cluster/cluster.ts";
 import { type NightLog, type UnattendedRun, nightLog, emptyNightLog } from "../../../src/features/nights/records.ts";
 import { findConcerns } from "../../../src/features/hosting/traffic/checks/load.ts";
 import type { MovedClock } from "./moved-clock.ts";
-import { type TrialLab, waitUntil, report } from "../../harness/lab/open-lab.ts";
+import { type TrialLab, report } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 
 const [minuteMs, dayMs] = [60_000, 86_400_000];
 
@@ -19,12 +20,12 @@ export async function beginNight(lab: TrialLab, clock: MovedClock, hour = 21) {
   await clock.pass(dayMs + until(12));
   await clock.pass(until(hour));
   const listConcerns = async () => findConcerns((await monitor.round("demo"))?.open ?? []).map(({ title }) => title);
-  if ((await waitUntil(300, async () => (await listConcerns()).length === 0)) === null)
+  if ((await measureWait(300, async () => (await listConcerns()).length === 0)) === null)
     report(`still wrong: ${(await listConcerns()).join("; ")}`);
   const begun = clock.now();
   const readLog = async () => (await nightLog.read(clock.getState().snapshots, "demo")) ?? emptyNightLog;
   const listRuns = async () => (await readLog()).runs.filter(({ at }) => at >= begun);
-  const waitForRuns = () => waitUntil(900, async () => (await listRuns()).every(({ outcome }) => outcome !== "open"));
+  const waitForRuns = () => measureWait(900, async () => (await listRuns()).every(({ outcome }) => outcome !== "open"));
   let reported = "";
   const reportNotes = async (): Promise<void> => {
     const notes = Object.values((await readLog()).notes)
@@ -42,14 +43,14 @@ export async function beginNight(lab: TrialLab, clock: MovedClock, hour = 21) {
   const hurry = async (minutes: number): Promise<void> => {
     const [end, before] = [clock.now() + minutes * minuteMs, (await listRuns()).length];
     while (clock.now() < end && (await listRuns()).length === before) {
-      await waitUntil(60, isBeyondDoubt);
+      await measureWait(60, isBeyondDoubt);
       const { intent } = await readLog();
       // A long step would put off the announcement, and with it the start.
       const isEarly = intent !== null || clock.now() - begun < 5 * minuteMs;
       const untilNext = (intent?.startsAt ?? (isEarly ? clock.now() + 31_000 : Infinity)) - clock.now();
       await clock.pass(Math.max(0, Math.min(100_000, untilNext)));
       // Its proofs and the next check at once would be too much for an emulated node.
-      await waitUntil(20, async () => (await readLog()).intent?.checkedAt !== (intent?.checkedAt ?? 0));
+      await measureWait(20, async () => (await readLog()).intent?.checkedAt !== (intent?.checkedAt ?? 0));
       await reportNotes();
     }
     await waitForRuns();
@@ -61,7 +62,7 @@ export async function beginNight(lab: TrialLab, clock: MovedClock, hour = 21) {
     const isProofRecent = async () => clock.now() - ((await readLog()).intent?.checkedAt ?? Infinity) < minuteMs;
     while (clock.now() < end && !isOver(await readLog())) {
       await clock.pass(20_000);
-      await waitUntil(45, isProofRecent);
+      await measureWait(45, isProofRecent);
       await reportNotes();
     }
     await waitForRuns();
@@ -101,7 +102,7 @@ export async function cutForGood({ harness, stateDir }: TrialLab, node: Node, ca
   const agent = "/usr/sbin/fence_linode";
   await onNode(stateDir, peer, ["sed", "-i.whole", "s/^        boot_in_background(.*/        pass/", agent]);
   await harness.inject(`${node.name}:power`);
-  await waitUntil(
+  await measureWait(
     240,
     async () =>
       !/UNCLEAN|pending/.test(await onNode(stateDir, peer, ["crm_mon", "-1"])) &&

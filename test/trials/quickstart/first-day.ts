@@ -4,7 +4,8 @@ import { createTeam, strayRule } from "../../harness/first-day/team.ts";
 import { healMachine } from "../../harness/lab/faults/inject.ts";
 import { backUp } from "../../harness/lab/in-use/compare-data.ts";
 import { onNode } from "../../harness/lab/on-nodes.ts";
-import { report, waitUntil } from "../../harness/lab/open-lab.ts";
+import { report } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 import { faultPowerOff } from "../../../packages/lab/src/faults.ts";
 import { readLab } from "../../../packages/lab/src/lab.ts";
 import { findMachine } from "../../../packages/lab/src/list.ts";
@@ -38,7 +39,7 @@ export async function playFirstDay(channel: OpsChannel, ca: string, pointDomainT
   const visit = (order?: string) => visitShop(address, ca, order);
   const waitForPage = async () =>
     assert.notEqual(
-      await waitUntil(600, async () => (await visit()) !== null),
+      await measureWait(600, async () => (await visit()) !== null),
       null,
       "the site does not answer by HTTPS",
     );

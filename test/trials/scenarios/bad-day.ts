@@ -1,7 +1,7 @@
 import { recover } from "../../harness/lab/faults/recover.ts";
 import { backUp, listDifferences, sumFiles, sumTables } from "../../harness/lab/in-use/compare-data.ts";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
-import { waitUntil } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 import { formatSeconds } from "./under-load.ts";
 
 /** These updates need room only in the binary log, so that ends in the middle of one. */
@@ -15,7 +15,7 @@ export async function fillDisk({ harness }: LabInUse) {
   const free = await harness.inject(`${active.name}:fill-disk`);
   await harness.takenOver("db", active);
   await updates;
-  await waitUntil(180, () =>
+  await measureWait(180, () =>
     Promise.try(free)
       .then(() => harness.run(active.name, "! ls /var/tmp/lab-fill.*"))
       .then(

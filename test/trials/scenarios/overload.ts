@@ -2,7 +2,7 @@ import { constants } from "node:os";
 import { setTimeout } from "node:timers/promises";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
 import { usualSites } from "../../harness/lab/in-use/sites.ts";
-import { waitUntil } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 import { countStatuses, sendLoadDuring, sendLoadFor, type Answer } from "../../harness/serving/load.ts";
 import { uplink } from "../../../packages/lab/src/network.ts";
 import { parseAlertKey } from "../../../src/core/monitoring/alert-kinds.ts";
@@ -23,7 +23,7 @@ export async function sendRush(lab: LabInUse) {
   let alertSeconds: number | null = null;
   let alerts: OpenAlert[] = [];
   const waitForAlert = async () => {
-    alertSeconds = await waitUntil(120, async () => {
+    alertSeconds = await measureWait(120, async () => {
       await setTimeout(2000);
       alerts = await listOpenAlerts(lab);
       return alerts.some(({ key }) => parseAlertKey(key).kind === "site overloaded");
@@ -62,7 +62,7 @@ export async function askForCapacity(lab: LabInUse) {
     const { peaks } = (await lab.harness.answer("/cluster capacity demo")).data as Capacity;
     return peaks.some((peak) => nameResource(peak) === "web workers store" && peak.share > 0.7);
   };
-  const named = waitUntil(360, isNamed);
+  const named = measureWait(360, isNamed);
   await sendLoadDuring(
     () => named,
     0.9 * capacity,

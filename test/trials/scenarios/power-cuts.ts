@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { setTimeout } from "node:timers/promises";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
-import { waitUntil } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 import { paths } from "../../../packages/lab/src/lab.ts";
 import type { Node } from "../../../src/core/cluster/cluster.ts";
 import { underWriters, waitForTwoCopies } from "./under-writers.ts";
@@ -80,7 +80,7 @@ export const returnDuringFencing = (lab: LabInUse, seconds: number, goesAgain: b
             () => true,
             () => false,
           );
-        if ((await waitUntil(60, isMember)) === null) return { ok: false };
+        if ((await measureWait(60, isMember)) === null) return { ok: false };
         await cutHost(lab, active);
       }
       const ok = await writers.waitForWrites(100);

@@ -4,7 +4,8 @@ import { onNode } from "../../harness/lab/on-nodes.ts";
 import { compareIpv4 } from "../../../packages/lab/src/api/network.ts";
 import { roles } from "../../../src/core/cluster/cluster.ts";
 import { waitUntilInSync } from "../../harness/lab/faults/recover.ts";
-import { report, waitUntil } from "../../harness/lab/open-lab.ts";
+import { report } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 import { formatSeconds, happens } from "./under-load.ts";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
 import { findPageFailure } from "../../harness/lab/visitors.ts";
@@ -32,7 +33,7 @@ async function restartAll(harness: Harness): Promise<void> {
   for (const node of nodes) await harness.inject(`${node.name}:power`);
   for (const node of nodes) await harness.heal(node);
   report("all nodes restart");
-  await waitUntil(600, async () => (await findDeviations(harness)).length === 0);
+  await measureWait(600, async () => (await findDeviations(harness)).length === 0);
   await waitUntilInSync(harness, 180);
 }
 

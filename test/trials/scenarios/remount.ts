@@ -1,6 +1,6 @@
 import { openFileUsers } from "../../harness/lab/in-use/file-users.ts";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
-import { waitUntil } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 import { countFailed } from "../../harness/lab/visitors.ts";
 import { mountUnit } from "../../../src/cluster/storage/desired/content.ts";
 import { unitPath } from "../../../src/cluster/machine/desired/units.ts";
@@ -13,7 +13,7 @@ const releasedOptions = "vers=4.2,hard,noatime,nosuid,nodev,acdirmin=3,acdirmax=
 async function listAnomalies({ harness }: LabInUse): Promise<string[]> {
   await using users = await openFileUsers(harness);
   const codes = new Set<string>();
-  await waitUntil(60, async () => {
+  await measureWait(60, async () => {
     for (const anomaly of (await users.count()).anomalies) codes.add(anomaly.replace(/:.*/, ""));
     return codes.has("unseen-file") && codes.has("old-code");
   });

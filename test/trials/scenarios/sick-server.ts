@@ -1,6 +1,6 @@
 import { setTimeout } from "node:timers/promises";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
-import { waitUntil } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 import { countStatuses, sendLoadDuring, type Answer } from "../../harness/serving/load.ts";
 import { fillSites, usualSites } from "../../harness/lab/in-use/sites.ts";
 import { parseAlertKey } from "../../../src/core/monitoring/alert-kinds.ts";
@@ -49,7 +49,7 @@ export async function sickenServer(lab: LabInUse, sicken: Sickness) {
     times.healed = performance.now();
     await heal();
     lately.length = 0;
-    found.backSeconds = await waitUntil(
+    found.backSeconds = await measureWait(
       90,
       () => lately.slice(-100).filter((page) => page.includes("web2")).length > 40,
     );
@@ -93,10 +93,10 @@ export async function breakSite(lab: LabInUse) {
     const failsAt = Date.now() + 6000;
     await harness.runOnWeb(`echo '<?php if (1000 * microtime(true) > ${failsAt}) http_response_code(500);' >${page}`);
     await setTimeout(failsAt - Date.now());
-    found.alertSeconds = await waitUntil(60, isReported);
+    found.alertSeconds = await measureWait(60, isReported);
     found.ejections = (await countEjections()) - before;
     await fillSites(harness);
-    await waitUntil(60, async () => !(await isReported()));
+    await measureWait(60, async () => !(await isReported()));
   };
   await sendLoadDuring(play, 4, () => requestPage(lab, "store", "/"));
   return {

@@ -1,6 +1,6 @@
 import { NoticeList } from "../../harness/lab/cluster.ts";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
-import { waitUntil } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 import { countFailed, type Visits } from "../../harness/lab/visitors.ts";
 import { startWriters } from "../../harness/lab/writers.ts";
 
@@ -8,7 +8,7 @@ import { startWriters } from "../../harness/lab/writers.ts";
 export type Checks = Record<string, boolean>;
 
 export const happens = async (seconds: number, check: () => boolean | Promise<boolean>): Promise<boolean> =>
-  (await waitUntil(seconds, check)) !== null;
+  (await measureWait(seconds, check)) !== null;
 
 export const formatSeconds = (ms: number): string => `${(ms / 1000).toFixed(ms < 10_000 ? 1 : 0)} s`;
 

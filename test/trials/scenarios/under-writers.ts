@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import { recover } from "../../harness/lab/faults/recover.ts";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
-import { waitUntil } from "../../harness/lab/open-lab.ts";
+import { measureWait } from "../../harness/poll-until.ts";
 import { startWriters, type Writers } from "../../harness/lab/writers.ts";
 import { formatSeconds } from "./under-load.ts";
 
@@ -12,7 +12,8 @@ mariadb --skip-ssl -Ne "SHOW STATUS LIKE 'Slave_running'" | grep -q ON`;
   return Promise.all(harness.names("db").map((node) => harness.run(node, isInSync))).then(Boolean, () => false);
 }
 
-export const waitForTwoCopies = (lab: LabInUse) => waitUntil(150, () => setTimeout(1000).then(() => hasTwoCopies(lab)));
+export const waitForTwoCopies = (lab: LabInUse) =>
+  measureWait(150, () => setTimeout(1000).then(() => hasTwoCopies(lab)));
 
 /** Plays a fault under writers. No write may be lost, and the pair must get its second copy back by itself. */
 export async function underWriters<Found extends { readonly ok: boolean }>(

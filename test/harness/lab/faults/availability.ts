@@ -2,7 +2,7 @@ import { livenessPath } from "../../../../src/cluster/nginx/desired/nginx.ts";
 import { syncState, type SyncState } from "../../../../src/cluster/pair/ops/facts/sync-state.ts";
 import { pairRoles, type PairRole } from "../../../../src/core/cluster/cluster.ts";
 import { onNode } from "../on-nodes.ts";
-import { waitUntil } from "../open-lab.ts";
+import { measureWait } from "../../poll-until.ts";
 import { findPageFailure } from "../visitors.ts";
 import { formatFault, parseFault, type Fault, type Kind } from "./fault.ts";
 import type { Stage } from "./round.ts";
@@ -55,7 +55,7 @@ async function readSyncState({ harness }: Stage, node: string): Promise<SyncStat
 async function staysFenced(stage: Stage, role: PairRole, node: string): Promise<boolean> {
   const { stateDir, names } = stage.harness;
   let isFenced = false;
-  await waitUntil(bootSeconds, async () => {
+  await measureWait(bootSeconds, async () => {
     const state = await onNode(stateDir, node, ["sh", "-c", "systemctl is-system-running || true"]).catch(() => "");
     if (state !== "" && state !== "stopping\n") return !/^(initializing|starting)$/m.test(state);
     const reports = await Promise.all(names(role).map((name) => readSyncState(stage, name)));
@@ -94,7 +94,7 @@ async function isDue(stage: Stage, role: PairRole, given: readonly Fault[]): Pro
 async function waitForService({ harness, writers, signal }: Stage, role: PairRole, seconds: number): Promise<boolean> {
   if (role !== "lb") return writers.waitForWrites(seconds, signal, [role === "db" ? "rows" : "files"]);
   const isServed = async () => (await findPageFailure(`http://${harness.address}${livenessPath}`)) === null;
-  return (await waitUntil(seconds, isServed)) !== null;
+  return (await measureWait(seconds, isServed)) !== null;
 }
 
 /** Whether Pacemaker is stopped, or has only just started, on each node that could serve. */

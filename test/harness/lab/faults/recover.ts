@@ -2,7 +2,8 @@ import { setTimeout } from "node:timers/promises";
 import { NoticeList, type Harness } from "../cluster.ts";
 import { onNode } from "../on-nodes.ts";
 import type { Result } from "../../../../src/core/run/playbook.ts";
-import { report, waitUntil } from "../open-lab.ts";
+import { report } from "../open-lab.ts";
+import { measureWait } from "../../poll-until.ts";
 
 /**
  * The offers that are taken, and after how many seconds: the heavier ones would disturb a cluster that still settles.
@@ -36,9 +37,9 @@ const listOffers = ({ next = [] }: Result): string[] => next.map(({ command }) =
 export async function waitUntilInSync({ stateDir, status }: Harness, seconds: number): Promise<void> {
   const records = ["db", "nfs"].map((role) => `/var/lib/nonet-fencing/demo-${role}.json`);
   const listOutOfSync = ["sh", "-c", `grep --files-without-match '"ahead": {}' ${records.join(" ")} || true`];
-  await waitUntil(seconds, async () => (await onNode(stateDir, "admin1", listOutOfSync).catch(String)) === "");
+  await measureWait(seconds, async () => (await onNode(stateDir, "admin1", listOutOfSync).catch(String)) === "");
   // The nodes learn of it a moment later, and a command that is given before then would hide whether they manage alone.
-  await waitUntil(10, async () => (await status()) === "consistent");
+  await measureWait(10, async () => (await status()) === "consistent");
 }
 
 /** Gives the commands that cards offer, until the status is consistent or the time is over. */

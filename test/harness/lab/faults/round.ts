@@ -1,7 +1,8 @@
 import { onNode } from "../on-nodes.ts";
 import { setTimeout } from "node:timers/promises";
 import type { Harness } from "../cluster.ts";
-import { waitUntil, report } from "../open-lab.ts";
+import { report } from "../open-lab.ts";
+import { measureWait } from "../../poll-until.ts";
 import { injectFault, type Undo } from "./inject.ts";
 import { formatFault, type Fault } from "./fault.ts";
 import { recover, waitUntilInSync } from "./recover.ts";
@@ -94,7 +95,7 @@ async function playFaults(
 
 /** Repeats `/node replace` until admin1 is rebuilt, because it is refused while a pair depends on the old one's vote. */
 async function replaceAdmin({ harness, signal }: Stage): Promise<void> {
-  await waitUntil(300, async () => {
+  await measureWait(300, async () => {
     const { ok, verdict } = await harness.answer("/node replace demo admin1", signal);
     report(verdict);
     return ok || (await onNode(harness.stateDir, "admin1", ["iptables", "-S", "INPUT", "1"])) !== "-A INPUT -j DROP\n";

@@ -2,7 +2,8 @@ import { randomUUID } from "node:crypto";
 import { z } from "zod";
 import { ownFiles } from "../../../../src/features/hosting/sites/ops/site-folders.ts";
 import type { Harness } from "../cluster.ts";
-import { waitUntil, type TrialLab } from "../open-lab.ts";
+import { type TrialLab } from "../open-lab.ts";
+import { measureWait } from "../../poll-until.ts";
 import { findPageFailure } from "../visitors.ts";
 import { compareDatabases, compareFiles } from "./compare-data.ts";
 import type { Orders } from "./customers.ts";
@@ -27,7 +28,7 @@ async function findUnserved(harness: Harness): Promise<string[]> {
       failure === null || (/^status [34]/.test(failure) && usualSites.every((usual) => usual.name !== name));
     const mark = randomUUID();
     const missing = new Set(harness.listServingWebs());
-    await waitUntil(15, async () => {
+    await measureWait(15, async () => {
       for (const web of missing) {
         const headers = { host: domain.replace("*", "any"), cookie: "closing=check" };
         const failures = await Promise.all(
@@ -85,7 +86,7 @@ async function findOpenAlerts(lab: TrialLab, seconds: number): Promise<string[]>
   const begun = Date.now();
   let problems: string[] = [];
   await lab.withQuickChecks(() =>
-    waitUntil(seconds, async () => {
+    measureWait(seconds, async () => {
       const [round] = z
         .object({ rounds: z.array(Round) })
         .parse((await lab.harness.answer("/watch status demo")).data).rounds;

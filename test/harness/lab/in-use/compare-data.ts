@@ -5,7 +5,7 @@ import { backupNotes } from "../../../../src/features/backups/ops/facts/backup-n
 import { restoredData } from "../../../../src/features/backups/ops/restored-databases.ts";
 import { formatAnomaly } from "../../workload/checker.ts";
 import { databaseClient, type Harness } from "../cluster.ts";
-import { waitUntil } from "../open-lab.ts";
+import { measureWait } from "../../poll-until.ts";
 import { checkFinishedWriters } from "../writers.ts";
 import { usualSites } from "./sites.ts";
 
@@ -46,7 +46,7 @@ export async function backUp({ run, names }: Pick<Harness, "run" | "names">, job
   const ask = job === "files" ? `touch ${backupState}/files.wanted;` : "";
   const script = `${ask} systemctl start nonet-backup-${job}.service || true; ${backupNotes.script}`;
   let [until, said] = [0, ""];
-  const reached = await waitUntil(300, async () => {
+  const reached = await measureWait(300, async () => {
     const outputs = await Promise.all(names(job === "logs" ? "db" : "nfs").map((node) => run(node, script)));
     [until, said] = [
       Math.max(...outputs.map((output) => backupNotes.parse(output)[job]?.until ?? 0)),
@@ -66,7 +66,7 @@ async function withoutWrites<T>(harness: Harness, work: () => Promise<T>): Promi
   const unlock = await harness.inject("active-db:lock-tables");
   const findLock = () => harness.sql("SELECT id FROM information_schema.processlist WHERE info = 'DO SLEEP(3600)'");
   try {
-    if ((await waitUntil(60, async () => (await findLock()) !== "")) === null)
+    if ((await measureWait(60, async () => (await findLock()) !== "")) === null)
       throw new Error("the database cannot be locked");
     return await work();
   } finally {
@@ -81,7 +81,7 @@ export const markRestorePoint = (harness: Harness) =>
   withoutWrites(harness, async () => {
     const [{ name: active }, { name: standby }] = [await harness.active("db"), await harness.standby("db")];
     const position = await harness.sql("SELECT @@gtid_binlog_pos", active);
-    await waitUntil(120, async () => (await harness.sql("SELECT @@gtid_binlog_pos", standby)) === position);
+    await measureWait(120, async () => (await harness.sql("SELECT @@gtid_binlog_pos", standby)) === position);
     return {
       live: await sumTables(harness, active),
       replicated: await sumTables(harness, standby),

@@ -6,7 +6,7 @@ import { ownFiles } from "../../../../src/features/hosting/sites/ops/site-folder
 import { findFileAnomalies, isAnswered, parseFileHistory } from "../../workload/files/checker.ts";
 import type { Harness } from "../cluster.ts";
 import { beginOn } from "../on-nodes.ts";
-import { waitUntil } from "../open-lab.ts";
+import { measureWait } from "../../poll-until.ts";
 import { usualSites } from "./sites.ts";
 
 const [site] = usualSites;
@@ -41,7 +41,7 @@ export async function openFileUsers(harness: Harness) {
   for (const web of webs) {
     const holder = await beginOn(stateDir, web, "lock", { text: lockHolder, words: [`${folder}/data/lock-${web}`] });
     programs.defer(async () => void (await holder.end()));
-    if ((await waitUntil(60, async () => (await holder.read()) !== "")) === null)
+    if ((await measureWait(60, async () => (await holder.read()) !== "")) === null)
       throw new Error(`${web} gets no lock`);
   }
   const client = await beginOn(stateDir, "lb1", "files", {
@@ -54,7 +54,7 @@ export async function openFileUsers(harness: Harness) {
   async function waitForTurns() {
     let history = parseFileHistory(await client.read());
     const { length } = history;
-    const waited = await waitUntil(120, async () => {
+    const waited = await measureWait(120, async () => {
       history = parseFileHistory(await client.read());
       const tries = history.slice(length).filter((request) => request.action === "try-lock" && isAnswered(request));
       return new Set(tries.map(({ name }) => name)).size === webs.length;

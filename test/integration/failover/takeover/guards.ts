@@ -10,6 +10,7 @@ import { withKey } from "../../../../src/core/cluster/secrets.ts";
 import { generateSecrets } from "../../../../src/store/generate.ts";
 import { freePort } from "../../../harness/nodes/sshd.ts";
 import { listens } from "../../cluster/pair/programs/fencing/agent.ts";
+import { eventually } from "../../../harness/test-run/eventually.ts";
 
 type Index = 1 | 2;
 const both = [1, 2] as const;
@@ -56,10 +57,6 @@ def sync_on_node(_):
         raise OSError(errno.ENOSPC, "No space left on device")
 os.fsync = sync_on_node
 `;
-
-/** Waits until an assertion holds. */
-export const eventually = <T>(check: () => T | Promise<T>): Promise<T> =>
-  vi.waitFor(check, { timeout: 50_000, interval: 100 });
 
 async function end(child: ChildProcess | undefined): Promise<void> {
   if (child?.exitCode === null && child.signalCode === null && child.kill("SIGKILL")) await once(child, "exit");

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Index } from "../../../../../harness/database/mariadb-pair.ts";
 import { present } from "../../../../../harness/rendered-files.ts";
 import { unprotectedTables } from "../../../../../../src/cluster/database/ops/facts/unprotected-tables.ts";
-import { eventually } from "../../../../failover/takeover/guards.ts";
+import { eventually } from "../../../../../harness/test-run/eventually.ts";
 import { startServingPair, type GuardedPair } from "./guarded-pair.ts";
 
 const here = ["mariadbd", "mariadb-install-db", "crm_attribute", "cibadmin"].every((program) => present(program));

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { present } from "../../../../../harness/rendered-files.ts";
 import { describeEvents, parseStatuses, selectStatuses } from "../../../../../harness/database/scheduled-events.ts";
-import { eventually } from "../../../../failover/takeover/guards.ts";
+import { eventually } from "../../../../../harness/test-run/eventually.ts";
 import { startGuardedPair, type GuardedPair } from "./guarded-pair.ts";
 import type { Index } from "../../../../../harness/database/mariadb-pair.ts";
 

@@ -2,7 +2,8 @@ import { existsSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { expect } from "vitest";
 import { readNodeProgram } from "../../../../../../src/core/cluster/node-program.ts";
 import { databaseState } from "../../../../../../src/cluster/database/ops/facts/database.ts";
-import { eventually, startGuards } from "../../../../failover/takeover/guards.ts";
+import { startGuards } from "../../../../failover/takeover/guards.ts";
+import { eventually } from "../../../../../harness/test-run/eventually.ts";
 import { startPair, type Index } from "../../../../../harness/database/mariadb-pair.ts";
 import { validate } from "../../../../../harness/rendered-files.ts";
 

@@ -9,7 +9,7 @@ import { databaseSessions } from "../../../../../../src/cluster/database/ops/fac
 import { openTransactions } from "../../../../../../src/cluster/database/ops/facts/open-transactions.ts";
 import { readNodeProgram } from "../../../../../../src/core/cluster/node-program.ts";
 import { desiredItem } from "../../../../../../src/core/cluster/operation.ts";
-import { eventually } from "../../../../failover/takeover/guards.ts";
+import { eventually } from "../../../../../harness/test-run/eventually.ts";
 import { startGuardedPair, type GuardedPair } from "./guarded-pair.ts";
 
 const ownSettings = [

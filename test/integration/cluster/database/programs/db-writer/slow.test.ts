@@ -10,7 +10,7 @@ import { present } from "../../../../../harness/rendered-files.ts";
 import { freePort } from "../../../../../harness/nodes/sshd.ts";
 import { endedSessionNote, hostState } from "../../../../../../src/cluster/machine/ops/facts/host.ts";
 import { readNodeProgram } from "../../../../../../src/core/cluster/node-program.ts";
-import { eventually } from "../../../../failover/takeover/guards.ts";
+import { eventually } from "../../../../../harness/test-run/eventually.ts";
 import { startServingPair, type GuardedPair } from "./guarded-pair.ts";
 
 const here = ["mariadbd", "mariadb-install-db", "crm_attribute", "cibadmin"].every((program) => present(program));

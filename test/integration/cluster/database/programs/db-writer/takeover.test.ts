@@ -6,7 +6,7 @@ import { existsSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { canAcknowledge, sampleQuery, samplesIn } from "../../../../../harness/lab/sampler.ts";
 import { present } from "../../../../../harness/rendered-files.ts";
-import { eventually } from "../../../../failover/takeover/guards.ts";
+import { eventually } from "../../../../../harness/test-run/eventually.ts";
 import { startGuardedPair, type GuardedPair } from "./guarded-pair.ts";
 import type { Index } from "../../../../../harness/database/mariadb-pair.ts";
 
