@@ -7,7 +7,7 @@ import type { Capacity } from "../../src/core/monitoring/capacity.ts";
 import { minuteMs } from "../../src/core/util/time-units.ts";
 import { nameResource } from "../../src/features/hosting/capacity/resources.ts";
 import { ownFiles } from "../../src/features/hosting/sites/ops/site-folders.ts";
-import { agent, countServed, requestPage } from "./scenarios/visitors.ts";
+import { agent, countServed, askLabSite } from "./scenarios/visitors.ts";
 
 /**
  * `npm run trial -- capacity [PART…]`: three loads run at half of their limit in the small lab. `/cluster capacity` must name what
@@ -34,7 +34,7 @@ async function measureLimit(path: string): Promise<number> {
   const end = begun + seconds * 1000;
   const keepVisiting = async () => {
     const answers = [];
-    while (performance.now() < end) answers.push(await requestPage(lab, "store", path, { patienceMs: 30_000 }));
+    while (performance.now() < end) answers.push(await askLabSite(lab, "store", path, { patienceMs: 30_000 }));
     return answers.filter(({ at, ms }) => at + ms > begun && at + ms <= end);
   };
   return countServed((await Promise.all(Array.from({ length: 26 }, keepVisiting))).flat()) / seconds;
@@ -50,7 +50,7 @@ async function tryLoad(name: string, { scarcest, php }: (typeof loads)["web"]) {
   const answers = await sendLoadDuring(
     () => setTimeout(from + pointMs + 20_000 - Date.now()),
     perSecond,
-    () => requestPage(lab, "store", path),
+    () => askLabSite(lab, "store", path),
   );
   const { data } = await lab.type(`/cluster capacity demo since ${new Date(from).toISOString().slice(0, 16)}Z`);
   const { factor, peaks, advice } = data as Capacity & { readonly advice: { readonly command: string } | null };

@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import type { LabInUse } from "../../harness/lab/in-use/lab-in-use.ts";
 import { countStatuses, sendLoadDuring, type Answer } from "../../harness/serving/load.ts";
-import { agent, areAllServed, describeAnswers, findLongestMs, placeOrder, requestPage } from "./visitors.ts";
+import { agent, areAllServed, describeAnswers, findLongestMs, placeOrder, askLabSite } from "./visitors.ts";
 
 /**
  * Visitors order while the active database moves. 60 orders a second alone fill two cores that run nine nodes, and then wait over 2 s
@@ -25,12 +25,12 @@ export async function moveDatabase(lab: LabInUse) {
  * route to it, and says so. That may last a second at most.
  */
 async function visitAcrossMove(lab: LabInUse, page: string): Promise<Answer> {
-  const first = await requestPage(lab, "news", page);
+  const first = await askLabSite(lab, "news", page);
   if (first.status !== 0) return first;
-  const second = await requestPage(lab, "news", page, { agent: false });
+  const second = await askLabSite(lab, "news", page, { agent: false });
   if (second.errorCode !== "ENETUNREACH") return second;
   await setTimeout(1000);
-  return requestPage(lab, "news", page, { agent: false });
+  return askLabSite(lab, "news", page, { agent: false });
 }
 
 /** A public and a private page of a second each are in demand while the address moves to a balancer whose cache is empty. */

@@ -10,7 +10,7 @@ import { ownFiles } from "../../../src/features/hosting/sites/ops/site-folders.t
 import { findConcerns } from "../../../src/features/hosting/traffic/checks/load.ts";
 import { mayLackNodes } from "../../../src/features/nights/checks/proofs.ts";
 import { listOpenAlerts, type OpenAlert } from "./alerts.ts";
-import { areAllServed, countServed, describeAnswers, findLongestMs, placeOrder, requestPage } from "./visitors.ts";
+import { areAllServed, countServed, describeAnswers, findLongestMs, placeOrder, askLabSite } from "./visitors.ts";
 import { nameResource } from "../../../src/features/hosting/capacity/resources.ts";
 import type { Capacity } from "../../../src/core/monitoring/capacity.ts";
 
@@ -31,9 +31,9 @@ export async function sendRush(lab: LabInUse) {
     await lab.type("/cluster status demo");
   };
   const rush = () => Promise.all([waitForAlert(), setTimeout(30_000)]);
-  const answers = await sendLoadDuring(rush, 5 * capacity, () => requestPage(lab, "store", slowPath));
+  const answers = await sendLoadDuring(rush, 5 * capacity, () => askLabSite(lab, "store", slowPath));
   await setTimeout(Math.max(0, (answers.at(-1)?.at ?? 0) + 5000 - performance.now()));
-  const afterwards = await sendLoadFor(2, 5, () => requestPage(lab, "store", "/"));
+  const afterwards = await sendLoadFor(2, 5, () => askLabSite(lab, "store", "/"));
   const ofCapacity = countServed(answers) / (answers.length / 5);
   // The others have left.
   const hasNoErrors = answers.every(({ status }) => status === 200 || status === 0);
@@ -66,7 +66,7 @@ export async function askForCapacity(lab: LabInUse) {
   await sendLoadDuring(
     () => named,
     0.9 * capacity,
-    () => requestPage(lab, "store", slowPath),
+    () => askLabSite(lab, "store", slowPath),
   );
   return { ok: (await named) !== null };
 }
@@ -78,7 +78,7 @@ export async function sendBurst(lab: LabInUse) {
   await lab.harness.runOnWeb(`truncate -s 15M ${file}; chmod 644 ${file}`);
   const [transfers, ...answers] = await Promise.all([
     lab.harness.run("admin1", `${curl}/large.zip & head -c 15M /dev/zero | ${curl}/slow.php?ms=0 -F file=@-; wait $!`),
-    ...Array.from({ length: 10 * capacity }, () => requestPage(lab, "store", slowPath, { patienceMs: 60_000 })),
+    ...Array.from({ length: 10 * capacity }, () => askLabSite(lab, "store", slowPath, { patienceMs: 60_000 })),
   ]);
   await lab.harness.runOnWeb(`rm ${file}`);
   return { ok: areAllServed(answers) && transfers === "200 200 ", statuses: countStatuses(answers), transfers };
@@ -90,12 +90,12 @@ export async function sendCrowd(lab: LabInUse, { pages, atOnce, ms }: Record<"pa
   const question = { patienceMs: 60_000, localAddress: uplink(lab.harness.lab.net).stranger };
   const askInTurn = async () => {
     for (let count = 0; count < pages / atOnce; count++)
-      crowd.push(await requestPage(lab, "store", `/slow.php?ms=${ms}`, question));
+      crowd.push(await askLabSite(lab, "store", `/slow.php?ms=${ms}`, question));
   };
   const others = await sendLoadDuring(
     () => Promise.all(Array.from({ length: atOnce }, askInTurn)),
     4,
-    () => requestPage(lab, "store", "/"),
+    () => askLabSite(lab, "store", "/"),
   );
   const othersMs = findLongestMs(others);
   return {
@@ -108,13 +108,13 @@ export async function sendCrowd(lab: LabInUse, { pages, atOnce, ms }: Record<"pa
 
 /** The cached site gets 90 visitors a second for pages of 30 s. Its front page stays in the cache. */
 export async function hangNeighbour(lab: LabInUse) {
-  await requestPage(lab, "news", "/");
+  await askLabSite(lab, "news", "/");
   const [hanging, cached, neighbour] = await Promise.all([
     sendLoadFor(50, 90, (number) =>
-      requestPage(lab, "news", `/slow.php?ms=30000&page=${number}`, { patienceMs: 60_000 }),
+      askLabSite(lab, "news", `/slow.php?ms=30000&page=${number}`, { patienceMs: 60_000 }),
     ),
-    sendLoadFor(50, 2, () => requestPage(lab, "news", "/")),
-    sendLoadFor(50, 5, () => requestPage(lab, "store", "/")),
+    sendLoadFor(50, 2, () => askLabSite(lab, "news", "/")),
+    sendLoadFor(50, 5, () => askLabSite(lab, "store", "/")),
   ]);
   return {
     ok: areAllServed(neighbour) && areAllServed(cached),
@@ -130,7 +130,7 @@ async function addGreedyPage(lab: LabInUse, name: string, code: string) {
   const file = `${ownFiles(usualSites[1])}/${name}`;
   await lab.harness.runOnWeb(`cat >${file}; chmod 644 ${file}`, `<?php ${code} sleep(5); http_response_code(507);`);
   return {
-    ask: () => requestPage(lab, "news", `/${name}`, { method: "POST", patienceMs: 90_000 }),
+    ask: () => askLabSite(lab, "news", `/${name}`, { method: "POST", patienceMs: 90_000 }),
     [Symbol.asyncDispose]: async () => void (await lab.harness.runOnWeb(`rm ${file}`)),
   };
 }

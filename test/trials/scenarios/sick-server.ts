@@ -6,7 +6,7 @@ import { fillSites, usualSites } from "../../harness/lab/in-use/sites.ts";
 import { parseAlertKey } from "../../../src/core/monitoring/alert-kinds.ts";
 import { ownFiles } from "../../../src/features/hosting/sites/ops/site-folders.ts";
 import { listOpenAlerts } from "./alerts.ts";
-import { describeAnswers, requestPage } from "./visitors.ts";
+import { describeAnswers, askLabSite } from "./visitors.ts";
 
 /** Breaks web2, and returns what heals it. */
 type Sickness = (lab: LabInUse) => Promise<() => Promise<unknown>>;
@@ -55,7 +55,7 @@ export async function sickenServer(lab: LabInUse, sicken: Sickness) {
     );
   };
   const answers = await sendLoadDuring(play, 30, async () => {
-    const answer = await requestPage(lab, "store", "/", { patienceMs: 20_000 });
+    const answer = await askLabSite(lab, "store", "/", { patienceMs: 20_000 });
     lately.push(answer.body);
     return answer;
   });
@@ -98,7 +98,7 @@ export async function breakSite(lab: LabInUse) {
     await fillSites(harness);
     await measureWait(60, async () => !(await isReported()));
   };
-  await sendLoadDuring(play, 4, () => requestPage(lab, "store", "/"));
+  await sendLoadDuring(play, 4, () => askLabSite(lab, "store", "/"));
   return {
     ok: (found.alertSeconds ?? Infinity) <= 30 && found.ejections === 0,
     ...found,

@@ -28,7 +28,7 @@ export const withSlowPage =
 export const agent = new Agent({ keepAlive: true, timeout: 3000 });
 
 /** A visitor who waits five seconds. */
-export const requestPage = (
+export const askLabSite = (
   { address }: LabInUse,
   site: string,
   path: string,
@@ -43,7 +43,7 @@ export const requestPage = (
 
 export async function placeOrder(lab: LabInUse): Promise<Answer> {
   const name = randomBytes(8).toString("hex");
-  const answer = await requestPage(lab, "store", `/?order=${name}`, { method: "POST", patienceMs: 90_000 });
+  const answer = await askLabSite(lab, "store", `/?order=${name}`, { method: "POST", patienceMs: 90_000 });
   if (answer.status === 200) lab.orders.get("store")?.push(name);
   return answer;
 }
