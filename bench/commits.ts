@@ -8,7 +8,9 @@ import { present, renderedFiles } from "../test/harness/rendered-files.ts";
 import { findPercentile, roundTo } from "./serve/figures.ts";
 
 /** The speed of shared processors changes within seconds, so turns are short. */
-const [roundCount, turnCount, turnMs] = [9, 15, 200];
+const roundCount = 9;
+const turnCount = 15;
+const turnMs = 200;
 /** Without a pause in which a standby could catch up. */
 const steadySeconds = 15;
 const sizes = ["--innodb-buffer-pool-size=256M", "--innodb-log-file-size=96M"];
@@ -111,7 +113,9 @@ async function compare() {
       range: [Math.min(...ratios), Math.max(...ratios)],
     };
   };
-  const [own, mutual, plain] = [compareWith(0), compareWith(1), compareWith(2)];
+  const own = compareWith(0);
+  const mutual = compareWith(1);
+  const plain = compareWith(2);
   await runSysbench(pairs.nonet, `--time=${steadySeconds}`, "run");
   return {
     per_s: own.rate,

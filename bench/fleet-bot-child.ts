@@ -71,7 +71,10 @@ const countRound = createMonitorMetrics(openMetrics());
 const seen = { clusters: 0, verdicts: new Set<string>() };
 const monitor = new Monitor(
   {
-    ...{ services, monitorStore: engine.monitorStore, mutes: engine.mutes, features },
+    services,
+    monitorStore: engine.monitorStore,
+    mutes: engine.mutes,
+    features,
     settings: () => ({ interval: 5, off: [] }),
     record: (...samples) => state.metricHistory.add(...samples),
     onRound: (round) => {
@@ -122,7 +125,8 @@ async function round(milliseconds: number): Promise<BotRound> {
 
 /** Measures work between two firings of a timer, also where others use the processor. Returns how to end it. */
 function longestWork(): () => number {
-  let [last, most] = [process.threadCpuUsage(), 0];
+  let last = process.threadCpuUsage();
+  let most = 0;
   const timer = setInterval(() => {
     const now = process.threadCpuUsage();
     most = Math.max(most, now.user + now.system - last.user - last.system);

@@ -76,7 +76,12 @@ function lineOf({ store, instances, clusters }: Bots, warm: boolean, observation
   const median = (of: (look: Look) => number) =>
     observations.map(of).toSorted((a, b) => a - b)[observations.length >> 1];
   return {
-    ...{ bench: "fleet", store, instances, clusters, nodes: clusters * 9, warm },
+    bench: "fleet",
+    store,
+    instances,
+    clusters,
+    nodes: clusters * 9,
+    warm,
     ms: median(({ ms }) => ms),
     max_ms: Math.max(...observations.map(({ ms }) => ms)),
     cpu_ms: median((look) => sum(look.rounds.map(({ cpuMs }) => cpuMs))),
@@ -104,16 +109,24 @@ async function begin({ store, instances, clusters }: Bots, children: ChildProces
     children.push(child);
     return [child, await request(child, settings)] as const;
   };
-  const [host, user] = [newKeyPair(), newKeyPair()];
+  const host = newKeyPair();
+  const user = newKeyPair();
   const [nodes, ports] = await start("fleet-nodes-child.ts", {
-    ...{ hostKey: host.privateKey.reveal(), allowed: user.publicKey, latencyMs },
+    hostKey: host.privateKey.reveal(),
+    allowed: user.publicKey,
+    latencyMs,
   });
   const databaseUrl = store === "sqlite" ? null : (await (await postgresServer()).database()).reveal();
   const open: ChildProcess[] = [];
   while (open.length < instances) {
     const bots = {
-      ...{ stateDir: freshDir(), databaseUrl, clusters, first: open.length === 0 },
-      ...{ key: user.privateKey.reveal(), hostKey: host.publicKey, ports: ports as BotSettings["ports"] },
+      stateDir: freshDir(),
+      databaseUrl,
+      clusters,
+      first: open.length === 0,
+      key: user.privateKey.reveal(),
+      hostKey: host.publicKey,
+      ports: ports as BotSettings["ports"],
     };
     const [bot] = await start("fleet-bot-child.ts", bots, await botFlags());
     open.push(bot);

@@ -32,12 +32,14 @@ export async function* importArchives(part: string): AsyncGenerator<object> {
         const least = first.get(step) ?? { peak, perMb };
         first.set(step, least);
         yield {
-          ...{ bench: "import", archive_mb: megabytes, step, peak_mb: Math.round(peak), seconds: Math.round(seconds) },
-          ...{
-            cpu_ms_per_mb: round(perMb),
-            peak_vs_first: round(peak / least.peak),
-            cpu_per_mb_vs_first: round(perMb / least.perMb),
-          },
+          bench: "import",
+          archive_mb: megabytes,
+          step,
+          peak_mb: Math.round(peak),
+          seconds: Math.round(seconds),
+          cpu_ms_per_mb: round(perMb),
+          peak_vs_first: round(peak / least.peak),
+          cpu_per_mb_vs_first: round(perMb / least.perMb),
         };
       }
     }
@@ -50,7 +52,8 @@ export async function* importArchives(part: string): AsyncGenerator<object> {
 const round = (value: number): number => Math.round(value * 10) / 10;
 
 function* bringIn(folder: string, pair: Pair, megabytes: number) {
-  const [inbox, home] = [join(folder, "import"), join(folder, "home")];
+  const inbox = join(folder, "import");
+  const home = join(folder, "home");
   for (const each of [inbox, home]) mkdirSync(each);
   packSite(join(folder, "packed"), join(inbox, "site.tar.gz"), megabytes);
   const port = pair.sql(1, "SELECT @@port");

@@ -40,7 +40,8 @@ function createOpener(name: string, command: readonly string[], render: typeof r
     const url = `https://127.0.0.1:${balancer.port}`;
     await pollUntil(`${name} answers`, async () => (await askContender({ url }, "/")).status !== 0);
 
-    const [running, lastWeb] = [owner.move(), webs.at(-1)];
+    const running = owner.move();
+    const lastWeb = webs.at(-1);
     return {
       name,
       url,

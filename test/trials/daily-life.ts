@@ -14,7 +14,8 @@ import { uplink } from "../../packages/lab/src/network.ts";
  * `npm run trial -- daily-life [PART…]`: two sites in the lab send mail through a relay that fails, are visited during failovers and a flood of
  * logins, become slow, are paused and are copied. A line of JSON for each part says how it went.
  */
-const [user, password] = ["nonet", `it's a "pass" \\ word #1`];
+const user = "nonet";
+const password = `it's a "pass" \\ word #1`;
 const sites = [
   { name: "shop", domains: ["shop.example.org"], cache: true },
   { name: "blog", domains: ["blog.example.org"] },

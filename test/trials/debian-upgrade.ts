@@ -71,7 +71,9 @@ async function upgrade(harness: Harness): Promise<object> {
   const seconds = Math.round((performance.now() - begun) / 1000);
   ended.abort();
   const started = await writers;
-  const [pages, visits, written] = [await endPages(), await endVisits(), await started?.finish()];
+  const pages = await endPages();
+  const visits = await endVisits();
+  const written = await started?.finish();
   await endPreference();
   if (typeof outcome === "string" || written?.lost !== 0) process.exitCode = 1;
   return {

@@ -66,7 +66,8 @@ async function measure(pair: Pair, tables: number, pace: ComparisonPace = fullPa
   const log = join(pair.root, "usage");
   rmSync(log, { force: true });
   const readSeconds = () => readServerSeconds(pair, 1) + readServerSeconds(pair, 2);
-  const [usedBefore, began] = [readSeconds(), performance.now()];
+  const usedBefore = readSeconds();
+  const began = performance.now();
   let botBytes = 0;
   const report = () => void (botBytes = Math.max(botBytes, process.memoryUsage.rss()));
   const found = await comparePair(pair, { pace, report, wrapper: ["time", "-a", "-o", log, "-f", "%U %S %M"] });
@@ -94,7 +95,8 @@ async function measureWriters(pair: Pair): Promise<void> {
   for (let writer = 0; writer < Number(values.writers); writer++) await pair.client(1, loop);
   const countCommits = () => Number(pair.sql(1, "SELECT SUBSTRING_INDEX(@@gtid_binlog_pos, '-', -1)"));
   const measureRate = async (work: () => Promise<unknown>) => {
-    const [commits, began] = [countCommits(), performance.now()];
+    const commits = countCommits();
+    const began = performance.now();
     await work();
     return Math.round(((countCommits() - commits) * 1000) / (performance.now() - began));
   };
@@ -132,7 +134,8 @@ for (const [megabytes, tables] of [
 ] as const) {
   if (Number(megabytes) * tables === 0) continue;
   const { seconds, cpuSeconds, nodeMb, botMb } = await measureSize(megabytes, tables);
-  const [times, cpuTimes] = [seconds / small.seconds, cpuSeconds / small.cpuSeconds];
+  const times = seconds / small.seconds;
+  const cpuTimes = cpuSeconds / small.cpuSeconds;
   check(times <= 12, `at most twelve times the time: ${times.toFixed(1)}, in CPU seconds ${cpuTimes.toFixed(1)}`);
   check(nodeMb <= 1.1 * small.nodeMb && botMb <= 1.1 * small.botMb, "no more memory, within a tenth");
 }

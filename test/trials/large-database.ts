@@ -106,7 +106,8 @@ async function measureShape(shape: Shape): Promise<Map<string, Cost>> {
 }
 
 function compareCosts(title: string, cost: Cost, base: Cost): void {
-  const [wall, cpu] = [cost.seconds / base.seconds, cost.cpuSeconds / base.cpuSeconds];
+  const wall = cost.seconds / base.seconds;
+  const cpu = cost.cpuSeconds / base.cpuSeconds;
   const isMet = Math.max(wall, cpu) <= mostTimes && cost.nonetMb <= base.nonetMb * memoryTolerance;
   const figures = `${wall.toFixed(1)} times the time, ${cpu.toFixed(1)} times the CPU, ${cost.nonetMb} MB for ${base.nonetMb} MB`;
   console.log(`${isMet ? "ok" : "MISSED"}: ${title}: ${figures}`);

@@ -47,7 +47,8 @@ async function follow(user: string) {
   copyFileSync(join(packed, archive), join(home, archive));
   await installAuthority("the trial", report);
   const authority = await startAuthority({ folder: packed, httpPort: 80 });
-  const [hostsFile, rootFile] = [join(home, "hosts"), join(home, "roots.pem")];
+  const hostsFile = join(home, "hosts");
+  const rootFile = join(home, "roots.pem");
   const pointDomainTo = (address: string) => {
     writeFileSync(hostsFile, `${readFileSync("/etc/hosts", "utf8")}\n${address} ${site.domain}\n`);
     return authority.leadTo(address);
@@ -61,8 +62,14 @@ async function follow(user: string) {
   execFileSync("chown", ["-R", user, home]);
   const variables = {
     ...Object.fromEntries(forNpm),
-    ...{ HOME: home, USER: user, PATH: "/usr/local/bin:/usr/bin:/bin", TERM: "xterm", PS1: "[$?] $ " },
-    ...{ LINODE_API_URL: lab.apiUrl, LINODE_FENCE_URL: lab.fencing.url, SLACK_API_URL: slack.apiUrl },
+    HOME: home,
+    USER: user,
+    PATH: "/usr/local/bin:/usr/bin:/bin",
+    TERM: "xterm",
+    PS1: "[$?] $ ",
+    LINODE_API_URL: lab.apiUrl,
+    LINODE_FENCE_URL: lab.fencing.url,
+    SLACK_API_URL: slack.apiUrl,
     NODE_EXTRA_CA_CERTS: rootFile,
   };
   const asUser = ["setpriv", `--reuid=${user}`, "--regid=nogroup", "--clear-groups"];

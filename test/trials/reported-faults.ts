@@ -57,7 +57,8 @@ for (const name of names) {
 
 const agent = new Agent({ keepAlive: true });
 async function ask(site: string, number: number): Promise<Answer> {
-  const [file, product] = ["/style.css", `/product/${number}`];
+  const file = "/style.css";
+  const product = `/product/${number}`;
   const path = ["/", file, product, file, "/", file, product, file, "/", "/checkout"][number % 10];
   const question = {
     agent,

@@ -38,7 +38,8 @@ removeAtExit(folder);
 // Bots and the provider keep their sockets there.
 process.env["TMPDIR"] = folder;
 checkOut(release, join(folder, "old"));
-const [old, today] = [await loadVersion(join(folder, "old")), await loadVersion()];
+const old = await loadVersion(join(folder, "old"));
+const today = await loadVersion();
 const watch = await watchSteps(old);
 
 const isTried = (name: string) =>

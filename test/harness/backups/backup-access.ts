@@ -15,6 +15,10 @@ const buckets = Object.fromEntries(
 
 /** Where a cluster has its backups whose nodes are simulated. */
 export const aBackupAccess: BackupAccess = {
-  ...{ endpoint: "https://storage.example.org", region: null, lock: null, buckets },
-  ...{ nodePassword: new Secret("for-nodes"), sheetPassword: new Secret("for-the-sheet") },
+  endpoint: "https://storage.example.org",
+  region: null,
+  lock: null,
+  buckets,
+  nodePassword: new Secret("for-nodes"),
+  sheetPassword: new Secret("for-the-sheet"),
 };

@@ -36,14 +36,21 @@ export async function openBackupRepository(kind: "databases" | "files") {
   writeFileSync(file, JSON.stringify(settings));
   const env = {
     ...process.env,
-    ...{ RESTIC_REPOSITORY: repository, RESTIC_PASSWORD: "node", RESTIC_CACHE_DIR: join(root, "cache") },
-    ...{ AWS_ACCESS_KEY_ID: accessKey, AWS_SECRET_ACCESS_KEY: secretKey },
+    RESTIC_REPOSITORY: repository,
+    RESTIC_PASSWORD: "node",
+    RESTIC_CACHE_DIR: join(root, "cache"),
+    AWS_ACCESS_KEY_ID: accessKey,
+    AWS_SECRET_ACCESS_KEY: secretKey,
   };
   const restic = async (...words: string[]): Promise<string> =>
     (await run("restic", ["--quiet", ...words], { env })).stdout;
   createRepository(bucket, kind, "node");
   return {
-    ...{ storage, bucket, root, accessKey, restic },
+    storage,
+    bucket,
+    root,
+    accessKey,
+    restic,
     /** Runs a program with the settings of the node; returns what it printed. */
     program: async (name: string, ...words: string[]): Promise<string> =>
       (await run("python3", ["-B", join(programs, name), file, ...words], { env: { ...process.env, TMPDIR: root } }))

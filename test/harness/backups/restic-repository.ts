@@ -24,7 +24,9 @@ function seal(keys: Buffer, content: object): Buffer {
  * processor at each call.
  */
 export function createRepository(bucket: Bucket, path: string, password: string): void {
-  const [master, salt, cost] = [randomBytes(64), randomBytes(64), { N: 128, r: 1, p: 1 }];
+  const master = randomBytes(64);
+  const salt = randomBytes(64);
+  const cost = { N: 128, r: 1, p: 1 };
   const part = (from: number, to: number) => master.subarray(from, to).toString("base64");
   const data = seal(scryptSync(password, salt, 64, cost), {
     encrypt: part(0, 32),

@@ -48,7 +48,8 @@ export interface WatchedNodes {
 /** Makes them. */
 export function watchedNodes(cluster: Cluster): WatchedNodes {
   const states = new Map(cluster.nodes.map((node) => [node.name, stateOf(cluster, node.name)]));
-  const [dead, slow] = [new Set<string>(), new Set<string>()];
+  const dead = new Set<string>();
+  const slow = new Set<string>();
   const needsMs = new Map<string, number>();
   const machines = new Map<string, string>();
   const routes: WatchedNodes["routes"] = new Map();
@@ -133,7 +134,14 @@ export function watchedNodes(cluster: Cluster): WatchedNodes {
   } as unknown as Cloud;
   const nodes: WatchedNodes = {
     reached: { connect, cloud },
-    ...{ dead, slow, needsMs, machines, routes, failures, trips, now: () => Date.now() },
+    dead,
+    slow,
+    needsMs,
+    machines,
+    routes,
+    failures,
+    trips,
+    now: () => Date.now(),
     tell: (node, fact, change) =>
       void changes.set(`${node} ${fact}`, (observed) =>
         observed.known ? { known: true, value: change(observed.value as never) } : observed,

@@ -35,7 +35,9 @@ export async function typeLine(line: string, setting: Setting = {}): Promise<Typ
   const { allowed = Object.keys(clusters) } = setting;
   const blueprint = async (name: string) =>
     Blueprint.parse({
-      ...{ name, operators: ["192.0.2.1/32"], regions: { cluster: "eu-central", admin: "fr-par" } },
+      name,
+      operators: ["192.0.2.1/32"],
+      regions: { cluster: "eu-central", admin: "fr-par" },
       sites: clusters[name]?.map((site) => ({ name: site, domains: [`${site}.example.org`] })),
     });
   const reached = new Error("the command is carried out");

@@ -143,9 +143,14 @@ export const timeline: TimelineDrawing = {
 
 /** A crawler comes at 12:05, and pages become slow and fail. */
 const traffic: TrafficDrawing = {
-  ...{ kind: "traffic", site: "shop", from: noon, to: noon + 10 * minute },
+  kind: "traffic",
+  site: "shop",
+  from: noon,
+  to: noon + 10 * minute,
   today: [310, 295, 330, 320, 340, 610, 880, 930, 905, 920].map((requests) => ({
-    ...{ requests, errors: Math.max(0, Math.round((requests - 700) / 15)), p95Ms: Math.round(requests ** 2 / 500) },
+    requests,
+    errors: Math.max(0, Math.round((requests - 700) / 15)),
+    p95Ms: Math.round(requests ** 2 / 500),
   })),
   yesterday: [290, 305, 280, 315, 300, 325, 310, 295, 330, 305].map((requests) => ({
     requests,

@@ -33,10 +33,8 @@ export async function openCamera(
 ): Promise<Camera> {
   if (browserPath === undefined) throw new Error("There is no Chromium on this machine.");
   const browser = await chromium.launch({ executablePath: browserPath, args: ["--no-sandbox"] });
-  const [inSlack, inDiscord] = [
-    await pageAt(browser, slack.url, { width, height: cardHeight }),
-    await pageAt(browser, discord.url, { width, height: cardHeight }),
-  ];
+  const inSlack = await pageAt(browser, slack.url, { width, height: cardHeight });
+  const inDiscord = await pageAt(browser, discord.url, { width, height: cardHeight });
   const capture = async (page: Page, file: string, selector: string, text: string) => {
     await page.locator(selector).getByText(text).first().waitFor();
     // Not `waitForFunction`, whose code the content policy of Slack's stand-in forbids.

@@ -29,7 +29,10 @@ export function createFakeHost(root: string): FakeHost {
   const paths = servicePathsIn(root);
   const calls: string[] = [];
   const host: FakeHost = {
-    ...{ paths, calls, onStart: () => undefined, say: () => undefined },
+    paths,
+    calls,
+    onStart: () => undefined,
+    say: () => undefined,
     async run(program, args) {
       calls.push([program, ...args].join(" "));
       if (program === "getent") throw serviceError("no such user");

@@ -50,7 +50,8 @@ export function openPty(command: readonly string[], width: number, timeoutMs = 6
 /** What a terminal shows that was given this; as many control sequences as a prompt and a card use, and no scrolling. */
 function screenOf(written: string, width: number): string[] {
   const lines: string[][] = [[]];
-  let [row, column] = [0, 0];
+  let row = 0;
+  let column = 0;
   const line = () => (lines[row] ??= []);
   // oxlint-disable-next-line no-control-regex -- control sequences are what this is about
   for (const [token, , count, letter] of written.matchAll(/(\u001B\[\??([\d;]*)([A-Za-z]))|[^]/gu)) {

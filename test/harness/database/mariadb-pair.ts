@@ -94,7 +94,8 @@ export async function startPair(
   installClient(join(root, "client"));
   const port = await findFreePort();
   const servers = new Map<number, ChildProcess>();
-  const [peerAccess, cibFile] = [join(root, "peer.cnf"), join(root, "cib.xml")];
+  const peerAccess = join(root, "peer.cnf");
+  const cibFile = join(root, "cib.xml");
   writeFileSync(peerAccess, `[client]\nuser = replication\npassword = secret-r\nport = ${port}\n${withoutTls}`);
   const data = (index: number) => join(root, `data${index}`);
 
@@ -139,7 +140,8 @@ export async function startPair(
   const trySql = (index: number, text: string) => on(index, "exec mariadb --batch --skip-column-names", text);
 
   async function start(index: number, more: readonly string[] = []): Promise<void> {
-    const [socket, settings] = [join(root, `${index}.sock`), join(root, `${index}.cnf`)];
+    const socket = join(root, `${index}.sock`);
+    const settings = join(root, `${index}.cnf`);
     // A server deletes what it finds of others in its folder for temporary tables.
     const temporary = join(root, `temporary${index}`);
     const env = environment(index);

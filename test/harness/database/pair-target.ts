@@ -31,7 +31,8 @@ export function connectPair(pair: Pair, index: number, options: PairTargetOption
     });
     const stop = () => child.exitCode === null && child.signalCode === null && process.kill(-Number(child.pid));
     signal.addEventListener("abort", stop);
-    const [errors, ended] = [text(child.stderr), once(child, "close")];
+    const errors = text(child.stderr);
+    const ended = once(child, "close");
     let failure: unknown;
     void pipeline(input, child.stdin).catch((error: unknown) => (failure = error));
     try {

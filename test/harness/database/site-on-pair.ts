@@ -13,8 +13,10 @@ export type SiteOnPair = ReturnType<typeof addSite>;
 
 /** The site `shop` on the first server of a pair. Scripts of its web server and of the databases run here, without the sandbox. */
 export function addSite(pair: Pair) {
-  const [copies, inbox] = [join(pair.root, "copies"), join(pair.root, "import")];
-  const [inSite, settings] = [join(pair.root, "in_site"), join(pair.root, "backups.json")];
+  const copies = join(pair.root, "copies");
+  const inbox = join(pair.root, "import");
+  const inSite = join(pair.root, "in_site");
+  const settings = join(pair.root, "backups.json");
   for (const folder of [copies, inbox]) mkdirSync(folder);
   writeFileSync(inSite, '#!/bin/sh\nshift 3\nexec "$@"\n', { mode: 0o755 });
   pair.sql(

@@ -49,7 +49,8 @@ export class Visitor {
     const cards = (symbols: string) => this.findMessages(new RegExp(`[${symbols}]\\ufe0f?\\s*${title}`));
     const known = await this.#listIds();
     const isNew = this.chat.locator(`article${known.map((id) => `:not(${id})`).join("")}`);
-    const [asking, ended] = [cards("✋").and(isNew), cards("✓❌⚠–").and(isNew)];
+    const asking = cards("✋").and(isNew);
+    const ended = cards("✓❌⚠–").and(isNew);
     await start();
     for (;;) {
       const approve = asking.getByRole("button", { name: /^Approve/ });

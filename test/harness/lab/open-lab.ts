@@ -127,7 +127,8 @@ export async function openTrialLab({
 
   /** Gives a command and approves what it asks. */
   const type = async (text: string): Promise<Typed> => {
-    let [approvedAt, plan] = [performance.now(), ""];
+    let approvedAt = performance.now();
+    let plan = "";
     const {
       ok,
       verdict,
@@ -168,7 +169,13 @@ export async function openTrialLab({
   tls.setDefaultCACertificates([...tls.getCACertificates("default"), ca]);
   void bot.listen();
   return {
-    ...{ type, folder, address, ca, authority, harness, installation },
+    type,
+    folder,
+    address,
+    ca,
+    authority,
+    harness,
+    installation,
     /** The state folder of the bot. */
     demoDir,
     /** Of the lab. */

@@ -77,7 +77,9 @@ export async function startBalancer(
   render = renderedFiles,
 ): Promise<Balancer> {
   const folder = mkdtempSync(join(tmpdir(), "balancer-"));
-  const [http, https, health] = [await freePort(), await freePort(), await freePort()];
+  const http = await freePort();
+  const https = await freePort();
+  const health = await freePort();
   const changes = listChanges(folder, webs, { http, https, health });
   // Workers are nobody where root starts them.
   chmodSync(folder, 0o755);
@@ -103,7 +105,10 @@ export async function startBalancer(
   const isUp = [...words, "curl", "--silent", "--fail", `http://127.0.0.1:${health}/healthz`];
   await pollUntil("the balancer answers", () => run(enter, isUp).then(Boolean, () => false));
   return {
-    ...{ http, https, health, folder },
+    http,
+    https,
+    health,
+    folder,
     async install(of, known) {
       write(of, known);
       const [old] = workers();

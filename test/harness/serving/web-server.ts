@@ -31,7 +31,9 @@ export async function startWeb(cluster: Cluster, phpPort: number | null, root?: 
       ? [join(folder, "content"), join(folder, "sites")]
       : [join(root, contentPath), join(root, "srv/sites")];
   const [content = "", sites = ""] = places;
-  const [port, tlsPort, checkPort] = [await freePort(), await freePort(), await freePort()];
+  const port = await freePort();
+  const tlsPort = await freePort();
+  const checkPort = await freePort();
   const changes: readonly (readonly [string | RegExp, string])[] = [
     phpPort === null ? ["/run/sites", folder] : [/fastcgi_pass .*;/g, `fastcgi_pass 127.0.0.1:${phpPort};`],
     ...(phpPort === null ? [] : [[/access_by_lua_block .*php_pool.*/g, ""] as const]),

@@ -21,7 +21,8 @@ interface Template {
 export async function ageStore(store: Store, days: number, now: number): Promise<void> {
   const templates = await readTemplates(store);
   const isCheck = ({ run }: Template) => run["risk"] === "read";
-  const [checks, changes] = [templates.filter(isCheck), templates.filter((each) => !isCheck(each))];
+  const checks = templates.filter(isCheck);
+  const changes = templates.filter((each) => !isCheck(each));
   const last = await store.get("select max(place) as place from runs");
   let place = Number(last?.["place"] ?? 0);
   for (let day = days; day > 0; day -= 1) {
@@ -51,7 +52,10 @@ async function readTemplates(store: Store): Promise<readonly Template[]> {
 }
 
 const commandEntry = (command: string): AuditEntry => ({
-  ...{ kind: "command", actor: "alice", cluster: null, data: { command, channel: null } },
+  kind: "command",
+  actor: "alice",
+  cluster: null,
+  data: { command, channel: null },
 });
 
 async function copyRun(sql: Transaction, { run, events }: Template, at: number, place: number): Promise<void> {

@@ -21,8 +21,10 @@ function* generatePrimePairs(): Generator<readonly [bigint, bigint], never> {
 
 /** The modular inverse, by the extended Euclidean algorithm. */
 function invert(value: bigint, modulus: bigint): bigint {
-  let [remainder, nextRemainder] = [modulus, value];
-  let [factor, nextFactor] = [0n, 1n];
+  let remainder = modulus;
+  let nextRemainder = value;
+  let factor = 0n;
+  let nextFactor = 1n;
   while (nextRemainder !== 0n) {
     [factor, nextFactor] = [nextFactor, factor - (remainder / nextRemainder) * nextFactor];
     [remainder, nextRemainder] = [nextRemainder, remainder % nextRemainder];

@@ -33,7 +33,8 @@ test("everything comes back on a machine that nothing but the trial knows, and t
   expect(harness.script().changes.filter((change) => !change.startsWith("trial "))).toEqual([]);
   const proven = expect.any(Number) as number;
   expect(await harness.snapshot(backupTestSnapshot)).toMatchObject({
-    ...{ problem: null, sites: [{ name: "blog", problem: null, since: null, proven }] },
+    problem: null,
+    sites: [{ name: "blog", problem: null, since: null, proven }],
   });
 });
 

@@ -9,7 +9,9 @@ import { builtStage, titles } from "../main/cluster-harness.ts";
 
 const blog = { name: "blog", domains: ["blog.example.org"], app: "wordpress" };
 const shop = {
-  ...{ name: "shop", domains: ["shop.example.org"], source: { git: "git@git.example.org:shop.git" } },
+  name: "shop",
+  domains: ["shop.example.org"],
+  source: { git: "git@git.example.org:shop.git" },
   migrate: [["php", "migrate.php"]],
 };
 const harness = await builtStage(null, (blueprint) => Blueprint.parse({ ...blueprint, sites: [blog, shop] }));
@@ -96,8 +98,10 @@ test("the second server is ended, too, when the database cannot come back or the
 });
 
 const note = (since: string, until: string) => ({
-  ...{ at: Date.parse(until) / 1000, problem: "The bucket is full." },
-  ...{ since: Date.parse(since) / 1000, until: Date.parse(until) / 1000 },
+  at: Date.parse(until) / 1000,
+  problem: "The bucket is full.",
+  since: Date.parse(since) / 1000,
+  until: Date.parse(until) / 1000,
 });
 const notes = { logs: note("2026-12-01T00:00:00Z", "2026-12-02T00:00:00Z") };
 

@@ -9,7 +9,9 @@ import { openOnCall, type OnCallTeam } from "../../harness/two-chats/on-call.ts"
 
 const minute = 60_000;
 const onCall = {
-  ...{ channel: "ops", on: ["watch", "failed"], mention: ["alice"] },
+  channel: "ops",
+  on: ["watch", "failed"],
+  mention: ["alice"],
   // oxlint-disable-next-line unicorn/no-thenable -- a key of the configuration
   then: { after: "10m", mention: ["bob"] },
 };
@@ -42,7 +44,9 @@ it("pages at once, calls the next person after ten minutes, and follows what peo
   expect(paging.incidents).toMatchObject([{ summary: "demo: db1 is off", state: "triggered" }]);
   expect(paging.incidents[0]?.events[0]).toMatchObject({
     payload: {
-      ...{ severity: "critical", source: "demo", timestamp: "2026-01-01T00:00:00.000Z" },
+      severity: "critical",
+      source: "demo",
+      timestamp: "2026-01-01T00:00:00.000Z",
       custom_details: { what: "It answers nobody.", since: "00:00 UTC", "next step": "/cluster status demo" },
     },
     links: [

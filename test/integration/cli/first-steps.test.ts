@@ -57,7 +57,9 @@ test("/nonet COMMAND works outside of Slack too", () => {
 });
 
 test("the package says where it is connected, and serves the web console", async () => {
-  const [team, cwd, port] = [await openTeam(), freshDir(), await freePort()];
+  const team = await openTeam();
+  const cwd = freshDir();
+  const port = await freePort();
   writeFileSync(join(cwd, "nonet.yaml"), JSON.stringify({ ...teamFile, web: { port } }));
   const bot = spawn("nonet", ["start"], { cwd, env: { ...env, ...teamEnvironment(team) } });
   onTestFinished(async () => {

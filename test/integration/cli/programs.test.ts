@@ -99,7 +99,8 @@ test("an empty variable counts as not set", async () => {
 
 test("a store is encrypted with another key of one's own", async () => {
   const stateDir = mkdtempSync(join(tmpdir(), "programs-"));
-  const [old, next] = ["ab".repeat(32), "cd".repeat(32)];
+  const old = "ab".repeat(32);
+  const next = "cd".repeat(32);
   const readKey = async (key: string) => {
     const state = await openState({ stateDir, databaseUrl: null }, { NONET_KEY: key });
     const { publicKey } = await state.vault.botKey();

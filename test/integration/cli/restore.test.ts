@@ -24,8 +24,10 @@ const restore = (folder: string, file: string, { apiUrl, token }: DemoEnvironmen
   new Promise<{ readonly code: number; readonly output: string }>((done) => {
     const env = {
       ...process.env,
-      ...{ NONET_STATE_DIR: join(folder, "state"), LINODE_API_URL: apiUrl, NONET_CONFIG: "" },
-      ...{ LINODE_TOKEN: token.reveal() },
+      NONET_STATE_DIR: join(folder, "state"),
+      LINODE_API_URL: apiUrl,
+      NONET_CONFIG: "",
+      LINODE_TOKEN: token.reveal(),
     };
     execFile(process.execPath, [program, "restore", file], { cwd: folder, env }, (error, stdout, stderr) =>
       done({ code: Number(error?.code ?? 0), output: stdout + stderr }),
@@ -52,7 +54,8 @@ test("a bot that is gone comes back on another machine, and changes nothing befo
   onTestFinished(() => quick.remove());
   // The nodes outlive the bot.
   const environment = { ...quick, access: simulateNodes(0, createMachines()) };
-  const [old, folder] = [freshDir(), writeConfiguration()];
+  const old = freshDir();
+  const folder = writeConfiguration();
   const first = await openBotIn(environment, old);
   await first.type("/cluster build demo");
   expect(await first.type("/backup enable demo")).toMatchObject({ ok: true });

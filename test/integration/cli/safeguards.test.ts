@@ -35,7 +35,9 @@ it("the first build, the status and the doctor agree on what is missing", { time
   await type(`/backup sheet demo word=${word}`);
   expect(listNames(await askDoctor({ stateDir }))).toEqual(["service", "mail"]);
   expect(await type("/cluster status demo")).toMatchObject({
-    ...{ ok: true, verdict: "consistent", data: { missing: ["service", "mail"] } },
+    ok: true,
+    verdict: "consistent",
+    data: { missing: ["service", "mail"] },
     text: expect.stringMatching(/^Missing before production: service, mail\. nonet doctor/m),
   });
 });

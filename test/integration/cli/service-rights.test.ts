@@ -28,17 +28,19 @@ describe("nonet service install", () => {
     const before = process.umask(mask);
     onTestFinished(() => void process.umask(before));
     await installService(host, env);
-    const [open, secret] = ["644", "600"];
+    const open = "644";
+    const secret = "600";
     const modes = {
-      ...{
-        "taken-over": open,
-        "a.env": secret,
-        environment: secret,
-        "linode-token": secret,
-        "nonet-key": secret,
-        "nonet.yaml": open,
-      },
-      ...{ mine: "755", "mine/commands": "755", "mine/notes.txt": open, "mine/playbooks": "755" },
+      "taken-over": open,
+      "a.env": secret,
+      environment: secret,
+      "linode-token": secret,
+      "nonet-key": secret,
+      "nonet.yaml": open,
+      mine: "755",
+      "mine/commands": "755",
+      "mine/notes.txt": open,
+      "mine/playbooks": "755",
     };
     expect([listModes(), modeOf("etc/nonet"), modeOf("var/lib/nonet")]).toEqual([modes, "755", "700"]);
     expect(modeOf("etc/systemd/system/nonet.service")).toBe(open);

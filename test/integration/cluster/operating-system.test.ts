@@ -23,7 +23,8 @@ beforeAll(async () => {
     return [name, { linodeId, label, ipv4, ipv6, hostKey, os: "debian12" as const, sshPort }] as const;
   });
   await state.clusters.saveInventory({
-    ...{ cluster: blueprint.name, publicAddress: null },
+    cluster: blueprint.name,
+    publicAddress: null,
     nodes: Object.fromEntries(entries),
   });
   await state.close();

@@ -177,7 +177,8 @@ onBothStores((store) => {
       engine.decide({ ...yes(approval), actor, typed: "demo", ...(code === undefined ? {} : { code }) });
     await expect(vote("alice", "123456")).rejects.toThrow(refusal("needs_code"));
     const app = async (person: string) => URI.parse(await engine.codes.enroll(person)) as TOTP;
-    const [alice, bob] = [await app("alice"), await app("bob")];
+    const alice = await app("alice");
+    const bob = await app("bob");
     await expect(engine.codes.enroll("alice")).rejects.toThrow(refusal("enrolled"));
     const code = (of: TOTP, offset = 0) => of.generate({ timestamp: clock.now() + offset * 1000 });
     await expect(vote("alice")).rejects.toThrow(refusal("needs_code"));

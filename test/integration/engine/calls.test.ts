@@ -7,7 +7,9 @@ import { onBothStores, onPostgres } from "../../harness/store/stores.ts";
 
 const minute = 60_000;
 const onCall = {
-  ...{ channel: "ops", on: ["watch"], mention: ["alice"] },
+  channel: "ops",
+  on: ["watch"],
+  mention: ["alice"],
   // oxlint-disable-next-line unicorn/no-thenable -- a key of the configuration
   then: { after: "10m", mention: ["bob"] },
 };

@@ -160,10 +160,8 @@ onBothStores((store) => {
   });
 
   test("a channel that shows the card of a run gets only critical notices about it", async () => {
-    const [outage, small] = [
-      changing("outage", () => false),
-      { ...changing("reversible", () => false), name: "small" },
-    ];
+    const outage = changing("outage", () => false);
+    const small = { ...changing("reversible", () => false), name: "small" };
     const world = await open({ location: await store.location(), routesFor: routing(everything) }, [outage, small]);
     const { notifier, notices } = world;
     await ranThrough(world, small, "demo", { by: "alice", places: ["slack:C1"] });

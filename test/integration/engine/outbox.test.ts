@@ -178,7 +178,8 @@ onBothStores(({ location: newLocation }) => {
   });
 
   test("a permanent failure is not retried and delays no other channel", async () => {
-    const [notifier, other] = [new FakeNotifier(), Object.assign(new FakeNotifier(), { kind: "other" })];
+    const notifier = new FakeNotifier();
+    const other = Object.assign(new FakeNotifier(), { kind: "other" });
     notifier.behavior = "refusing";
     const { playbook, pass } = stepwise();
     const failures: ChatFailure[] = [];

@@ -130,7 +130,8 @@ onBothStores((store) => {
     const view = await continueWith(
       async (run) => {
         await run.step({ ...first, value: z.object({ node: z.string() }) }, async () => ({
-          ...{ sentence: "Found.", value: { node: "db1" } },
+          sentence: "Found.",
+          value: { node: "db1" },
         }));
         await hold(run);
         return ok;

@@ -106,7 +106,10 @@ onBothStores(({ location: newLocation }) => {
   test("the size of the store is reported each day, and a lack of room for a copy until it is over", async () => {
     const { state, engine, clock, close } = await openTestEngine([], { location: await newLocation() });
     const journal = await openJournal(state.store, {
-      ...{ now: clock.now, scrub: (text) => text, routesFor: () => [], onCommit: () => undefined },
+      now: clock.now,
+      scrub: (text) => text,
+      routesFor: () => [],
+      onCommit: () => undefined,
       onError: (error) => expect.unreachable(String(error)),
     });
     const report = (used: number, free: number | null) =>

@@ -27,7 +27,8 @@ onBothStores((store) => {
 
   test("changes of one cluster are queued and notified of their position; an identical one joins", async () => {
     const { playbook, release } = held();
-    const [second, third] = [quick("second"), quick("third")];
+    const second = quick("second");
+    const third = quick("third");
     const testEngine = await world([playbook, second, third]);
     const { engine } = testEngine;
     const first = await engine.start(playbook, demo, "alice");
@@ -226,10 +227,8 @@ onPostgres((store) => {
     const location = await store.location();
     const { playbook, release } = held();
     const playbooks = [playbook, quick("here"), quick("there")];
-    const [here, there] = [
-      await openTestEngine(playbooks, { location }),
-      await openTestEngine(playbooks, { location: secondInstance(location) }),
-    ];
+    const here = await openTestEngine(playbooks, { location });
+    const there = await openTestEngine(playbooks, { location: secondInstance(location) });
     opened.push(here, there);
     await here.engine.start(playbook, demo, "alice");
     const [one, two] = await Promise.all([

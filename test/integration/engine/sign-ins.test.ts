@@ -30,7 +30,8 @@ onBothStores((store) => {
     const { engine, clock, close } = await openTestEngine([], { location: await store.location() });
     const { signIns } = engine;
     const signIn = async () => (await signIns.redeem(await signIns.issue(alice)))?.token ?? "";
-    const [idle, used] = [await signIn(), await signIn()];
+    const idle = await signIn();
+    const used = await signIn();
     for (let quarters = 1; quarters < 48; quarters += 1) {
       clock.pass(15 * minute);
       expect(await signIns.holder(used)).toEqual(alice);

@@ -64,7 +64,8 @@ export async function openClusterHarness(
   /** Visits the public address; returns pages that were incomplete, or needed a second web server. */
   const visit = async (connect: Services["connect"]): Promise<string[]> => {
     const inventory = await clusters().inventory("demo");
-    const [admin, address] = [inventory?.nodes["admin1"], inventory?.publicAddress?.address];
+    const admin = inventory?.nodes["admin1"];
+    const address = inventory?.publicAddress?.address;
     if (admin === undefined || address === undefined) return [];
     const target = connect("demo", { name: "admin1", ...admin });
     const [answers] = await target.read([httpGet(`http://${address}/`, 20)], { signal: AbortSignal.timeout(5000) });
@@ -156,7 +157,8 @@ export async function openClusterHarness(
     const demo = demoConfigFor(environment);
     const config = {
       ...(await readConfig({ NONET_CONFIG: "/dev/null" }, commands)),
-      ...{ stateDir, extensions },
+      stateDir,
+      extensions,
       ...demo,
       clusters: demo.clusters.map(change),
     };
@@ -215,7 +217,10 @@ export async function openClusterHarness(
       const id = await idOf(name);
       const plan = (await real.listNodes("ha:demo", context)).find((machine) => machine.id === id)?.type;
       return {
-        ...{ id, plan, disks: await real.diskIds(id, context), dataDiskMb: await real.dataDiskMb(id, context) },
+        id,
+        plan,
+        disks: await real.diskIds(id, context),
+        dataDiskMb: await real.dataDiskMb(id, context),
         addresses: await real.addresses(id, context),
       };
     },
@@ -258,7 +263,8 @@ export async function openClusterHarness(
     finishRun,
     /** Approves a command that has a start time, and returns the id of its run. */
     async schedule(text: string): Promise<string> {
-      const [runId, caller] = [await start(text), consoleCaller(machineOwner)];
+      const runId = await start(text);
+      const caller = consoleCaller(machineOwner);
       const word = await new Promise<string>((resolve, reject) => {
         bot.api.follow(runId, ({ card: { question }, result }) => {
           if (question !== null) resolve(question.approveWith);

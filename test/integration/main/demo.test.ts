@@ -36,7 +36,8 @@ afterEach(() => children.splice(0).forEach((child) => child.kill("SIGKILL")));
 /** Starts `nonet demo ARGS` with a token as somebody's `.env` has it; `left` lists what it leaves in its folders. */
 function demo(...args: string[]) {
   const home = mkdtempSync(join(tmpdir(), "demo-"));
-  const [state, temporary] = [join(home, "state"), join(home, "tmp")];
+  const state = join(home, "state");
+  const temporary = join(home, "tmp");
   for (const folder of [state, temporary]) mkdirSync(folder);
   const env = {
     HOME: home,

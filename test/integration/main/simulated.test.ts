@@ -67,7 +67,11 @@ async function callInstances(method: string, path: string, body?: object): Promi
 }
 /** A machine with the cluster's tag that Nonet did not create. */
 const unknownMachine = (label: string) => ({
-  ...{ label, region: "us-ord", type: "g6-nanode-1", tags: [clusterTag("demo")], booted: false },
+  label,
+  region: "us-ord",
+  type: "g6-nanode-1",
+  tags: [clusterTag("demo")],
+  booted: false,
 });
 
 it("refuses bad input before anything is touched", async () => {

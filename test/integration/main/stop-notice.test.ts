@@ -33,7 +33,8 @@ it.skipIf(noPty !== null)(
   "tells both chats when its terminal is closed, when it is back, and at SIGTERM",
   { timeout: 4 * timeout },
   async () => {
-    const [team, stateDir] = [await openTeam(), freshDir()];
+    const team = await openTeam();
+    const stateDir = freshDir();
     onTestFinished(() => team.close());
     const first = await openTestEngine([], { location: { stateDir, databaseUrl: null } });
     await storeClusters(first);
@@ -71,7 +72,9 @@ it.skipIf(noPty !== null)(
 );
 
 it("takes only a restart and an update of the service for brief stops", async () => {
-  const [host, state, service] = [createFakeHost(freshDir()), freshDir(), { NOTIFY_SOCKET: "set" }];
+  const host = createFakeHost(freshDir());
+  const state = freshDir();
+  const service = { NOTIFY_SOCKET: "set" };
   const duringUpdate: boolean[] = [];
   const run = async () => String(duringUpdate.push(isBriefStop("SIGTERM", state, service)));
   await stopServiceBriefly({ ...host, paths: { ...host.paths, state }, run });
@@ -89,7 +92,9 @@ onPostgres(({ location }) => {
       onTestFinished(bot.close);
       return bot;
     };
-    const [one, other, singleCommand] = [await open(), await open(), await open()];
+    const one = await open();
+    const other = await open();
+    const singleCommand = await open();
     const listTitles = async () => (await singleCommand.engine.notices.open()).map(({ title }) => title);
     const { signal } = new AbortController();
     await storeClusters(one);

@@ -5,7 +5,8 @@ import { countFailed, startVisitors } from "../../harness/lab/visitors.ts";
 
 it("visitors come at a steady rate, over new connections, and count incomplete pages", async () => {
   const enough = Promise.withResolvers<void>();
-  let [requests, connections] = [0, 0];
+  let requests = 0;
+  let connections = 0;
   const server = createServer((_request, response) => {
     requests += 1;
     if (requests === 30) enough.resolve();
@@ -27,8 +28,10 @@ it("visitors come at a steady rate, over new connections, and count incomplete p
 });
 
 it("a gap lasts until the next whole page, or until the end", async () => {
-  const [broken, whole] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  let [isBroken, failed] = [true, 0];
+  const broken = Promise.withResolvers<void>();
+  const whole = Promise.withResolvers<void>();
+  let isBroken = true;
+  let failed = 0;
   const server = createServer((_request, response) => {
     if (isBroken && (failed += 1) === 20) broken.resolve();
     if (!isBroken) whole.resolve();

@@ -62,12 +62,10 @@ export async function openWatched(
   });
   const playbooks = [failover, ...known] as unknown as Playbook<{ cluster: string }>[];
   const world = await openTestEngine(playbooks, {
-    ...{
-      location: place,
-      notifiers: [notifier],
-      routesFor: options.routesFor ?? routeTopics({ watch: ["slack:C1"] }),
-      overrides: nodes.reached,
-    },
+    location: place,
+    notifiers: [notifier],
+    routesFor: options.routesFor ?? routeTopics({ watch: ["slack:C1"] }),
+    overrides: nodes.reached,
     ...(clock && { clock }),
   });
   const { engine, services, state } = world;
@@ -89,7 +87,10 @@ export async function openWatched(
   );
   const rounds: CheckRound[] = [];
   const parts = {
-    ...{ services, monitorStore: engine.monitorStore, mutes: engine.mutes, features },
+    services,
+    monitorStore: engine.monitorStore,
+    mutes: engine.mutes,
+    features,
     settings: () => ({ interval: 5, off }),
     record: (...samples: Parameters<typeof state.metricHistory.add>) => state.metricHistory.add(...samples),
     onRound: (round: CheckRound) => void rounds.push(round),
@@ -107,22 +108,20 @@ export async function openWatched(
   };
   onTestFinished(close);
   return {
-    ...{
-      world,
-      engine,
-      services,
-      state,
-      clock: world.clock,
-      notifier,
-      nodes,
-      cluster,
-      rounds,
-      monitor,
-      api,
-      parts,
-      failover,
-      close,
-    },
+    world,
+    engine,
+    services,
+    state,
+    clock: world.clock,
+    notifier,
+    nodes,
+    cluster,
+    rounds,
+    monitor,
+    api,
+    parts,
+    failover,
+    close,
     /** Looks so many times, one interval apart. */
     async look(this: void, times = 1) {
       for (let at = 0; at < times; at += 1) {

@@ -47,12 +47,23 @@ export async function openNightBot({ stateDir, world, chat, access, onNotice, on
   const services: Services = {
     availability: state.availability,
     runResults: state.runResults,
-    ...{ clusters, snapshots, metricHistory, vault, clock, monitor: state.monitor },
-    ...{ cloud: simulateCloud(world), connect: connectTo(world, clusters), portScanner: { scan: async () => null } },
+    clusters,
+    snapshots,
+    metricHistory,
+    vault,
+    clock,
+    monitor: state.monitor,
+    cloud: simulateCloud(world),
+    connect: connectTo(world, clusters),
+    portScanner: { scan: async () => null },
   };
   const authorizer = openAuthorizer({ current: access, owner: serviceUser, commands });
   const engine = await openEngine({
-    ...{ state, services, playbooks, storeId: "store", notifiers: [chat] },
+    state,
+    services,
+    playbooks,
+    storeId: "store",
+    notifiers: [chat],
     log: { error: (context: object) => onError(context) },
     rules: createApprovalPolicy(authorizer, access),
     routesFor: (notice, at) => {
@@ -65,13 +76,22 @@ export async function openNightBot({ stateDir, world, chat, access, onNotice, on
   const { signal } = stopping;
   const monitor = new Monitor(
     {
-      ...{ services, monitorStore: engine.monitorStore, mutes: engine.mutes, features, onError },
-      ...{ settings: () => ({ interval: 10, off: [] }), record: async () => undefined, onRound: () => undefined },
+      services,
+      monitorStore: engine.monitorStore,
+      mutes: engine.mutes,
+      features,
+      onError,
+      settings: () => ({ interval: 10, off: [] }),
+      record: async () => undefined,
+      onRound: () => undefined,
     },
     signal,
   );
   return {
-    ...{ state, services, engine, monitor },
+    state,
+    services,
+    engine,
+    monitor,
     api: createBotApi({ commands, release, services, engine, authorizer }),
     visit: createNightJob({ services, engine, rules: authorizer, hasChat: () => true, signal }),
     async close() {

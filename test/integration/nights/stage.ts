@@ -66,7 +66,10 @@ export class Stage {
     await this.close();
     this.#closing = undefined;
     this.#bot = await openNightBot({
-      ...{ stateDir: this.#stateDir, world: this.world, chat: this.chat, access: () => this.access },
+      stateDir: this.#stateDir,
+      world: this.world,
+      chat: this.chat,
+      access: () => this.access,
       onNotice: (notice) => {
         // Quiet hours ask again for the routes of what they hold back.
         if (
@@ -129,7 +132,8 @@ export class Stage {
     const { services, visit } = this.bot;
     this.#visitedAt = this.now();
     const visits = (await services.clusters.list()).map(async (name) => {
-      const [blueprint, inventory] = [await services.clusters.blueprint(name), await services.clusters.inventory(name)];
+      const blueprint = await services.clusters.blueprint(name);
+      const inventory = await services.clusters.inventory(name);
       const cluster = blueprint && inventory && joinInventory(blueprint, inventory);
       if (cluster !== undefined) await visit(cluster);
     });

@@ -61,8 +61,14 @@ function describeChange(node: string, { item, have, changes }: Difference, simul
   const isRestart = item.operation.name === "systemd unit" && changes.some(({ want }) => want === "restart");
   const isInterruption = (isRestart && servingUnits.test(item.key)) || item.operation.name === "reboot";
   return {
-    ...{ node, operation: item.operation.name, key: item.key, before: have, after: item.want },
-    ...{ isRestart, isInterruption, wasNeeded: isInterruption && isNeeded(simulated, node) },
+    node,
+    operation: item.operation.name,
+    key: item.key,
+    before: have,
+    after: item.want,
+    isRestart,
+    isInterruption,
+    wasNeeded: isInterruption && isNeeded(simulated, node),
   };
 }
 

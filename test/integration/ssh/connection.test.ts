@@ -102,7 +102,8 @@ describe.skipIf(noSshd !== undefined)(
     });
 
     test("while keys are exchanged, both open a connection and both prove the host", async () => {
-      const [stranger, other] = [await createSshd(), `${sshd.hostKey.slice(0, -4)}AAAA`];
+      const stranger = await createSshd();
+      const other = `${sshd.hostKey.slice(0, -4)}AAAA`;
       onTestFinished(() => stranger.remove());
       let valid = { keys: [stranger.key, sshd.key], hostKeys: [other, sshd.hostKey] };
       const asked: string[] = [];

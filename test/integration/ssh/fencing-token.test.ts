@@ -104,7 +104,8 @@ until waits || grep -qx second log; do sleep 0.02; done`;
     });
 
     test("a change under way that is cancelled while it waits was not begun", async () => {
-      const [first, other] = [bot(), bot()];
+      const first = bot();
+      const other = bot();
       await other.exec(sh`mkdir -p ${folder}`, { signal });
       const long = first.apply(held(), { signal, fencingToken });
       await begun(other);
@@ -124,7 +125,8 @@ until waits || grep -qx second log; do sleep 0.02; done`;
     });
 
     test("an instance that lost its run is refused, and so is one that lost it before another run began", async () => {
-      const [zombie, successor] = [bot(), bot()];
+      const zombie = bot();
+      const successor = bot();
       await zombie.apply(nothing, { signal, fencingToken });
       await successor.apply(nothing, { signal, fencingToken: { ...fencingToken, epoch: 2 } });
       const lost = await failure(zombie.apply(second(), { signal, fencingToken }));

@@ -53,7 +53,8 @@ describe.skipIf(noSshd !== undefined)(`streams between nodes${noSshd === undefin
   });
 
   test("a node that is off is reported with its own port, not with the one that is tried as well", async () => {
-    const [port, other] = [await freePort(), await freePort()];
+    const port = await freePort();
+    const other = await freePort();
     const endpoint = { node: "web1", host: "127.0.0.1", port, user: sshd.user, hostKey: sshd.hostKey, key: sshd.key };
     const connection = new PersistentConnection(endpoint, [other], () => undefined, {
       ...defaultTiming,

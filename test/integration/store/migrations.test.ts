@@ -72,11 +72,15 @@ const open = [{ key: alert.key, severity: "warning", title: alert.title, since: 
 /** The state of monitoring in store format 12, and in the current one. */
 const memory12 = {
   concerns: { [alert.key]: { concern: { ...alert, looks: 2 }, ...since, ...counted } },
-  ...{ homes: places, beats: { disks }, ...rest },
+  homes: places,
+  beats: { disks },
+  ...rest,
 };
 const memory = {
   alerts: { [alert.key]: { alert: { ...alert, confirmations: 2 }, ...since, ...counted } },
-  ...{ homes: places, schedules: { disks }, ...rest },
+  homes: places,
+  schedules: { disks },
+  ...rest,
 };
 const round12 = { ...round, beats: [{ name: "disks", everyMs: 600_000, at: 7 }], open };
 const latestRound: CheckRound = { ...round, schedules: [{ name: "disks", everyMs: 600_000, at: 7 }], open };

@@ -114,7 +114,8 @@ onPostgres((kind) => {
   test("secrets that one bot makes are hidden by the other, also after its connection was lost", async () => {
     const databaseUrl = await (await postgresServer()).database();
     const open = () => openState({ stateDir: freshDir(), databaseUrl }, { NONET_KEY: "ab".repeat(32) });
-    const [one, other] = [await open(), await open()];
+    const one = await open();
+    const other = await open();
     const isHidden = async (cluster: string) => {
       const { monitorPassword } = await one.vault.secrets(cluster);
       await expect.poll(() => other.vault.scrub(monitorPassword.reveal())).toBe("••••");

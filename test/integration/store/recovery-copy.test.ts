@@ -24,7 +24,9 @@ onBothStores(({ location }) => {
       for (let at = 0; at < 1001; at += 1) await sql.run("insert into points values (1, 10, ?, 0.25, 1, 2, 3)", [at]);
     });
     const source = {
-      ...{ store: state.store, key: parseKey(key, "the test"), stateDir: place.stateDir },
+      store: state.store,
+      key: parseKey(key, "the test"),
+      stateDir: place.stateDir,
       at: "2026-12-22T04:15:30.000Z",
       files: new Map([
         ["nonet.yaml", Buffer.from("clusters: []\n")],

@@ -6,7 +6,8 @@ import { openState, openStoreAt, type StorageLocation } from "../../../src/store
 import { onBothStores } from "../../harness/store/stores.ts";
 
 const quiet = () => undefined;
-const [oldKey, newKey] = ["ab".repeat(32), "cd".repeat(32)];
+const oldKey = "ab".repeat(32);
+const newKey = "cd".repeat(32);
 
 /** All that a bot can read with its key. */
 async function read(place: StorageLocation, env: NodeJS.ProcessEnv = {}): Promise<string[]> {

@@ -82,7 +82,8 @@ onBothStores((stores) => {
     await state.vault.siteSettings.save("demo", "shop", new Secret("APP_KEY=1\n"));
     const applicationKey = await state.vault.siteSettings.applicationKey("demo", "shop");
     await state.vault.exchange.prepare("demo");
-    const [shop, blog] = [await readSite("shop"), await readSite("blog")];
+    const shop = await readSite("shop");
+    const blog = await readSite("blog");
     await state.vault.forgetSite("demo", "shop");
     await state.close();
     state = await open(place);

@@ -10,7 +10,8 @@ import { hourMs, minuteMs } from "../../../src/core/util/time-units.ts";
 onBothStores((store) => {
   /** alice has approved a run for 02:00, which is two hours away. */
   async function schedule({ isBuilt = false } = {}) {
-    const [location, clock] = [await store.location(), new FakeClock()];
+    const location = await store.location();
+    const clock = new FakeClock();
     const world = { facts: "facts", mayRequest: true, isHealthy: true, open: [] as object[], runs: 0 };
     const program = { release: "1.0.0", digest: "a" };
     const plan = async () => ({

@@ -48,7 +48,8 @@ describe.skipIf((await findLabObstacle()) !== null)("where a healthy copy exists
 
   it("a lone database serves again after a gap of the quorum server", async () => {
     const { harness } = lab;
-    const [writers, active] = [await openWriters(), await harness.active("db")];
+    const writers = await openWriters();
+    const active = await harness.active("db");
     const healStandby = await harness.inject("standby-db:host-down");
     await untilTrueOn(active.name, "stonith_admin --history '*' | grep -qi 'success\\|was able'");
     const healAdmin = await harness.inject("admin1:stop-qnetd");
@@ -75,7 +76,9 @@ describe.skipIf((await findLabObstacle()) !== null)("where a healthy copy exists
 
   it("a database whose Pacemaker starts late joins its peer without admin1", async () => {
     const { harness } = lab;
-    const [writers, active, standby] = [await openWriters(), await harness.active("db"), await harness.standby("db")];
+    const writers = await openWriters();
+    const active = await harness.active("db");
+    const standby = await harness.standby("db");
     const folder = "/etc/systemd/system/pacemaker.service.d";
     await run(
       standby.name,
@@ -94,7 +97,8 @@ describe.skipIf((await findLabObstacle()) !== null)("where a healthy copy exists
 
   it("a database whose disk is full hands over", async () => {
     const { harness } = lab;
-    const [writers, active] = [await openWriters(), await harness.active("db")];
+    const writers = await openWriters();
+    const active = await harness.active("db");
     const free = await harness.inject("active-db:fill-disk");
     await harness.takenOver("db", active);
     expect(await writers.finish()).toMatchObject({ lost: 0 });
@@ -103,7 +107,8 @@ describe.skipIf((await findLabObstacle()) !== null)("where a healthy copy exists
 
   it("a slow standby is dropped, and returns when it is quick", async () => {
     const { harness } = lab;
-    const [writers, active] = [await openWriters(), await harness.active("db")];
+    const writers = await openWriters();
+    const active = await harness.active("db");
     const heal = await harness.inject("standby-db:slow:400ms");
     onTestFinished(heal);
     await untilTrueOn("admin1", isAhead(active.name));
@@ -115,7 +120,8 @@ describe.skipIf((await findLabObstacle()) !== null)("where a healthy copy exists
 
   it("rows that a crash took from a MyISAM table are found before the standby counts again", async () => {
     const { harness } = lab;
-    const [active, standby] = [await harness.active("db"), await harness.standby("db")];
+    const active = await harness.active("db");
+    const standby = await harness.standby("db");
     const sql = (node: string, text: string) => run(node, `/usr/lib/nonet/bin/mariadb -Ne '${text}'`);
     await sql(active.name, "CREATE DATABASE old; CREATE TABLE old.t (a INT) ENGINE=MyISAM");
     await untilTrueOn(standby.name, "[ -e /var/lib/mysql/old/t.MYD ] && sync");
@@ -131,7 +137,8 @@ describe.skipIf((await findLabObstacle()) !== null)("where a healthy copy exists
 
   it("a password for MariaDB's root and a talkative shell disturb neither a failover nor a copy", async () => {
     const { harness } = lab;
-    const [active, standby] = [await harness.active("db"), await harness.standby("db")];
+    const active = await harness.active("db");
+    const standby = await harness.standby("db");
     const setRoot = (node: string, how: string) =>
       run(node, `/usr/lib/nonet/bin/mariadb -e "ALTER USER root@localhost IDENTIFIED VIA ${how}"`);
     await setRoot(active.name, "mysql_native_password USING PASSWORD('x')");
@@ -144,7 +151,8 @@ describe.skipIf((await findLabObstacle()) !== null)("where a healthy copy exists
 
   it("people can give up the only good copy when its MariaDB does not start", async () => {
     const { harness } = lab;
-    const [active, standby] = [await harness.active("db"), await harness.standby("db")];
+    const active = await harness.active("db");
+    const standby = await harness.standby("db");
     const broken = "/etc/mysql/mariadb.conf.d/99-broken.cnf";
     const healLink = await harness.inject("standby-db:cut-replication");
     const writers = await openWriters();

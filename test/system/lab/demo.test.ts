@@ -174,7 +174,8 @@ describe.skipIf(reason !== null)("npm run demo", () => {
 
   it("takes a node back that hears of its own fencing while it runs", { timeout: 300_000 }, async () => {
     const harness = await openHarness(join(folder, "nonet-demo"), env);
-    const [active, standby] = [await harness.active("db"), await harness.standby("db")];
+    const active = await harness.active("db");
+    const standby = await harness.standby("db");
     const countRestarts = async () =>
       Number(await lab("exec", standby.name, "--", "systemctl", "show", "-P", "NRestarts", "pacemaker"));
     const before = await countRestarts();

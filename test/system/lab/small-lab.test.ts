@@ -93,7 +93,8 @@ describe.skipIf(reason !== null)("a cluster in the small lab", () => {
   });
 
   it("restarts both databases in turn for a changed setting, and loses no write", { tags: "full" }, async () => {
-    const [writers, standby] = [await openWriters(20), await lab.harness.standby("db")];
+    const writers = await openWriters(20);
+    const standby = await lab.harness.standby("db");
     const before = await onDatabases(`echo tmp_table_size=64M >>${conf}; systemctl show -P MainPID mariadb`);
     await lab.harness.type("/cluster build demo");
     expect((await onDatabases("systemctl show -P MainPID mariadb")).filter((pid) => before.includes(pid))).toEqual([]);
@@ -102,7 +103,8 @@ describe.skipIf(reason !== null)("a cluster in the small lab", () => {
   });
 
   it("fails the database over, and loses no write", async () => {
-    const [writers, standby] = [await openWriters(20), await lab.harness.standby("db")];
+    const writers = await openWriters(20);
+    const standby = await lab.harness.standby("db");
     await lab.harness.type("/failover db demo");
     expect(await lab.harness.active("db")).toEqual(standby);
     const written = await writers.finish();
@@ -122,7 +124,8 @@ describe.skipIf(reason !== null)("a cluster in the small lab", () => {
 
   it("takes over from a database without power, which loses what it had not synced and no write", async () => {
     const { harness } = lab;
-    const [writers, active] = [await openWriters(20), await harness.active("db")];
+    const writers = await openWriters(20);
+    const active = await harness.active("db");
     await run(
       active.name,
       "echo kept >/root/synced; : >/root/cached; sync /root/synced /root; echo lost >>/root/cached",
@@ -159,7 +162,8 @@ describe.skipIf(reason !== null)("a cluster in the small lab", () => {
   /** Cuts the power of a database that serves without its peer, and counts the acknowledged rows that are gone. */
   async function countRowsLostAlone(settings: string): Promise<number> {
     const { harness } = lab;
-    const [writers, active] = [await openWriters(200), await harness.active("db")];
+    const writers = await openWriters(200);
+    const active = await harness.active("db");
     const healStandby = await harness.inject("standby-db:host-down");
     expect(await writers.waitForWrites(60)).toBe(true);
     await run(active.name, `mariadb -e '${settings}'`);

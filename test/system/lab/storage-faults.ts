@@ -12,7 +12,8 @@ export function testStorageFaults(open: () => Promise<Harness>): void {
     const harness = await open();
     onTestFinished(await shareProcessor(harness));
     expect(await recover(harness)).toMatchObject({ status: "consistent" });
-    const [active, standby] = [await harness.active("nfs"), await harness.standby("nfs")];
+    const active = await harness.active("nfs");
+    const standby = await harness.standby("nfs");
     const run = (node: string, script: string) => onNode(harness.stateDir, node, ["sh", "-ec", script]);
     return { harness, active, standby, run };
   }

@@ -58,7 +58,8 @@ export async function tryOutage(lab: TrialLab, relay: Relay, password: string) {
   relay.setPassword(password);
   const allAfter = await measureWait(400, () => subjectsOf(relay, "outage").length >= 100);
   const queue = await lab.type("/mail list demo blog");
-  const [arrived, noticeAfter] = [subjectsOf(relay, "outage"), await notice];
+  const arrived = subjectsOf(relay, "outage");
+  const noticeAfter = await notice;
   const twice = arrived.length - new Set(arrived).size;
   const isTold = noticeAfter !== null && noticeAfter <= 660 && test.said.includes("password");
   const ok = runs.every((run) => run.ok) && early === 0 && arrived.length === 100 && twice === 0 && isTold;
@@ -132,7 +133,8 @@ export async function tryCopySite(lab: TrialLab, relay: Relay) {
     .parse((await lab.type("/site copy demo blog")).data);
   const open = (typed: string) =>
     fetchPage(lab, "blog", "/.nonet/copy/open", { method: "POST", headers: { "x-password": typed } });
-  const [wrong, right] = [await open("0".repeat(32)), await open(password)];
+  const wrong = await open("0".repeat(32));
+  const right = await open(password);
   if (right.status !== 204) throw new Error(`the password of the copy gets the status ${right.status}`);
   const headers = { cookie: right.headers["set-cookie"]?.[0]?.split(";")[0] ?? "" };
   const page = await fetchPage(lab, "blog", pay, { headers: { ...headers, "sec-fetch-dest": "document" } });

@@ -39,10 +39,8 @@ export async function tryFailovers(lab: TrialLab) {
     const own = startVisitors([`http://${address}/.well-known/acme-challenge/own`], 10, shop);
     const done = await fail();
     const [visits, floor] = await Promise.all([pages(), own()]);
-    const [failed, ok] = [
-      countFailed(visits),
-      done.ok && countFailed(floor) === 0 && visits.worstMs <= floor.worstMs + 500,
-    ];
+    const failed = countFailed(visits);
+    const ok = done.ok && countFailed(floor) === 0 && visits.worstMs <= floor.worstMs + 500;
     results.push({
       name,
       ok: ok && failed === 0,
@@ -87,10 +85,8 @@ export async function trySlowPage(lab: TrialLab) {
   const begun = performance.now();
   const slow = await lab.type(`/site logs blog slow since ${since}`);
   const seconds = Math.round((performance.now() - begun) / 100) / 10;
-  const [errors, queries] = [
-    await lab.type(`/site logs blog errors since ${since}`),
-    await lab.type("/site logs blog database"),
-  ];
+  const errors = await lab.type(`/site logs blog errors since ${since}`);
+  const queries = await lab.type("/site logs blog database");
   const status = await lab.type("/site status blog");
   report([slow, errors, queries, status].map(({ text }) => text).join("\n"));
   const isExplained =
@@ -149,7 +145,8 @@ export async function tryPause(lab: TrialLab) {
     .parse((await lab.type("/site pause shop 1m New <b>shelves</b>")).data);
   const page = await fetchPage(lab, "shop", "/");
   const cookie = (await fetchPage(lab, "shop", new URL(address).pathname)).headers["set-cookie"]?.[0]?.split(";")[0];
-  const [team, other] = [await fetchPage(lab, "shop", "/", { headers: { cookie } }), await fetchPage(lab, "blog", "/")];
+  const team = await fetchPage(lab, "shop", "/", { headers: { cookie } });
+  const other = await fetchPage(lab, "blog", "/");
   const endedAfter = await measureWait(70, async () => (await fetchPage(lab, "shop", "/")).status === 200);
   const isPaused =
     page.status === 503 && page.text.includes("New &#60;b&#62;shelves") && page.headers["retry-after"] !== undefined;

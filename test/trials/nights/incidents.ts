@@ -34,7 +34,8 @@ export async function tryPowerCut(lab: TrialLab, clock: MovedClock, role: Role) 
   await (result.ok ? lab.harness.heal(node) : lab.harness.rejoin(node));
   const writes = await endWrites?.();
   return {
-    ...{ ...result, writes },
+    ...result,
+    writes,
     ok: result.ok && minutes >= 15 && minutes <= 16 && result.calls.length === 0 && writes?.isWhole !== false,
     begun_after_min: minutes,
   };
@@ -43,7 +44,8 @@ export async function tryPowerCut(lab: TrialLab, clock: MovedClock, role: Role) 
 /** The active database loses its power, and MariaDB on the other node is broken. That rings within two minutes of real time. */
 async function tryNoTakeover(lab: TrialLab, night: Night) {
   const { harness, stateDir } = lab;
-  const [active, standby] = [await harness.active("db"), await harness.standby("db")];
+  const active = await harness.active("db");
+  const standby = await harness.standby("db");
   await onNode(stateDir, standby.name, ["sh", "-c", "systemctl mask --runtime mariadb && pkill -KILL mariadbd"]);
   const [ringsAfter] = await Promise.all([
     measureWait(180, async () => (await night.listCalls()).length > 0),
@@ -60,7 +62,8 @@ async function tryNoTakeover(lab: TrialLab, night: Night) {
 /** The active database takes 100 writes that never reach the other one, and loses its power. Both have them after Nonet's run. */
 async function tryOwnWrites(lab: TrialLab, night: Night) {
   const { harness, stateDir } = lab;
-  const [active, standby] = [await harness.active("db"), await harness.standby("db")];
+  const active = await harness.active("db");
+  const standby = await harness.standby("db");
   const runSql = (sql: string) => onNode(stateDir, active.name, ["mariadb", "-N"], sql);
   await runSql("CREATE DATABASE IF NOT EXISTS trial; CREATE OR REPLACE TABLE trial.own (id INT PRIMARY KEY)");
   const drop = `iptables -I OUTPUT -p tcp --sport 3306 -d ${standby.privateIp} -j DROP`;

@@ -12,7 +12,8 @@ import { measureWait } from "../../harness/poll-until.ts";
 import type { MovedClock } from "./moved-clock.ts";
 import { beginNight, judgeNight } from "./night.ts";
 
-const [minuteMs, hourMs] = [60_000, 3_600_000];
+const minuteMs = 60_000;
+const hourMs = 3_600_000;
 
 /** Visitors who each ask for a page again as soon as they have it. Returns what ends them. */
 function keepVisiting(lab: TrialLab, path: string, addresses: readonly string[]): () => Promise<unknown> {
@@ -74,8 +75,14 @@ export async function tryFullSite(lab: TrialLab, clock: MovedClock, record: Lab)
     isAsFast: growSeconds <= scaleSeconds * 1.25,
   };
   return {
-    ...{ ok: Object.values(checks).every(Boolean), ...checks, notices, offers, in_flood: inFlood },
-    ...{ notice_after_s: noticeAfter, grow_s: growSeconds, scale_s: scaleSeconds },
+    ok: Object.values(checks).every(Boolean),
+    ...checks,
+    notices,
+    offers,
+    in_flood: inFlood,
+    notice_after_s: noticeAfter,
+    grow_s: growSeconds,
+    scale_s: scaleSeconds,
   };
 }
 

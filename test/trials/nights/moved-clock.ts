@@ -43,12 +43,13 @@ function adjustFacts(target: Target, offset: () => number): Target {
     }) as never;
   };
   return {
-    ...{ node: target.node, read, ping: (...of) => target.ping(...of), check: (...of) => target.check(...of) },
-    ...{
-      apply: (...of) => target.apply(...of),
-      stream: (...of) => target.stream(...of),
-      pipe: (...of) => target.pipe(...of),
-    },
+    node: target.node,
+    read,
+    ping: (...of) => target.ping(...of),
+    check: (...of) => target.check(...of),
+    apply: (...of) => target.apply(...of),
+    stream: (...of) => target.stream(...of),
+    pipe: (...of) => target.pipe(...of),
   };
 }
 
@@ -64,7 +65,8 @@ export function createMovedClock(file: string) {
   const steps = new EventEmitter().setMaxListeners(0);
   // What the bot does twice a minute has to keep up with the steps. More often, it would load the nodes.
   const sleepUntilStep: Clock["sleep"] = async (ms, signal) => {
-    const [end, ended] = [now() + ms, new AbortController()];
+    const end = now() + ms;
+    const ended = new AbortController();
     const both = AbortSignal.any([signal, ended.signal]);
     while (now() < end)
       await Promise.race([systemClock.sleep(end - now(), both), once(steps, "step", { signal: both })]);
@@ -80,11 +82,9 @@ export function createMovedClock(file: string) {
       const { connect, cloud, ...rest } = await access(...given);
       opened = { state: given[0], cloud };
       const reached = {
-        ...{
-          ...rest,
-          clock,
-          connect: (...of: Parameters<typeof connect>) => adjustFacts(connect(...of), () => offset),
-        },
+        ...rest,
+        clock,
+        connect: (...of: Parameters<typeof connect>) => adjustFacts(connect(...of), () => offset),
         cloud: {
           ...cloud,
           listNodes: (...of: Parameters<Cloud["listNodes"]>) =>

@@ -6,7 +6,8 @@ import type { MovedClock } from "./moved-clock.ts";
 import { type TrialLab, report } from "../../harness/lab/open-lab.ts";
 import { measureWait } from "../../harness/poll-until.ts";
 
-const [minuteMs, dayMs] = [60_000, 86_400_000];
+const minuteMs = 60_000;
+const dayMs = 86_400_000;
 
 /** The hours of the cluster in this trial. */
 export const hours = { from: "20:00", to: "08:00", timezone: "UTC" };
@@ -41,7 +42,8 @@ export async function beginNight(lab: TrialLab, clock: MovedClock, hour = 21) {
   };
   /** Lets minutes pass, in steps after which Nonet still trusts its proofs. Ends when it has started a run, which takes its real time. */
   const hurry = async (minutes: number): Promise<void> => {
-    const [end, before] = [clock.now() + minutes * minuteMs, (await listRuns()).length];
+    const end = clock.now() + minutes * minuteMs;
+    const before = (await listRuns()).length;
     while (clock.now() < end && (await listRuns()).length === before) {
       await measureWait(60, isBeyondDoubt);
       const { intent } = await readLog();

@@ -43,7 +43,8 @@ export async function cutActive(lab: LabInUse) {
 export async function updateAcrossTakeover(lab: LabInUse) {
   const { harness } = lab;
   await lab.countVisits(0);
-  const [first, second] = [await harness.active("db"), await harness.standby("db")];
+  const first = await harness.active("db");
+  const second = await harness.standby("db");
   const ask = ({ name }: Node, sql: string) => harness.sql(`USE site_store; ${sql}`, name);
   const waitFor = async (source: Node) => `DO MASTER_GTID_WAIT('${await ask(source, "SELECT @@gtid_binlog_pos")}', 60)`;
   await ask(first, "CREATE TABLE prices (id INT KEY) SELECT seq id, 100 cents FROM seq_1_to_50000; FLUSH ENGINE LOGS");
@@ -70,7 +71,8 @@ export const returnDuringFencing = (lab: LabInUse, seconds: number, goesAgain: b
     30,
     async (writers) => {
       const { harness } = lab;
-      const [active, standby] = [await harness.active("db"), await harness.standby("db")];
+      const active = await harness.active("db");
+      const standby = await harness.standby("db");
       const heal = await cutHost(lab, active);
       await setTimeout(seconds * 1000);
       await heal();
@@ -95,7 +97,8 @@ export const returnLink = (lab: LabInUse) =>
   underWriters(lab, 30, async (writers) => {
     const { harness } = lab;
     const standby = await harness.standby("db");
-    const [healApi, healLink] = [await harness.inject("api:down"), await harness.inject("active-db:cut-all")];
+    const healApi = await harness.inject("api:down");
+    const healLink = await harness.inject("active-db:cut-all");
     await harness.run(standby.name, "timeout 60 sh -c 'until pgrep -x fence_linode; do sleep 0.1; done'");
     await healLink();
     const ok = await writers.waitForWrites(100);

@@ -42,7 +42,8 @@ export async function cutAllPower(lab: LabInUse) {
   const { harness } = lab;
   await restartAll(harness);
   const isServed = await happens(300, async () => (await findPageFailure(`http://${harness.address}/`)) === null);
-  const [deviations, visits] = [await findDeviations(harness), await lab.countVisits()];
+  const deviations = await findDeviations(harness);
+  const visits = await lab.countVisits();
   const isLower = compareIpv4(harness.address, harness.node("lb1").ipv4.address) < 0;
   const figure = `longest pause ${formatSeconds(visits?.longestGapMs ?? Number.NaN)}`;
   return { ok: isLower && isServed && deviations.length === 0, deviations, figure };

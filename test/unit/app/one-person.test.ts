@@ -52,7 +52,8 @@ beforeEach(async () => {
 });
 afterEach(() => world.close());
 
-const [alice, bob] = [slack("U1"), slack("U2")];
+const alice = slack("U1");
+const bob = slack("U2");
 /** The owner of the machine, whom nobody knows, or who logged in as `login`. */
 const owner = (login = "nonet") => consoleCaller("nonet", login);
 

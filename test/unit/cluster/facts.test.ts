@@ -82,8 +82,13 @@ describe("drbd", () => {
 `;
   it("reads both sides and how far a synchronisation is", () => {
     expect(drbdState.parse(`version: 8.4.11\n${device}complete\n`)).toEqual({
-      ...{ connection: "SyncTarget", role: "Secondary", peerRole: "Primary", disk: "Inconsistent" },
-      ...{ peerDisk: "UpToDate", outOfSyncKib: 2048, synced: 12.5 },
+      connection: "SyncTarget",
+      role: "Secondary",
+      peerRole: "Primary",
+      disk: "Inconsistent",
+      peerDisk: "UpToDate",
+      outOfSyncKib: 2048,
+      synced: 12.5,
     });
   });
   it("is nothing when the device is down, and an error when it cannot be read", () => {

@@ -72,7 +72,8 @@ function world(names: readonly string[], hangs: string) {
   const heard: { readonly name: string; readonly count: number; readonly resolve: () => void }[] = [];
   const parts: MonitorOptions = {
     features,
-    ...{ services, monitorStore },
+    services,
+    monitorStore,
     mutes: { list: async () => [] } as unknown as MonitorOptions["mutes"],
     settings: () => ({ interval: 5, off: ["quiet"] }),
     record: async () => undefined,

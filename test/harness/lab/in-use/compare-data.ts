@@ -45,7 +45,8 @@ export async function backUp({ run, names }: Pick<Harness, "run" | "names">, job
   const wanted = Date.now() / 1000;
   const ask = job === "files" ? `touch ${backupState}/files.wanted;` : "";
   const script = `${ask} systemctl start nonet-backup-${job}.service || true; ${backupNotes.script}`;
-  let [until, said] = [0, ""];
+  let until = 0;
+  let said = "";
   const reached = await measureWait(300, async () => {
     const outputs = await Promise.all(names(job === "logs" ? "db" : "nfs").map((node) => run(node, script)));
     [until, said] = [

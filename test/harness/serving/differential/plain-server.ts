@@ -66,7 +66,8 @@ export const openPlainServer: OpenComparedServer = async ({ processes }, page) =
       if (child.kill()) await once(child, "exit");
     });
   };
-  const [http, https] = [await freePort(), await freePort()];
+  const http = await freePort();
+  const https = await freePort();
   writeSite(join(folder, "site"), page);
   writeFileSync(join(folder, "site.pem"), throwawayPem());
   start(renderNginx(folder, processes, http, https), "nginx", "-c");

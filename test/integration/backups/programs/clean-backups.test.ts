@@ -73,7 +73,8 @@ describe.runIf(present("restic"))("with the key of a node", () => {
     await repository.backUp("text", "text", monday);
     repository.storage.keys.revoke({ accessKey: repository.accessKey });
     expect(await clean(repository, "run-3")).toMatchObject({
-      ...{ done: true, damage: null },
+      done: true,
+      damage: null,
       problem: "The key of the bucket does not exist any more.",
     });
   });

@@ -39,7 +39,8 @@ describe.runIf(hasDatabasePrograms)("a restore of all databases", { timeout: 600
   test("brings each back as it was at that second, although others cannot be restored", async () => {
     const { run, restore, load, restored } = await openDatabaseBackups(pair);
     for (const name of ["site_a", "site_b", "site_shop"]) pair.sql(1, `CREATE DATABASE ${name}`);
-    const [copied, logged] = [describeEvents("site_shop", "copied"), describeEvents("site_shop", "logged")];
+    const copied = describeEvents("site_shop", "copied");
+    const logged = describeEvents("site_shop", "logged");
     pair.sql(1, `${createShop} ${copied.sql}`);
     pair.sql(1, "CREATE TABLE site_a.t (id INT PRIMARY KEY); INSERT INTO site_a.t VALUES (1)");
     pair.sql(1, "CREATE TABLE site_b.t (id INT PRIMARY KEY) ENGINE=MyISAM; INSERT INTO site_b.t VALUES (1)");

@@ -25,8 +25,11 @@ async function prepare() {
   const opens = (password: string) =>
     promisify(execFile)("restic", ["--quiet", "cat", "config"], {
       env: {
-        ...{ ...process.env, RESTIC_REPOSITORY: settings.repository, RESTIC_PASSWORD: password },
-        ...{ AWS_ACCESS_KEY_ID: settings["accessKey" as never], AWS_SECRET_ACCESS_KEY: settings["secretKey" as never] },
+        ...process.env,
+        RESTIC_REPOSITORY: settings.repository,
+        RESTIC_PASSWORD: password,
+        AWS_ACCESS_KEY_ID: settings["accessKey" as never],
+        AWS_SECRET_ACCESS_KEY: settings["secretKey" as never],
       },
     }).then(
       () => true,

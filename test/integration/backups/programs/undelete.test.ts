@@ -30,7 +30,8 @@ function openBot({ storage, bucket }: Awaited<ReturnType<typeof openBackupReposi
   const signal = new AbortController().signal;
   const context = { services: { cloud, clock }, signal, report: () => undefined } as unknown as PlanContext;
   const access = {
-    ...{ endpoint: storage.url, region: "us-east" },
+    endpoint: storage.url,
+    region: "us-east",
     buckets: { databases: { bucket: "demo-databases" }, files: { bucket: bucket.name } },
   } as unknown as BackupAccess;
   return { context, access, open };

@@ -19,7 +19,8 @@ const canServe = present("nginx") && present("php-fpm8.2");
 
 describe.runIf(hasDatabasePrograms && canStore && canServe)("a whole restore", () => {
   test("brings a site back whose page shows what was written last", { timeout: 240_000 }, async () => {
-    const [pair, storage] = [await startReplicatingPair(), await StorageNode.open()];
+    const pair = await startReplicatingPair();
+    const storage = await StorageNode.open();
     onTestFinished(() => pair.remove());
     const backups = await openDatabaseBackups(pair);
     const onNode = async (script: string) => {

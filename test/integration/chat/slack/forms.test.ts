@@ -101,7 +101,10 @@ it("shows a plan completely that is truncated in its card", () => {
 });
 
 const emptyBackups = {
-  ...{ since: 0, ok: true, text: "all is stored", proven: null },
+  since: 0,
+  ok: true,
+  text: "all is stored",
+  proven: null,
   recoveryPoints: { databases: null, files: null, bot: null },
 };
 
@@ -179,8 +182,17 @@ it("lists runs in the home tab with their question or current step", () => {
   );
   const parts = { cluster: "prod", requester: "alice", who: ["bob", "carol"], oneTimeCode: false, breakGlass: false };
   const approval = {
-    ...{ id: "1", risk: "outage" as const, cluster: "prod", plan: null, question: null, hash: "", requester: "alice" },
-    ...{ expiresAt: at, need: requirementFor("outage", parts), reason: null, drift: [] },
+    id: "1",
+    risk: "outage" as const,
+    cluster: "prod",
+    plan: null,
+    question: null,
+    hash: "",
+    requester: "alice",
+    expiresAt: at,
+    need: requirementFor("outage", parts),
+    reason: null,
+    drift: [],
   } as const;
   const waiting = applyRunEvent(run, { ...of, kind: "approval.requested", seq: 4, approval });
   const now = Date.parse(at) + 43_000;

@@ -30,7 +30,8 @@ it("runs the usual commands from the home tab, and shows their results in a moda
 
 it("starts a change from the home tab, and links to its card there and for those who approve it", async () => {
   const { slack, card } = await openSlackForTest();
-  const [alice, bob] = [slack.as("U0ALICE"), slack.as("U0BOB")];
+  const alice = slack.as("U0ALICE");
+  const bob = slack.as("U0BOB");
   const homeOf = async (person: typeof alice) => {
     await person.opensHome();
     await slack.until(() => person.home !== null);

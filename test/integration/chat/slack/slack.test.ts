@@ -95,7 +95,8 @@ it("asks which cluster is meant with buttons that run the command", async () => 
 
 it("asks for the name of the cluster before data is deleted", async () => {
   const { slack, card } = await openSlackForTest();
-  const [alice, bob] = [slack.as("U0ALICE"), slack.as("U0BOB")];
+  const alice = slack.as("U0ALICE");
+  const bob = slack.as("U0BOB");
   await alice.in("C0OPS").types("/cluster wipe prod");
   const asking = await card("Approve");
   await alice.in("C0OPS").clicks(asking, "Approve");

@@ -69,7 +69,8 @@ it("rejects requests without a valid session", async () => {
 });
 
 it("ends one session by signing out, and all sessions by /console leave", async () => {
-  const [one, two] = [await signedIn("U0BOB"), await signedIn("U0BOB")];
+  const one = await signedIn("U0BOB");
+  const two = await signedIn("U0BOB");
   await one.post("/api/sign-out", {});
   expect(await one.get("/api/who")).toMatchObject({ status: 401 });
   expect(await two.get("/api/who")).toMatchObject({ status: 200 });

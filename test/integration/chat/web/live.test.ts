@@ -54,7 +54,8 @@ it("builds a cluster and shows its progress", async () => {
 });
 
 it("does not count one person's approvals from console and web page twice", { timeout: 120_000 }, async () => {
-  const [alice, bob] = [await signedIn("U0ALICE"), await signedIn("U0BOB")];
+  const alice = await signedIn("U0ALICE");
+  const bob = await signedIn("U0BOB");
   const run = await startAndWait(alice, "/cluster destroy demo");
   expect(await press(alice, run, "Approve", { typed: "dem" })).toMatchObject({ status: 400 });
   expect(await press(alice, run, "Approve", { typed: "demo" })).toMatchObject({ status: 200 });
@@ -70,7 +71,9 @@ it("does not count one person's approvals from console and web page twice", { ti
 });
 
 it("shows and allows only what a person's roles permit", async () => {
-  const [alice, carol, dave] = [await signedIn("U0ALICE"), await signedIn("U0CAROL"), await signedIn("U0DAVE")];
+  const alice = await signedIn("U0ALICE");
+  const carol = await signedIn("U0CAROL");
+  const dave = await signedIn("U0DAVE");
   const run = await startAndWait(alice, "/cluster build demo");
   expect((await carol.until(() => true)).runs).toHaveLength(1);
   expect(await press(carol, run, "Approve")).toMatchObject({ status: 403, text: expect.stringContaining("carol") });
@@ -89,7 +92,8 @@ it("shows and allows only what a person's roles permit", async () => {
 });
 
 it("ends a session at once when the configuration no longer names the person", async () => {
-  const [alice, bob] = [await signedIn("U0ALICE"), await signedIn("U0BOB")];
+  const alice = await signedIn("U0ALICE");
+  const bob = await signedIn("U0BOB");
   const run = await startAndWait(alice, "/cluster build demo");
   const events: string[] = [];
   const listening = (async () => {
@@ -140,7 +144,8 @@ it("completes commands and options that the person may use", async () => {
     JSON.parse((await visitor.post("/api/complete", { line })).text) as { from: number; items: { value: string }[] };
   const values = async (visitor: Visitor, line: string) =>
     (await complete(visitor, line)).items.map(({ value }) => value);
-  const [alice, carol] = [await signedIn("U0ALICE"), await signedIn("U0CAROL")];
+  const alice = await signedIn("U0ALICE");
+  const carol = await signedIn("U0CAROL");
   expect(await values(alice, "/cluster de")).toEqual(["/cluster delete-copies ", "/cluster destroy "]);
   expect(await values(carol, "/cluster de")).toEqual([]);
   expect(await values(alice, "cluster li")).toEqual(["/cluster list"]);
@@ -167,7 +172,9 @@ it("returns the answer to a command", async () => {
 });
 
 it("lets people with access acknowledge a notice", async () => {
-  const [alice, carol, dave] = [await signedIn("U0ALICE"), await signedIn("U0CAROL"), await signedIn("U0DAVE")];
+  const alice = await signedIn("U0ALICE");
+  const carol = await signedIn("U0CAROL");
+  const dave = await signedIn("U0DAVE");
   await alice.submit("/failover db");
   const [notice] = (await carol.until(({ notices }) => notices.length > 0)).notices;
   if (notice === undefined) throw new Error("there is no notice");

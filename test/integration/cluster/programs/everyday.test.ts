@@ -42,7 +42,8 @@ test("the search names the largest folders and files, and says when its time ran
 
 test("only rotated and large logs are freed, and nothing that a link leads to", () => {
   const sizes = { "a.log": 101, "b.log": 1, "b.log.1": 1, "mysql/bin.000001": 1, "data.db": 101 };
-  const [root, outside] = [fillFolder(sizes), fillFolder({ "c.log.1": 1, "d.log": 101 })];
+  const root = fillFolder(sizes);
+  const outside = fillFolder({ "c.log.1": 1, "d.log": 101 });
   fs.symlinkSync(outside, join(root, "folder"));
   fs.symlinkSync(join(outside, "d.log"), join(root, "d.log"));
   for (const kind of ["old", "large"]) runPython("free_logs", kind, "free", root);

@@ -5,10 +5,8 @@ import { diffTables } from "../../../../src/cluster/database/checks/tables/compa
 import type { ComparedTable } from "../../../../src/cluster/database/checks/tables/comparison.ts";
 import { pieceSums, type Piece, type SumRequest } from "../../../../src/cluster/database/ops/facts/table-sums.ts";
 
-const [ci, full] = [
-  { tags: "ci", timeout: 180_000 },
-  { tags: "full", timeout: 180_000 },
-];
+const ci = { tags: "ci", timeout: 180_000 };
+const full = { tags: "full", timeout: 180_000 };
 let pair: Pair;
 beforeAll(async () => {
   pair = await openPair();

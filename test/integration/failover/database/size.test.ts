@@ -35,7 +35,8 @@ async function copyWithin(room: number, database = "site_shop"): Promise<void> {
 }
 
 function addDump(day: number, bytes: number, daysOld: number): void {
-  const [path, time] = [join(site.copies, nameDump(day)), Date.now() / 1000 - daysOld * 86_400];
+  const path = join(site.copies, nameDump(day));
+  const time = Date.now() / 1000 - daysOld * 86_400;
   writeFileSync(path, Buffer.alloc(bytes));
   utimesSync(path, time, time);
 }

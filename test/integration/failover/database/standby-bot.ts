@@ -122,7 +122,8 @@ export async function openStandbyBot() {
     /** Both servers have the same dump, replicate from each other, and go on doing so with the next write. */
     async expectEqualCopies() {
       await play([{ by: "site", sql: "CREATE OR REPLACE TABLE afterwards (id INT PRIMARY KEY) SELECT 1 AS id" }]);
-      const [ofActive, ofStandby] = [dump(1), dump(2)];
+      const ofActive = dump(1);
+      const ofStandby = dump(2);
       expect(ofStandby).toContain("afterwards");
       expect(ofStandby).toBe(ofActive);
       const threads = { source: { receives: "Yes", applies: "Yes" } };

@@ -46,7 +46,8 @@ describe.runIf(["mariadbd", "mariadb-install-db"].every(present))("keys and ids"
   });
 
   test("both copies get the same key values, although they store their rows in another order", () => {
-    const [name, table] = ["it's `ö`; //\\ $x", "`it's ``ö``; //\\ $x`"];
+    const name = "it's `ö`; //\\ $x";
+    const table = "`it's ``ö``; //\\ $x`";
     sql(
       1,
       `CREATE TABLE ${table} (\`a?\`\`\` CHAR(3) CHARSET latin1, b TEXT, f FLOAT, t TIMESTAMP(3) NULL, p POINT, e ENUM('x', 'y'), s BIT(2),

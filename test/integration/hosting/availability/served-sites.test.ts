@@ -20,7 +20,8 @@ interface Story {
 }
 
 async function breakShop({ before, during, whileWaiting, disruptedSites = [] }: Story) {
-  const [nodes, time] = [watchedNodes(cluster), new FakeClock()];
+  const nodes = watchedNodes(cluster);
+  const time = new FakeClock();
   const clock = {
     now: time.now,
     async sleep(ms: number, signal: AbortSignal) {

@@ -128,7 +128,8 @@ test("status names a balancer that leaves out a web server, and offers the build
 });
 
 test("a run hides a short outage, and no lasting one", async () => {
-  const [begun, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const begun = Promise.withResolvers<void>();
+  const ended = Promise.withResolvers<void>();
   const { nodes, look, listOpen, engine, failover, name } = await openSites([], () => (begun.resolve(), ended.promise));
   await engine.start(failover, { cluster: name }, "alice");
   await begun.promise;

@@ -20,7 +20,8 @@ export async function startAcmeClient() {
   const authority = await startAuthority({ folder, httpPort: (web.address() as AddressInfo).port });
   authority.rules.pauseSeconds = 0;
   return {
-    ...{ authority, rules: authority.rules },
+    authority,
+    rules: authority.rules,
     /** Orders a certificate, with a key of its own. */
     async order(
       domains: readonly string[],

@@ -81,7 +81,8 @@ describe.runIf(present("pebble"))("an order is refused", () => {
   test("where accounts have to be made elsewhere first", async () => {
     client.rules.needsOtherAccount = true;
     await expect(client.order(domains)).rejects.toMatchObject({
-      ...{ domains: [], code: "certificate_refused" },
+      domains: [],
+      code: "certificate_refused",
       message: expect.stringContaining("https://acme-v02.api.letsencrypt.org/directory") as string,
     });
   });

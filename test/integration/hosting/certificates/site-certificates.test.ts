@@ -71,8 +71,14 @@ describe.runIf(present("pebble") && present("nginx"))("the certificates of sites
     let installed = "";
     const state = () => [...memory.stored.values()].map(({ fingerprint }) => fingerprint).join(" ") || "none";
     const keep = maintainCertificates({
-      ...{ clock: { now: () => time }, signal, certificates: memory, findRenewal, deactivateAccount },
-      ...{ createRequest: createCertificateRequest, readSigned: readSignedCertificate, readFile: () => null },
+      clock: { now: () => time },
+      signal,
+      certificates: memory,
+      findRenewal,
+      deactivateAccount,
+      createRequest: createCertificateRequest,
+      readSigned: readSignedCertificate,
+      readFile: () => null,
       order: (order, aborted) => orderCertificate({ ...order, txtRecords }, aborted),
       hasZone: () => Promise.resolve(true),
       fetchText: async (_domain, path) => (await fetch(`http://127.0.0.1:${balancer.http}${path}`)).text(),

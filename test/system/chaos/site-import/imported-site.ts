@@ -103,7 +103,9 @@ export async function openImportedSite(): Promise<ImportedSite> {
   };
 
   const openRun = (journal: Journal, target = web.connect()): Run => ({
-    ...{ id: journal.run, actor: "alice", parallel: runInParallel },
+    id: journal.run,
+    actor: "alice",
+    parallel: runInParallel,
     services: { ...services, connect: () => target } as unknown as Services,
     async step({ name }, work) {
       if (journal.has(name)) return journal.get(name) as never;
@@ -128,12 +130,16 @@ export async function openImportedSite(): Promise<ImportedSite> {
     );
 
   return {
-    ...{ web, pair, readFiles },
+    web,
+    pair,
+    readFiles,
     bring: (journal, archive, { isPreview = false, choice = {} } = {}) =>
       untilDark(
         replaceSite(openRun(journal), cluster, site, {
-          ...{ archive: { source: archive, isCopy: false, choice }, name: archive },
-          ...{ isPreview, command: "" },
+          archive: { source: archive, isCopy: false, choice },
+          name: archive,
+          isPreview,
+          command: "",
         }),
       ),
     serve: (journal, version) => untilDark(serveStoredVersion(openRun(journal), cluster, site, version)),

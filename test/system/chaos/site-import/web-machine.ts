@@ -155,15 +155,14 @@ export function openWebMachine(site: string, database: { readonly host: string; 
     `etc/nonet/sites/${site}`,
     `DB_HOST=${database.host}\nDB_DATABASE=site_${site}\nDB_USERNAME=site_${site}\nDB_PASSWORD=secret-s\nSITE_SECRET=k\n`,
   );
-  const [home, files] = [join(root, "srv/sites", site, "home"), join(root, "srv/www/sites", site, "files")];
+  const home = join(root, "srv/sites", site, "home");
+  const files = join(root, "srv/www/sites", site, "files");
   const env = {
     ...process.env,
-    ...{
-      PATH: `${root}/bin:${process.env["PATH"]}`,
-      PHP_INI_SCAN_DIR: `${root}/php`,
-      WEB_MACHINE: root,
-      LC_ALL: "C.UTF-8",
-    },
+    PATH: `${root}/bin:${process.env["PATH"]}`,
+    PHP_INI_SCAN_DIR: `${root}/php`,
+    WEB_MACHINE: root,
+    LC_ALL: "C.UTF-8",
   };
   let life = { isCounted: false, isDark: false, ended: Promise.withResolvers<void>() };
   const watcher = watch(join(root, "moment"), () => {
@@ -220,7 +219,10 @@ export function openWebMachine(site: string, database: { readonly host: string; 
   };
 
   return {
-    ...{ root, files, home, connect: () => connect() },
+    root,
+    files,
+    home,
+    connect: () => connect(),
     begin(cut) {
       rmSync(join(root, "moment/here"), { force: true });
       put("calls", "", 0o666);

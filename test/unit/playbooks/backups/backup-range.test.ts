@@ -2,7 +2,8 @@ import { expect, test } from "vitest";
 import { checkRange, type BackupRange } from "../../../../playbooks/steps/backups/backup-range.ts";
 import { nodeNamed, sampleCluster } from "../../cluster/sample.ts";
 
-const [day, now] = [86_400_000, Date.parse("2026-12-22T12:00:00Z")];
+const day = 86_400_000;
+const now = Date.parse("2026-12-22T12:00:00Z");
 const node = nodeNamed(sampleCluster(), "db2");
 const range: BackupRange = { source: "databases", node, since: now - 30 * day, until: now, problem: null };
 const kept = [now - 90 * day, now - 60 * day, now - 40 * day].map((at) => at / 1000);

@@ -13,7 +13,10 @@ runInEmptyFolder();
 
 const bare = Blueprint.parse({ name: "prod", operators: ["198.51.100.7/32"] });
 const complete = Blueprint.parse({
-  ...{ name: "prod", operators: ["198.51.100.7/32", "203.0.113.0/28"], certificates: {}, backup: true },
+  name: "prod",
+  operators: ["198.51.100.7/32", "203.0.113.0/28"],
+  certificates: {},
+  backup: true,
   mail: { relay: "smtp.example.net", user: "nonet", alarms: ["ops@example.org"] },
 });
 const bot = { isWatched: true, hasAlerts: true, hasMentions: true, isService: true };

@@ -35,7 +35,8 @@ it("finds the longest path", () => {
 it("shortens waiting times on the axis and keeps the order of time", () => {
   const { axis } = layoutTimeline(timeline);
   expect(axis.folds).toEqual([{ from: timeline.from + 2000, to: timeline.from + 300_000 }]);
-  const [before, behind] = [axis.x(timeline.from + 2000), axis.x(timeline.from + 300_000)];
+  const before = axis.x(timeline.from + 2000);
+  const behind = axis.x(timeline.from + 300_000);
   expect(behind - before).toBeLessThan(120);
   const all = Array.from({ length: 432 }, (_, second) => axis.x(timeline.from + second * 1000));
   expect(all).toEqual(all.toSorted((a, b) => a - b));

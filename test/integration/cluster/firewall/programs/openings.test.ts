@@ -15,7 +15,9 @@ function open(port: number, protocol: "tcp" | "udp", from = ["127.0.0.0/8", "::1
   const opening = { role: "lb" as const, port, protocol, from };
   return { kind: "open", opening, by: "alice", reason: "metrics", since: 0, until: Date.UTC(2037, 0) } as const;
 }
-const [tcp, udp, https] = [open(9104, "tcp"), open(9104, "udp"), open(443, "tcp")];
+const tcp = open(9104, "tcp");
+const udp = open(9104, "udp");
+const https = open(443, "tcp");
 const ended = { until: Date.UTC(2020, 0) };
 
 describe.runIf(isPossible).each([

@@ -26,7 +26,8 @@ export function killPrograms(): void {
 /** Starts the program as it is put on nodes, by the python of the system. */
 export async function startProgram(id: string, probes: readonly string[]): Promise<Running> {
   const folder = mkdtempSync(join(tmpdir(), "nonet-meter-"));
-  const [program, result] = [join(folder, "outage-meter"), join(folder, "result")];
+  const program = join(folder, "outage-meter");
+  const result = join(folder, "result");
   writeFileSync(program, readNodeProgram("cluster/outage/programs/measure_outage.py"), { mode: 0o755 });
   const child = spawn(program, [result, id, ...probes], { stdio: ["ignore", "ignore", "inherit"] });
   running.add(child);

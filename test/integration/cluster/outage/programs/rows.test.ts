@@ -135,7 +135,8 @@ describe.runIf(here)("a real server, with the account of the site", () => {
 
   test("the writers of trials remember over a power cut what was acknowledged", async () => {
     const program = join(import.meta.dirname, "../../../../harness/lab/writers.py");
-    const [folder, reports] = [mkdtempSync(join(root, "writers-")), mkdtempSync(join(root, "reports-"))];
+    const folder = mkdtempSync(join(root, "writers-"));
+    const reports = mkdtempSync(join(root, "reports-"));
     writeFileSync(join(folder, "probe.py"), readNodeProgram("cluster/outage/programs/measure_outage.py"));
     writeFileSync(join(folder, "snapshot.sql"), formatSnapshotQuery("writes_"));
     const env = { RUNTIME_DIRECTORY: reports, PYTHONPATH: join(program, "../../workload") };

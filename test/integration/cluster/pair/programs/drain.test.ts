@@ -35,7 +35,8 @@ test.runIf(spawnSync("unshare", ["-n", "iptables-save"]).status === 0).each([
   [["web2"], ["web2", "web1"]],
   [["web1", "web2"], []],
 ])("from the drains %j to %j, the running and the saved firewall are as declared", (from, to) => {
-  const [before, after] = [renderFirewall(from), renderFirewall(to)];
+  const before = renderFirewall(from);
+  const after = renderFirewall(to);
   const toState = (table: string) => ({ running: findDrainRules(table), saved: findDrainRules(table) });
   const file = join(freshDir(), "rules.v4");
   const change = toScript(drainRules.apply(toState(after), [], toState(before))).replace(

@@ -42,7 +42,8 @@ test.runIf(present("nginx"))(
   "pages on the own disk are served while another server waits for the storage",
   async () => {
     const { folder, visit } = await startWeb(cluster, await freePort());
-    const [host, root] = ["shop.example.org", join(folder, "sites/shop/current/public")];
+    const host = "shop.example.org";
+    const root = join(folder, "sites/shop/current/public");
     mkdirSync(join(root, "uploads"), { recursive: true });
     writeFileSync(join(root, "index.html"), "page");
     writeFileSync(join(root, "uploads/a.txt"), "upload");
@@ -77,7 +78,8 @@ async function startPhp(): Promise<number> {
       for (let at = 24; at < end;) {
         const length = () =>
           data.readUInt8(at) < 128 ? data.readUInt8(at++) : data.readUInt32BE((at += 4) - 4) & 0x7fff_ffff;
-        const [name, value] = [length(), length()];
+        const name = length();
+        const value = length();
         answer[data.toString("utf8", at, at + name)] = data.toString("utf8", at + name, at + name + value);
         at += name + value;
       }

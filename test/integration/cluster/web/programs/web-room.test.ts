@@ -123,7 +123,8 @@ const visitors = `
 test.runIf(canRun)(
   "load balancers leave out a web server without room, and no request fails",
   async () => {
-    const [lb, webs] = [theNode(cluster, "lb1"), nodesWith(cluster, "web")];
+    const lb = theNode(cluster, "lb1");
+    const webs = nodesWith(cluster, "web");
     const networkOf = await layVlan([lb, ...webs]);
     const { authority } = await generateSecrets("demo", [], Date.now());
     const { certificate, key } = await createWebCertificate(authority, Date.now());

@@ -83,7 +83,9 @@ describe("whether replication may begin", () => {
 
   it("takes nothing for a difference that was written while both were asked", () => {
     // The writer had 9 when it was asked first, its replica has applied 11 by then, and now it has 12.
-    const [own, peer, later] = [party(true, "1-1-9"), party(false, "1-1-11"), party(true, "1-1-12")];
+    const own = party(true, "1-1-9");
+    const peer = party(false, "1-1-11");
+    const later = party(true, "1-1-12");
     expect(findReplicationRisk(own, peer, later)).toBeNull();
   });
 });

@@ -23,7 +23,12 @@ const rules = `*filter
 COMMIT
 `;
 const tcp = (nic: string, source: string, port: number): Packet => ({
-  ...{ chain: "INPUT", protocol: "tcp", state: "NEW", nic, source, port },
+  chain: "INPUT",
+  protocol: "tcp",
+  state: "NEW",
+  nic,
+  source,
+  port,
 });
 
 describe("rule", () => {

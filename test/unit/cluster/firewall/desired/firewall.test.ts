@@ -116,8 +116,14 @@ test("only root reads the metadata, over every address they have", () => {
       const filter = parsePacketFilter(firewallRules(cluster, node)[family]);
       const connect = (destination: string, user: number) =>
         evaluatePacket(filter, {
-          ...{ chain: "OUTPUT", protocol: "tcp", port: 80, state: "NEW", nic: "eth0", source: "198.18.0.11" },
-          ...{ destination, user },
+          chain: "OUTPUT",
+          protocol: "tcp",
+          port: 80,
+          state: "NEW",
+          nic: "eth0",
+          source: "198.18.0.11",
+          destination,
+          user,
         });
       for (const address of addresses[family])
         expect([connect(address, 33), connect(address, 0)]).toEqual(["reject", "accept"]);

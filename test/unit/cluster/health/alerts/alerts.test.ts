@@ -112,7 +112,10 @@ describe("certificates", () => {
 describe("disks", () => {
   const gb = 1e9;
   const disk = (total: number, free: number, more: Partial<FileSystem> = {}): FileSystem => ({
-    ...{ path: "/", device: "/dev/sda", writable: "yes", inodes: { total: 1000, free: 900 } },
+    path: "/",
+    device: "/dev/sda",
+    writable: "yes",
+    inodes: { total: 1000, free: 900 },
     bytes: { total: total * gb, free: free * gb },
     ...more,
   });

@@ -23,8 +23,16 @@ const nodeOf = (name: string) => {
 describe("nagios", () => {
   const at = now / 1000;
   const check = (host: string, service: string | null, more: Partial<NagiosCheck> = {}): NagiosCheck => ({
-    ...{ host, service, checked: true, state: "ok", hard: true, silenced: false, flapping: false, message: "ok" },
-    ...{ since: at - 60, last: at - 10 },
+    host,
+    service,
+    checked: true,
+    state: "ok",
+    hard: true,
+    silenced: false,
+    flapping: false,
+    message: "ok",
+    since: at - 60,
+    last: at - 10,
     ...more,
   });
   const of = (checks: readonly NagiosCheck[], more: Partial<NagiosState> = {}) =>
@@ -66,13 +74,11 @@ describe("nagios", () => {
 
 describe("what Linode announces", () => {
   const work = (name: string, hours: number, more = {}) => ({
-    ...{
-      nodeId: nodeOf(name).linodeId,
-      type: "reboot",
-      started: false,
-      at: now + hours * hour,
-      reason: "a new BIOS\u001B[31m",
-    },
+    nodeId: nodeOf(name).linodeId,
+    type: "reboot",
+    started: false,
+    at: now + hours * hour,
+    reason: "a new BIOS\u001B[31m",
     ...more,
   });
   const of = (told: Partial<CloudAnnouncements>) =>
@@ -132,7 +138,8 @@ describe("what Linode announces", () => {
   });
   it("is unknown where the token may not see it", () =>
     expect(checkMaintenance(cluster, notObserved("the token lacks account:read_only"), now)).toMatchObject({
-      ...{ alerts: [], unknown: ["maintenance", "provider"] },
+      alerts: [],
+      unknown: ["maintenance", "provider"],
       unknownReasons: ["Linode: the token lacks account:read_only"],
     }));
 });
@@ -158,6 +165,7 @@ describe("the ends of API tokens", () => {
   });
   it("are unknown where the token may not see them", () =>
     expect(checkApiTokens("prod", notObserved("the token lacks account:read_only"), now)).toMatchObject({
-      ...{ alerts: [], unknown: ["token"] },
+      alerts: [],
+      unknown: ["token"],
     }));
 });

@@ -9,7 +9,8 @@ test("of all commands, these can be why another database is active", async () =>
   const names = playbooks.filter(({ risk }) => risk !== "read").map(({ name }) => name);
   const runs = names.map((playbook) => ({
     command: commandLineOf({ playbook, cluster: "demo" }),
-    ...{ beganAt: now, endedAt: null },
+    beganAt: now,
+    endedAt: null,
   }));
   expect(
     runs

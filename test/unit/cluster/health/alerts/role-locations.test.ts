@@ -93,7 +93,8 @@ describe("what moved", () => {
   });
   it("belongs there also when the run has ended since, but not when it was seen in its place after the run", async () => {
     const from: RoleLocations = { ...homes, db: { node: "db1", seen: now - 30_000, moved: null } };
-    const [early, late] = [run("/cluster build demo", now - 40_000), run("/failover db demo", now - 10_000)];
+    const early = run("/cluster build demo", now - 40_000);
+    const late = run("/failover db demo", now - 10_000);
     const after = await move(from, [run("/cluster upgrade demo", null), late, early]);
     expect(after).toMatchObject({
       result: { alerts: [] },

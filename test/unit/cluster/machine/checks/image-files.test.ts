@@ -4,7 +4,9 @@ import { compareSettings } from "../../../../../src/cluster/machine/checks/used-
 import type { UsedSettings } from "../../../../../src/cluster/machine/ops/facts/used-settings.ts";
 
 const withContent = (sum: string) => ({ "/etc/ssh/sshd_config": `content ${sum}` });
-const [older, newer, edited] = [withContent("1"), withContent("2"), withContent("3")];
+const older = withContent("1");
+const newer = withContent("2");
+const edited = withContent("3");
 const rebuilt = { file: newer, image: newer };
 
 test.each<[string, UsedSettings, UsedSettings, string[]]>([

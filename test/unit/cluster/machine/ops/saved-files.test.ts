@@ -10,7 +10,8 @@ test.runIf(process.platform === "linux")(
   () => {
     const folder = mkdtempSync(join(tmpdir(), "nonet-saved-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));
-    const [changed, added] = [join(folder, "changed.conf"), join(folder, "added.conf")];
+    const changed = join(folder, "changed.conf");
+    const added = join(folder, "added.conf");
     // Only what this has seen outlasts the power cut.
     const sync = `sync() { cp -aT ${folder}/previous ${folder}/disk; }`;
     function apply(state: "saved" | "restored"): void {

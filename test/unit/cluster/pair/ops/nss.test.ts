@@ -49,7 +49,8 @@ test.runIf(here).each(["qnetd", "qdevice"] as const)(
 test.runIf(here)(
   "certificates of both authorities are valid while they are exchanged, and only new ones afterwards",
   async () => {
-    const [old, next] = [await generateSecrets("demo", [], Date.now()), await generateSecrets("demo", [], Date.now())];
+    const old = await generateSecrets("demo", [], Date.now());
+    const next = await generateSecrets("demo", [], Date.now());
     const look = (want: NssDatabase) =>
       statesIn(nssDatabase, validate("sh", ["-c", scriptOf(nssDatabase, [want])]), [want])[0];
     const isValid = (directory: string, { certificate }: Certificate) => {

@@ -58,7 +58,8 @@ it.each([
 });
 
 it("keeps what is in use, and what nobody else has", () => {
-  const [idle, other] = [side("nfs1", { connection: "StandAlone" }), side("nfs2", { connection: "StandAlone" })];
+  const idle = side("nfs1", { connection: "StandAlone" });
+  const other = side("nfs2", { connection: "StandAlone" });
   expect(whyNotDiscard(idle, other)).toBeUndefined();
   expect(whyNotDiscard(side("nfs1", { role: "Primary" }), other)).toContain("nfs1 is primary");
   expect(whyNotDiscard(side("nfs1", {}, true), other)).toContain("mounted on nfs1");

@@ -10,7 +10,8 @@ const want = drbdOptions.state.parse(optionsStage.items[0]?.want);
 /** Recorded on a storage node of the lab. */
 const readRecording = (name: string) =>
   readFileSync(new URL(`../../../../harness/fixtures/${name}.txt`, import.meta.url), "utf8");
-const [shown, dumped] = [readRecording("drbdsetup-show"), readRecording("drbdadm-dump")];
+const shown = readRecording("drbdsetup-show");
+const dumped = readRecording("drbdadm-dump");
 
 const withOption = (name: string, value: string) => shown.replace(new RegExp(`( ${name}\\s+).*`), `$1${value}`);
 const withLine = (line: string) => dumped.replace("common {", `common {\n    disk {\n        ${line}\n    }`);

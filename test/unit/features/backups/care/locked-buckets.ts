@@ -29,14 +29,18 @@ export async function openBuckets() {
     const { accessKey, secretKey, storage: own } = openWith({ [name]: "read_write" });
     return { access: { bucket: name, keyId: null, accessKey, secretKey }, own };
   };
-  const [databases, files, bot] = [limited("demo-databases"), limited("demo-files"), limited("demo-bot")];
+  const databases = limited("demo-databases");
+  const files = limited("demo-files");
+  const bot = limited("demo-bot");
   const bucket = addLockedBucket(storage, files.access.bucket);
   addLockedBucket(storage, databases.access.bucket);
   const { storage: owner } = openWith(null);
   const memory = CareMemory.parse({});
   const state = { memory };
   return {
-    ...{ storage, bucket, state },
+    storage,
+    bucket,
+    state,
     /** What a node has, and so whoever breaks into it. */
     node: files.own,
     store(name: string, text: string = randomUUID()): string {

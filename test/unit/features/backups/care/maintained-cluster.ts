@@ -28,9 +28,12 @@ export async function openMaintenance(change: Partial<BackupAccess> = {}) {
     return { bucket: name, keyId: 1, accessKey, secretKey: new Secret(secretKey) };
   };
   const access: BackupAccess = {
-    ...{ endpoint: storage.url, region: "us-east", lock: "GOVERNANCE" },
+    endpoint: storage.url,
+    region: "us-east",
+    lock: "GOVERNANCE",
     buckets: { databases: limited("demo-databases"), files: limited("demo-files"), bot: limited("demo-bot") },
-    ...{ nodePassword: new Secret("node"), sheetPassword: new Secret("sheet") },
+    nodePassword: new Secret("node"),
+    sheetPassword: new Secret("sheet"),
     ...change,
   };
   const notes = new Map<string, Json>();
@@ -84,7 +87,13 @@ export async function openMaintenance(change: Partial<BackupAccess> = {}) {
     return found;
   };
   return {
-    ...{ storage, world, keys, notes, stopping, bucket, maintain: () => maintain("demo", true) },
+    storage,
+    world,
+    keys,
+    notes,
+    stopping,
+    bucket,
+    maintain: () => maintain("demo", true),
     store: (name: string) =>
       bucket("demo-files").store(`files/${name}`, { body: Buffer.from(name), etag: name, headers: {} }, Date.now()),
     told: () => BackupCare.parse(notes.get(backupCareSnapshot)),

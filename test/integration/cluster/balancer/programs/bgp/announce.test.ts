@@ -45,7 +45,8 @@ describe.runIf(able)("the public address over BGP", () => {
   });
 
   test("is the only one that is announced", async () => {
-    const [stray, foreign] = ["10.98.0.77", "10.97.0.77"];
+    const stray = "10.98.0.77";
+    const foreign = "10.97.0.77";
     for (const other of [stray, foreign]) await lo("add", "lb1", other);
     await wires.hold("lb2", "stop");
     await until(routed, (route) => route === "");

@@ -91,7 +91,8 @@ test("a node can try the new agent before it is installed", async () => {
 });
 
 test("of two nodes that fence each other, the one that asked first stays on", async () => {
-  const [one, other] = [await aLinode(bench, "prod-one"), await aLinode(bench, "prod-other")];
+  const one = await aLinode(bench, "prod-one");
+  const other = await aLinode(bench, "prod-other");
   const fence = (plug: number, own: number, seconds: number) =>
     agent.run({ action: "off", plug, api_url: bench.url, power_timeout: seconds }, plug, own);
   expect(await fence(other, one, 60)).toMatchObject({ code: 0 });
@@ -107,8 +108,11 @@ test("of two nodes that fence each other, the one that asked first stays on", as
 });
 
 test("a pair that waits for Linode's answer keeps no other pair from fencing", async () => {
-  const [slow, late, other] = [9001, 9002, 9003];
-  const [held, ordered] = [Promise.withResolvers<ServerResponse>(), Promise.withResolvers<void>()];
+  const slow = 9001;
+  const late = 9002;
+  const other = 9003;
+  const held = Promise.withResolvers<ServerResponse>();
+  const ordered = Promise.withResolvers<void>();
   let isSlow = false;
   const api = createHttpServer(({ url = "" }, response) => {
     if (isSlow && url.endsWith(`/${slow}`)) return held.resolve(response);

@@ -57,7 +57,8 @@ test.runIf(present("nginx"))(
 test.runIf(present("nginx"))(
   "a web server is told the address a visitor has, not the one a visitor claims",
   async () => {
-    const [port, other] = [await freePort(), await freePort()];
+    const port = await freePort();
+    const other = await freePort();
     await web(port, ({ headers }, response) =>
       response.end(JSON.stringify([headers["x-forwarded-for"], headers["x-real-ip"], headers["x-forwarded-proto"]])),
     );
@@ -73,7 +74,8 @@ test.runIf(present("nginx"))(
 );
 
 test.runIf(present("nginx"))("no request goes to a server that is not one of the cluster's", async () => {
-  const [port, other] = [await freePort(), await freePort()];
+  const port = await freePort();
+  const other = await freePort();
   const { authority: stranger } = await generateSecrets("demo", [], Date.now());
   let asked = 0;
   await web(port, (_, response) => response.end(`page ${(asked += 1)}`), stranger);

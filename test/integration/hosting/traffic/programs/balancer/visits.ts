@@ -73,8 +73,14 @@ async function visitAt(
   { site = "shop", from = "127.0.0.1", method, headers, body }: RequestOptions,
 ): Promise<Answer> {
   const asked = request({
-    ...{ host: "127.0.0.1", port, localAddress: from, agent: false, maxHeaderSize: 2 ** 17 },
-    ...{ path, method, headers: { host: `${site}.example.org`, ...headers } },
+    host: "127.0.0.1",
+    port,
+    localAddress: from,
+    agent: false,
+    maxHeaderSize: 2 ** 17,
+    path,
+    method,
+    headers: { host: `${site}.example.org`, ...headers },
   }).end(body);
   const [response] = (await once(asked, "response")) as [IncomingMessage];
   return { status: response.statusCode, headers: response.headers, body: await text(response) };
@@ -105,7 +111,12 @@ export async function startSites(nginx: NginxSettings = {}) {
     web.closeAllConnections();
   };
   return {
-    ...{ pages, asked, stopWeb, folder: balancer.folder, port: balancer.http, healthPort: balancer.health },
+    pages,
+    asked,
+    stopWeb,
+    folder: balancer.folder,
+    port: balancer.http,
+    healthPort: balancer.health,
     visit: (path: string, how: RequestOptions = {}) => visitAt(balancer.http, path, how),
     /** Puts a gate in place, and returns its path. */
     putGate(this: void, name: string, content = "", until = new Date(Date.now() + 3_600_000)): string {

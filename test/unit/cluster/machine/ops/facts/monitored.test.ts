@@ -156,7 +156,8 @@ describe("a machine", () => {
 });
 
 it("PHP is tested with its extensions unless it has started since their last change", () => {
-  const [settings, pidFile] = [mkdtempSync(join(folder, "php-")), join(folder, "php.pid")];
+  const settings = mkdtempSync(join(folder, "php-"));
+  const pidFile = join(folder, "php.pid");
   const script = `${readShellFunctions("cluster/web/programs/validate_php.sh")}\nvalidate_php php '${pidFile}' '${settings}'`;
   const validate = (php = 'echo "$@"') => runWith(script, { php }).trim();
   expect(validate()).toBe("--test");
