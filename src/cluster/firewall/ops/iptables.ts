@@ -27,7 +27,7 @@ const folder = "/run/nonet/firewall";
 const timer = "nonet-firewall-revert";
 const revert = readNodeProgram("cluster/firewall/programs/revert_firewall.sh");
 /** Seconds after which a node reverts rules that were not confirmed. */
-const options = 60;
+const revertSeconds = 60;
 
 /**
  * The iptables rules for IPv4 and IPv6. New rules replace the old ones at once. A timer on the node restores the old
@@ -104,7 +104,7 @@ for f in old.v4 old.v6; do
   grep -q COMMIT $f.next || printf '*filter\n:INPUT ACCEPT [0:0]\n:FORWARD ACCEPT [0:0]\n:OUTPUT ACCEPT [0:0]\nCOMMIT\n' >$f.next
 done
 systemctl reset-failed ${`${timer}.timer`} ${`${timer}.service`} 2>/dev/null || true
-systemd-run --quiet --unit=${timer} --on-active=${options} --timer-property=AccuracySec=1s /bin/sh ${`${folder}/revert`}
+systemd-run --quiet --unit=${timer} --on-active=${revertSeconds} --timer-property=AccuracySec=1s /bin/sh ${`${folder}/revert`}
 mv old.v6.next old.v6
 mv old.v4.next old.v4
 iptables-restore new.v4 && ip6tables-restore new.v6 || { sh ./revert; exit 1; }`),
@@ -112,7 +112,7 @@ iptables-restore new.v4 && ip6tables-restore new.v6 || { sh ./revert; exit 1; }`
     runScript(sh`set -eu
 cd ${folder}
 systemctl stop ${`${timer}.timer`} 2>/dev/null || true
-[ -e old.v4 ] || { echo "the node reverted to its old rules before the new ones were confirmed (${options} s)" >&2; exit 1; }
+[ -e old.v4 ] || { echo "the node reverted to its old rules before the new ones were confirmed (${revertSeconds} s)" >&2; exit 1; }
 rm -f old.v4 old.v6`),
   ];
 }

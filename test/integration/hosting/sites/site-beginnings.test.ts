@@ -1,7 +1,7 @@
 // @module-tag ci
 import { expect, onTestFinished, test } from "vitest";
 import { Blueprint } from "../../../../src/core/cluster/cluster.ts";
-import { builtStage, openClusterHarness as openHarness, titles } from "../../main/cluster-harness.ts";
+import { builtStage, openClusterHarness, titles } from "../../main/cluster-harness.ts";
 
 const shop = { name: "shop", domains: ["shop.example.org"], source: { git: "git@git.example.org:shop.git" } };
 const first = { name: "first", domains: ["www.first.example"], editable: true };
@@ -12,7 +12,7 @@ const ended = async (text: string) => (await harness.type(text)).result;
 const versionOf = (result: { data?: unknown }) => (result.data as { version: string }).version;
 
 test("a first build calls those sites empty that are", async () => {
-  const fresh = await openHarness(null, (blueprint) => Blueprint.parse({ ...blueprint, sites: [shop, first] }));
+  const fresh = await openClusterHarness(null, (blueprint) => Blueprint.parse({ ...blueprint, sites: [shop, first] }));
   onTestFinished(() => fresh.remove());
   const { text } = (await fresh.type("/cluster build demo")).result;
   expect(text?.match(/^\w+(?= is empty)/gm)).toEqual(["shop", "first"]);
