@@ -27,11 +27,11 @@ import { addOutage } from "../steps/rollout/assess-rollout.ts";
 import { describePendingEdits } from "../steps/rollout/pending-edits.ts";
 import { withPeerSystem } from "./steps/upgrade-system.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
-import type { LeaveAssessment } from "../../src/cluster/health/leave-preconditions.ts";
-import { assessNodeLoss, type DataLoss } from "../../src/cluster/health/replace-preconditions.ts";
+import { assessNodeLoss, type DataLoss } from "../../src/cluster/observation/data-loss.ts";
 import { docsPath } from "../../src/core/command/command-line.ts";
 import { firstUpdatesNote } from "../steps/machines/update-new-machine.ts";
 import { roleSteps } from "../steps/roles.ts";
+import type { LeaveAssessment } from "../../src/cluster/observation/leave-assessment.ts";
 
 const reason = z
   .enum(["compromised"])

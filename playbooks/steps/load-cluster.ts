@@ -4,7 +4,6 @@ import type { SuggestedCommand } from "../../src/core/command/action.ts";
 import { pluralize } from "../../src/core/util/format.ts";
 import {
   nodesWith,
-  pairRoles,
   joinInventory,
   clusterTag,
   isDrained,
@@ -12,7 +11,6 @@ import {
   type Blueprint,
   type Cluster,
   type Node,
-  type PairRole,
   type Role,
 } from "../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../src/core/util/errors.ts";
@@ -129,9 +127,6 @@ export async function findWayBack(context: PlanContext, cluster: Cluster, node: 
     : "unknown";
   return findWayOut(troubleOf(machine), name, node.name);
 }
-
-/** Whether the nodes of a role are a pair. */
-export const isPairRole = (role: Role): role is PairRole => (pairRoles as readonly Role[]).includes(role);
 
 /**
  * Whether a build skips a node because it is drained. A new machine, whose SSH is not on port 322 yet, is set up even

@@ -5,7 +5,7 @@ import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status
 import { quorumState } from "../../../src/cluster/pair/ops/facts/quorum.ts";
 import { queryByName, slowQueryTimeouts } from "../../../src/cluster/observation/query-node.ts";
 import { bootId } from "../../../src/cluster/machine/ops/reboot.ts";
-import { checkAdminLeave } from "../../../src/cluster/health/leave-preconditions.ts";
+import { checkAdminLeave } from "../../../src/cluster/admin/checks/leave.ts";
 
 /**
  * The admin node, admin1, which runs Nagios and has the third quorum vote of each pair. No other node stands in for it.

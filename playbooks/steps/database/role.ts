@@ -10,10 +10,11 @@ import { dbMove } from "./move.ts";
 import { rejoinDatabase, seedDatabase } from "./rejoin.ts";
 import { allowDatabase } from "./reseed.ts";
 import type { ReturningNode } from "../pair/returning-node.ts";
-import { type DataLoss, assessDatabaseLoss } from "../../../src/cluster/health/replace-preconditions.ts";
+import type { DataLoss } from "../../../src/cluster/observation/data-loss.ts";
 import { queryFact, slowQueryTimeouts, queryNode, aptTimeouts } from "../../../src/cluster/observation/query-node.ts";
 import { updates } from "../../../src/cluster/machine/ops/facts/updates.ts";
 import { type HealthCheck, declareCheck } from "../health-checks.ts";
+import { assessDatabaseLoss } from "../../../src/cluster/database/checks/data-loss.ts";
 
 /** The databases: two MariaDB servers that replicate from each other, of which one accepts writes. */
 export const databaseSteps: PairSteps = {

@@ -20,11 +20,12 @@ import { runInParallel, type Run, type PlanContext } from "../../../src/core/run
 import type { Services } from "../../../src/core/run/services.ts";
 import { cloudConfig } from "../../../src/cluster/machine/desired/base.ts";
 import { systems } from "../../../src/cluster/machine/desired/debian.ts";
-import { isLeftAlone, isPairRole } from "../load-cluster.ts";
+import { isLeftAlone } from "../load-cluster.ts";
 import { groupLabel, vlanLabel } from "./labels.ts";
 import { checkFirstMachine } from "./check-first-machine.ts";
 import { readWebGroups } from "./web-groups.ts";
 import { isInService, removeFirewalls } from "./remove-firewalls.ts";
+import { isPairRole } from "../../../src/core/cluster/roles.ts";
 
 /**
  * Creates the missing machines and addresses of a cluster, and adopts those of an earlier attempt. Returns how many

@@ -6,9 +6,9 @@ import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
 import { balancerStages } from "../../../src/roles/lb.ts";
 import { webStages } from "../../../src/roles/web.ts";
 import type { Measure } from "../measure-outage.ts";
-import { isPairRole } from "../load-cluster.ts";
 import { planRollout, type PlannedRollout, type StagesOf } from "../rollout/plan-rollout.ts";
 import { rollOut } from "../rollout/roll-out.ts";
+import { isPairRole } from "../../../src/core/cluster/roles.ts";
 
 const askedStages: StagesOf = (cluster, node, secrets) => [
   firewallStage(cluster, node),

@@ -7,13 +7,13 @@ import { nodeStep, type Run, type PlanContext } from "../../../src/core/run/play
 import { queryFact } from "../../../src/cluster/observation/query-node.ts";
 import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { mountContent, setUpNodes } from "../setup/configure.ts";
-import { isPairRole } from "../load-cluster.ts";
 import { machineSpec, updateNode } from "./create.ts";
 import { removeFirewalls } from "./remove-firewalls.ts";
 import { waitForMembership } from "../pair/wait-for-pair.ts";
 import { waitUntilTrue, type Condition } from "../wait-until-true.ts";
 import type { ReturningNode } from "../pair/returning-node.ts";
 import { roleSteps } from "../roles.ts";
+import { isPairRole } from "../../../src/core/cluster/roles.ts";
 
 /**
  * Rebuilds the machine of a node that is out of service, sets it up and copies the data of its peer. The node leaves its pair

@@ -9,13 +9,14 @@ import { SuggestedCommand } from "../../../src/core/command/action.ts";
 import { degraded, isFine, summarizeFindings, type Finding } from "../../../src/cluster/observation/finding.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
 import { endSentence } from "../../../src/core/util/format.ts";
-import { findNode, isPairRole, loadCurrentState, loadCurrentStates } from "../load-cluster.ts";
+import { findNode, loadCurrentState, loadCurrentStates } from "../load-cluster.ts";
 import { Condition, waitUntilTrue } from "../wait-until-true.ts";
 import { waitUntilHealthy } from "./node-health.ts";
 import { enforceState, setServiceState } from "./service-state.ts";
 import { isAboutLag } from "../../../src/cluster/database/checks/databases.ts";
 import type { HealthBaseline } from "../health-checks.ts";
 import { roleSteps } from "../roles.ts";
+import { isPairRole } from "../../../src/core/cluster/roles.ts";
 
 /**
  * Whether a node is back in service and, if not, the commands to suggest. The default is for runs of earlier versions

@@ -2,14 +2,16 @@ import { isInService, peerOf, type Cluster, type Node } from "../../../src/core/
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
-import { checkWebLeave, LeaveAssessment } from "../../../src/cluster/health/leave-preconditions.ts";
 import { planMove, moveToNode } from "../pair/check-move.ts";
-import { isPairRole, findNode, loadCurrentStates } from "../load-cluster.ts";
+import { findNode, loadCurrentStates } from "../load-cluster.ts";
 import { plannedDrain, plannedFailover } from "../rollout/assess-rollout.ts";
 import { joinSentences } from "../join-text.ts";
 import { roleSteps } from "../roles.ts";
 import { describeMoves } from "./switch-over.ts";
 import { listStandIns } from "../web/balancing.ts";
+import { LeaveAssessment } from "../../../src/cluster/observation/leave-assessment.ts";
+import { checkWebLeave } from "../../../src/cluster/web/checks/leave.ts";
+import { isPairRole } from "../../../src/core/cluster/roles.ts";
 
 /**
  * Checks for a plan that a node can be taken out of service; for an active node, also that its peer can take over.

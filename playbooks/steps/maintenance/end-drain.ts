@@ -16,7 +16,7 @@ import { pluralize, endSentence } from "../../../src/core/util/format.ts";
 import { desiredState } from "../../../src/roles/desired-state.ts";
 import { convergeStep } from "../converge-step.ts";
 import { joinSentences } from "../join-text.ts";
-import { findNode, findSilence, loadAppliedCluster, isPairRole, loadCurrentState } from "../load-cluster.ts";
+import { findNode, findSilence, loadAppliedCluster, loadCurrentState } from "../load-cluster.ts";
 import { withoutDisk } from "../rollout/change-in-turn.ts";
 import { planRollout, unknownNodeChange, type StagesOf } from "../rollout/plan-rollout.ts";
 import { hasPlannedChange } from "../rollout/roll-out.ts";
@@ -25,6 +25,7 @@ import { bootNode, returnToService, type ReturnOptions } from "./return-to-servi
 import { setServiceState, backInService, enforceState, plannedState, resumeServices } from "./service-state.ts";
 import { withStepSuffix } from "../steps-of-node.ts";
 import { withServicesStopped } from "./with-node-in-maintenance.ts";
+import { isPairRole } from "../../../src/core/cluster/roles.ts";
 
 /**
  * The stages of a node's own configuration, without Pacemaker's, which the pair shares. Replication is left out too,

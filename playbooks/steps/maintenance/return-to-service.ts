@@ -13,7 +13,7 @@ import { currentHolder } from "../../../src/cluster/pair/checks/readiness.ts";
 import { findWayOut } from "../../../src/cluster/observation/ways-out.ts";
 import { formatFailure, pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { findObstacles, usableNode } from "../../../src/cluster/pair/ops/pacemaker-obstacles.ts";
-import { findSilence, findWayBack, isPairRole, readPowerState } from "../load-cluster.ts";
+import { findSilence, findWayBack, readPowerState } from "../load-cluster.ts";
 import { joinPair, waitForPairService } from "../pair/wait-for-pair.ts";
 import { waitForNode } from "../machines/wait-for-ssh.ts";
 import { waitUntilTrue } from "../wait-until-true.ts";
@@ -23,6 +23,7 @@ import { backInService, listPlannedAs } from "./service-state.ts";
 import { withStepSuffix } from "../steps-of-node.ts";
 import type { RejoinOutcome, ReturningNode } from "../pair/returning-node.ts";
 import { roleSteps } from "../roles.ts";
+import { isPairRole } from "../../../src/core/cluster/roles.ts";
 
 export interface ReturnOptions {
   /** Whether a drain that a person ordered ends, too. */

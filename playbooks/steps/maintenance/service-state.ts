@@ -4,10 +4,11 @@ import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import { withoutDrainRule, type Drain } from "../../../src/core/cluster/temporary-rules.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import type { PlanContext, Run } from "../../../src/core/run/playbook.ts";
-import { findNode, isPairRole, loadCurrentState, loadCurrentStates } from "../load-cluster.ts";
+import { findNode, loadCurrentState, loadCurrentStates } from "../load-cluster.ts";
 import { updateInventory } from "../machines/create.ts";
 import { configurePair } from "../pair/member.ts";
 import { roleSteps } from "../roles.ts";
+import { isPairRole } from "../../../src/core/cluster/roles.ts";
 
 // The inventory stores whether a node is out of service. Load balancers and Pacemaker are configured to match it, and
 // they end a drain at its expiry by themselves, without the bot.

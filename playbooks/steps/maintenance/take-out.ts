@@ -1,7 +1,6 @@
 import { z } from "zod";
 import { convergeNode } from "../../../src/cluster/observation/query-node.ts";
 import { describeDrain } from "../../../src/cluster/health/drained-nodes.ts";
-import type { LeaveAssessment } from "../../../src/cluster/health/leave-preconditions.ts";
 import { standbyItem } from "../../../src/cluster/pair/ops/standby.ts";
 import { peerOf, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import type { Drain } from "../../../src/core/cluster/temporary-rules.ts";
@@ -11,10 +10,12 @@ import { endSentence, joinWithAnd } from "../../../src/core/util/format.ts";
 import { watchVisitors } from "../../../src/features/hosting/availability/served-sites.ts";
 import { switchRole } from "./switch-over.ts";
 import { joinSentences } from "../join-text.ts";
-import { isPairRole, loadCurrentState } from "../load-cluster.ts";
+import { loadCurrentState } from "../load-cluster.ts";
 import { resumeServices, setServiceState } from "./service-state.ts";
 import type { Patience } from "../role-steps.ts";
 import { roleSteps } from "../roles.ts";
+import type { LeaveAssessment } from "../../../src/cluster/observation/leave-assessment.ts";
+import { isPairRole } from "../../../src/core/cluster/roles.ts";
 
 /** Why a node is taken out of service, and how long to wait for its last requests. */
 export interface Departure extends Patience {

@@ -9,7 +9,6 @@ import { OpsError } from "../../../src/core/util/errors.ts";
 import { endSentence } from "../../../src/core/util/format.ts";
 import { joinPair } from "../pair/wait-for-pair.ts";
 import { convergeStep } from "../converge-step.ts";
-import { isPairRole } from "../load-cluster.ts";
 import { waitForCheck, waitUntilTrue } from "../wait-until-true.ts";
 import { admitNode } from "./admit-node.ts";
 import { checkLeave, checkPause } from "./check-leave.ts";
@@ -18,6 +17,7 @@ import { withNagiosDowntime } from "../admin/with-nagios-downtime.ts";
 import { isAgentWorking } from "../../../src/cluster/pair/checks/readiness.ts";
 import type { HealthBaseline } from "../health-checks.ts";
 import { roleSteps } from "../roles.ts";
+import { isPairRole } from "../../../src/core/cluster/roles.ts";
 
 /**
  * Takes a node out of service during `work`, if the cluster runs without it, and returns it afterwards. A node that a

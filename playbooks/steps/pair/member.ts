@@ -14,10 +14,11 @@ import type { PairRole } from "../../../src/core/cluster/roles.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { findSilence, findWayBack } from "../load-cluster.ts";
 import { type HealthCheck, declareCheck } from "../health-checks.ts";
-import { LeaveAssessment, checkPairLeave } from "../../../src/cluster/health/leave-preconditions.ts";
+import { checkPairLeave } from "../../../src/cluster/health/pair-leave.ts";
 import { requireInService } from "../../../src/cluster/health/drained-nodes.ts";
 import { drbdState } from "../../../src/cluster/storage/ops/facts/drbd.ts";
 import { syncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
+import type { LeaveAssessment } from "../../../src/cluster/observation/leave-assessment.ts";
 
 export const checkQuorum = (node: Node): HealthCheck =>
   declareCheck("votes", node, quorumState, (quorum) => {

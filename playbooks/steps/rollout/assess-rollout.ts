@@ -3,9 +3,9 @@ import type { Role } from "../../../src/core/cluster/cluster.ts";
 import type { PlannedChange } from "../../../src/core/run/plan.ts";
 import { joinWithAnd } from "../../../src/core/util/format.ts";
 import { joinSentences } from "../join-text.ts";
-import { isPairRole } from "../load-cluster.ts";
 import type { ServingNodes } from "./serving-nodes.ts";
 import { roleSteps } from "../roles.ts";
+import { isPairRole } from "../../../src/core/cluster/roles.ts";
 
 /** Changes of nodes, and what they cost. */
 export interface Rollout {

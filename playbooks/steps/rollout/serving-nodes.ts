@@ -7,7 +7,7 @@ import { unitStates } from "../../../src/cluster/machine/ops/facts/units.ts";
 import { isInService, nodesWith, type Cluster, type Role } from "../../../src/core/cluster/cluster.ts";
 import { valueIfKnown } from "../../../src/core/cluster/fact.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
-import { isPairRole } from "../load-cluster.ts";
+import { isPairRole } from "../../../src/core/cluster/roles.ts";
 
 /** The nodes of a role that a change could disturb. */
 export const ServingNodes = z.object({

@@ -25,7 +25,7 @@ import { OpsError } from "../../../src/core/util/errors.ts";
 import { balancerUnit } from "../../../src/features/hosting/traffic/desired/certificates.ts";
 import { listAnswering } from "../load-cluster.ts";
 import { listServers, findMissing } from "../status-page.ts";
-import type { StandIn } from "../../../src/cluster/health/leave-preconditions.ts";
+import type { StandIn } from "../../../src/cluster/web/checks/leave.ts";
 
 /**
  * Makes the load balancers avoid exactly those web servers that are out of service. A load balancer that does not

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { checkWriterMove } from "../../../../src/cluster/database/checks/db-move-preconditions.ts";
 import { findDiskProblems } from "../../../../src/cluster/storage/checks/disks.ts";
 import { isFine } from "../../../../src/cluster/observation/finding.ts";
-import { checkPairLeave } from "../../../../src/cluster/health/leave-preconditions.ts";
+import { checkPairLeave } from "../../../../src/cluster/health/pair-leave.ts";
 import { checkMovePreconditions } from "../../../../src/cluster/pair/checks/move-preconditions.ts";
 import { aCluster } from "../../../harness/fixtures/cluster.ts";
 import earlier from "../../../harness/fixtures/earlier-refusals.json" with { type: "json" };

@@ -4,12 +4,10 @@ import type { Node } from "../../../../src/core/cluster/cluster.ts";
 import type { DatabaseState } from "../../../../src/cluster/database/ops/facts/database.ts";
 import type { DrbdState } from "../../../../src/cluster/storage/ops/facts/drbd.ts";
 import type { Updates } from "../../../../src/cluster/machine/ops/facts/updates.ts";
-import {
-  assessDatabaseLoss,
-  assessDiskLoss,
-  assessNodeLoss,
-} from "../../../../src/cluster/health/replace-preconditions.ts";
+import { assessNodeLoss } from "../../../../src/cluster/observation/data-loss.ts";
 import { aCluster } from "../../../harness/fixtures/cluster.ts";
+import { assessDatabaseLoss } from "../../../../src/cluster/database/checks/data-loss.ts";
+import { assessDiskLoss } from "../../../../src/cluster/storage/checks/data-loss.ts";
 
 const cluster = aCluster();
 const named = (name: string): Node => {
