@@ -55,9 +55,9 @@ interface ConnectionLimits {
 
 /**
  * Computes the connection limits of the database server and of each site's account. If the server's memory allows it,
- * all sites can have the connections that they need at the same time. If not, they share the server's limit, and each
- * must leave the others what they need, or half of the limit. Fixed shares would refuse a busy site beside many idle
- * ones.
+ * all sites can have the connections that they need at the same time. If not, they share the server's limit: each site
+ * must leave free what all other sites need together, but never more than half of that limit. Fixed shares would refuse a
+ * busy site beside many idle ones.
  */
 export function computeConnectionLimits(cluster: Cluster): ConnectionLimits {
   const { sites, nodes } = cluster.blueprint;

@@ -124,7 +124,7 @@ echo ${id} >${`${newData}/${seedFile}`}`;
 
 /** The state of a stopped server whose data directory was replaced with a received copy; the old directory is kept. */
 const SeededData = z.strictObject({
-  /** Id of the run that received the copy. */
+  /** Id of the run in which this node received its copy of the database. */
   seed: z.string(),
   /**
    * A folder in which the old data directory stays until an operator deletes it. Without this, it stays only until both

@@ -14,7 +14,7 @@ const Database = z.strictObject({ name: identifier });
 
 const DatabaseUser = z.strictObject({
   user: identifier,
-  /** `localhost`, an address, or a network such as `10.10.0.%`. */
+  /** From where a MariaDB account may connect: `localhost`, an address, or a network such as `10.10.0.%`. */
   host: hostPattern,
   password: z.instanceof(Secret<string>),
   /** A second password that the account accepts while passwords are being rotated. */

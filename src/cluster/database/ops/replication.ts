@@ -135,7 +135,7 @@ export const replication = operationWithReader(mariadbReader, {
 });
 
 interface Risk {
-  /** Completes “replication was not started: …”. */
+  /** The reason in words, which complete the sentence “Replication was not started: …”. */
   readonly words: string;
   /** Name of the database node that an operator must bring back with `/node rejoin`. */
   readonly node: string;

@@ -23,12 +23,11 @@ const NssDatabase = z.strictObject({
    */
   authority: z.string().regex(/^[0-9a-f]{64}(\+[0-9a-f]{64})?$/),
   certificate: fingerprint,
-  /**
-   * The CA certificate as PEM. The next two fields are a second trusted CA, and the daemon's certificate followed by
-   * its key.
-   */
+  /** The certificate of the CA that the quorum daemon trusts, as PEM. */
   authorityPem: z.string(),
+  /** The certificate of a second trusted CA, as PEM. */
   otherAuthorityPem: z.string().optional(),
+  /** The quorum daemon's own certificate, followed by its private key. */
   bundle: z.instanceof(Secret<string>),
 });
 /** An NSS certificate database as corosync's quorum device and its server use them. */

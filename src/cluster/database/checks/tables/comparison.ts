@@ -10,7 +10,7 @@ export const tableVerdicts = ["identical", "busy", "stopped", "unreadable", "row
 const ComparedTable = z.object({
   /** Database and name of the table, such as `site_shop.orders`. */
   name: z.string(),
-  /** `view`, `function`, `event` …; absent for a table. */
+  /** The kind of the compared object, such as `view`, `function` or `event`; absent for a table. */
   kind: z.string().exactOptional(),
   /**
    * The result of the comparison. `unreadable` means that the active database cannot read the table, `damaged` that the

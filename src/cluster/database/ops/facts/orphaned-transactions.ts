@@ -15,7 +15,7 @@ const maxTables = 30;
 export const AffectedTables = z.object({
   /** The number of changed rows for each table (`site.orders`) and kind of change (`INSERT INTO`). */
   rows: z.array(z.object({ table: z.string(), verb: z.string(), count: z.int() })).readonly(),
-  /** The number of DDL statements. */
+  /** The number of DDL statements among the saved transactions. */
   statements: z.int(),
 });
 export type AffectedTables = Readonly<z.infer<typeof AffectedTables>>;

@@ -18,7 +18,8 @@ export interface SiteDumps {
 }
 
 /**
- * Measures the safety dumps of all sites on a storage node. The list is empty on the standby.
+ * Reads on a storage node the sizes of the SQL dumps that were taken of each site's database before risky commands. The
+ * list is empty on the standby storage node.
  * @param storage the folder in which that node has the shared storage
  */
 export const siteDumps = (storage: string): Fact<readonly SiteDumps[]> => ({

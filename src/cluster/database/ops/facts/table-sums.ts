@@ -11,7 +11,7 @@ export type TableName = z.infer<typeof TableName>;
 const PieceSum = z.discriminatedUnion("kind", [
   z.object({
     kind: z.literal("read"),
-    /** Hash of the engine and the columns. */
+    /** Hash of a table's storage engine and column definitions. */
     columns: z.string(),
     /** Hash of the whole definition, with keys and triggers. Another `version` of MariaDB may print it differently. */
     definition: z.string(),
@@ -61,7 +61,7 @@ export interface CutRequest {
   /** Where to continue in the first of `tables`; `null` starts at its beginning. */
   readonly cursor: PieceCursor | null;
   readonly seconds: number;
-  /** Seconds to pause for each second of reading. */
+  /** Seconds that the table comparison pauses for each second in which it has read rows. */
   readonly restFactor: number;
 }
 

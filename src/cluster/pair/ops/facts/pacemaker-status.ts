@@ -17,7 +17,7 @@ export interface FailedAction {
   readonly result: string;
   /** The exit reason that the resource agent gave; empty if it gave none. */
   readonly reason: string;
-  /** When the action failed, as `crm_mon` prints the time. */
+  /** When the resource action failed, as `crm_mon` prints the time. */
   readonly at: string;
 }
 
@@ -26,7 +26,7 @@ export interface FencingEvent {
   readonly target: string;
   /** The fencing action, such as `reboot` or `off`. */
   readonly action: string;
-  /** The outcome of the attempt: `success`, `failed` or `pending`. */
+  /** The outcome of the fencing attempt: `success`, `failed` or `pending`. */
   readonly status: string;
   readonly at: string;
   /**
@@ -47,7 +47,7 @@ interface Ban {
 /** Pacemaker's status of a pair, as `crm_mon` reports it on one of the two nodes. */
 export interface PairStatus {
   readonly quorate: boolean;
-  /** Node name -> whether it is an active member. */
+  /** By node name, whether that node is an online member of the pair. */
   readonly online: Readonly<Record<string, boolean>>;
   /** Names of the nodes that are in Pacemaker's standby or maintenance mode. */
   readonly aside: readonly string[];
@@ -73,11 +73,11 @@ export interface PairStatus {
   /** Resources that have failed and were not recovered, or are blocked. */
   readonly broken: readonly string[];
   readonly failures: readonly FailedAction[];
-  /**
-   * Whether `stonith-enabled` is set. The next two fields are the property `maintenance-mode` and the fencing history.
-   */
+  /** Whether Pacemaker's property `stonith-enabled` is set. */
   readonly fencing: boolean;
+  /** Whether Pacemaker's property `maintenance-mode` is set. */
   readonly maintenance: boolean;
+  /** Pacemaker's history of fencing attempts. */
   readonly fenced: readonly FencingEvent[];
 }
 

@@ -14,7 +14,7 @@ export const DrbdState = z.object({
   peerDisk: z.string(),
   /** KiB that DRBD has marked as out of sync: blocks that the peer's disk lacks, or that differ between the disks. */
   outOfSyncKib: z.number(),
-  /** Percent done of a synchronisation; `null` while there is none. */
+  /** Percent done of a DRBD resynchronization; `null` while there is none. */
   synced: z.number().nullable(),
 });
 export type DrbdState = Readonly<z.infer<typeof DrbdState>>;
