@@ -15,7 +15,6 @@ import { backupDeletion } from "../../src/features/backups/ops/backup-cleaning.t
 import { backupRepository } from "../../src/features/backups/ops/backup-repository.ts";
 import { ban } from "../../src/cluster/pair/ops/ban.ts";
 import { confirmedDead } from "../../src/cluster/pair/ops/confirmed-dead.ts";
-import { databaseMemory, phpWorkers } from "../../src/cluster/machine/ops/memory-settings.ts";
 import { downtime } from "../../src/cluster/admin/ops/downtime.ts";
 import { fencedPeer } from "../../src/cluster/pair/ops/fenced-peer.ts";
 import { drbdLink, fenceConstraint } from "../../src/cluster/storage/ops/drbd-link.ts";
@@ -89,11 +88,13 @@ import {
 import { timeZones } from "../../src/cluster/database/ops/time-zones.ts";
 import { unitFiles } from "../../src/cluster/machine/ops/unit-files.ts";
 import { groupMember, user } from "../../src/cluster/machine/ops/user.ts";
-import { mountOptions } from "../../src/cluster/machine/ops/mount-options.ts";
+import { mountOptions } from "../../src/cluster/storage/ops/mount-options.ts";
 import { droppedDatabase } from "../../src/cluster/database/ops/dropped-database.ts";
 import { emptiedMemoryTables, strictApplier } from "../../src/cluster/database/ops/memory-tables.ts";
 import { tableKey } from "../../src/cluster/database/ops/table-key.ts";
 import { redoLog } from "../../src/cluster/database/ops/redo-log.ts";
+import { databaseMemory } from "../../src/cluster/database/ops/buffer-pool.ts";
+import { phpWorkers } from "../../src/cluster/web/ops/php-workers.ts";
 
 interface Place {
   readonly path: string;

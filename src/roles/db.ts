@@ -18,7 +18,6 @@ import { desiredItem } from "../core/cluster/operation.ts";
 import { Secret } from "../core/util/secret.ts";
 import { type ClusterSecrets, type FencingAccess } from "../core/cluster/secrets.ts";
 import { clonedService, operationsOf, type Cib, type Primitive } from "../cluster/pair/ops/cib.ts";
-import { databaseMemory } from "../cluster/machine/ops/memory-settings.ts";
 import { fileItem } from "../cluster/machine/ops/file.ts";
 import { ocfAgentItems, pacemakerConfig, pacemaker } from "../cluster/pair/ops/pacemaker.ts";
 import { peerFile, replication } from "../cluster/database/ops/replication.ts";
@@ -38,6 +37,7 @@ import { resumeProgram, resumeReplicationStages } from "../cluster/database/desi
 import { describeSyncGuard } from "../cluster/pair/desired/sync-guard.ts";
 import { redoLogFileItem, redoLogStage } from "../cluster/database/desired/redo-log.ts";
 import { toolsFolder } from "../cluster/machine/desired/tools-folder.ts";
+import { databaseMemory } from "../cluster/database/ops/buffer-pool.ts";
 
 /**
  * The resource agent that makes one node of a database pair the active database. Both servers always run, start

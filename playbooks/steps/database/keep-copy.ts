@@ -18,7 +18,7 @@ import {
 } from "../../../src/cluster/database/ops/kept-copies.ts";
 import { convergeStep } from "../converge-step.ts";
 import { adminOf } from "../load-cluster.ts";
-import { estimateTemporaryServer } from "../../../src/cluster/health/room.ts";
+import { estimateTemporaryServer } from "../../../src/cluster/database/checks/copy-room.ts";
 
 /** The desired state in which the admin node keeps no copies of the databases. */
 export const noCopies = desiredItem(keptCopies, { names: [] });

@@ -35,7 +35,6 @@ import { convergeStep } from "../converge-step.ts";
 import { waitForCheck } from "../wait-until-true.ts";
 import { describeAcknowledgedWrites, type LostWrites } from "../../../src/cluster/pair/checks/sync/lost-writes.ts";
 import { checkReplaceable } from "../pair/sync-record.ts";
-import { computeRecloneNeed, estimateTemporaryServer, type RoomNeed } from "../../../src/cluster/health/room.ts";
 import { databaseFiles, uncopyableTables } from "../../../src/cluster/database/ops/facts/database-files.ts";
 import { watchedDeadlineMs } from "../../../src/cluster/machine/ops/watch-progress.ts";
 import { blockingFinding } from "../../../src/cluster/observation/precondition.ts";
@@ -45,6 +44,8 @@ import { findWayOut } from "../../../src/cluster/observation/ways-out.ts";
 import { syncState } from "../../../src/cluster/pair/ops/facts/sync-state.ts";
 import { sh } from "../../../src/core/cluster/shell.ts";
 import type { ReturningNode } from "../pair/returning-node.ts";
+import type { RoomNeed } from "../../../src/cluster/observation/room-need.ts";
+import { computeRecloneNeed, estimateTemporaryServer } from "../../../src/cluster/database/checks/copy-room.ts";
 
 /**
  * The phase of a database's rejoin. It is part of the names of steps that occur more than once in a run. Stored runs

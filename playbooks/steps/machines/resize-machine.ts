@@ -1,6 +1,5 @@
 import { tableCacheConf } from "../../../src/cluster/database/desired/db-limits.ts";
 import { systems } from "../../../src/cluster/machine/desired/debian.ts";
-import { databaseMemory, phpWorkers } from "../../../src/cluster/machine/ops/memory-settings.ts";
 import { asProcedure, type Stage } from "../../../src/core/cluster/converge.ts";
 import type { ClusterSecrets } from "../../../src/core/cluster/secrets.ts";
 import { phpWorkerStages } from "../../../src/features/hosting/sites/desired/php-fpm.ts";
@@ -16,6 +15,8 @@ import { findProviderMachine } from "../load-cluster.ts";
 import { canShareGroup } from "./web-groups.ts";
 import { waitForSsh } from "./wait-for-ssh.ts";
 import { redoLogConf } from "../../../src/cluster/database/desired/redo-log.ts";
+import { databaseMemory } from "../../../src/cluster/database/ops/buffer-pool.ts";
+import { phpWorkers } from "../../../src/cluster/web/ops/php-workers.ts";
 
 /**
  * Gives the machine of a node that is out of service the Linode plan and the storage disk of the blueprint. Its data, id and

@@ -9,7 +9,6 @@ import { checkedFilesItem } from "../../../src/cluster/machine/ops/checked-files
 import { pairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { file, File } from "../../../src/cluster/machine/ops/file.ts";
 import { keyFile } from "../../../src/cluster/machine/ops/key-file.ts";
-import { databaseMemory, phpWorkers } from "../../../src/cluster/machine/ops/memory-settings.ts";
 import { absent, directory } from "../../../src/cluster/machine/ops/paths.ts";
 import { savedFilesItem } from "../../../src/cluster/machine/ops/saved-files.ts";
 import { unit } from "../../../src/cluster/machine/ops/systemd.ts";
@@ -28,6 +27,8 @@ import { procedureItem, type DesiredItem } from "../../../src/core/cluster/opera
 import type { Difference } from "../../../src/core/cluster/target.ts";
 import type { PlanContext } from "../../../src/core/run/playbook.ts";
 import { findHealthProblems } from "../maintenance/node-health.ts";
+import { databaseMemory } from "../../../src/cluster/database/ops/buffer-pool.ts";
+import { phpWorkers } from "../../../src/cluster/web/ops/php-workers.ts";
 
 /** What is known of a node before its turn. */
 export const Turn = z.object({

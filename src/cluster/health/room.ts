@@ -4,15 +4,10 @@ import { exportPath, mountPoint } from "../storage/desired/replicated-disk.ts";
 import type { ObservedAll } from "../../core/cluster/batch-facts.ts";
 import { databaseFiles, type DatabaseFiles } from "../database/ops/facts/database-files.ts";
 import { fileSystems, type FileSystem } from "../machine/ops/facts/file-systems.ts";
-import { siteDumps, type SiteDumps } from "../database/ops/facts/site-dumps.ts";
+import { siteDumps, type SiteDumps } from "../storage/ops/facts/site-dumps.ts";
 import { siteShares, type SiteShare } from "../storage/ops/facts/site-shares.ts";
-
-/** The disk space that a task needs on a node, and the space that is available to it there, in bytes. */
-export interface RoomNeed {
-  readonly node: Node;
-  readonly need: number;
-  readonly free: number;
-}
+import type { RoomNeed } from "../observation/room-need.ts";
+import { computeRecloneNeed, estimateTemporaryServer } from "../database/checks/copy-room.ts";
 
 /** The disk usage that a node has reported. Members that it did not report are absent. */
 export interface RoomReading {
@@ -40,22 +35,6 @@ export function toRoomReading(node: Node, observed: ObservedAll<RoomFacts>): Roo
   if (observed.length === 3) return { node, disk, dumps: valueIfKnown(observed[1]), shares: valueIfKnown(observed[2]) };
   return { node, disk };
 }
-
-/**
- * The bytes that a copy of a database server needs: the tables, a tenth more for writes during the copy, and the redo
- * log of the server that starts on it.
- */
-const estimateCopy = ({ copied, redoLog }: Pick<DatabaseFiles, "copied" | "redoLog">): number => copied * 1.1 + redoLog;
-
-/** The bytes that the temporary MariaDB server of a restore needs. Its redo log is small. */
-export const estimateTemporaryServer = ({ copied }: DatabaseFiles): number =>
-  estimateCopy({ copied, redoLog: 96 * 2 ** 20 });
-
-export const computeRecloneNeed = (node: Node, own: DatabaseFiles, source: DatabaseFiles): RoomNeed => ({
-  node,
-  need: estimateCopy(source),
-  free: own.free + own.leftovers.reclone,
-});
 
 /** The space that each database needs to be re-cloned from its peer. */
 export const listRecloneNeeds = (cluster: Cluster, readings: readonly RoomReading[]): RoomNeed[] =>

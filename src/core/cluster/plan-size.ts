@@ -29,3 +29,6 @@ export const estimateMemoryGb = (plan: string): number => parsePlanName(plan).me
 
 /** The same for its CPUs. */
 export const estimateCpus = (plan: string): number => parsePlanName(plan).cpus;
+
+/** The number of PHP-FPM workers: a third of the memory at 60 MB each, but at least Debian's default of 5. */
+export const countSingleSiteWorkers = (totalMb: number): number => Math.max(5, Math.floor(totalMb / 3 / 60));

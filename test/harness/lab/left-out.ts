@@ -5,7 +5,7 @@ import { drbdSecret } from "../../../src/cluster/storage/ops/drbd-secret.ts";
 import { drbdResource, filesystem } from "../../../src/cluster/storage/ops/drbd.ts";
 import { folderInView } from "../../../src/features/hosting/sites/ops/folder-in-view.ts";
 import { ownedLinks } from "../../../src/features/hosting/sites/ops/owned-links.ts";
-import { mountOptions } from "../../../src/cluster/machine/ops/mount-options.ts";
+import { mountOptions } from "../../../src/cluster/storage/ops/mount-options.ts";
 import { pacemaker } from "../../../src/cluster/pair/ops/pacemaker.ts";
 import { statusRow } from "../../../src/cluster/web/ops/status-row.ts";
 import { contentPath } from "../../../src/cluster/storage/desired/content.ts";

@@ -4,7 +4,7 @@ import { openRealStorage, type RealStorage } from "../../harness/lab/real-storag
 import { scriptOf, statesIn } from "../../harness/nodes/read-state.ts";
 import { findLabObstacle } from "../../../packages/lab/src/host-check.ts";
 import { mountStage } from "../../../src/cluster/storage/desired/content.ts";
-import { mountOptions } from "../../../src/cluster/machine/ops/mount-options.ts";
+import { mountOptions } from "../../../src/cluster/storage/ops/mount-options.ts";
 
 const obstacle = await findLabObstacle();
 

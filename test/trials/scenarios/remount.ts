@@ -4,7 +4,7 @@ import { measureWait } from "../../harness/poll-until.ts";
 import { countFailed } from "../../harness/lab/visitors.ts";
 import { mountUnit } from "../../../src/cluster/storage/desired/content.ts";
 import { unitPath } from "../../../src/cluster/machine/desired/units.ts";
-import { mountAnew } from "../../../src/cluster/machine/ops/mount-options.ts";
+import { mountAnew } from "../../../src/cluster/storage/ops/mount-options.ts";
 
 /** Those of Nonet 0.2.0. */
 const releasedOptions = "vers=4.2,hard,noatime,nosuid,nodev,acdirmin=3,acdirmax=3,_netdev";

@@ -15,7 +15,6 @@ import { absent, createdFolder, directory } from "../../../src/cluster/machine/o
 import { sshd } from "../../../src/cluster/machine/ops/sshd.ts";
 import { confirmedDead } from "../../../src/cluster/pair/ops/confirmed-dead.ts";
 import { fencedPeer } from "../../../src/cluster/pair/ops/fenced-peer.ts";
-import { databaseMemory, phpWorkers } from "../../../src/cluster/machine/ops/memory-settings.ts";
 import { drbdOptions } from "../../../src/cluster/storage/ops/drbd-options.ts";
 import { drbdSecret } from "../../../src/cluster/storage/ops/drbd-secret.ts";
 import { drbdResource, filesystem, storageSize } from "../../../src/cluster/storage/ops/drbd.ts";
@@ -30,6 +29,8 @@ import { restart } from "../../../src/cluster/machine/ops/restart.ts";
 import { statusRow } from "../../../src/cluster/web/ops/status-row.ts";
 import { unit } from "../../../src/cluster/machine/ops/systemd.ts";
 import { user } from "../../../src/cluster/machine/ops/user.ts";
+import { databaseMemory } from "../../../src/cluster/database/ops/buffer-pool.ts";
+import { phpWorkers } from "../../../src/cluster/web/ops/php-workers.ts";
 
 /** Operations by the name that cases use. */
 export const operations: Readonly<Record<string, Operation<object>>> = {

@@ -1,10 +1,9 @@
 import { nodesWith, type Blueprint, type Cluster, type Node } from "../../../core/cluster/cluster.ts";
 import type { DesiredItem } from "../../../core/cluster/operation.ts";
-import { estimateMemoryGb } from "../../../core/cluster/plan-size.ts";
+import { estimateMemoryGb, countSingleSiteWorkers } from "../../../core/cluster/plan-size.ts";
 import type { HostedSite } from "../../../core/settings/hosted-site.ts";
 import { countWorkers } from "../../../core/settings/served-site.ts";
 import { fileItem } from "../../machine/ops/file.ts";
-import { countSingleSiteWorkers } from "../../machine/ops/memory-settings.ts";
 import { isSetByPeople } from "../../machine/desired/own-settings.ts";
 
 /** Database connections that are reserved for replication, monitoring and backups. */

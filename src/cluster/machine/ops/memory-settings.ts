@@ -35,7 +35,7 @@ interface Options {
  * An operation for a setting that is computed from the machine's memory. A deviation of up to a tenth is accepted,
  * because a new kernel reports the total memory a little differently.
  */
-function memorySetting(options: Options): Operation<MemorySetting> {
+export function memorySetting(options: Options): Operation<MemorySetting> {
   const { name, field, section, setting, unit, compute, since = "" } = options;
   const set = new RegExp(`^${setting.replaceAll(".", "\\.")} = (\\d+)${unit[0]}$`, "m");
   return operation<MemorySetting>({
@@ -74,32 +74,3 @@ function memorySetting(options: Options): Operation<MemorySetting> {
     },
   });
 }
-
-/**
- * The size of MariaDB's buffer pool. MariaDB advises 60 to 70 % of the memory that other programs leave
- * (https://mariadb.com/docs/server/ha-and-performance/mariadb-memory-allocation). The size takes effect at MariaDB's
- * next start, and Nonet does not restart it for this. It is not changed at run time, because some versions do not let
- * the buffer pool grow beyond its initial size.
- */
-export const databaseMemory = memorySetting({
-  name: "database memory",
-  field: "buffer pool",
-  section: "mariadbd",
-  setting: "innodb_buffer_pool_size",
-  unit: ["M", " MB"],
-  // 512 MB are reserved for the system, Pacemaker and MariaDB's other memory; 128 MB is MariaDB's default.
-  compute: (totalMb) => Math.max(128, Math.floor((totalMb - 512) * 0.6)),
-  since: ", from the next start of MariaDB",
-});
-
-/** The number of PHP-FPM workers: a third of the memory at 60 MB each, but at least Debian's default of 5. */
-export const countSingleSiteWorkers = (totalMb: number): number => Math.max(5, Math.floor(totalMb / 3 / 60));
-
-export const phpWorkers = memorySetting({
-  name: "PHP workers",
-  field: "workers",
-  section: "www",
-  setting: "pm.max_children",
-  unit: ["", ""],
-  compute: countSingleSiteWorkers,
-});

@@ -2,7 +2,7 @@ import type { Blueprint, Cluster, Node } from "../../../core/cluster/cluster.ts"
 import type { Stage } from "../../../core/cluster/converge.ts";
 import { procedureItem, desiredItem, type DesiredItem } from "../../../core/cluster/operation.ts";
 import { fileItem } from "../../machine/ops/file.ts";
-import { mountOptions } from "../../machine/ops/mount-options.ts";
+import { mountOptions } from "../ops/mount-options.ts";
 import { createdFolder, directoryItem } from "../../machine/ops/paths.ts";
 import { unitItem } from "../../machine/ops/systemd.ts";
 import { exportPath } from "./replicated-disk.ts";

@@ -3,7 +3,6 @@ import type { Stage } from "../../../core/cluster/converge.ts";
 import { readNodeProgram } from "../../../core/cluster/node-program.ts";
 import { desiredItem, type DesiredItem } from "../../../core/cluster/operation.ts";
 import { fileItem } from "../../machine/ops/file.ts";
-import { phpWorkers } from "../../machine/ops/memory-settings.ts";
 import { absentItem } from "../../machine/ops/paths.ts";
 import { unitItem } from "../../machine/ops/systemd.ts";
 import { dropInItems, loadedUnitItem } from "../../machine/ops/unit-files.ts";
@@ -11,6 +10,7 @@ import { sessionPath } from "../../storage/desired/content.ts";
 import { systems } from "../../machine/desired/debian.ts";
 import { webUser } from "../../nginx/desired/nginx.ts";
 import { toolsFolder } from "../../machine/desired/tools-folder.ts";
+import { phpWorkers } from "../ops/php-workers.ts";
 
 /**
  * A drop-in that keeps a service running after an OOM kill, and restarts it after a failure. By default, one killed

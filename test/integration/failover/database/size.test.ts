@@ -16,7 +16,7 @@ import { present } from "../../../harness/rendered-files.ts";
 import { addSite, type SiteOnPair } from "../../../harness/database/site-on-pair.ts";
 import { sendCompleteCopy, sendCopy } from "../../../../src/cluster/database/ops/database-copy.ts";
 import { databaseFiles, packedShare } from "../../../../src/cluster/database/ops/facts/database-files.ts";
-import { siteDumps } from "../../../../src/cluster/database/ops/facts/site-dumps.ts";
+import { siteDumps } from "../../../../src/cluster/storage/ops/facts/site-dumps.ts";
 import { redoLog } from "../../../../src/cluster/database/ops/redo-log.ts";
 import { desiredItem } from "../../../../src/core/cluster/operation.ts";
 import { copyPath, siteCopy } from "../../../../src/features/hosting/sites/ops/site-copy.ts";

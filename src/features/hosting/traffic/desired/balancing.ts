@@ -4,8 +4,7 @@ import { trafficFolder } from "../../../../cluster/balancer/desired/forwarding.t
 import { fileItem } from "../../../../cluster/machine/ops/file.ts";
 import { nodesWith, type Cluster, type Node } from "../../../../core/cluster/cluster.ts";
 import type { DesiredItem } from "../../../../core/cluster/operation.ts";
-import { countSingleSiteWorkers } from "../../../../cluster/machine/ops/memory-settings.ts";
-import { estimateMemoryGb } from "../../../../core/cluster/plan-size.ts";
+import { estimateMemoryGb, countSingleSiteWorkers } from "../../../../core/cluster/plan-size.ts";
 import { countWorkers, listServedSites } from "../../../../core/settings/served-site.ts";
 import { luaPath } from "./nginx-lua.ts";
 import { staticFile } from "./rate-limits.ts";

@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { reveal } from "../../../../../src/core/util/secret.ts";
-import { databaseMemory } from "../../../../../src/cluster/machine/ops/memory-settings.ts";
 import { scriptOf, statesIn } from "../../../../harness/nodes/read-state.ts";
 import { present, validate } from "../../../../harness/rendered-files.ts";
+import { databaseMemory } from "../../../../../src/cluster/database/ops/buffer-pool.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "nonet-memory-"));
 afterAll(() => rmSync(folder, { recursive: true }));
