@@ -11,7 +11,7 @@ export interface DatabaseFiles {
   readonly databases: Readonly<Record<string, number>>;
   readonly redoLog: number;
   readonly free: number;
-  /** Bytes that an interrupted re-clone or restore has left behind; the next one deletes them first. */
+  /** Bytes that an interrupted re-clone or restore has left behind; the next run of the same kind deletes them first. */
   readonly leftovers: { readonly reclone: number; readonly restore: number };
 }
 
