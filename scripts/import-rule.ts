@@ -12,7 +12,7 @@ const subjects: Readonly<Record<string, readonly string[]>> = {
   storage: ["machine", "pair"],
   balancer: ["machine", "pair"],
   web: ["machine", "nginx", "database", "storage"],
-  admin: ["machine", "pair"],
+  admin: ["machine", "pair", "storage", "web"],
   outage: ["machine", "nginx", "storage", "web"],
 };
 /** The operations and the desired state of a subject, as a pattern. */

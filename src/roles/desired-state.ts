@@ -5,11 +5,14 @@ import { adminStages } from "./admin.ts";
 import { backupStages } from "../features/backups/desired/backup.ts";
 import { baseStages } from "../cluster/machine/desired/base.ts";
 import { corosyncKeyStage } from "../cluster/pair/desired/corosync.ts";
-import { dbService, dbStages } from "./db.ts";
-import { lbService, lbStages } from "./lb.ts";
-import { nfsService, nfsStages } from "./nfs.ts";
+import { dbStages } from "./db.ts";
+import { lbStages } from "./lb.ts";
+import { nfsStages } from "./nfs.ts";
 import { nrpeStages } from "./nrpe.ts";
 import { contentStages, webStages } from "./web.ts";
+import { dbService } from "../cluster/database/desired/resources.ts";
+import { nfsService } from "../cluster/storage/desired/resources.ts";
+import { lbService } from "../cluster/balancer/desired/resources.ts";
 
 /** The phases of a build, in order. In messages, the node follows the `title`, as in “Basics on db1”. */
 const phases = [

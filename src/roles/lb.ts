@@ -4,15 +4,10 @@ import { logAgingStages } from "../features/hosting/traffic/desired/log-aging.ts
 import { trafficItems, trafficServerItems, flagStages } from "../features/hosting/traffic/desired/traffic.ts";
 import type { Cluster, Node } from "../core/cluster/cluster.ts";
 import type { Stage } from "../core/cluster/converge.ts";
-import { desiredItem } from "../core/cluster/operation.ts";
-import { listAuthorities, type ClusterSecrets, type FencingAccess } from "../core/cluster/secrets.ts";
-import { clonedService, type Cib } from "../cluster/pair/ops/cib.ts";
+import { listAuthorities, type ClusterSecrets } from "../core/cluster/secrets.ts";
 import { fileItem } from "../cluster/machine/ops/file.ts";
-import { pacemakerConfig, pacemaker } from "../cluster/pair/ops/pacemaker.ts";
-import { bgpSessions, bgpStages, bgpLocationRule } from "../cluster/balancer/desired/bgp.ts";
+import { bgpStages } from "../cluster/balancer/desired/bgp.ts";
 import { corosyncStages } from "../cluster/pair/desired/corosync.ts";
-import { pairCib } from "../cluster/pair/desired/fencing.ts";
-import { floatingAddress, vip } from "../cluster/pair/desired/floating.ts";
 import { authority, forwardingFile, trafficFolder } from "../cluster/balancer/desired/forwarding.ts";
 import { ejectionsLocation, renderUpstream } from "../features/hosting/traffic/desired/balancing.ts";
 import { luaFolder, luaItems, luaModuleStage } from "../features/hosting/traffic/desired/nginx-lua.ts";
@@ -101,22 +96,4 @@ export function lbStages(cluster: Cluster, node: Node, secrets: ClusterSecrets):
     ...bgpStages(cluster, node),
     ...corosyncStages(cluster, "lb", secrets),
   ];
-}
-
-/** The Pacemaker configuration of the balancer pair. */
-export function lbCib(cluster: Cluster, access: FencingAccess | null): Cib {
-  return pairCib(cluster, "lb", access, {
-    resources: [
-      clonedService("nginx", 60),
-      { kind: "clone", primitive: bgpSessions, meta: { interleave: "true" } },
-      { kind: "primitive", primitive: floatingAddress(cluster.floating.lb) },
-    ],
-    follows: [{ resource: vip, after: "nginx-clone" }],
-    prefers: bgpLocationRule,
-  });
-}
-
-/** Configures the Pacemaker resources of the balancer pair. This runs on one of its nodes, once both are online. */
-export function lbService(cluster: Cluster, { fencing }: ClusterSecrets): Stage[] {
-  return [{ name: "balancer resources", items: [desiredItem(pacemaker, pacemakerConfig(lbCib(cluster, fencing)))] }];
 }

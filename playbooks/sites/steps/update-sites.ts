@@ -7,7 +7,6 @@ import type { HelpfulResult, PlanContext, Run } from "../../../src/core/run/play
 import { OpsError, toFailure } from "../../../src/core/util/errors.ts";
 import { availabilityStages } from "../../../src/features/hosting/availability/desired/availability.ts";
 import { siteQuotaStages } from "../../../src/features/hosting/sites/desired/site-quotas.ts";
-import { monitoringStages } from "../../../src/roles/admin.ts";
 import { balancerStages } from "../../../src/roles/lb.ts";
 import { nrpeStages } from "../../../src/roles/nrpe.ts";
 import { contentStages, webStages } from "../../../src/roles/web.ts";
@@ -18,6 +17,7 @@ import { recordMisses } from "../../steps/rollout/missed-changes.ts";
 import { revertedCode } from "../../steps/rollout/revert-change.ts";
 import { planRollout, type PlannedRollout } from "../../steps/rollout/plan-rollout.ts";
 import { rollOut } from "../../steps/rollout/roll-out.ts";
+import { monitoringStages } from "../../../src/cluster/admin/desired/nagios.ts";
 
 /** Stages of a node that depend on the hosted sites. */
 function siteStagesOn(cluster: Cluster, node: Node, secrets: ClusterSecrets): readonly Stage[] {

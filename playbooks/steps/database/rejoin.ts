@@ -24,7 +24,6 @@ import { gtidPosition, oldData, ownWrites, upgradedTables } from "../../../src/c
 import { emptiedMemoryTables, strictApplier } from "../../../src/cluster/database/ops/memory-tables.ts";
 import { createApplyError, missingLogError } from "../../../src/cluster/database/ops/replication.ts";
 import { unitItem } from "../../../src/cluster/machine/ops/systemd.ts";
-import { peerAccessStage, replicationStage } from "../../../src/roles/db.ts";
 import {
   canCatchUp,
   divergence,
@@ -40,6 +39,7 @@ import { checkReplaceable } from "../pair/sync-record.ts";
 import { readApplier, stallMs } from "./catch-up.ts";
 import { formatDuration, toSingleLine } from "../../../src/core/util/format.ts";
 import type { RejoinOutcome, ReturningNode } from "../pair/returning-node.ts";
+import { peerAccessStage, replicationStage } from "../../../src/cluster/database/desired/replication.ts";
 
 /** Milliseconds a database has to upgrade its system tables. */
 const upgradeMs = 3_600_000;

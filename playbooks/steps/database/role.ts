@@ -1,7 +1,6 @@
 import { databaseState } from "../../../src/cluster/database/ops/facts/database.ts";
 import { type Node, type Cluster, peerOf } from "../../../src/core/cluster/cluster.ts";
 import { nodeStep, type Run, type PlanContext } from "../../../src/core/run/playbook.ts";
-import { replicationStage } from "../../../src/roles/db.ts";
 import { convergeStep } from "../converge-step.ts";
 import type { PairSteps } from "../role-steps.ts";
 import { checkMemberLeave, applyPairDrain, toDrainBan, toDrainMaintenance, checkQuorum } from "../pair/member.ts";
@@ -15,6 +14,7 @@ import { queryFact, slowQueryTimeouts, queryNode, aptTimeouts } from "../../../s
 import { updates } from "../../../src/cluster/machine/ops/facts/updates.ts";
 import { type HealthCheck, declareCheck } from "../health-checks.ts";
 import { assessDatabaseLoss } from "../../../src/cluster/database/checks/data-loss.ts";
+import { replicationStage } from "../../../src/cluster/database/desired/replication.ts";
 
 /** The databases: two MariaDB servers that replicate from each other, of which one accepts writes. */
 export const databaseSteps: PairSteps = {

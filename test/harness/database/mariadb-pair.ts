@@ -15,8 +15,8 @@ import type { Fact } from "../../../src/core/cluster/fact.ts";
 import { desiredItem, type DesiredItem } from "../../../src/core/cluster/operation.ts";
 import type { Script } from "../../../src/core/cluster/shell.ts";
 import { reveal, Secret } from "../../../src/core/util/secret.ts";
-import { mariadbConf } from "../../../src/roles/db.ts";
 import { scriptOf, statesIn } from "../nodes/read-state.ts";
+import { mariadbConf } from "../../../src/cluster/database/desired/server-options.ts";
 
 /** One of the two databases. */
 export type Index = 1 | 2;

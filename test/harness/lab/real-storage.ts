@@ -13,10 +13,10 @@ import { mountUnit } from "../../../src/cluster/storage/desired/content.ts";
 import { mountPoint, storage } from "../../../src/cluster/storage/desired/replicated-disk.ts";
 import type { Cluster, Node } from "../../../src/core/cluster/cluster.ts";
 import { readNodeProgram } from "../../../src/core/cluster/node-program.ts";
-import { nfsCib } from "../../../src/roles/nfs.ts";
 import { aCluster, secrets, theNode } from "../fixtures/cluster.ts";
 import { renderedFiles } from "../rendered-files.ts";
 import { keyPair, machine, ownSettings, sshdAnswers, type KeyPair } from "./own-lab.ts";
+import { nfsCib } from "../../../src/cluster/storage/desired/resources.ts";
 
 const servers = ["nfs1", "nfs2"] as const;
 const clients = ["web1", "web2"] as const;

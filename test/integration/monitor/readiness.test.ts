@@ -10,8 +10,8 @@ import type { DatabaseState } from "../../../src/cluster/database/ops/facts/data
 import type { FirewallState } from "../../../src/cluster/firewall/ops/facts/firewall.ts";
 import type { PairStatus } from "../../../src/cluster/pair/ops/facts/pacemaker-status.ts";
 import { listPeriodicChecks } from "../../../src/monitor/periodic-checks.ts";
-import { mariadbConf } from "../../../src/roles/db.ts";
 import { failOver, openWatched } from "./monitored-bot.ts";
+import { mariadbConf } from "../../../src/cluster/database/desired/server-options.ts";
 
 /** Each round has one of the checks that are due. */
 const rounds = listPeriodicChecks(features).length;

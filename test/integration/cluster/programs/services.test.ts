@@ -7,9 +7,6 @@ import type { PairRole } from "../../../../src/core/cluster/cluster.ts";
 import { Secret } from "../../../../src/core/util/secret.ts";
 import type { Cib } from "../../../../src/cluster/pair/ops/cib.ts";
 import { waitForPacemakerLeader, pacemakerConfig, pacemaker } from "../../../../src/cluster/pair/ops/pacemaker.ts";
-import { dbCib } from "../../../../src/roles/db.ts";
-import { lbCib } from "../../../../src/roles/lb.ts";
-import { nfsCib } from "../../../../src/roles/nfs.ts";
 import { movableResources } from "../../../../src/cluster/pair/checks/movable-resources.ts";
 import { roleItem } from "../../../../playbooks/steps/pair/move-role.ts";
 import { aCluster, aSite, secrets, theNode } from "../../../harness/fixtures/cluster.ts";
@@ -22,6 +19,9 @@ import {
   validate,
 } from "../../../harness/rendered-files.ts";
 import { scriptOf, statesIn } from "../../../harness/nodes/read-state.ts";
+import { dbCib } from "../../../../src/cluster/database/desired/resources.ts";
+import { nfsCib } from "../../../../src/cluster/storage/desired/resources.ts";
+import { lbCib } from "../../../../src/cluster/balancer/desired/resources.ts";
 
 const cluster = aCluster({ site: { domains: ["example.org"] }, sites: [aSite("shop")] });
 const folder = mkdtempSync(join(tmpdir(), "nonet-policy-"));

@@ -11,7 +11,7 @@ import { drainMaintenance } from "../../../../../src/cluster/pair/ops/drain.ts";
 import { normalizeRules } from "../../../../../src/cluster/firewall/ops/facts/firewall.ts";
 import { pacemaker, pacemakerConfig, waitForPacemakerLeader } from "../../../../../src/cluster/pair/ops/pacemaker.ts";
 import { quote, type Action } from "../../../../../src/core/cluster/shell.ts";
-import { dbCib } from "../../../../../src/roles/db.ts";
+import { dbCib } from "../../../../../src/cluster/database/desired/resources.ts";
 
 const cluster = aCluster();
 const until = Date.UTC(2037, 0);

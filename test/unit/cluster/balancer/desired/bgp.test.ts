@@ -5,10 +5,10 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { defaultRegions } from "../../../../../packages/lab/src/api/catalog.ts";
 import { pacemakerConfig, pacemaker, waitForPacemakerLeader } from "../../../../../src/cluster/pair/ops/pacemaker.ts";
 import { simulateNodeFailure } from "../../../../../src/cluster/pair/ops/facts/simulated-failover.ts";
-import { lbCib } from "../../../../../src/roles/lb.ts";
 import { routeServers } from "../../../../../src/cluster/balancer/desired/route-servers.ts";
 import { aCluster, secrets } from "../../../../harness/fixtures/cluster.ts";
 import { present, putBelow, renderedFiles, validate } from "../../../../harness/rendered-files.ts";
+import { lbCib } from "../../../../../src/cluster/balancer/desired/resources.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "nonet-bgp-"));
 const cluster = aCluster();

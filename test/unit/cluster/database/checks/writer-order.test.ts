@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { pacemakerConfig, pacemaker, waitForPacemakerLeader } from "../../../../../src/cluster/pair/ops/pacemaker.ts";
-import { dbCib } from "../../../../../src/roles/db.ts";
 import { aCluster, secrets } from "../../../../harness/fixtures/cluster.ts";
 import { present, validate } from "../../../../harness/rendered-files.ts";
+import { dbCib } from "../../../../../src/cluster/database/desired/resources.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "nonet-order-"));
 afterAll(() => rmSync(folder, { recursive: true }));

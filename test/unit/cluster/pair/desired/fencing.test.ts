@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { dbCib } from "../../../../../src/roles/db.ts";
 import { aCluster, secrets } from "../../../../harness/fixtures/cluster.ts";
+import { dbCib } from "../../../../../src/cluster/database/desired/resources.ts";
 
 const { properties, resources } = dbCib(aCluster(), secrets.fencing);
 
