@@ -1,6 +1,5 @@
-import { type Observed } from "../../../src/core/cluster/fact.ts";
 import { mountPoint } from "../../../src/cluster/storage/desired/replicated-disk.ts";
-import { type DiskHolder, diskHolders } from "../../../src/cluster/storage/ops/facts/disk-holders.ts";
+import { diskHolders } from "../../../src/cluster/storage/ops/facts/disk-holders.ts";
 import { isInService, nodesWith, type Cluster, type Node } from "../../../src/core/cluster/cluster.ts";
 import { runInParallel, nodeStep, type PlanContext, type Run } from "../../../src/core/run/playbook.ts";
 import { pluralize } from "../../../src/core/util/format.ts";
@@ -10,15 +9,12 @@ import { smallFiles } from "../../../src/cluster/machine/ops/facts/small-files.t
 import { findDiskProblems } from "../../../src/cluster/storage/checks/disks.ts";
 import { isFine, summarizeFindings } from "../../../src/cluster/observation/finding.ts";
 import type { PlannedRoleMove } from "../../../src/cluster/pair/checks/move-preconditions.ts";
-import {
-  type CheckOutcome,
-  blockingFinding,
-  type Precondition,
-} from "../../../src/cluster/observation/precondition.ts";
+import type { Precondition } from "../../../src/cluster/observation/precondition.ts";
 import { canary, canaryPath } from "../../../src/cluster/storage/desired/content.ts";
 import { convergeStep } from "../converge-step.ts";
 import { moveRole, type RoleMove } from "../pair/move-role.ts";
 import type { Condition } from "../wait-until-true.ts";
+import { checkStorageMove } from "../../../src/cluster/storage/checks/move-preconditions.ts";
 
 /**
  * The planned failover of the storage. I/O on the web servers' open files blocks for a moment, then continues on the
@@ -37,33 +33,11 @@ export const nfsMove: RoleMove = {
 };
 
 async function checks(context: PlanContext, cluster: Cluster, { from }: PlannedRoleMove): Promise<Precondition[]> {
-  const [{ ok, sentence }, holders] = await Promise.all([
+  const [disks, holders] = await Promise.all([
     checkDisks(context, cluster, from),
     queryFact(context, cluster, from, diskHolders(mountPoint), slowQueryTimeouts),
   ]);
-  const hint = `See /inspect drbd ${cluster.blueprint.name}, and wait until the disks are in sync.`;
-  const found = ok ? { finding: sentence } : blockingFinding("not_synced", sentence, hint);
-  return [
-    { name: "disks", title: "Disks in sync", ...found },
-    { name: "holders", title: "No other mount of the disk", ...checkHolders(from, holders) },
-  ];
-}
-
-/**
- * Refuses the failover if the DRBD device has a mount besides Pacemaker's. DRBD could then not be demoted, and all file
- * access would hang until the node is fenced.
- */
-function checkHolders({ name }: Node, holders: Observed<readonly DiskHolder[]>): CheckOutcome {
-  if (!holders.known)
-    return blockingFinding("not_known", `The mounts of ${name} are unknown: ${holders.why}`, "Run the command again.");
-  const [holder] = holders.value;
-  if (holder === undefined) return { finding: `Only Pacemaker has mounted it on ${name}.` };
-  const { path, pid } = holder;
-  return blockingFinding(
-    "busy",
-    `The disk of ${name} is also mounted at ${path}${pid === null ? "" : `, by process ${pid}`}.`,
-    `${pid === null ? "Unmount it there" : "End that process"}, then run the command again.`,
-  );
+  return checkStorageMove(cluster, from, disks, holders);
 }
 
 /** Checks that both nodes report connected, up-to-date DRBD disks, no resynchronization, and the expected primary. */
