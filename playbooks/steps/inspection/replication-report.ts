@@ -3,7 +3,6 @@ import { databaseStates, providerMachine } from "../../../src/cluster/observatio
 import { toFindings } from "../../../src/cluster/observation/alert.ts";
 import { checkDatabaseVariables } from "../../../src/cluster/database/checks/database-variables.ts";
 import { databaseVariables } from "../../../src/cluster/database/ops/facts/database-variables.ts";
-import { nameSome } from "../../../src/core/util/format.ts";
 import { unprotectedTables } from "../../../src/cluster/database/ops/facts/unprotected-tables.ts";
 import type { Cluster } from "../../../src/core/cluster/cluster.ts";
 import { notObserved, valueIfKnown } from "../../../src/core/cluster/fact.ts";
@@ -17,9 +16,10 @@ import {
   replicationChanges,
   replicationTable,
   toReplicationSnapshot,
+  describeUnprotected,
 } from "../../../src/cluster/database/checks/replication-report.ts";
 import { findDatabaseProblems } from "../../../src/cluster/database/checks/databases.ts";
-import { type Finding, createFinding } from "../../../src/cluster/observation/finding.ts";
+import { createFinding } from "../../../src/cluster/observation/finding.ts";
 import { queryProvider } from "../../../src/cluster/health/observe-cluster.ts";
 import { observeValue, queryRole } from "../../../src/cluster/observation/query-node.ts";
 import type { InspectionReport } from "./inspection.ts";
@@ -90,10 +90,4 @@ export async function replicationReport(context: PlanContext, cluster: Cluster):
     table: changes.length === 0 ? table : { ...table, card: { columns: [], rows: [] } },
     diff: [...changes, ...settings.alerts.flatMap(({ diff = [] }) => diff)],
   };
-}
-
-function describeUnprotected(tables: readonly string[]): Finding[] {
-  if (tables.length === 0) return [];
-  const message = `not protected against lost writes, because the engine is not InnoDB: ${nameSome([...new Set(tables)])}`;
-  return [createFinding("note", `${message}; convert with ALTER TABLE … ENGINE=InnoDB`)];
 }

@@ -1,11 +1,11 @@
 import type { Node } from "../../../core/cluster/cluster.ts";
 import { valueIfKnown } from "../../../core/cluster/fact.ts";
 import { selectColumns, createComparisonTable, type Table } from "../../../core/cards/table.ts";
-import { endSentence, formatAgo } from "../../../core/util/format.ts";
+import { endSentence, formatAgo, nameSome } from "../../../core/util/format.ts";
 import type { DatabaseState } from "../ops/facts/database.ts";
 import { databaseStates } from "../../observation/observation.ts";
 import { usualLagSeconds, type DatabaseObservation } from "./databases.ts";
-import { findWorstLevel, type Finding } from "../../observation/finding.ts";
+import { findWorstLevel, type Finding, createFinding } from "../../observation/finding.ts";
 import {
   difference,
   positions,
@@ -205,4 +205,10 @@ function listRows({ writer, states }: ReplicationSnapshot, nodes: readonly strin
     ...nodes.map((name) => (states[name] ? describe(states[name]) : "unknown")),
   ]);
   return [["role", ...roles], ...compared];
+}
+
+export function describeUnprotected(tables: readonly string[]): Finding[] {
+  if (tables.length === 0) return [];
+  const message = `not protected against lost writes, because the engine is not InnoDB: ${nameSome([...new Set(tables)])}`;
+  return [createFinding("note", `${message}; convert with ALTER TABLE … ENGINE=InnoDB`)];
 }
