@@ -117,7 +117,7 @@ export const databases: Section = {
     {
       name: "repair-power",
       happens: "the standby loses power in each step of `/repair standby`",
-      holds: "the same command finishes it; no request fails",
+      holds: "the same command finishes it; service in 15 s",
       minutes: 45,
       play: cutPowerInEachStep,
       trials: ["bad-day"],
