@@ -11,6 +11,7 @@ import { findClosingReason, stageOf } from "../../../src/core/monitoring/notice.
 import { minuteMs } from "../../../src/core/util/time-units.ts";
 import { createAvailabilityHistory } from "../../../src/store/availability.ts";
 import { cutPower, handOverFullDisk, openIncidentStage, stallTakeover } from "./incident-stage.ts";
+import { createReport } from "../../harness/fixtures/sync-state.ts";
 
 onBothStores((store) => {
   test("a full disk, its hand-over and a takeover that stalls are one card, one call and one all-clear", async () => {
@@ -198,4 +199,13 @@ test("a failover to a drained node, whose peer is off, names its way back", asyn
     code: "no_holder",
     hint: expect.stringContaining("/node rejoin demo db2"),
   });
+});
+
+test("a node that handed over, and whose disk has room again, is brought back by the first button", async () => {
+  const { nodes, look, listCards } = await openIncidentStage();
+  nodes.tell("db1", "database state", () => null);
+  for (const node of ["db1", "db2"]) nodes.tell(node, "sync state", () => createReport({}, { handedOver: "db1" }));
+  await look(4);
+  const [card] = await listCards();
+  expect([card?.key, card?.next[0]?.command]).toEqual(["watch:demo hand-over db db1", "/node rejoin demo db1"]);
 });

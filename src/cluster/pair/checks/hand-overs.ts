@@ -2,6 +2,7 @@ import { identifyAlert } from "../../../core/monitoring/alert-kinds.ts";
 import { observationsOfRole, type ClusterObservation } from "../../observation/observation.ts";
 import { dataRoles, findReport, type DataRole } from "./sync/record.ts";
 import { checkResult, mergeResults, type CheckResult } from "../../observation/alert.ts";
+import { findWayOut } from "../../observation/ways-out.ts";
 
 /**
  * Raises an alert for a database or storage node that gave up the active role by itself, because its disk took no
@@ -15,11 +16,14 @@ function checkPair(observation: ClusterObservation, role: DataRole): CheckResult
   if (reports.length === 0) return { alerts: [], unknown: [`hand-over ${role}`] };
   const [node] = reports.flatMap(({ handedOver }) => handedOver ?? []);
   if (node === undefined) return checkResult();
+  const { name } = observation.cluster.blueprint;
   return checkResult({
     ...identifyAlert("handed over", { role, node }),
     severity: "warning",
     title: `${node} handed over, because its disk took no writes`,
-    text: "It restarted itself to make way for its peer. Its disk is full, broken or stalled.",
-    next: { command: `/inspect disk ${observation.cluster.blueprint.name} ${node}`, label: "Inspect disk" },
+    text: "It restarted itself to make way for its peer. Its disk was full, broken or stalled.",
+    // A disk that is still full or read-only has an alert of its own, which leads the incident with its button.
+    next: findWayOut("unused", name, node),
+    more: [{ command: `/inspect disk ${name} ${node}`, label: "Inspect disk" }],
   });
 }
