@@ -1,5 +1,5 @@
 /*
- * Takeovers in a pair, for the model checker Spin: the protocol of src/cluster/programs/sync. There is no clock, so every
+ * Takeovers in a pair, for the model checker Spin: the protocol of src/cluster/pair/programs/sync. There is no clock, so every
  * timeout can end at any moment, and no quorum, so either node may try to fence the other at any time.
  *
  * STORAGE makes it a pair of disks instead of databases. Each NO_… takes one guard out. TIMEOUT replaces the sync record by
