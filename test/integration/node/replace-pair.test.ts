@@ -10,9 +10,9 @@ const root = process.cwd();
 const playbookFile = `import { z } from "${root}/node_modules/zod/index.js";
 import { ClusterName } from "${root}/src/core/cluster/cluster.ts";
 import { playbook } from "${root}/src/core/run/playbook.ts";
-import { changeNodes } from "${root}/playbooks/node/steps/change-nodes.ts";
+import { changeNodes } from "${root}/playbooks/steps/maintenance/change-nodes.ts";
 import { loadCluster } from "${root}/playbooks/steps/load-cluster.ts";
-import { withOutageMeasurementPerNode } from "${root}/playbooks/node/steps/measure-outage.ts";
+import { withOutageMeasurementPerNode } from "${root}/playbooks/steps/measure-outage.ts";
 import { replaceMachine } from "${root}/playbooks/steps/machines/replace-machine.ts";
 
 export const replaceRole = playbook({
