@@ -7,6 +7,7 @@ import { paths, writeAtomically, type Lab, type MachineRecord, names } from "./l
 import { setPorts, uplink } from "./network.ts";
 import { cutPower } from "./power.ts";
 import { LabError, type Outcome, run } from "./shell.ts";
+import { withLock } from "./process.ts";
 
 const nodeFault = z.object({
   isolated: z.boolean().default(false),
@@ -45,9 +46,17 @@ async function read(stateDir: string): Promise<FaultsFile> {
   return faultsFile.parse(JSON.parse(text));
 }
 
+/** Holds a lock, because several commands may change the file at once. */
 async function change(stateDir: string, how: (faults: FaultsFile) => Partial<FaultsFile>): Promise<void> {
-  const before = await read(stateDir);
-  await writeAtomically(paths.faults(stateDir), JSON.stringify({ ...before, ...how(before) }, null, 2));
+  const file = paths.faults(stateDir);
+  await withLock(
+    `${file}.lock`,
+    () => undefined,
+    async () => {
+      const before = await read(stateDir);
+      await writeAtomically(file, JSON.stringify({ ...before, ...how(before) }, null, 2));
+    },
+  );
 }
 
 /** Faults of the API itself, and what it refuses the account. */
