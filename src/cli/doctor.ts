@@ -28,6 +28,7 @@ import { writeReport } from "./report/write-report.ts";
 import { stateDirOf } from "../config/state-dir.ts";
 import { separateFirstWords } from "../config/registry/extension-names.ts";
 import { listSafeguards } from "./list-safeguards.ts";
+import { listOwnAddresses, warnOfSharedRegion } from "./own-region.ts";
 
 /**
  * Prints the result of one check, and returns whether it passed. `run` throws an `OpsError` that says what to fix. What it
@@ -160,6 +161,9 @@ async function checkLinode(
   if (isAccepted) {
     const context = { signal: AbortSignal.timeout(patienceMs), report: () => undefined };
     for (const line of await describeTokenEnds(cloud, fencing, Date.now(), context)) console.log(line);
+    // The checks of the clusters below report an API that lists no machines.
+    const machines = await cloud.listNodes(null, context).catch(() => []);
+    for (const line of warnOfSharedRegion(clusters, machines, listOwnAddresses())) console.log(`! ${line}`);
     await check("new machines", async (context) => {
       const { image } = systems[defaultSystem];
       const note = await checkAccount(cloud, image, context);

@@ -182,11 +182,11 @@ export async function shutdown(client: LinodeClient, id: number): Promise<void> 
 }
 
 /** See `Cloud.listNodes`. */
-export async function listNodes(client: LinodeClient, tag: string): Promise<CloudNode[]> {
-  const what = `list the Linodes with the tag ${tag}`;
-  const found = await client.all(what, linodeSchema, (params) => getLinodes(params, { tags: tag }));
+export async function listNodes(client: LinodeClient, tag: string | null): Promise<CloudNode[]> {
+  const what = tag === null ? "list the Linodes" : `list the Linodes with the tag ${tag}`;
+  const found = await client.all(what, linodeSchema, (params) => getLinodes(params, tag === null ? {} : { tags: tag }));
   return found
-    .filter((linode) => hasTag(linode.tags, tag))
+    .filter((linode) => tag === null || hasTag(linode.tags, tag))
     .map(toNode)
     .toSorted((a, b) => a.id - b.id);
 }

@@ -181,8 +181,8 @@ export interface Cloud extends StorageAccount {
    * smaller. Returns whether this call changed anything.
    */
   resizeNode(id: number, spec: NodeSpec, context: CloudContext): Promise<boolean>;
-  /** By id, so that a plan that is made again has the same hash. */
-  listNodes(tag: string, context: CloudContext): Promise<CloudNode[]>;
+  /** The machines with a tag, or with `null` all of the account. By id, so that a plan that is made again has the same hash. */
+  listNodes(tag: string | null, context: CloudContext): Promise<CloudNode[]>;
   /**
    * Of several addresses, a machine's own is the known one, else the only one that neither floats nor is shared with a peer.
    * Throws `cloud_ambiguous_address` where that leaves a doubt.

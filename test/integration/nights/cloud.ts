@@ -69,7 +69,9 @@ function manageMachines(world: World): Partial<Cloud> {
       return { ...describe(world.find(label)), created, booted: created };
     },
     listNodes: async (tag) =>
-      [...machines.values()].filter(({ tags }) => tags.includes(tag) && !trouble.listsNothing).map(describe),
+      [...machines.values()]
+        .filter(({ tags }) => (tag === null || tags.includes(tag)) && !trouble.listsNothing)
+        .map(describe),
     addresses: async (id) => ({
       ipv4: { address: `203.0.113.${id}`, gateway: "203.0.113.1", prefix: 24 },
       ipv6: { address: `2001:db8::${id}`, gateway: "fe80::1", prefix: 64 },
