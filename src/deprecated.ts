@@ -4,6 +4,7 @@
  */
 import type { z } from "zod";
 import type { Blueprint } from "./core/cluster/blueprint.ts";
+import { withRegions } from "./core/cluster/cluster.ts";
 import { command, type Command } from "./core/command/command.ts";
 import { operationWithReader, type Operation, type StateReader } from "./core/cluster/operation.ts";
 import type { Playbook } from "./core/run/playbook.ts";
@@ -91,3 +92,9 @@ export const commandFor = <S extends z.ZodRawShape>(
   text: Pick<Command, "name" | "summary" | "access">,
 ): Command => command({ ...text, playbook });
 export { commandFor as playbookCommand };
+
+/** @deprecated Use `withRegions`. This one puts admin1 into the region that is left, if the cluster takes its place. */
+export function withRegion(blueprint: Blueprint, region: string): Blueprint {
+  const { cluster, admin } = blueprint.regions;
+  return withRegions(blueprint, { cluster: region, admin: region === admin ? cluster : admin });
+}

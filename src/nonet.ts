@@ -36,7 +36,7 @@ export {
   systemFor,
   withChangedSite,
   withMachineType,
-  withRegion,
+  withRegions,
   withSite,
   withStorageMb,
   withWebCount,

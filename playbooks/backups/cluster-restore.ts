@@ -113,7 +113,8 @@ function beginRestore(run: Run, { cluster: name, region, time }: Input): Promise
     if (region !== undefined) await clusters.setRegion(name, region);
     await clusters.markApplied(await loadBlueprint(run, name));
     // The empty placement groups of the old machines would stay in their region.
-    for (const label of listGroupLabels(name)) await cloud.deletePlacementGroup(label, context);
+    for (const label of listGroupLabels(await loadBlueprint(run, name)))
+      await cloud.deletePlacementGroup(label, context);
     // Machines with these names are new ones from now on.
     await clusters.saveInventory({ cluster: name, nodes: {}, publicAddress: null });
 

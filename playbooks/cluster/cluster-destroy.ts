@@ -127,9 +127,10 @@ export const destroy = playbook({
 
 /** Linode deletes no placement group that has members. One with machines of others stays, and costs nothing. */
 async function deleteGroups(context: PlanContext, name: string, deleted: readonly { readonly id: number }[]) {
-  const { cloud } = context.services;
+  const { cloud, clusters } = context.services;
+  const labels = listGroupLabels((await clusters.blueprint(name)) ?? { name });
   for (const { label, members } of await cloud.listPlacementGroups(`${name}-`, context)) {
-    const isOurs = listGroupLabels(name).includes(label);
+    const isOurs = labels.includes(label);
     const isEmpty = members.every((member) => deleted.some(({ id }) => id === member));
     if (isOurs && isEmpty) await cloud.deletePlacementGroup(label, context);
   }

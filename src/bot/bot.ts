@@ -224,24 +224,28 @@ async function openServices(
   return { services: { ...stored, readBotSafeguards, clock: systemClock, ...nodes }, disconnect };
 }
 
-/** One persistent connection for each node. Clusters are kept apart, because their nodes have the same names. */
+/** One persistent connection for each machine. Clusters and their generations are kept apart, because their nodes have the same names. */
 export async function sshAccess(
   ...[state, current, onRoundTrip, cloud]: Parameters<NodeAccess>
 ): ReturnType<NodeAccess> {
   const { vault } = state;
   const { privateKey: key } = await vault.botKey();
   const fleets = new Map<string, Fleet>();
-  const fleetOf = (cluster: string): Fleet => {
-    const fleet =
-      fleets.get(cluster) ?? createFleet({ key, loginKeys: (node) => vault.loginKeys(cluster, node), onRoundTrip });
-    fleets.set(cluster, fleet);
+  const fleetOf = (...[cluster, { label, hostKey, isRetired = false }]: Parameters<Services["connect"]>): Fleet => {
+    const loginKeys = async (node: string) => ({
+      ...(await vault.loginKeys(cluster, node)),
+      ...(isRetired && { hostKeys: [hostKey] }),
+    });
+    const id = [cluster, label, isRetired].join();
+    const fleet = fleets.get(id) ?? createFleet({ key, loginKeys, onRoundTrip });
+    fleets.set(id, fleet);
     return fleet;
   };
   return {
     cloud,
     portScanner: createPortScanner(current().scanFrom),
     connect: (cluster, node) =>
-      fleetOf(cluster).target({
+      fleetOf(cluster, node).target({
         name: node.name,
         host: node.ipv4.address,
         port: node.sshPort,

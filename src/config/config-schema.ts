@@ -4,7 +4,7 @@ import { requireUnique } from "../auth/principals.ts";
 import { NotifyConfig } from "../chat/notification-routes.ts";
 import { ChatConfig, ChatEnvironment } from "../chat/settings.ts";
 import { WebConfig } from "../chat/web/settings.ts";
-import { Blueprint, ClusterName } from "../core/cluster/cluster.ts";
+import { ClusterName, ConfiguredBlueprint } from "../core/cluster/cluster.ts";
 import { Token } from "../core/util/secret.ts";
 import { isLocalHost } from "../cluster/firewall/desired/cidr.ts";
 import { jsonLayouts } from "../core/cards/table.ts";
@@ -24,7 +24,7 @@ export const Extensions = z.object({
 /** All keys of `nonet.yaml`. */
 export const ConfigFile = z.strictObject({
   clusters: z
-    .array(Blueprint)
+    .array(ConfiguredBlueprint)
     .default([])
     .superRefine((clusters, context) => requireUnique(clusters, ["name"], context))
     .describe("What each cluster should be. `name` and `operators` are enough."),

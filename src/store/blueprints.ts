@@ -3,7 +3,8 @@ import {
   Inventory,
   roles,
   withMachineType,
-  withRegion,
+  withPlacement,
+  withRegions,
   withSite,
   withSites,
   withStorageMb,
@@ -19,10 +20,13 @@ import { canonicalJson } from "../core/util/json.ts";
 import { refuseNewSettings } from "../core/cluster/refused-settings.ts";
 import { refuseReservedNames } from "../core/cluster/reserved-names.ts";
 import type { ClusterStore } from "../core/run/services.ts";
-import type { Row, Store } from "./sql/store.ts";
+import type { Row, Sql, Store } from "./sql/store.ts";
 import { createJsonReader } from "./stored-json.ts";
 
-type BlueprintStore = Omit<ClusterStore, "inventory" | "saveInventory" | "forgetCluster" | "list" | "locks">;
+type BlueprintStore = Omit<
+  ClusterStore,
+  "inventory" | "saveInventory" | "forgetCluster" | "list" | "locks" | "generations"
+>;
 
 type Edit = (known: Blueprint) => Blueprint;
 
@@ -30,41 +34,60 @@ type Edit = (known: Blueprint) => Blueprint;
 const appliedKind = "applied blueprint";
 const appliedQuery = "select json from snapshots where cluster = ? and kind = ?";
 
+/** Stores a new version made from the newest one, unless both are the same. Returns the version. */
+async function addVersion(
+  sql: Sql,
+  at: () => string,
+  name: string,
+  make: (newest: Blueprint | undefined) => Blueprint,
+): Promise<number> {
+  for (;;) {
+    const row = await findNewest(sql, name);
+    const version = Number(row?.["version"] ?? 0);
+    const json = canonicalJson(make(parse(row)));
+    if (row?.["json"] === json) return version;
+    const saved = await sql.get(
+      "insert into blueprints values (?, ?, ?, ?) on conflict (cluster, version) do nothing returning version",
+      [name, version + 1, json, at()],
+    );
+    // Otherwise another process has stored this version at the same time.
+    if (saved !== undefined) return version + 1;
+  }
+}
+
+const findApplied = async (sql: Sql, name: string): Promise<Blueprint | undefined> =>
+  parse(await sql.get(appliedQuery, [name, appliedKind]));
+
+const saveApplied = (sql: Sql, at: () => string, blueprint: Blueprint): Promise<void> =>
+  sql.run(
+    `insert into snapshots values (?, ?, ?, ?)
+     on conflict (cluster, kind) do update set at = excluded.at, json = excluded.json`,
+    [blueprint.name, appliedKind, at(), canonicalJson(blueprint)],
+  );
+
+/** The change of a command, which brings it to the nodes itself: it goes into the newest version, which must exist, and the applied one. */
+export async function changeBlueprint(
+  sql: Sql,
+  at: () => string,
+  name: string,
+  make: Edit,
+  makeApplied = make,
+): Promise<number> {
+  const applied = await findApplied(sql, name).then((known) => known && makeApplied(known));
+  const version = await addVersion(sql, at, name, (known) => {
+    if (known === undefined) throw new TypeError(`there is no blueprint of ${name}`);
+    return make(known);
+  });
+  if (applied !== undefined) await saveApplied(sql, at, applied);
+  return version;
+}
+
 /** Stores blueprints, with all versions. `at` returns the time in ISO 8601. */
 export function createBlueprintStore(store: Store, at: () => string): BlueprintStore {
   const newest = (name: string) => findNewest(store, name);
-  /** Stores a new version made from the newest one, unless both are the same. Returns the version. */
-  const update = async (name: string, change: (newest: Blueprint | undefined) => Blueprint): Promise<number> => {
-    for (;;) {
-      const row = await newest(name);
-      const version = Number(row?.["version"] ?? 0);
-      const json = canonicalJson(change(parse(row)));
-      if (row?.["json"] === json) return version;
-      const saved = await store.get(
-        "insert into blueprints values (?, ?, ?, ?) on conflict (cluster, version) do nothing returning version",
-        [name, version + 1, json, at()],
-      );
-      // Otherwise another process has stored this version at the same time.
-      if (saved !== undefined) return version + 1;
-    }
-  };
-  const recorded = async (name: string) => parse(await store.get(appliedQuery, [name, appliedKind]));
-  const markApplied = (blueprint: Blueprint) =>
-    store.run(
-      `insert into snapshots values (?, ?, ?, ?)
-       on conflict (cluster, kind) do update set at = excluded.at, json = excluded.json`,
-      [blueprint.name, appliedKind, at(), canonicalJson(blueprint)],
-    );
-  /** The change of a command, which brings it to the nodes itself: it goes into the newest version, which must exist, and the applied one. */
-  const change = async (name: string, make: Edit, makeApplied = make) => {
-    const applied = await recorded(name).then((known) => known && makeApplied(known));
-    const version = await update(name, (known) => {
-      if (known === undefined) throw new TypeError(`there is no blueprint of ${name}`);
-      return make(known);
-    });
-    if (applied !== undefined) await markApplied(applied);
-    return version;
-  };
+  const recorded = (name: string) => findApplied(store, name);
+  const markApplied = (blueprint: Blueprint) => saveApplied(store, at, blueprint);
+  const change = (name: string, make: Edit, makeApplied = make) => changeBlueprint(store, at, name, make, makeApplied);
   /** Earlier versions did not record it. Their last blueprint is the best guess for a cluster that has machines. */
   const recordFormerBuild = async (name: string) => {
     const row = await store.get("select json from inventories where cluster = ?", [name]);
@@ -94,7 +117,7 @@ export function createBlueprintStore(store: Store, at: () => string): BlueprintS
       const { name } = blueprint;
       await recordFormerBuild(name);
       const last = await configured(name);
-      const version = await update(name, (known) => {
+      const version = await addVersion(store, at, name, (known) => {
         refuseNewSettings(blueprint, known);
         const next = known && keepSites(keepScaled(blueprint, last ?? known, known), last ?? known, known);
         return refuseReservedNames(next ?? blueprint, known);
@@ -109,7 +132,8 @@ export function createBlueprintStore(store: Store, at: () => string): BlueprintS
     setWebCount: (name, count) => change(name, (known) => withWebCount(known, count)),
     setMachineType: (name, role, type) => change(name, (known) => withMachineType(known, role, type)),
     setStorageMb: (name, storageMb) => change(name, (known) => withStorageMb(known, storageMb)),
-    setRegion: (name, region) => change(name, (known) => withRegion(known, region)),
+    setRegion: (name, region, admin) =>
+      change(name, (known) => withRegions(known, { cluster: region, admin: admin ?? known.regions.admin })),
     addSite: (name, site) =>
       change(
         name,
@@ -127,18 +151,23 @@ export function createBlueprintStore(store: Store, at: () => string): BlueprintS
   };
 }
 
-const findNewest = (store: Store, name: string): Promise<Row | undefined> =>
-  store.get("select version, json from blueprints where cluster = ? order by version desc limit 1", [name]);
+const findNewest = (sql: Sql, name: string): Promise<Row | undefined> =>
+  sql.get("select version, json from blueprints where cluster = ? order by version desc limit 1", [name]);
 
 const readBlueprint = createJsonReader(Blueprint);
 const parse = (row: Row | undefined): Blueprint | undefined => row && readBlueprint(String(row["json"]));
 
-/** The configuration, but with the `known` sizes and region where it still says what it said `last`: people changed them in chat. */
+/** The configuration, but with the `known` sizes and regions where it still says what it said `last`: people changed them in chat. */
 function keepScaled(configured: Blueprint, last: Blueprint, known: Blueprint): Blueprint {
   const isSame = (read: (blueprint: Blueprint) => unknown) => read(configured) === read(last);
   const counted = isSame(({ nodes }) => nodes.web.count) ? withWebCount(configured, known.nodes.web.count) : configured;
   const sized = isSame(({ storageMb }) => storageMb) ? withStorageMb(counted, known.storageMb) : counted;
-  const placed = isSame(({ regions }) => regions.cluster) ? withRegion(sized, known.regions.cluster) : sized;
+  const keepRegion = (key: "cluster" | "admin") =>
+    (isSame(({ regions }) => regions[key]) ? known : configured).regions[key];
+  const placed = withPlacement(sized, {
+    ...known,
+    regions: { cluster: keepRegion("cluster"), admin: keepRegion("admin") },
+  });
   return roles
     .filter((role) => isSame(({ nodes }) => nodes[role].type))
     .reduce((blueprint, role) => withMachineType(blueprint, role, known.nodes[role].type), placed);

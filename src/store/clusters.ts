@@ -1,34 +1,23 @@
-import { Inventory } from "../core/cluster/cluster.ts";
 import { canonicalJson } from "../core/util/json.ts";
 import type { CheckRound, MonitorReader } from "../core/monitoring/monitoring.ts";
 import type { ClusterStore, SnapshotStore } from "../core/run/services.ts";
 import { createBlueprintStore } from "./blueprints.ts";
 import { listManualLocks } from "./manual-locks.ts";
-import { settleNodeStates } from "./node-states.ts";
+import { createGenerationStore } from "./generations.ts";
+import { readInventory, saveInventory } from "./inventories.ts";
 import type { Row, Store } from "./sql/store.ts";
-import { createJsonReader } from "./stored-json.ts";
-
-const readInventory = createJsonReader(Inventory);
 
 /** Stores blueprints, with all versions, and inventories. `now` is in milliseconds since 1970. */
 export function createClusterStore(store: Store, now: () => number): ClusterStore {
   const at = () => new Date(now()).toISOString();
   return {
     ...createBlueprintStore(store, at),
-    inventory: async (name) => {
-      const row = await store.get("select json from inventories where cluster = ?", [name]);
-      return row && settleNodeStates(store, readInventory(String(row["json"])), now());
-    },
-    saveInventory: async (inventory) => {
-      await store.run(
-        `insert into inventories values (?, ?, ?)
-         on conflict (cluster) do update set json = excluded.json, at = excluded.at`,
-        [inventory.cluster, canonicalJson(inventory), at()],
-      );
-    },
+    generations: createGenerationStore(store, at),
+    inventory: (name) => readInventory(store, name, now()),
+    saveInventory: (inventory) => saveInventory(store, at(), inventory),
     forgetCluster: (name) =>
       store.transaction(async (sql) => {
-        for (const table of ["blueprints", "inventories", "configured", "snapshots"])
+        for (const table of ["blueprints", "inventories", "configured", "snapshots", "generations"])
           await sql.run(`delete from ${table} where cluster = ?`, [name]);
       }),
     list: async () => {

@@ -1,4 +1,11 @@
-import { createCluster, nodePlan, roles, type Blueprint, type NodePlan } from "../../../src/core/cluster/cluster.ts";
+import {
+  createCluster,
+  nodePlan,
+  roles,
+  type Blueprint,
+  type Inventory,
+  type NodePlan,
+} from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import type { Services } from "../../../src/core/run/services.ts";
 import type { Target } from "../../../src/core/cluster/target.ts";
@@ -28,14 +35,22 @@ function statesOfMachine({ states }: SimulatedMachines, id: number): NodeState {
   return known;
 }
 
-/** A cluster on these machines; `undefined` before it has its address. The states of a node that is off are a copy. */
+/**
+ * A cluster on these machines; `undefined` before it has its address. The states of a node that is off are a copy.
+ * @param machine id of a machine, whose generation is wanted even if that is not the cluster
+ */
 export async function findSimulatedCluster(
   clusters: Services["clusters"],
   machines: SimulatedMachines,
   name: string,
+  machine?: number,
 ): Promise<SimulatedCluster | undefined> {
-  const blueprint = await clusters.blueprint(name);
-  const inventory = await clusters.inventory(name);
+  const hasMachine = (known?: Inventory) => Object.values(known?.nodes ?? {}).some((node) => node.linodeId === machine);
+  const own = await clusters.inventory(name);
+  const others = machine === undefined || hasMachine(own) ? [] : await clusters.generations.list(name);
+  const other = others.find((generation) => hasMachine(generation.inventory));
+  const blueprint = other?.blueprint ?? (await clusters.blueprint(name));
+  const inventory = other?.inventory ?? own;
   if (blueprint === undefined || inventory === undefined || inventory.publicAddress === null) return undefined;
   const nodes = Object.entries(inventory.nodes).map(([node, known]) => ({ ...planOf(blueprint, node), ...known }));
   const states = nodes.map(({ name: node, linodeId: id }) => {
@@ -74,8 +89,8 @@ export const simulateNodes =
       }
     };
     const follow = followMachines(machines, statesOf, handOverBalancer, inheritShared);
-    const clusterStateOf = async (name: string): Promise<SimulatedCluster> => {
-      const simulated = await findSimulatedCluster(state.clusters, machines, name);
+    const clusterStateOf = async (name: string, machine?: number): Promise<SimulatedCluster> => {
+      const simulated = await findSimulatedCluster(state.clusters, machines, name, machine);
       if (simulated === undefined) throw new Error(`the simulated cluster ${name} is not built yet`);
       return simulated;
     };
@@ -85,7 +100,7 @@ export const simulateNodes =
       if (isOff(node.linodeId)) return silentTarget(node.name);
       const plan = { ...planOf(blueprint, node.name), ...node };
       const readCluster = async () => {
-        const simulated = await clusterStateOf(name);
+        const simulated = await clusterStateOf(name, node.linodeId);
         // It may have lost its power since it was asked.
         if (isOff(node.linodeId)) throw switchedOffError(node.name);
         return simulated;

@@ -1,7 +1,7 @@
 import { backupKinds, type BackupAccess } from "../../../src/core/cluster/backup-access.ts";
 import type { CloudContext, CloudNode } from "../../../src/core/cluster/cloud.ts";
 import { unknownNodeChange } from "../../steps/rollout/plan-rollout.ts";
-import { clusterTag, plannedNodes, withRegion, type Blueprint } from "../../../src/core/cluster/cluster.ts";
+import { clusterTag, plannedNodes, withRegions, type Blueprint } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { findMoment } from "../../../src/core/util/moment.ts";
 import { badTime, readSaidMoment } from "../../../src/core/command/said-moment.ts";
@@ -57,7 +57,7 @@ export async function planRestore(
   const moment = time === undefined ? null : parseRestoreTime(time, services.clock.now());
 
   const machines = await services.cloud.listNodes(clusterTag(name), context);
-  const blueprint = region === undefined ? stored : withRegion(stored, region);
+  const blueprint = region === undefined ? stored : withRegions(stored, { ...stored.regions, cluster: region });
   checkMachines(blueprint, access, machines);
   const isTimeFixed = machines.length > 0 && access.restoring?.isRefused !== true;
   if (isTimeFixed && moment !== null && access.restoring?.moment !== moment) throw otherTimeError(name);

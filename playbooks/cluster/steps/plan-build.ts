@@ -63,7 +63,7 @@ export async function planBuild(context: PlanContext, name: string): Promise<Pla
   await refuseDuringRestore(services, name);
   const storedPrices = await checkAvailability(context, stored);
   const inventory = await services.clusters.inventory(name);
-  const existing = await listMachines(services.cloud, name, context);
+  const existing = await listMachines(services.cloud, stored, context);
   const configured = await services.clusters.configured(name);
   refuseFixedSettings(configured ?? stored, stored);
   refuseOtherRegions(stored, existing);
@@ -166,12 +166,12 @@ async function refuseDuringRestore({ vault }: Services, name: string): Promise<v
 /** @throws OpsError `fixed_setting` where a machine is not in the region of its node */
 function refuseOtherRegions(blueprint: Blueprint, existing: readonly CloudNode[]): void {
   for (const { name, role, region: want } of plannedNodes(blueprint)) {
-    const have = existing.find(({ label }) => label === nodeLabel(blueprint.name, name))?.region;
+    const have = existing.find(({ label }) => label === nodeLabel(blueprint, name))?.region;
     if (have === undefined || have === want) continue;
     const edit = { key: `regions.${role === "admin" ? "admin" : "cluster"}`, have, want, why: "machines cannot move" };
     const way =
       role === "admin"
-        ? `delete ${nodeLabel(blueprint.name, name)} at Linode first`
+        ? `delete ${nodeLabel(blueprint, name)} at Linode first`
         : `build a second cluster there, and move each site by /site export and /site import`;
     throw fixedSettingError(blueprint.name, { ...edit, way });
   }

@@ -15,7 +15,7 @@ import type { CloudNode } from "../../../src/core/cluster/cloud.ts";
 
 export function missingMachines(blueprint: Blueprint, labels: ReadonlySet<string>, prices: Prices): Plan["creates"] {
   return plannedNodes(blueprint).flatMap(({ name, region, type }) => {
-    const label = nodeLabel(blueprint.name, name);
+    const label = nodeLabel(blueprint, name);
     if (labels.has(label)) return [];
     return [{ node: name, label, region, type, monthlyUsd: prices.get(priceKey(type, region))?.monthlyUsd ?? null }];
   });
@@ -56,7 +56,7 @@ export function planCluster(
       return { ...plan, ...entry };
     }
     const os = systemFor(blueprint, inventory, plan);
-    const placeholder = placeholderEntry(nodeLabel(blueprint.name, plan.name), os, at + 1);
+    const placeholder = placeholderEntry(nodeLabel(blueprint, plan.name), os, at + 1);
     words.set(placeholder.ipv4.address, `(address of ${plan.name})`);
     words.set(placeholder.ipv6.address, `(IPv6 address of ${plan.name})`);
     // The load balancers still avoid a web server that a failed move left without a machine.

@@ -60,7 +60,7 @@ export async function findWebScaling(context: PlanContext, name: string, count: 
     readFact(context, cluster, lb, activeUpstreams),
   );
   const wanted = plannedNodes(target).filter(({ role }) => role === "web");
-  const missing = wanted.filter((web) => !labels.has(nodeLabel(name, web.name)));
+  const missing = wanted.filter((web) => !labels.has(nodeLabel(blueprint, web.name)));
   const fresh = wanted.filter(
     (web) => missing.includes(web) || !used.every((servers) => servers.includes(web.privateIp ?? "")),
   );

@@ -21,7 +21,7 @@ import type { Services } from "../../../src/core/run/services.ts";
 import { cloudConfig } from "../../../src/cluster/machine/desired/base.ts";
 import { systems } from "../../../src/cluster/machine/desired/debian.ts";
 import { isLeftAlone } from "../load-cluster.ts";
-import { groupLabel, vlanLabel } from "./labels.ts";
+import { groupLabel, listGenerationTags, vlanLabel } from "./labels.ts";
 import { checkFirstMachine } from "./check-first-machine.ts";
 import { readWebGroups } from "./web-groups.ts";
 import { isInService, removeFirewalls } from "./remove-firewalls.ts";
@@ -70,11 +70,16 @@ export async function machineSpec({ vault }: Services, blueprint: Blueprint, pla
   const hostKey = await vault.hostKey(blueprint.name, plan.name);
   const botKey = await vault.botKey(blueprint.name);
   return {
-    label: nodeLabel(blueprint.name, plan.name),
+    label: nodeLabel(blueprint, plan.name),
     region: plan.region,
     type: plan.type,
     image: systems[plan.os].image,
-    tags: [clusterTag(blueprint.name), `ha:role=${plan.role}`, `ha:node=${plan.name}`],
+    tags: [
+      clusterTag(blueprint.name),
+      `ha:role=${plan.role}`,
+      `ha:node=${plan.name}`,
+      ...listGenerationTags(blueprint),
+    ],
     authorizedKeys: [botKey.publicKey],
     userData: cloudConfig(plan.name, hostKey, botKey.publicKey),
     vlan: plan.privateIp === null ? null : { label: vlanLabel(blueprint), ipamAddress: `${plan.privateIp}/24` },
@@ -131,7 +136,7 @@ async function hasDrainedMachine(
 async function saveUnfinishedNode(context: PlanContext, blueprint: Blueprint, plan: NodeToCreate): Promise<void> {
   const afterCancel = { ...context, signal: AbortSignal.any([context.shutdownSignal, AbortSignal.timeout(10_000)]) };
   const machines = await context.services.cloud.listNodes(clusterTag(blueprint.name), afterCancel);
-  const label = nodeLabel(blueprint.name, plan.name);
+  const label = nodeLabel(blueprint, plan.name);
   const node = machines.find((machine) => machine.label === label && machine.region === plan.region);
   if (node !== undefined) await saveNode(afterCancel, blueprint, plan, node);
 }

@@ -46,7 +46,7 @@ export interface Resize {
 /** The nodes whose machines have another plan than the blueprint wants, or a smaller storage disk. */
 export function findResizes({ blueprint, nodes }: Cluster, machines: readonly Machine[]): Resize[] {
   return nodes.flatMap((node) => {
-    const machine = machines.find(({ label }) => label === nodeLabel(blueprint.name, node.name));
+    const machine = machines.find(({ label }) => label === nodeLabel(blueprint, node.name));
     if (machine === undefined) return [];
     const storageMb = (machine.storageMb ?? Infinity) < blueprint.storageMb ? machine.storageMb : null;
     return machine.type === node.type && storageMb === null ? [] : [{ node, have: machine.type, storageMb }];

@@ -79,7 +79,7 @@ export async function planResize(context: PlanContext, wanted: RoleResize): Prom
   const { cloud } = context.services;
   const { name, role, size } = wanted;
   const current = await loadAppliedCluster(context.services, name);
-  const machines = await listMachines(cloud, name, context);
+  const machines = await listMachines(cloud, current.blueprint, context);
   const storageMb = storageMbOf(size);
   if (storageMb !== null) requireGrowth(current.blueprint, machines, storageMb);
   const target = withBlueprint(current, resizedBlueprint(current.blueprint, wanted));
@@ -164,7 +164,7 @@ export async function resizeNodes(
 ): Promise<{ /** Names of nodes. */ readonly changed: readonly string[]; readonly changes: number }> {
   const step = { name: "plans", title: "Compare the plans of the machines", value: z.array(z.string()) };
   const due = await run.step(step, async (context) => {
-    const resizes = findResizes(cluster, await listMachines(run.services.cloud, cluster.blueprint.name, context));
+    const resizes = findResizes(cluster, await listMachines(run.services.cloud, cluster.blueprint, context));
     const found = resizes.map(({ node, have, storageMb }) => {
       const disk = storageMb === null ? "" : ` with ${formatStorage(storageMb)} of storage`;
       return `${node.name} is a ${have}${disk}`;
@@ -186,7 +186,7 @@ export async function resizeNodes(
 export async function takeOverPlans(context: PlanContext, name: string): Promise<Blueprint> {
   const { clusters, cloud } = context.services;
   const known = await loadBlueprint(context, name);
-  const adopted = adoptPlans(known, await clusters.inventory(name), await listMachines(cloud, name, context));
+  const adopted = adoptPlans(known, await clusters.inventory(name), await listMachines(cloud, known, context));
   for (const role of roles) {
     const { type } = adopted.nodes[role];
     if (known.nodes[role].type !== type) await clusters.setMachineType(name, role, type);

@@ -44,7 +44,7 @@ export const canShareGroup = (one: string, other: string): boolean =>
 /** Gives free places to the lowest numbers, which are the last to be deleted. Those of the storage nodes are never free. */
 export function chooseWebGroups(blueprint: Blueprint, facts: GroupFacts): WebGroup[] {
   const { machines, groups, maxMembers, mayAddGroup, permanentCount } = facts;
-  const findMachine = ({ name }: NodePlan) => machines.find(({ label }) => label === nodeLabel(blueprint.name, name));
+  const findMachine = ({ name }: NodePlan) => machines.find(({ label }) => label === nodeLabel(blueprint, name));
   const { nfs = [], web: webs = [] } = Object.groupBy(plannedNodes(blueprint), ({ role }) => role);
   const candidates = (["nfs", "web"] as const).flatMap((role) => {
     const label = groupLabel(blueprint, role);

@@ -1,7 +1,8 @@
+import { listOwnMachines } from "../machines/labels.ts";
 import { z } from "zod";
 import { convergeNode } from "../../../src/cluster/observation/query-node.ts";
 import type { Cloud, CloudContext, CloudNode } from "../../../src/core/cluster/cloud.ts";
-import { clusterTag, type Blueprint, type Cluster } from "../../../src/core/cluster/cluster.ts";
+import { type Blueprint, type Cluster, type Labelled } from "../../../src/core/cluster/cluster.ts";
 import { OpsError } from "../../../src/core/util/errors.ts";
 import { desiredItem } from "../../../src/core/cluster/operation.ts";
 import type { Run } from "../../../src/core/run/playbook.ts";
@@ -16,8 +17,8 @@ export interface Machine extends CloudNode {
 }
 
 /** Lists the machines of a cluster at Linode, with the sizes of their storage disks. */
-export async function listMachines(cloud: Cloud, cluster: string, context: CloudContext): Promise<Machine[]> {
-  const machines = await cloud.listNodes(clusterTag(cluster), context);
+export async function listMachines(cloud: Cloud, blueprint: Labelled, context: CloudContext): Promise<Machine[]> {
+  const machines = await listOwnMachines(cloud, blueprint, context);
   return Promise.all(
     machines.map(async (machine) => {
       const isStorage = machine.tags.includes("ha:role=nfs");

@@ -234,8 +234,7 @@ const BlueprintKeys = z.strictObject({
     .describe("Databases and storage always fence each other: [cluster design](cluster-design.md#fencing)."),
 });
 
-/** The desired state of a cluster, from `nonet.yaml`. Every version is stored. Contains no secrets. */
-export const Blueprint = BlueprintKeys.superRefine(({ site, sites, nights, nodes }, context) => {
+function checkKeys({ site, sites, nights, nodes }: z.infer<typeof BlueprintKeys>, context: z.RefinementCtx): void {
   if (nights?.may.includes("scale") === true && nodes.web.max === undefined)
     context.addIssue({ code: "custom", path: ["nights", "may"], message: "scale needs a limit: add nodes.web.max" });
   for (const [at, { name, domains }] of sites.entries()) {
@@ -246,7 +245,18 @@ export const Blueprint = BlueprintKeys.superRefine(({ site, sites, nights, nodes
     for (const [index, domain] of domains.entries())
       if (site.domains.includes(domain)) add(["domains", index], `${domain} is a domain of \`site\` already`);
   }
-});
+}
+
+/** A cluster as `nonet.yaml` describes it. */
+export const ConfiguredBlueprint = BlueprintKeys.superRefine(checkKeys);
+
+/** The desired state of a cluster, from `nonet.yaml` and from commands. Every version is stored. Contains no secrets. */
+export const Blueprint = BlueprintKeys.extend({
+  /** Counts the sets of machines that the cluster has had in other regions, or in drills; missing for the first. */
+  generation: z.int().min(2).optional(),
+  /** Whether the machines stand beside the live ones: they run no job, send no mail and make no backup, and sites reach nothing outside. */
+  isSealed: z.boolean().optional(),
+}).superRefine(checkKeys);
 export type Blueprint = z.infer<typeof Blueprint>;
 
 /** All domains that a cluster serves. */

@@ -44,6 +44,8 @@ export const InventoryNode = z.object({
   machineType: z.string().optional(),
   /** Only while it is out of service. */
   drain: Drain.optional(),
+  /** Whether another machine has taken its name. It still has `hostKey`, whatever has become of the node's key since. */
+  isRetired: z.boolean().optional(),
 });
 export type InventoryNode = z.infer<typeof InventoryNode>;
 
@@ -83,10 +85,19 @@ export const Cluster = z.object({
 });
 export type Cluster = Readonly<z.infer<typeof Cluster>>;
 
-/** Linode tag of all machines of a cluster. */
+/** Linode tag of all machines of a cluster, of whatever generation. */
 export const clusterTag = (name: string): string => `ha:${name}`;
-/** Linode label of a node, unique per account. */
-export const nodeLabel = (cluster: string, node: string): string => `${cluster}-${node}`;
+
+/** A blueprint, as far as labels at Linode depend on it. */
+export type Labelled = Pick<Blueprint, "generation"> & { readonly name: string };
+
+/** What the labels of a cluster's machines, placement groups and VLAN begin with: `prod`, and `prod-2` after a region failover. */
+export const labelPrefix = ({ name, generation }: Labelled): string =>
+  generation === undefined ? name : `${name}-${generation}`;
+
+/** Linode label of a node, unique per account. The name of a cluster stands for its first generation. */
+export const nodeLabel = (cluster: Labelled | string, node: string): string =>
+  `${typeof cluster === "string" ? cluster : labelPrefix(cluster)}-${node}`;
 
 const firstHost: Record<Role, number> = { lb: 10, db: 20, nfs: 30, web: 40, admin: 0 };
 
@@ -140,14 +151,22 @@ export function withMachineType({ nodes, ...rest }: Blueprint, role: Role, type:
 /** Returns the blueprint with another size of the replicated disk. */
 export const withStorageMb = (blueprint: Blueprint, storageMb: number): Blueprint => ({ ...blueprint, storageMb });
 
-/** Returns the blueprint with another region for the cluster. If that is the one of admin1, the two regions change places. */
-export function withRegion(blueprint: Blueprint, region: string): Blueprint {
-  const { cluster, admin } = blueprint.regions;
-  if (region === cluster) return blueprint;
-  // The number of a data centre belongs to the old region.
-  const { dataCentre: _old, ...network } = blueprint.network;
-  return { ...blueprint, network, regions: { cluster: region, admin: region === admin ? cluster : admin } };
+/** Returns the blueprint with other regions for the cluster and admin1. */
+export function withRegions(blueprint: Blueprint, regions: Blueprint["regions"]): Blueprint {
+  // The number of a data centre belongs to its region.
+  const { dataCentre: _old, ...elsewhere } = blueprint.network;
+  return {
+    ...blueprint,
+    regions,
+    network: regions.cluster === blueprint.regions.cluster ? blueprint.network : elsewhere,
+  };
 }
+
+/** Returns the blueprint for other machines: with their regions and their generation. */
+export const withPlacement = (
+  blueprint: Blueprint,
+  { regions, generation }: Pick<Blueprint, "regions" | "generation">,
+): Blueprint => ({ ...withRegions(blueprint, regions), ...(generation !== undefined && { generation }) });
 
 /** Returns the blueprint with one more site. @throws OpsError `bad_site` when it is none, or has what belongs to another */
 export const withSite = (blueprint: Blueprint, site: unknown): Blueprint =>

@@ -1,6 +1,7 @@
 import type { BackupAccess, IdleBackups } from "../cluster/backup-access.ts";
 import type { Cloud } from "../cluster/cloud.ts";
 import type { Blueprint, Inventory, Node, InventoryNode, Role } from "../cluster/cluster.ts";
+import type { Generation } from "../cluster/generation.ts";
 import type { HostedSite } from "../settings/hosted-site.ts";
 import type { Json } from "../util/json.ts";
 import type { Lock } from "../cards/run-queue-position.ts";
@@ -22,8 +23,20 @@ export interface LoginKeys {
   readonly hostKeys: readonly string[];
 }
 
+/** The generations of a cluster's machines that are not the cluster. */
+export interface GenerationStore {
+  /** Oldest first. */
+  list(cluster: string): Promise<Generation[]>;
+  /** Replaces the one with the same number. */
+  save(generation: Generation): Promise<void>;
+  forget(generation: Generation): Promise<void>;
+  /** Makes `next` the cluster and stores the former one as `retired`: both or neither. */
+  promote(next: Generation, retired: Generation): Promise<void>;
+}
+
 /** Blueprints and inventories of clusters. */
 export interface ClusterStore {
+  readonly generations: GenerationStore;
   /** The newest version; `undefined` for an unknown cluster. */
   blueprint(name: string): Promise<Blueprint | undefined>;
   /**
@@ -44,8 +57,8 @@ export interface ClusterStore {
   setWebCount(name: string, count: number): Promise<number>;
   /** Saves the Linode plan of a role of a cluster that has a blueprint. */
   setMachineType(name: string, role: Role, type: string): Promise<number>;
-  /** Saves the region of a cluster that has a blueprint. */
-  setRegion(name: string, region: string): Promise<number>;
+  /** Saves the region of a cluster that has a blueprint, and that of admin1 if it is given. */
+  setRegion(name: string, region: string, admin?: string): Promise<number>;
   /** Saves the size of the replicated disk of a cluster that has a blueprint. */
   setStorageMb(name: string, storageMb: number): Promise<number>;
   /** Adds a site that the configuration does not describe. @throws OpsError `bad_site` */

@@ -151,6 +151,9 @@ const migrations: readonly string[] = [
   `alter table runs add column requested_from text;
    alter table runs add column outdated integer not null default 0;
    create index runs_outdated on runs (cluster) where outdated = 1;`,
+  // Machines of a cluster beside those of its inventory. An older program would not know their labels, and create them again.
+  `create table generations (cluster text not null, number integer not null, json text not null,
+     primary key (cluster, number)) strict;`,
 ];
 
 /** Translates a migration for PostgreSQL, whose `integer` and `real` are smaller than SQLite's. */
